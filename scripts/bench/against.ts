@@ -1,4 +1,7 @@
-/** Two commits side by side: what is slower beyond noise. Both are built as they would be published, and measured in turn. */
+/**
+ * Compares two commits and reports what has become slower beyond noise. Both are built as they would be published,
+ * and measured in turn.
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +19,7 @@ const ROOT = join(import.meta.dirname, '../../..');
 const QUICK_ROUNDS = 6;
 const ROUNDS = 12;
 const MASTERS = 25;
-/** Less than that is never called slower. */
+/** A smaller relative change is never reported as slower. */
 const LEAST_CHANGE = 0.05;
 const MEASURES: Readonly<Record<string, (path: string) => Steps | Promise<Steps>>> = {
   'first-test': failoverTests,
@@ -44,7 +47,7 @@ export async function compareWith(revision: string, { quick, parts }: Settings):
     for (const path of [now, then]) measureCold('cluster', path, 'on');
     const samples = { now: [] as Steps[], before: [] as Steps[] };
     for (let round = 0; round < rounds; round++) {
-      // Whoever comes second may find a busier machine: they take turns.
+      // The build that runs second may find a busier machine, so the two take turns at going first.
       const order = round % 2 === 0 ? (['now', 'before'] as const) : (['before', 'now'] as const);
       for (const which of order) samples[which].push(await measure(which === 'now' ? now : then));
     }
@@ -58,7 +61,7 @@ async function stepsOf(path: string): Promise<Steps> {
   const small = (await lifeOf(path, null)) ?? {};
   const large = (await lifeOf(path, MASTERS)) ?? {};
   const ofLarge = Object.entries(large).filter(([name]) => name !== 'import');
-  // What is not loaded by the one may be loaded by the other.
+  // The import and the first start are also summed, because code that one does not load may be loaded by the other.
   const together = (small['import'] ?? 0) + (small['first start'] ?? 0);
   return {
     'import and first start': together,
@@ -92,7 +95,7 @@ function report(revision: string, now: readonly Steps[], then: readonly Steps[])
       number[],
       number[],
     ];
-    // Each round is a pair: what disturbs the machine for long disturbs both.
+    // Ratios are taken within each round, because a long disturbance of the machine affects both builds of a round.
     const ratios = after.map((value, round) => value / (before[round] as number));
     const ratio = median(ratios);
     const noise = median(ratios.map((each) => Math.abs(each - ratio))) / Math.sqrt(ratios.length / 2);

@@ -1,4 +1,7 @@
-/** The package as it is published, where `npm run build` made it: what users import, as opposed to the many modules that the benchmark itself is compiled to. */
+/**
+ * Finds the output of `npm run build`. That is what users import, unlike the many modules that the benchmark itself
+ * is compiled to.
+ */
 import { cpSync, existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -9,7 +12,7 @@ export type Library = typeof import('../../src/index.js');
 const ROOT = join(import.meta.dirname, '../../..');
 const ENTRY = join(ROOT, 'dist/src/index.js');
 
-/** Path of its entry; null when it was not built, or the sources are newer. */
+/** Returns the path of the built package's entry, or null if the package is not built or the sources are newer. */
 export function builtPackage(): string | null {
   if (!existsSync(ENTRY)) return null;
   // A build writes only the files that have changed.
@@ -32,7 +35,7 @@ export function installInto(folder: string, packages: readonly string[], builtIn
   // Releases up to 0.3.0 depend on wasmoon-lua5.1.
   for (const name of [...packages, 'redis-parser', 'wasmoon-lua5.1'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
-  // A copy, as installed: vitest would transform a linked package like the user's own source.
+  // The package is copied, as by an install, because vitest would transform a linked one like the user's own source.
   for (const name of ['package.json', 'dist'])
     cpSync(join(builtIn, name), join(folder, 'node_modules/redis-test-cluster', name), { recursive: true });
 }

@@ -1,4 +1,4 @@
-/** Child processes of the benchmark: started, listened to, and never left behind. */
+/** Starts the child processes of the benchmark, receives their messages, and makes sure that they end. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { ChildRole } from './child-roles.js';
@@ -40,7 +40,7 @@ export class ServerChild<Answer> {
     this.#child = forkChild(role, args, {});
   }
 
-  /** The next thing it says by itself. */
+  /** Resolves with the next message that the child sends without being asked. */
   next(): Promise<Answer> {
     return nextMessage(this.#child);
   }
@@ -65,7 +65,7 @@ function forkChild(
   return fork(MAIN, ['child', role, ...args.map(String)], { execArgv: [...nodeFlags] });
 }
 
-/** Rejects when the child ends without a word, or says nothing for too long. */
+/** Rejects if the child exits without sending a message, or sends none in time. */
 function nextMessage<T>(child: ChildProcess, timeoutMs = CHILD_TIMEOUT_MS): Promise<T> {
   return new Promise((resolve, reject) => {
     const onMessage = (message: unknown): void => settle(() => resolve(message as T));
@@ -88,7 +88,7 @@ function nextMessage<T>(child: ChildProcess, timeoutMs = CHILD_TIMEOUT_MS): Prom
 
 const GRACE_MS = 3000;
 
-/** The child ends by itself; one that does not is killed. */
+/** Waits for the child to exit, and kills it if it does not. */
 function endOf(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve();
   return new Promise((resolve) => {

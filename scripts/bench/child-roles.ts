@@ -1,4 +1,7 @@
-/** What a child process of the benchmark does, by name. Each role is loaded on its own, so that no other one costs it anything. */
+/**
+ * The tasks (roles) that a child process of the benchmark can run, by name. Each is loaded separately, so that
+ * loading the others does not affect its measurement.
+ */
 
 const ROLES = {
   'bare-server': async () => (await import('./children/bare-server.js')).serveBare,
@@ -25,12 +28,12 @@ const ROLES = {
 
 export type ChildRole = keyof typeof ROLES;
 
-/** Runs the role and sends what it gives to the parent; the process ends by itself when nothing is left to do. */
+/** Runs the role and sends its result to the parent. The process exits by itself when nothing is left to do. */
 export async function runChildRole([role, ...args]: readonly string[]): Promise<void> {
   if (role === undefined || !(role in ROLES)) throw new Error(`there is no role ${role}`);
   const run = await ROLES[role as ChildRole]();
   const result = await run(args);
-  // A server runs until its parent hung up: nobody listens any more.
+  // A server role ends when its parent disconnects, so there is nobody to send a result to.
   if (!process.connected) return;
   process.send?.(result);
   process.disconnect();

@@ -1,4 +1,7 @@
-/** One measurement in a process that has loaded nothing else. Prints the CPU time of each step in ms, as JSON. */
+/**
+ * Makes one measurement in a process that has loaded nothing else, and prints the CPU time of each step in ms, as
+ * JSON.
+ */
 import { pathToFileURL } from 'node:url';
 
 const [subject, entry = ''] = process.argv.slice(2);

@@ -1,4 +1,7 @@
-/** The life of a user's process, measured in one that has loaded nothing else: not even this benchmark. */
+/**
+ * Measures the steps of a user's process, such as the import and the first start, in a process that has loaded
+ * nothing else, not even this benchmark.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
@@ -8,9 +11,10 @@ const run = promisify(execFile);
 export type Steps = Readonly<Record<string, number>>;
 
 /**
- * @param path entry of a built package.
- * @param masters a number: so many with a replica each form, live for a minute and lose one; null: import and clusters of six nodes.
- * @returns null when it takes longer than `limitMs`.
+ * @param path the entry of a built package.
+ * @param masters with a number, a cluster of that many masters with a replica each starts, runs for a minute and
+ *   loses a master. With null, the import and clusters of six nodes are measured.
+ * @returns null if it takes longer than `limitMs`.
  */
 export async function lifeOf(path: string, masters: number | null, limitMs = 300_000): Promise<Steps | null> {
   const code = `(${live})(${JSON.stringify(path)}, ${masters}).then((steps) => console.log(JSON.stringify(steps)))`;
@@ -32,7 +36,7 @@ export async function importOfIoredisMs(): Promise<number> {
   return Number(stdout);
 }
 
-/** Runs by its text, so it names nothing from outside. */
+/** The source text of this function runs in another process, so it must not refer to anything outside itself. */
 async function live(path: string, masters: number | null): Promise<Record<string, number>> {
   const steps: Record<string, number> = {};
   const cpuMs = (): number => {

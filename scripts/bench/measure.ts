@@ -1,4 +1,4 @@
-/** Small tools of measuring: CPU time, medians, waiting for something outside of this process. */
+/** Helpers for measurements: CPU time, medians, and waiting for something outside of this process. */
 import { setTimeout } from 'node:timers/promises';
 
 /** CPU time of this process so far, all threads, ms. */
@@ -34,7 +34,7 @@ export async function memoryInUse(): Promise<NodeJS.MemoryUsage> {
   if (gc === undefined) throw new Error('run with --expose-gc');
   for (let round = 0; round < 4; round++) {
     gc();
-    // Sockets and servers that were closed are let go in the next turn of the loop.
+    // Closed sockets and servers are released in the next turn of the event loop.
     await new Promise((resolve) => {
       setImmediate(resolve);
     });
@@ -49,7 +49,7 @@ export function median(values: readonly number[]): number {
   return ((sorted[middle - 1] ?? Number.NaN) + (sorted[middle] ?? Number.NaN)) / 2;
 }
 
-/** The median of each of both. */
+/** Returns the median wall time and the median CPU time. */
 export function medianCost(costs: readonly Cost[]): Cost {
   return {
     wallMs: median(costs.map(({ wallMs }) => wallMs)),
@@ -59,7 +59,7 @@ export function medianCost(costs: readonly Cost[]): Cost {
 
 const POLL_EVERY_MS = 10;
 
-/** Asks again and again until the answer is yes. For real servers only, which live on real time. */
+/** Polls until the condition holds. Use it only for real servers, which run in real time. */
 export function pollUntil(what: string, condition: () => Promise<boolean>, limitMs: number): Promise<void> {
   const startedAt = performance.now();
   return new Promise((resolve, reject) => {

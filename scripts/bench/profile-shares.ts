@@ -26,7 +26,7 @@ export function sharesOf({ nodes }: Profiler.Profile): [layer: string, share: nu
   };
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const hits = new Map<string, number>();
-  // What is built into V8 counts for its caller.
+  // The time in V8's built-in functions is attributed to their caller.
   const visit = (node: Profiler.ProfileNode | undefined, ofCaller: string): void => {
     if (node === undefined || node.callFrame.functionName === '(idle)') return;
     if (node.callFrame.url === 'node:inspector') return;

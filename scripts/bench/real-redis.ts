@@ -11,7 +11,10 @@ import { pollUntil } from './measure.js';
 const LOOPBACK = '127.0.0.1';
 const START_TIMEOUT_MS = 10_000;
 const CLUSTER_TIMEOUT_MS = 60_000;
-/** Between the ports that nodes of ours take by themselves and those of outgoing connections; the bus port 10000 above as well. */
+/**
+ * This range lies above the ports that built-in nodes choose and below the ephemeral ports. So do its bus ports,
+ * which are 10000 higher.
+ */
 const FIRST_PORT = 18_000;
 const PORT_CHOICES = 2000;
 
@@ -46,7 +49,7 @@ export function findProgram(name: 'redis-server' | 'redis-cli' | 'redis-benchmar
       accessSync(path, constants.X_OK);
       return path;
     } catch {
-      // Not in this directory.
+      // The program is not in this directory.
     }
   }
   return null;
@@ -58,7 +61,7 @@ export interface RealNode {
   readonly processId: number;
 }
 
-/** Running servers. Not formed to a cluster yet. */
+/** Running servers that do not form a cluster yet. */
 export class RealServers {
   readonly nodes: readonly RealNode[];
   readonly #guard: ChildProcess;
@@ -104,7 +107,10 @@ export class RealServers {
     await endOf(this.#guard);
   }
 
-  /** Makes them a cluster, half of them masters with one replica each; done when all say ok and the replicas are in sync. */
+  /**
+   * Joins the servers into a cluster in which half are masters with one replica each. Resolves when all report
+   * cluster_state:ok and the replicas are in sync.
+   */
   async formCluster(): Promise<void> {
     const addresses = this.nodes.map(({ port }) => `${LOOPBACK}:${port}`);
     const options = ['--cluster-replicas', '1', '--cluster-yes'];

@@ -6,7 +6,7 @@ export interface Row {
   /** '' where there is nothing to compare with. */
   readonly real?: string;
   readonly ratio?: string;
-  /** The measured value behind `ours`, less = better. */
+  /** The number behind the text in `ours`. Lower is better. */
   readonly value?: number;
 }
 
@@ -32,7 +32,7 @@ export function ms(value: number): string {
   return `${value.toFixed(value < 10 ? 1 : 0)} ms`;
 }
 
-/** Wall time, with the CPU time behind it: on a busy machine the second one tells more. */
+/** Formats the wall time, followed by the CPU time, which is more reliable on a busy machine. */
 export function msWithCpu({ wallMs, cpuMs }: { readonly wallMs: number; readonly cpuMs: number }): string {
   return `${ms(wallMs)} (cpu ${ms(cpuMs)})`;
 }

@@ -91,7 +91,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   testcontainers: benchTestcontainers,
 };
 
-/** There is nothing to show without a comparison. */
+/** These parts have nothing to show unless a real Redis is installed to compare with. */
 const NEEDS_REDIS: ReadonlySet<Part> = new Set([
   'dump',
   'queue',
@@ -106,7 +106,7 @@ function described(rows: readonly Row[]): unknown {
   return { node: process.version, cpus: availableParallelism(), model: cpus()[0]?.model, rows };
 }
 
-/** @returns the exit code. No figure is a failure: they depend on the machine. */
+/** @returns the exit code. No measurement makes the run fail, because the figures depend on the machine. */
 export async function runBenchmarks(args: readonly string[]): Promise<number> {
   const programs = ['redis-server', 'redis-cli', 'redis-benchmark'] as const;
   const missing = programs.filter((program) => findProgram(program) === null);

@@ -45,7 +45,7 @@ await step('connect', async () => {
 });
 await step('failover', () => failOver(deployment));
 await deployment.stop();
-// V8 optimizes the code during the next few, in other threads.
+// V8 optimizes the code in background threads during the next few rounds.
 for (let round = 2; round <= 5; round++) {
   const next = await start();
   await step('latest', () => failOver(next));

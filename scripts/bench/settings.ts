@@ -1,4 +1,4 @@
-/** What a run of the benchmark was asked for. */
+/** The command-line options of the benchmark. */
 import { parseArgs } from 'node:util';
 
 export const PARTS = [
@@ -46,22 +46,22 @@ export const PARTS = [
 ] as const;
 export type Part = (typeof PARTS)[number];
 
-/** A quick run has them only when they are named. */
+/** A quick run includes these parts only if they are named. */
 const NOT_QUICK: ReadonlySet<Part> = new Set(['failover', 'drills', 'profile']);
-/** It contacts Docker, so every run has it only when it is named. */
+/** This part contacts Docker, so it runs only if it is named. */
 const NEEDS_DOCKER: Part = 'testcontainers';
 
 export interface Settings {
   readonly parts: readonly Part[];
-  /** Fewer repetitions; the real failover at a short node timeout. */
+  /** Whether to use fewer repetitions, and a short node timeout for the real failover. */
   readonly quick: boolean;
-  /** Also 300 and 1,000 nodes. */
+  /** Whether to measure 300 and 1,000 nodes too. */
   readonly large: boolean;
   /** redis-server, redis-cli and redis-benchmark are here to compare with. */
   readonly hasRedis: boolean;
-  /** Where all rows go as JSON; null = nowhere. */
+  /** The file to which all rows are written as JSON, or null for none. */
   readonly jsonFile: string | null;
-  /** Compare with that revision instead. */
+  /** A git revision to compare with, instead of real Redis. */
   readonly against: string | null;
 }
 
@@ -76,7 +76,7 @@ export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE]
              with setup, compare what the setup entry adds to a file without Redis;
              with virtual-time, compare a loop of requests and sleeps`;
 
-/** Null: the arguments ask for help, or make no sense. */
+/** Returns null if the arguments ask for help or are invalid. */
 export function readSettings(args: readonly string[], hasRedis: boolean): Settings | null {
   try {
     const { values, positionals } = parseArgs({

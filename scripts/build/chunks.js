@@ -19,7 +19,7 @@ export function startChunks(roots) {
       }
     },
   };
-  /** A module goes to the first file that has a list of uses which all reach it. */
+  /** Each module goes into the first file below for which all roots of one list import it. */
   const files = {
     basics: [['setUp', 'imported', 'served']],
     calls: [['setUp', 'imported']],

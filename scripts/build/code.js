@@ -23,7 +23,7 @@ export const FOR_VITEST = {
   vitest: 'src/hooks/vitest.ts',
   'vitest-global-setup': 'src/hooks/vitest-global-setup.ts',
 };
-/** The first is an entry of its own, and the second runs only outside the sandboxes. */
+/** The hooks are an entry of their own, and test-files.ts runs only outside the sandboxes of test runners. */
 const APART = [FOR_BOTH.hooks, 'src/runners/test-files.ts'];
 /** What the entries for vitest share with the hooks for other runners. */
 const OF_HOOKS = '\0of-hooks';
@@ -33,16 +33,22 @@ const OF_SETUP = 'src/setup/set-up-tests.ts';
 const IMPORTS_VITEST = /(^\.|hooks)\/vitest[\w-]*\.[jt]s$/;
 /** All libraries are bundled. The bundler itself leaves out the modules of Node.js. */
 const EXTERNAL = /^$/;
-/** The script that stands before each program on the PATH of a child: see src/kit/processes/wrappers.ts. */
+/** The wrapper script that comes before each program on a child's PATH: see src/kit/processes/wrappers.ts. */
 const WRAPPERS = { cli: 'client', benchmark: 'client', server: 'server', sentinel: 'server' };
-/** Comments are for the declarations; characters beyond ASCII would double what V8 has to read. */
+/**
+ * The code has no comments, since the declarations have them, and only ASCII, since other characters would double
+ * what V8 has to read.
+ */
 const PLAIN = /** @type {const} */ ({
   comments: { legal: true, annotation: false, jsdoc: false },
   charset: 'ascii',
 });
 /** See saveMath() in src/loading/package-loader.ts. */
 const OWN_MATH = "const Math = Reflect[Symbol.for('redis-test-cluster.Math')] ?? globalThis.Math;";
-/** A program may turn on Node.js's compile cache for its process; a library may not. Ours also works on Node.js 20, and `run` starts for every test run. */
+/**
+ * A program may turn on Node.js's compile cache for its process, unlike a library. The package's own code cache also
+ * works on Node.js 20, and `run` starts for every test run.
+ */
 const COMMAND_LINE = `#!/usr/bin/env node
 import module from 'node:module';
 const require = module.createRequire(import.meta.url);
@@ -79,7 +85,8 @@ export async function buildCode(plugins, target = 'dist/src') {
     EXTERNAL,
     [lazyImports({}, ['node:zlib']).plugin, builtinsInEsm()],
   );
-  // Every Node.js child of a test loads the guard, so these have their own copy of the little else that they need.
+  // Every Node.js child of a test loads the guard, so the per-thread modules get their own copy of the few modules that
+  // they import.
   await bundle(
     Object.fromEntries(PER_THREAD.map((path) => [basename(path), `src/${path}.ts`])),
     {

@@ -24,7 +24,7 @@ export const LAZY_PARTS = {
   'server-failover': ['kit/topologies/standalone/server-failover'],
   // A topology change starts within the call, before anything is awaited.
   moves: within('kit/topologies/cluster', 'cluster-members cluster-views migrate-slot moves/failover'),
-  // The entry guards the addresses before it awaits anything.
+  // The setup entry starts to guard the addresses before it awaits anything.
   'set-up': ['setup/set-up'],
   // A file that does not use Redis needs none of these.
   'first-use': ['kit/start/start-reserved', 'project/logins'],
@@ -79,10 +79,10 @@ export const LAZY_PARTS = {
   'outside-streams': within('server/io', 'neighbour-wire outside-stream socket-wire'),
   // Linux never needs it.
   'loopback-marker': ['server/io/loopback-marker'],
-  // Every import would load it, with the formatting of numbers.
+  // Otherwise every import of the package would load Grisu, together with the formatting of numbers.
   grisu: ['server/resp/grisu'],
   'long-double': ['server/resp/long-double'],
-  // A start would reach the code of streams and strings through them.
+  // Otherwise every start would load the code of streams and strings through these commands.
   increx: ['server/commands/string/increx/index'],
   xnack: ['server/commands/stream/xnack/index'],
   codecs: within(
@@ -113,20 +113,23 @@ export const PER_THREAD = [
   ...within('runtime', 'registry errors'),
   ...within('kit', 'routing/router guard/guard'),
   'run/member/member',
-  // Programs of their own, which have to start quickly.
+  // These are separate programs, which have to start quickly.
   'kit/guard/cli-address',
   'kit/guard/server-address',
   'run/launcher/watchdog',
   'server/io/free-port',
 ];
 
-/** They lie in dist/src/thread too, but share no files with the others, which would then be more files for every process to load. */
+/**
+ * The stand-ins are also built into dist/src/thread. They share no files with the per-thread modules, because every
+ * process would then have more files to load.
+ */
 export const STAND_INS = ['run/stand-ins/launcher/program', 'run/stand-ins/member/testcontainers'];
 
-/** The same holds for the shell's parser, which both builds load on first use. */
+/** The shell's parser is built separately for the same reason. Both builds load it on first use. */
 export const SHELL_PARSER = 'shell/bash-parser';
 
-/** Each takes milliseconds to load, and few clusters need them. */
+/** Each of these modules of Node.js takes milliseconds to load, and few clusters need them. */
 export const LAZY_BUILTINS = ['node:child_process', 'node:crypto', 'node:tls', 'node:v8'];
 
 /** The modules that every start of built-in nodes loads, lazily or with `await import()`. */
@@ -140,7 +143,7 @@ export const START = [
   ),
 ];
 
-/** What the start of a cluster adds to them. */
+/** The further modules that the start of a cluster loads. */
 export const CLUSTER_START = [
   ...LAZY_PARTS['cluster-node'],
   ...LAZY_PARTS['cluster-topology'],

@@ -6,7 +6,7 @@ import { rolldown } from 'rolldown';
 const root = resolve(import.meta.dirname, '../..');
 const folder = join(root, 'src/web-ui');
 
-/** Scripts and styles are in the file; it may talk to where it came from, and to nobody else. */
+/** The Content Security Policy: scripts and styles are inline, and the page may connect only to its own origin. */
 const POLICY =
   "default-src 'none'; script-src 'unsafe-inline' 'wasm-unsafe-eval'; style-src 'unsafe-inline'; connect-src 'self'; img-src data:";
 
@@ -52,13 +52,19 @@ ${scripts.join('\n')}
   writeFileSync(target, html);
 }
 
-/** No browser looks into a script of that type: it costs nothing before it is read. @param {string} name */
+/**
+ * Embeds a file in a script element of a type that browsers do not parse, so it costs nothing until it is read.
+ * @param {string} name
+ */
 function fileIn(name) {
   const content = readFileSync(join(root, 'node_modules', name)).toString('base64');
   return `<script type="application/octet-stream" id="${name}">${content}</script>`;
 }
 
-/** The nodes are machines without IO: what the kit around them names of Node.js is replaced by what a browser has. */
+/**
+ * The nodes do no IO. This plugin replaces the Node.js modules that the code around them imports with browser
+ * versions.
+ */
 const inBrowser = {
   name: 'in-browser',
   resolveId: (/** @type {string} */ source) =>

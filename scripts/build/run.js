@@ -4,7 +4,8 @@ import { pathToFileURL } from 'node:url';
 import { bundle } from './bundle.js';
 
 const [source = ''] = process.argv.splice(2, 1);
-// Below .build as below the root, so that what the program looks for beside itself is found.
+// The bundle has the same path below .build as the source below the root, so that the program finds the files beside
+// it.
 const program = join('.build', source.replace(/\.ts$/, '.js'));
 await bundle(source, { file: program, codeSplitting: false });
 process.argv[1] = resolve(program);

@@ -37,7 +37,7 @@ module.exports = () => {
   'setup-jest.d.cts': `declare const setUp: () => Promise<void>;
 export = setUp;
 `,
-  // NODE_OPTIONS names it for the child processes of a test, and of `redis-test-cluster run`.
+  // NODE_OPTIONS preloads this file in the child processes of a test, and of `redis-test-cluster run`.
   'setup-child.cjs': `require('./loader.cjs').withThreadFiles(__dirname, (load) =>
   load('guard.cjs').followParent((link) => load('member.cjs').joinLauncher(link)),
 );
@@ -50,7 +50,7 @@ require('node:module').runMain(process.argv[1]);
 `,
 };
 
-/** The end of hooks.cjs. Jest has no main module while its setup files run. */
+/** This code is appended to hooks.cjs. Jest has no main module while its setup files run. */
 export const OWN_SETUP_CHECK = `if (Symbol.for('jest-native-promise') in globalThis && !require.main)
   require('./loader.cjs').loadBuilt(module.filename, 'of-setup.cjs')?.expectOwnSetUp(module);
 `;

@@ -1,10 +1,13 @@
-/** The sources as tests import them: built into one file. Hundreds of modules, each handed out by vitest, take every test file seconds. */
+/**
+ * Bundles the sources into one file for the tests. Loading hundreds of modules through vitest would cost each test
+ * file seconds.
+ */
 import { existsSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { bundle } from './bundle.js';
 import { cachedBuild, filesIn, ROOT } from './cache.js';
 
-/** These end or begin something when they are imported, or belong to another build. */
+/** These modules stay out of the bundle, because they have side effects on import or belong to another build. */
 const APART = /^src\/(main\.ts|web-ui\/|hooks\/vitest)/;
 
 /** @returns the folder for testedSources() */
@@ -27,7 +30,7 @@ async function bundleSources(directory) {
 }
 
 /**
- * Lets tests find what was built.
+ * Resolves the tests' imports of source files to the bundle.
  * @param {string} directory
  * @returns {import('vitest/config').Plugin}
  */

@@ -38,7 +38,8 @@ async function failOver(cluster: Cluster, redis: IoRedisCluster): Promise<void> 
   say(`\nKilled ${victim.name}. The main steps of the failover, in virtual time:`);
   for (const kind of STEPS) {
     const lines = cluster.timeline({ since: killedAtMs, kind }).split('\n');
-    // Every node notices the failure; the first one is enough. The election needs both votes.
+    // Every node notices the failure, so only the first is printed. Both votes are printed, because the election needs
+    // both.
     for (const line of lines.slice(0, kind === 'vote-granted' ? 2 : 1))
       say(line.slice(1).replaceAll('127.0.0.1:', ''));
   }

@@ -1,4 +1,7 @@
-/** Runs the rows of the table of notes in this process, each case in a describe block with its own nodes. */
+/**
+ * Runs the tests of the notes that are added to a failed test, in this process. Each case has a describe block with
+ * its own nodes.
+ */
 import { afterAll, afterEach, describe, expect, type TestOptions } from 'vitest';
 import { SLOW } from '../support/slow.js';
 
@@ -22,7 +25,9 @@ export function describeNotes(rows: readonly NoteRow[]): void {
   const notesIn = (text: string) => rows.filter(({ note }) => note.test(text)).map(({ name }) => name);
   for (const { name, note, mistake, remedies, nearMisses, isSlow } of rows)
     describe(name, isSlow ? SLOW : {}, () => {
-      describeFailure('the mistake gets the note', mistake, (text) => expect(text).toMatch(note));
+      describeFailure('a test with the mistake fails with the note', mistake, (text) =>
+        expect(text).toMatch(note),
+      );
       for (const [remedy, define] of Object.entries(remedies))
         describe(`the test passes with ${remedy}`, () => define({}));
       for (const [miss, define] of Object.entries(nearMisses))
@@ -33,7 +38,7 @@ export function describeNotes(rows: readonly NoteRow[]): void {
     });
 }
 
-/** Ends a near miss, so that the table can tell it from a case that has broken off earlier. */
+/** Ends a similar test that must get no note, so that the table can tell it from one that has failed earlier. */
 export function failAnyway(): never {
   throw new Error('near miss');
 }

@@ -29,7 +29,7 @@ async function ask(socket: Socket, request: Buffer | string): Promise<string> {
   return String(await once(socket, 'data'));
 }
 
-/** It answers each request like PostgreSQL, with its time in a notice. */
+/** The mock database answers each request like PostgreSQL, with its time in a notice. */
 const databasePort = await portOf(
   createServer((socket) =>
     socket
@@ -97,7 +97,7 @@ const awaitService = (options: typeof VIRTUAL | typeof ALWAYS_REAL) =>
     }),
   );
 
-/** It confirms a subscription, and sends a message later. */
+/** The broker confirms a subscription, and sends a message later. */
 const brokerPort = await portOf(
   createServer((socket) =>
     socket
@@ -241,7 +241,7 @@ export const OTHER_PROGRAMS: readonly NoteRow[] = [
     },
   },
   {
-    name: 'such a connection after unref()',
+    name: "an idle connection of a fixture's set-up, after unref()",
     note: /skipped \d+ ms beside an idle connection to \S+, .* outsidePeers: 'always-real-time'/,
     isSlow: true,
     mistake: awaitMessage(true, true),

@@ -194,7 +194,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     nearMisses: { 'a test after a short sleep': afterSleep({}, 100, failAnyway) },
   },
   {
-    name: 'an advance() that stops halfway',
+    name: "an advance() that ends in the middle of the application's work",
     note: /The latest advance\(\) ended while commands were under way, so use waitFor\(\)/,
     mistake: besideJob((server) => server.advance(5001)),
     remedies: { 'waitFor()': besideJob((server, isDone) => server.waitFor(isDone)) },
@@ -253,7 +253,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     nearMisses: idleTimeout,
   },
   {
-    name: 'such an advance() without virtual time',
+    name: 'a long advance() beside a poller, without virtual time',
     note: USE_SUSPEND,
     isSlow: true,
     mistake: besideWorker(false),

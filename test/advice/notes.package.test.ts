@@ -13,7 +13,7 @@ interface Attempt {
   /** The arguments of Node.js, before the name of the test file. */
   readonly command: readonly string[];
   readonly code: string;
-  /** Those of the setup entry. */
+  /** The options of the setup entry. */
   readonly options?: object;
   readonly env?: Readonly<Record<string, string>>;
 }

@@ -58,17 +58,20 @@ function describeObstacles<Nodes extends AnyNodes, Options>(
     await wait(shard);
   };
   for (const row of rows)
-    it.each(Object.entries(row.remedies))(`"${row.words}" is overcome by %s`, async (_, remedy) => {
-      let shard = await start(row.options);
-      await expect(attempt(shard, row)).rejects.toMatchObject(failure('TIMEOUT', row.words));
-      if (typeof remedy === 'function') await remedy(shard);
-      else {
-        shard = await start(remedy.options ?? row.options);
-        await attempt(shard, { ...row, ...remedy });
-      }
-      await shard.nodes.waitFor('ok');
-      await shard.nodes.setData({ cart: 'book' });
-    });
+    it.each(Object.entries(row.remedies))(
+      `the timeout that says "${row.words}" is resolved by %s`,
+      async (_, remedy) => {
+        let shard = await start(row.options);
+        await expect(attempt(shard, row)).rejects.toMatchObject(failure('TIMEOUT', row.words));
+        if (typeof remedy === 'function') await remedy(shard);
+        else {
+          shard = await start(remedy.options ?? row.options);
+          await attempt(shard, { ...row, ...remedy });
+        }
+        await shard.nodes.waitFor('ok');
+        await shard.nodes.setData({ cart: 'book' });
+      },
+    );
 }
 
 const heal: Step<AnyNodes> = ({ nodes }) => nodes.heal();
@@ -243,7 +246,7 @@ describe('in a Sentinel group', () => {
     (command: string): Step<SentinelGroup> =>
     ({ replica }) =>
       replica.command('ACL', 'SETUSER', 'default', command);
-  /** The first failover meets an obstacle, which then ends. */
+  /** The first failover meets an obstacle, which is then removed. */
   const crashWhile =
     (begin: Step<SentinelGroup>, end: Step<SentinelGroup>): Step<SentinelGroup> =>
     async (shard) => {

@@ -276,18 +276,22 @@ const ROWS: Record<string, (port: number) => Row | Promise<Row>> = {
 const start = (clients: readonly string[], settings: Settings) =>
   project.start([process.execPath, project.path('clients.cjs'), ...clients], settings).outcome;
 
-it.each(Object.entries(ROWS))('one paste suffices for %s', { timeout: 120_000 }, async (_, rowAt) => {
-  const { clients, advice, pasted, paste = fieldOf, code = 1, ...settings } = await rowAt(await freePort());
-  const first = await start(clients, settings);
-  expect(first).toMatchObject({ code, stderr: expect.stringMatching(advice) });
-  const options = paste(advice.exec(first.stderr)?.[1] as string);
-  expect(options).toEqual(pasted);
-  const second = await start(clients, { ...settings, options });
-  expect(second).toMatchObject({ code: 0, stderr: expect.not.stringMatching(advice) });
-  expect(second.stderr).not.toMatch(/Warning|package\.json/);
-});
+it.each(Object.entries(ROWS))(
+  'the printed setting makes the suite pass for %s',
+  { timeout: 120_000 },
+  async (_, rowAt) => {
+    const { clients, advice, pasted, paste = fieldOf, code = 1, ...settings } = await rowAt(await freePort());
+    const first = await start(clients, settings);
+    expect(first).toMatchObject({ code, stderr: expect.stringMatching(advice) });
+    const options = paste(advice.exec(first.stderr)?.[1] as string);
+    expect(options).toEqual(pasted);
+    const second = await start(clients, { ...settings, options });
+    expect(second).toMatchObject({ code: 0, stderr: expect.not.stringMatching(advice) });
+    expect(second.stderr).not.toMatch(/Warning|package\.json/);
+  },
+);
 
-it('one paste suffices for the command that starts a Compose file', { timeout: 120_000 }, async () => {
+it('the printed command that starts a Compose file makes the suite pass', { timeout: 120_000 }, async () => {
   const port = await freePort();
   const clients = [`cluster@127.0.0.1:${port}`];
   const files = {
@@ -299,7 +303,7 @@ it('one paste suffices for the command that starts a Compose file', { timeout: 1
   expect(await start(clients, { files, flags })).toMatchObject({ code: 0 });
 });
 
-it('one paste suffices for the replicas of Compose nodes that no service joins', {
+it('the printed advice gives replicas to Compose nodes that no service joins into a cluster', {
   timeout: 120_000,
 }, async () => {
   const advice = /All 6 nodes of the cluster are masters, .* and the command: (.*)/;

@@ -115,7 +115,7 @@ const ROWS: readonly Row[] = [
     },
   },
   {
-    name: 'such a migration after a test that has left the same one open',
+    name: 'a migration that beforeAll has paused, after a test that has left the same one open',
     warning: undone('', 'slot 7 was being migrated'),
     mistake: `${inTest(PAUSED_MOVE)}
       describe('later', () => { beforeAll(async () => { ${PAUSED_MOVE} }); test('runs', () => {}); });`,
@@ -239,5 +239,6 @@ describe.each(ROWS)('$name', ({ warning, mistake, remedies, nearMisses }) => {
   for (const [name, source] of Object.entries(remedies))
     it(`gets no warning with ${name}`, () => expect(warningsOf(source)).toEqual([]));
   for (const [name, source] of Object.entries(nearMisses))
-    it(`is not confused with ${name}`, () => expect(warningsOf(source)).toEqual([]));
+    it(`gets no warning for the similar, correct case: ${name}`, () =>
+      expect(warningsOf(source)).toEqual([]));
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { failure, startStill } from '../kit/testkit/testkit.js';
 
-it('waits for conditions about a removed node', async () => {
+it('waitFor() accepts conditions about a removed node', async () => {
   const cluster = await startStill({ masters: 1 });
   const node = cluster.replicas[0]!;
   await cluster.removeNode(node);
@@ -11,7 +11,7 @@ it('waits for conditions about a removed node', async () => {
   expect(() => cluster.isolate(node)).toThrow('was removed');
 });
 
-it('takes null for an omitted argument', async () => {
+it('methods accept null in place of an omitted argument', async () => {
   const cluster = await startStill({ masters: 1 });
   expect(await cluster.waitFor({ slot: 0, not: null as never })).toBe(0);
   expect(cluster.inFlight(null as never)).toHaveLength(cluster.inFlight().length);
@@ -19,7 +19,7 @@ it('takes null for an omitted argument', async () => {
   expect(partition.description).toContain('from the others (bus)');
 });
 
-it('matches no message with an empty array of types or scopes', async () => {
+it('a message filter with an empty array of types or scopes matches nothing', async () => {
   const cluster = await startStill({ masters: 1 });
   const faults = [cluster.holdMessages({ type: [] }), cluster.holdMessages({ scope: [] })];
   await cluster.advance('3s');

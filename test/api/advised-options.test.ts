@@ -8,7 +8,7 @@ const messageOf = (call: Promise<unknown>) =>
     ({ message }: Error) => message,
   );
 
-it('advises the option of a method, and the call then passes', async () => {
+it("the error for a bare value names the method's option for it, and the call passes with that option", async () => {
   await using server = await startServer({ clock: 'manual' });
   expect(await messageOf(server.setData({ cart: 'book' }, '30m' as never))).toBe(
     "setData(): takes an options object, got '30m'; write { ttl: '30m' }",
@@ -17,7 +17,7 @@ it('advises the option of a method, and the call then passes', async () => {
   expect(await server.primary.command('TTL', 'cart')).toBe(1800);
 });
 
-it('advises no option of a method that would refuse the value', async () => {
+it('the error for a bare value names no option that would refuse the value', async () => {
   await using server = await startServer({ clock: 'manual' });
   expect(await messageOf(server.setData({ cart: 'book' }, 'book' as never))).toBe(
     "setData(): takes an options object, got 'book'",
@@ -28,7 +28,7 @@ it('advises no option of a method that would refuse the value', async () => {
 });
 
 it.each(['book', '30m', 5])(
-  'names the first argument of setData() if it gets a key and %j',
+  'the error of setData() names its first argument if it gets a key and %j',
   async (value) => {
     await using server = await startServer({ clock: 'manual' });
     expect(await messageOf(server.setData('cart' as never, value as never))).toBe(
@@ -42,15 +42,18 @@ it.each(['book', '30m', 5])(
 it.each([
   ['startServer()', startServer],
   ['startSentinel()', startSentinel],
-])('advises replicas for a number in %s, but not for a release', async (call, start) => {
-  expect(await messageOf(start('7.2' as never))).toBe(`${call}: takes an options object, got '7.2'`);
-  expect(await messageOf(start(1 as never))).toBe(
-    `${call}: takes an options object, got 1; write { replicas: 1 }`,
-  );
-  await using started = await start({ replicas: 1 });
-  expect(started.replicas).toHaveLength(1);
-});
+])(
+  'the error for a number in %s suggests the option replicas, unless the number is a Redis version',
+  async (call, start) => {
+    expect(await messageOf(start('7.2' as never))).toBe(`${call}: takes an options object, got '7.2'`);
+    expect(await messageOf(start(1 as never))).toBe(
+      `${call}: takes an options object, got 1; write { replicas: 1 }`,
+    );
+    await using started = await start({ replicas: 1 });
+    expect(started.replicas).toHaveLength(1);
+  },
+);
 
-it('advises no option for a release in place of the options of startCluster()', async () => {
+it('the error for a Redis version in place of the options of startCluster() suggests no option', async () => {
   expect(await messageOf(startCluster(3, 1, '7.2' as never))).toMatch(/got '7\.2'\.?$/);
 });

@@ -56,7 +56,7 @@ type Returned<Member> = Awaited<Member extends Callable ? ReturnType<Member> : M
 type Result<Method> = Method extends { result: () => infer S extends Schema }
   ? v.InferInput<S>
   : ReturnType<() => void>;
-/** Other processes get these in another form. every-option.slow.test.ts checks that form. */
+/** Remote handles get these methods in another form, which every-option.slow.test.ts checks. */
 type Converted = 'inFlight' | 'held' | 'step' | 'continue' | 'continueTo' | 'abort';
 
 type Mismatch<Name extends string, Member, Method> =
@@ -161,6 +161,6 @@ it('every declared method has a doc comment on its handle', () => {
   expect(undocumented).toEqual([]);
 });
 
-it('the table of what works where is current (npm run methods:generate)', () => {
+it("the manual's table of supported methods is up to date (npm run methods:generate)", () => {
   expect(readFileSync(PAGE, 'utf8').replaceAll('\r\n', '\n')).toBe(methodsPage());
 });

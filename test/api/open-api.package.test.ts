@@ -17,13 +17,16 @@ export const wrong: string = nodes[0].port;
 export const body: operations['migrateSlot']['requestBody']['content']['application/json'] = { key: { $bytes: '' }, to: 7000, how: 'atomic' };
 `;
 
-it('openapi-typescript compiles nodes[0].port', { ...needs(registry()), timeout: 240_000 }, () => {
+it('the types that openapi-typescript generates let nodes[0].port compile', {
+  ...needs(registry()),
+  timeout: 240_000,
+}, () => {
   const cwd = mkdtempSync(join(tmpdir(), 'open-api-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   writeFileSync(join(cwd, 'package.json'), '{}');
   writeFileSync(join(cwd, 'api.json'), JSON.stringify(openApi('1.0.0')));
   writeFileSync(join(cwd, 'use.ts'), USE);
-  // It needs the API of TypeScript 5, so it cannot be a dependency of this project.
+  // openapi-typescript needs the API of TypeScript 5, so it cannot be a dependency of this project.
   execSync('npm install --no-audit --no-fund openapi-typescript@7 typescript@5.4', {
     cwd,
     env: envForRegistry(),

@@ -7,7 +7,7 @@ import { connectCluster, shareCluster, startCluster } from '../../src/index.js';
 import { engineOf } from '../../src/kit/backends/process/engine.js';
 import { planRuns } from '../../src/kit/simulation/simulation-options.js';
 
-it('a range of seeds may have other fields', () => {
+it('simulate() accepts a range of seeds with additional fields', () => {
   const seeds = { from: 7, count: 2, label: 'nightly' };
   expect(planRuns({ seeds })).toEqual(planRuns({ seeds: [7, 8] }));
 });
@@ -32,7 +32,7 @@ it('an accepted hazard may be an entry of clusterHazards(), or have no command',
     expect(unaccepted('call()', [rule])(hazard)).toBe(false);
 });
 
-it('a connection may be given a number as its name', async () => {
+it('connectCluster() accepts a number as the option name', async () => {
   await using cluster = await startCluster(1, 0);
   const { address } = await shareCluster(cluster);
   await using remote = await connectCluster(address, { name: 3 as never });

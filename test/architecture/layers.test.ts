@@ -29,11 +29,11 @@ it.each([
   ['src/kit/testkit/a.ts', `export * from '../backends/process/any.js';`],
   ['src/cli/a.ts', `await import('../run/any.js');`],
   ['src/unknown/a.ts', ''],
-])('%s may not contain: %s', (path, code) => {
+])('the layer rules refuse that %s contains: %s', (path, code) => {
   expect(forbiddenImports(path, code)).toHaveLength(1);
 });
 
-it('does not take a command group for the layer of the same name', () => {
+it('the layer rules do not mistake a folder of commands for the layer of the same name', () => {
   expect(forbiddenImports('src/server/commands/string/a.ts', `export * from '../scripting/any.js';`)).toEqual(
     [],
   );

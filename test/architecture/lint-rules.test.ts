@@ -1,4 +1,4 @@
-/** The rules of src/README.md are lint rules. Each is shown here to bite: a file that breaks it must fail the lint. */
+/** The rules of src/README.md are lint rules. For each, a file that breaks it must fail the lint. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -143,7 +143,7 @@ afterAll(() => {
 });
 
 describe('the source', () => {
-  it('hides no import in a type', () => {
+  it('may not use import() inside a type', () => {
     expect(rulesBrokenBy(typeQuery)).toContain(pluginRule);
   });
 
@@ -153,7 +153,7 @@ describe('the source', () => {
   });
 });
 
-describe('the core is pure', () => {
+describe('the lint rules that keep IO, real time and randomness out of the core', () => {
   it.each(inPure)('rejects $code in the core', (file) => {
     expect(rulesBrokenBy(file)).toContain(file.breaks);
   });

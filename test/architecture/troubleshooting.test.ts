@@ -7,7 +7,7 @@ const root = resolve(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const page = read('docs/troubleshooting.md');
 
-/** In a heading, it stands for a part of the message that varies. */
+/** In a heading, this character stands for a part of the message that varies. */
 const GAP = '…';
 
 it('every message that is a heading of the troubleshooting page occurs in the source', () => {

@@ -17,7 +17,7 @@ interface Started {
   readonly control: string;
 }
 
-/** Where running clusters are listed: of each test by itself. */
+/** Gives each test its own folder in which running clusters are listed. */
 function ownList(): { readonly TMPDIR: string; readonly REDIS_TEST_CLUSTER_CONTROL: string } {
   const folder = mkdtempSync(join(tmpdir(), 'command-line-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
@@ -127,7 +127,7 @@ describe('redis-test-cluster start', () => {
     expect(await isListening(seeds[0]?.port as number)).toBe(false);
   });
 
-  it('--background returns when the cluster is ready, and stop ends it', async () => {
+  it('--background returns when the cluster is ready, and the subcommand stop ends the cluster', async () => {
     const env = ownList();
     const { code, stdout } = await runProgram(['start', '1', '0', '--background', '--json'], env);
     const { seeds, control } = JSON.parse(stdout) as Started;
@@ -181,7 +181,7 @@ describe('redis-test-cluster start', () => {
     [['start', '--prot', '7000'], 'did you mean --port?'],
     [['start', '3', '--masters', '5'], 'the number of masters is given twice: 3, and --masters 5'],
     [['advance', '15s', '--at', 'nowhere'], 'a control address looks like http://127.0.0.1:41234/?token=...'],
-  ])('%j: suggests the correct usage', async (args, words) => {
+  ])('suggests the correct usage for the arguments %j', async (args, words) => {
     const { code, stderr } = await runProgram(args, ownList());
     expect(stderr).toContain(words);
     expect(code).toBe(1);
@@ -192,7 +192,7 @@ describe('redis-test-cluster start', () => {
     [['strat', '3', '1'], 'did you mean start?'],
     [['--masters', '3'], 'the subcommand comes first, as in: redis-test-cluster start 3 1'],
     [['nonsense'], "there is no 'nonsense'"],
-  ])('%j: wrong usage exits with 2', async (args, words) => {
+  ])('exits with 2 for the wrong arguments %j', async (args, words) => {
     expect(await runProgram(args, ownList())).toMatchObject({
       code: 2,
       stderr: expect.stringContaining(words),
@@ -204,7 +204,7 @@ describe('redis-test-cluster start', () => {
     expect((JSON.parse(await firstLine(child)) as Started).nodes).toHaveLength(2);
   });
 
-  it('--version alone is the version of the program', async () => {
+  it('--version without a value prints the version of the program', async () => {
     const { code, stdout } = await runProgram(['--version']);
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^\S+\n$/)]);
   });

@@ -81,7 +81,7 @@ it('--layout names a missing file, and the line of a damaged one', async () => {
   expect(await start()).toContain("line 3 of layout is damaged: '0-' is no slot");
 });
 
-it('start leaves no client of its own on the node whose table it prints', async () => {
+it('start leaves no connection of its own open on the node whose table it prints', async () => {
   const line = await firstLine(startProgram(['start', '1', '0'], env));
   const socket = await openSocket(Number(/127\.0\.0\.1:(\d+)/.exec(line)?.[1]));
   socket.write('INFO clients\r\nCLIENT LIST\r\nQUIT\r\n');
@@ -90,13 +90,15 @@ it('start leaves no client of its own on the node whose table it prints', async 
   expect(replies.match(/ cmd=\S+/g)).toEqual([' cmd=client|list']);
 });
 
-it('has help without a running cluster', async () => {
+it('a subcommand prints its --help without a running cluster', async () => {
   expect((await runProgram(['add-node', '--help'], env)).stdout).toMatch(
     /--replica-of .*The master to replicate/,
   );
 });
 
-it('sends and prints bytes, follows redirects, and restores a file', { timeout: 90_000 }, async () => {
+it('subcommands send and print binary values, follow redirects, and restore a snapshot file', {
+  timeout: 90_000,
+}, async () => {
   const { ask, nodes } = await started('2', '0', '--clock', 'manual');
   const [bytes, file, other] = [Buffer.of(0, 255, 10), join(folder, 'saved.json'), nodes[0].name];
   ask(['command', other, 'SET', 'a', '--stdin', '--follow'], bytes);
@@ -109,7 +111,7 @@ it('sends and prints bytes, follows redirects, and restores a file', { timeout: 
   expect(JSON.parse(String(ask(['keys', '{a}*'])))).toEqual(['{a}cart']);
 });
 
-it('fails a Sentinel group over', async () => {
+it('triggers a failover of a Sentinel group', async () => {
   const { ask, nodes } = await started(
     '--sentinel',
     '--down-after',
@@ -153,7 +155,7 @@ it('tells the command of --exec where the Sentinels are', async () => {
   expect(stdout).toMatch(/^orders (127\.0\.0\.1:\d+,127\.0\.0\.1:\d+) \1\n$/);
 });
 
-it('fails a standalone server over', async () => {
+it('triggers a failover of a standalone server', async () => {
   const { ask, nodes } = await started('--standalone', '--replicas', '2');
   expect(JSON.parse(String(ask(['failover', nodes[2].name]))).promoted).toBe(nodes[2].name);
 });

@@ -37,7 +37,7 @@ export async function outcomeOf(child: ChildProcess): Promise<Outcome> {
   return { code, ...printed };
 }
 
-/** The first line that it prints; what comes later is let through. */
+/** Resolves with the first line that the child prints. Later output is let through. */
 export function firstLine(child: ChildProcess): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';

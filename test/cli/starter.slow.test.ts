@@ -7,7 +7,7 @@ import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { firstLine, runProgram } from './program.js';
 
 const RUN = "child_process.spawn(process.execPath, process.argv.slice(1), { stdio: 'inherit' })";
-/** As npx appears to its child: by its title and a variable. */
+/** Imitates how npx appears to its child: by its process title and an environment variable. */
 const NPX = `process.title = 'npm exec redis-test-cluster'; process.env.npm_command = 'exec'; ${RUN}`;
 
 async function startAndKillStarter(...args: string[]) {
@@ -19,7 +19,7 @@ async function startAndKillStarter(...args: string[]) {
   return { closed, pid: Number(String(pid)), port: Number(/127\.0\.0\.1:(\d+)/.exec(line)?.[1]) };
 }
 
-it('a plain start outlives its starter; with --json it does not, even through npx', async () => {
+it('a plain start keeps running after its parent is killed, and start --json exits, even through npx', async () => {
   const start = [COMMAND_LINE, 'start', '1', '0'];
   const plain = await startAndKillStarter(...start);
   onTestFinished(() => void process.kill(plain.pid));

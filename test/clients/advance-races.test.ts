@@ -1,10 +1,13 @@
-/** What is on its way when time is advanced: commands sent without waiting are served before time moves, reactions at their moment. */
+/**
+ * Work in flight during advance(): commands sent without await run before time moves, and reactions run at their own
+ * virtual time.
+ */
 import { Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, keyForNode, keyForSlot, keysForNode, startCluster } from '../../src/index.js';
 
-describe.each(['flowing', 'manual'] as const)('on a clock that is %s', (clock) => {
+describe.each(['flowing', 'manual'] as const)('advance() with commands in flight, on a %s clock', (clock) => {
   let cluster: Cluster;
   let redis: IoRedis;
 
@@ -84,13 +87,13 @@ describe.each(['flowing', 'manual'] as const)('on a clock that is %s', (clock) =
     const node = redis.nodes('master').find(({ options }) => options.port === master!.port)!;
     await redis.set(keyForNode(master!), 'value');
     const startMs = await timeOf(node);
-    // It has one replica only, so this takes the whole 5 s.
+    // The node has only one replica, so this WAIT takes the whole 5 s.
     const reaction = node.wait(2, 5000).then(async (count) => [count, await timeOf(node)] as const);
     await cluster.advance('10m');
     const [count, atMs] = await reaction;
     expect(count).toBe(1);
     expect(atMs - startMs).toBeGreaterThanOrEqual(5000);
-    // Not at the end of the advance; a clock that flows adds what a busy machine takes.
+    // The reaction does not wait for the end of advance(). The bound is loose because a flowing clock adds real time.
     expect(atMs - startMs).toBeLessThan(300_000);
     expect((await timeOf(node)) - startMs).toBeGreaterThanOrEqual(600_000);
   });

@@ -1,7 +1,7 @@
 /**
- * BullMQ 6 as it is, on a cluster over real sockets: every step of a job is a script with cjson and cmsgpack. BullMQ
- * takes the time from Date.now() and hands it to its scripts, so Date.now() is the time of the cluster here: then
- * `advance` is all that delays, repetitions, rate limits and locks need.
+ * Unmodified BullMQ 6 on a cluster over real sockets. Every step of a job is a script that uses cjson and cmsgpack.
+ * BullMQ passes Date.now() to its scripts, so Date.now() returns the cluster's time here. As a result, `advance` alone
+ * drives delays, repetitions, rate limits and locks.
  */
 import {
   FlowProducer,
@@ -56,7 +56,7 @@ async function startWorker(
   options: Partial<WorkerOptions> = {},
 ): Promise<Worker> {
   const worker = new Worker(name, process, { connection: connect(), prefix: PREFIX, ...options });
-  // A worker that is closed in the middle of its work complains.
+  // A worker emits an error if it is closed in the middle of a job.
   worker.on('error', () => undefined);
   onTestFinished(() => worker.close(true));
   await worker.waitUntilReady();
@@ -129,7 +129,7 @@ describe('BullMQ', () => {
     expect(names).toEqual(['first', 'second', 'third', 'last']);
   });
 
-  it('runs delayed jobs when the time of the cluster has come', SLOW, async () => {
+  it('runs delayed jobs when they are due in virtual time', SLOW, async () => {
     const queue = openQueue('delayed');
     const { names, seconds } = await startRecorder('delayed');
     await queue.add('in ten minutes', {}, { delay: 600_000 });
@@ -155,7 +155,7 @@ describe('BullMQ', () => {
     let failed = finished(worker, 'failed');
     await queue.add('job', {}, { attempts: 3, backoff: { type: 'exponential', delay: 60_000 } });
     for (const [attempt, backoffMs] of [60_000, 120_000].entries()) {
-      // Before that the job does not wait yet, and its backoff would begin after the time that is skipped.
+      // Until it has failed, the job is not delayed yet, and its backoff would begin after the skipped time.
       await failed;
       failed = finished(worker, 'failed');
       await cluster.advance(backoffMs - 30_000);
@@ -222,7 +222,7 @@ describe('BullMQ', () => {
     expect(names).toHaveLength(count);
   });
 
-  it('gives a job whose worker died to another one', SLOW, async () => {
+  it('gives the job of a dead worker to another worker', SLOW, async () => {
     const queue = openQueue('stalled');
     const taken = new Promise<void>((resolve) => {
       void startWorker(
@@ -244,7 +244,7 @@ describe('BullMQ', () => {
     expect((await completed).returnvalue).toBe('saved');
   });
 
-  it('goes on after a failover', SLOW, async () => {
+  it('keeps processing jobs after a failover', SLOW, async () => {
     const queue = openQueue('failover');
     const { names } = await startRecorder('failover');
     await queue.add('before', {});

@@ -1,6 +1,6 @@
 /**
- * Fake timers in the process of the cluster: its nodes go on, for they took the real timers when the library was loaded.
- * Clients live on whatever timers the test leaves them, so the documented recipe fakes only what it needs.
+ * Fake timers in the cluster's process. The nodes keep running, because they captured the real timers when the library
+ * was loaded. Clients use whatever timers the test leaves them, so the documented recipe fakes only what it needs.
  */
 import { once } from 'node:events';
 import { Cluster as IoRedis, Redis } from 'ioredis';
@@ -11,7 +11,7 @@ import { warn } from '../../src/runtime/warning.js';
 import { releasePort, reservePort } from '../../src/server/io/reserved-port.js';
 import { repairerOf } from '../../src/session/repair.js';
 
-/** What the README tells to fake when clients are to work without further ado. */
+/** The timers that the README says to fake, so that clients work without further setup. */
 const RECIPE = {
   toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'],
 } satisfies NonNullable<Parameters<typeof vi.useFakeTimers>[0]>;
@@ -32,7 +32,7 @@ function connectIoRedis(cluster: Cluster): IoRedis {
   return redis;
 }
 
-describe('with the timers of the recipe faked', () => {
+describe('with only the documented timers faked', () => {
   beforeEach(() => {
     vi.useFakeTimers(RECIPE);
   });
@@ -63,7 +63,7 @@ describe('with the timers of the recipe faked', () => {
     expect(await redis.mGet(keys)).toEqual(keys.map(() => null));
   });
 
-  it("a client's own delay before it tries again is up to the test", async () => {
+  it("a client's retry delay ends only when the test advances the fake timers", async () => {
     const cluster = await start();
     const redis = connectIoRedis(cluster);
     const [victim] = cluster.masters;
@@ -107,10 +107,10 @@ describe('with everything faked that vitest fakes by default', () => {
     expect(await replica!.command('SET', keyForNode(replica!), 'value')).toBe('OK');
   });
 
-  it('the time of the cluster flows on with real time', async () => {
+  it("the cluster's clock keeps moving with real time", async () => {
     const cluster = await start();
     const before = cluster.now();
-    // No replica has it twice, so the node answers when the 20 ms are over: by a timer of its own.
+    // There is no second replica, so the node answers after 20 ms, by a timer of its own.
     await cluster.masters[0]!.command('WAIT', 2, 20);
     expect(cluster.now() - before).toBeGreaterThanOrEqual(20);
   });
@@ -126,25 +126,28 @@ describe('with everything faked that vitest fakes by default', () => {
     expect(await redis.get('key')).toBe('value');
   });
 
-  it.each(['before', 'after'])('a warning says why node-redis hangs that connects %s that', async (order) => {
-    vi.useRealTimers();
-    vi.resetModules();
-    const { startCluster: startAnew } = await import('../../src/index.js');
-    const cluster = await startAnew(3, 0);
-    onTestFinished(() => cluster.stop());
-    const redis = createCluster({ rootNodes: cluster.rootNodes });
-    onTestFinished(() => redis.destroy());
-    redis.on('error', () => undefined);
-    const warned = once(process, 'warning') as Promise<[Error]>;
-    if (order === 'before') await redis.connect();
-    vi.useFakeTimers();
-    const hanging = order === 'before' ? redis.get('key') : redis.connect();
-    hanging.catch(() => undefined);
-    expect((await warned)[0].message).toContain('setImmediate is faked. node-redis needs it to send');
-    expect((await warned)[0].message).toContain("vi.useFakeTimers({ toFake: ['setTimeout'");
-  });
+  it.each(['before', 'after'])(
+    'a warning explains why node-redis hangs when it connects %s the timers are faked',
+    async (order) => {
+      vi.useRealTimers();
+      vi.resetModules();
+      const { startCluster: startAnew } = await import('../../src/index.js');
+      const cluster = await startAnew(3, 0);
+      onTestFinished(() => cluster.stop());
+      const redis = createCluster({ rootNodes: cluster.rootNodes });
+      onTestFinished(() => redis.destroy());
+      redis.on('error', () => undefined);
+      const warned = once(process, 'warning') as Promise<[Error]>;
+      if (order === 'before') await redis.connect();
+      vi.useFakeTimers();
+      const hanging = order === 'before' ? redis.get('key') : redis.connect();
+      hanging.catch(() => undefined);
+      expect((await warned)[0].message).toContain('setImmediate is faked. node-redis needs it to send');
+      expect((await warned)[0].message).toContain("vi.useFakeTimers({ toFake: ['setTimeout'");
+    },
+  );
 
-  it('the cluster puts no timer of its own among the faked ones', async () => {
+  it('the cluster schedules none of its own timers on the fake timers', async () => {
     const cluster = await start();
     await cluster.advance('1m');
     expect(await cluster.masters[0]!.command('PING')).toBe('PONG');
@@ -213,7 +216,7 @@ describe('with process.nextTick faked', () => {
     await expect(releasePort(reserved)).resolves.toBeUndefined();
   });
 
-  it('the note on a timeout says what not to fake once a callback waits, which a spy does not cause', async () => {
+  it("a timeout's note says not to fake nextTick once a callback is stuck, but not if nextTick is only spied on", async () => {
     await using server = await startServer();
     const note = () => server.parts.calls.describe();
     vi.useFakeTimers({ toFake: ['nextTick'] });
@@ -226,7 +229,7 @@ describe('with process.nextTick faked', () => {
     expect(note()).not.toContain('nextTick');
   });
 
-  it('a warning still arrives', async () => {
+  it('a process warning is still emitted', async () => {
     const listeners = process.listeners('warning');
     process.removeAllListeners('warning');
     onTestFinished(() => {
@@ -238,7 +241,7 @@ describe('with process.nextTick faked', () => {
     expect(await warned).toMatchObject([{ name: 'RedisTestClusterWarning', message: 'The test is slow.' }]);
   });
 
-  it('startCluster() refuses, and says what not to fake', async () => {
+  it('startCluster() rejects, and says not to fake nextTick', async () => {
     vi.useFakeTimers({ toFake: ['nextTick'] });
     await expect(startCluster()).rejects.toMatchObject({
       code: 'FAKED_TIMERS',

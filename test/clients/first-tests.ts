@@ -118,7 +118,7 @@ export function describeFirstTests(engine: string): void {
       for (const key of spread) expect(await redis.get(key)).toBe('value');
     });
 
-    it('works in a plain test after that', async () => {
+    it('starts the next test without the keys of the scale-out test', async () => {
       for (const key of spread) expect(await redis.get(key)).toBeNull();
     });
 

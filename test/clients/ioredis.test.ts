@@ -1,4 +1,4 @@
-/** ioredis 6 as it is, against a test cluster over real sockets. */
+/** Unmodified ioredis 6 against a test cluster over real sockets. */
 import { type ClusterOptions, Cluster as IoRedis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
@@ -14,7 +14,7 @@ import { SLOW } from '../support/slow.js';
 import { callCount, connectionCount, errorCount, SOON } from './node-counters.js';
 import { moveEmptySlot, otherMaster, startSlotMigration } from './slot-moves.js';
 
-/** A client that is gone after the test. */
+/** Connects a client that is closed when the test ends. */
 function connect(cluster: Cluster, protocol: 2 | 3, options: ClusterOptions = {}): IoRedis {
   const redis = new IoRedis(cluster.seeds, { ...options, redisOptions: { protocol } });
   onTestFinished(() => redis.disconnect());
@@ -62,7 +62,7 @@ describe.each([2, 3] as const)('ioredis with RESP%i', (protocol) => {
     expect(ports('slave')).toEqual(cluster.replicas.map(({ port }) => port));
   });
 
-  it('gives maps, integers and nulls the shapes that it documents', async () => {
+  it('returns maps, integers and nulls in the shapes that ioredis documents', async () => {
     const redis = connect(cluster, protocol);
     expect(await redis.hset('hash', { field: 'value', other: '2' })).toBe(2);
     expect(await redis.hgetall('hash')).toEqual({ field: 'value', other: '2' });
@@ -110,7 +110,7 @@ describe.each([2, 3] as const)('ioredis with RESP%i', (protocol) => {
     );
   });
 
-  it('puts commands of one tick together by auto pipelining', async () => {
+  it('batches the commands of one tick with auto pipelining', async () => {
     const redis = connect(cluster, protocol, { enableAutoPipelining: true });
     await redis.get('key');
     const keys = cluster.masters.flatMap((master) => keysForNode(master, 5));
@@ -348,7 +348,7 @@ describe('ioredis', () => {
     expect(await redis.incr(key)).toBe(2);
   });
 
-  it('comes back to a master that was restarted', async () => {
+  it('reconnects to a master that was restarted', async () => {
     await using cluster = await startCluster(3, 0);
     const redis = connect(cluster, 3);
     const [master] = cluster.masters;
@@ -356,12 +356,12 @@ describe('ioredis', () => {
     await redis.set(key, 'value');
     await master!.restart();
     await cluster.waitFor('ok', { what: 'the master to be back' });
-    // Without a replica its memory was all that held the value.
+    // The master has no replica, so the value was only in its memory.
     expect(await redis.get(key)).toBe(null);
     expect(await redis.set(key, 'again')).toBe('OK');
   });
 
-  it('waits for a node that does not answer, until it does', async () => {
+  it('waits for an unresponsive node until it answers again', async () => {
     vi.spyOn(process, 'emitWarning').mockReturnValue();
     await using cluster = await startCluster(3, 0);
     const redis = connect(cluster, 3);
@@ -382,7 +382,7 @@ describe('ioredis', () => {
   it('retries on CLUSTERDOWN until the cluster is up', async () => {
     vi.spyOn(process, 'emitWarning').mockReturnValue();
     await using cluster = await startCluster(3, 0);
-    // The retries run in real time, and have to outlast the waits below on a late loopback too.
+    // The retries run in real time. They must outlast the waits below, also on systems that deliver loopback data late.
     const redis = connect(cluster, 3, { maxRedirections: 2000, retryDelayOnClusterDown: 5 });
     const [victim, survivor] = cluster.masters;
     const key = keyForNode(survivor!);

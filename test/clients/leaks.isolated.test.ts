@@ -1,4 +1,4 @@
-/** What a cluster leaves behind (nothing), with clients or without, stopped or forgotten, alone or beside others. */
+/** A cluster leaves nothing open: with or without clients, stopped or forgotten, alone or beside other clusters. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -19,7 +19,7 @@ import { SLOW } from '../support/slow.js';
 import { connectionCount } from './node-counters.js';
 import { watchOpenResources } from './open-resources.js';
 
-/** The code of the system's error when nobody listens; undefined when somebody does. */
+/** Returns the system's error code if the port refuses a connection, and undefined if it accepts one. */
 function refusal(port: number): Promise<string | undefined> {
   return new Promise((done) => {
     const socket = connect(port, '127.0.0.1');
@@ -31,7 +31,7 @@ function refusal(port: number): Promise<string | undefined> {
   });
 }
 
-/** A plain socket to a node, connected, with its end as a promise. */
+/** Opens a plain socket to a node, and returns it with a promise that resolves when it closes. */
 async function openSocket(port: number): Promise<{ socket: Socket; closed: Promise<boolean> }> {
   const socket = connect(port, '127.0.0.1');
   onTestFinished(() => {
@@ -49,11 +49,11 @@ async function openSocket(port: number): Promise<{ socket: Socket; closed: Promi
 
 describe('a cluster that was stopped', () => {
   it('leaves no listener, socket or timer, whatever had happened in it', async () => {
-    // Whatever the runtime sets up once for all is set up before the count.
+    // A first start lets the runtime create its one-time resources before counting begins.
     await (await startCluster(1, 0)).stop();
     using open = watchOpenResources();
     const cluster = await startCluster(3, 1);
-    // Two for each node, and the guard of the ports.
+    // Each node has two listeners, and one more reserves the range of ports.
     expect(open.count()).toMatchObject({ TCPSERVERWRAP: 13 });
     const redis = new IoRedis(cluster.seeds);
     await redis.set('key', 'value', 'EX', 100);
@@ -90,12 +90,12 @@ describe('a cluster that was stopped', () => {
     await visit('manual');
     using open = watchOpenResources();
     for (let index = 0; index < 5; index++) await visit(index % 2 === 0 ? 'flowing' : 'manual');
-    // node-redis lets the time limits of its commands run out: AbortSignal.timeout().
+    // node-redis does not cancel the AbortSignal.timeout() timers of its commands.
     const { Timeout: _, ...left } = await open.countAtEnd();
     expect(left).toEqual({});
   });
 
-  it('leaves nothing behind when every link of the bus was a socket', async () => {
+  it('leaves nothing open if its bus ran over TCP', async () => {
     await (await startCluster({ masters: 1, replicas: 0, bus: 'tcp' })).stop();
     using open = watchOpenResources();
     const cluster = await startCluster({ masters: 3, replicas: 0, bus: 'tcp' });
@@ -104,7 +104,7 @@ describe('a cluster that was stopped', () => {
     expect(await open.countAtEnd()).toEqual({});
   });
 
-  it('had no port that keeps a process alive, not even while it ran', async () => {
+  it('has no listener that keeps the process alive, neither before nor after stop()', async () => {
     const holding = () => process.getActiveResourcesInfo().filter((kind) => kind.startsWith('TCP'));
     const before = holding();
     const cluster = await startCluster(3, 1);
@@ -138,7 +138,7 @@ describe('a cluster that was stopped', () => {
     await Promise.all([idle.closed, waiting.closed, unread.closed]);
   });
 
-  it('can be stopped twice, and at the same time', async () => {
+  it('accepts repeated and concurrent stop() calls', async () => {
     const cluster = await startCluster(1, 0);
     await Promise.all([cluster.stop(), cluster.stop()]);
     await cluster.stop();
@@ -167,7 +167,7 @@ describe('a cluster that was stopped', () => {
     expect(await refusal(node!.busPort)).toBe('ECONNREFUSED');
   });
 
-  it('ends a wait and an advance that were under way', async () => {
+  it('ends pending waitFor() and advance() calls', async () => {
     const cluster = await startCluster(3, 1);
     const waiting = expect(cluster.waitFor(() => false)).rejects.toMatchObject({ code: 'STOPPED' });
     const advancing = expect(cluster.advance('1d')).rejects.toMatchObject({ code: 'STOPPED' });
@@ -233,7 +233,7 @@ describe('a process that forgets to stop its cluster', { ...SLOW, timeout: 60_00
     expect(await runScript(script)).toEqual({ exitCode: 0, output: 'PONG\n' });
   });
 
-  it('ends when its client has left', async () => {
+  it('exits once its client has disconnected', async () => {
     const script = `
       import { Cluster as IoRedis } from 'ioredis';
       const cluster = await startCluster(3, 1);
@@ -245,7 +245,7 @@ describe('a process that forgets to stop its cluster', { ...SLOW, timeout: 60_00
     expect(await runScript(script)).toEqual({ exitCode: 0, output: 'OK\n' });
   });
 
-  it('ends in the middle of a failover, with a node paused and the bus over TCP', async () => {
+  it('exits in the middle of a failover, with a node paused and the bus over TCP', async () => {
     const script = `
       const cluster = await startCluster({ masters: 3, replicas: 1, bus: 'tcp' });
       await cluster.masters[0].kill();

@@ -1,4 +1,4 @@
-/** What docs/managed-services.md and docs/hostnames.md say beside their code. test/package runs the code itself. */
+/** Checks the statements of docs/managed-services.md and docs/hostnames.md. test/package runs their code examples. */
 import { Cluster } from 'ioredis';
 import { createCluster } from 'redis';
 import { expect, it, onTestFinished } from 'vitest';
@@ -54,7 +54,7 @@ it('ioredis needs a new cluster client for a new token', async () => {
   expect(await renewed.get('cart')).toBe('book');
 });
 
-it.each([1, 2])('a takeover replaces a crashed master among %i', async (masters) => {
+it.each([1, 2])('a takeover replaces a crashed master in a cluster of %i masters', async (masters) => {
   await using cluster = await startCluster(masters, 1);
   const redis = ioredis(cluster);
   await redis.set('cart', 'book');
@@ -63,7 +63,7 @@ it.each([1, 2])('a takeover replaces a crashed master among %i', async (masters)
   expect(await redis.get('cart')).toBe('book');
 });
 
-it('an added node is announced as ? until it gets a name', async () => {
+it('an added node is announced as "?" until it gets a hostname', async () => {
   await using cluster = await startCluster(3, 0);
   async function giveName(node: TestNode, hostname: string) {
     cluster.pointHostname(hostname, node);

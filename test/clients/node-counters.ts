@@ -1,4 +1,4 @@
-/** What a node counted: proof of which node served a client, and of the redirects it was given. */
+/** A node's counters show which node served a client, and which redirects the client got. */
 import type { Cluster, TestNode } from '../../src/index.js';
 
 /** How often the node answered with this error, such as MOVED, since it started. */
@@ -18,5 +18,5 @@ export function connectionCount(cluster: Cluster): number {
   return cluster.nodes.reduce((count, node) => count + node.connectionCount, 0);
 }
 
-/** For what takes some turns of the event loop, on a busy machine too. */
+/** Polling options for a condition that takes a few turns of the event loop, even on a busy machine. */
 export const SOON = { interval: 1, timeout: 15_000 };

@@ -1,10 +1,10 @@
 /**
- * node-redis 6 as it is, against a test cluster over real sockets.
+ * Unmodified node-redis 6 against a test cluster over real sockets.
  *
- * What its defaults do when a master dies: commands for it wait in the client while that tries to connect again, fail
- * with a TimeoutError after 5 s of real time, and after another try past 5 s the client asks the other nodes who serves
- * the slots now. A program that wants to be back sooner sets `topologyRefreshOnReconnectionAttemptStrategy`; commands
- * that were waiting then fail at once with a DisconnectsClientError, so it also has to repeat them.
+ * With default options, commands for a dead master wait in the client while it tries to reconnect, and fail with a
+ * TimeoutError after 5 s of real time. After another attempt past 5 s, the client asks the other nodes for the slot
+ * map. A program that wants to recover sooner sets `topologyRefreshOnReconnectionAttemptStrategy`. Waiting commands
+ * then fail at once with a DisconnectsClientError, so the program also has to retry them.
  */
 import { createCluster, DisconnectsClientError, type RedisClusterOptions, TimeoutError } from 'redis';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -21,7 +21,7 @@ import { moveEmptySlot, otherMaster, startSlotMigration } from './slot-moves.js'
 
 type Options = Omit<RedisClusterOptions, 'rootNodes' | 'RESP' | 'modules' | 'functions' | 'scripts'>;
 
-/** A connected client that is gone after the test. */
+/** Connects a client that is closed when the test ends. */
 async function connect(cluster: Cluster, protocol: 2 | 3, options: Options = {}) {
   const redis = createCluster({ ...options, rootNodes: cluster.rootNodes, RESP: protocol });
   // Without listeners the loss of a node would end the process.
@@ -65,7 +65,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i', (protocol) => {
     expect(redis.replicas.map(({ port }) => port).sort()).toEqual(cluster.replicas.map(({ port }) => port));
   });
 
-  it('gives maps, integers and nulls the shapes that it documents', async () => {
+  it('returns maps, integers and nulls in the shapes that node-redis documents', async () => {
     const redis = await connect(cluster, protocol);
     expect(await redis.hSet('hash', { field: 'value', other: '2' })).toBe(2);
     expect({ ...(await redis.hGetAll('hash')) }).toEqual({ field: 'value', other: '2' });
@@ -144,7 +144,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i', (protocol) => {
     expect(await errorCount(source, 'ASK')).toBe(asksBefore + 2);
     await target.command('ASKING');
     expect(await target.command('GET', fresh)).toBe('new');
-    // It does not repeat what it is told to try again: that is left to the program.
+    // node-redis does not retry after TRYAGAIN, but leaves that to the program.
     await expect(redis.mGet([old, fresh])).rejects.toThrow(/^TRYAGAIN /);
     await source.command('DEL', old);
     await moveEmptySlot(cluster, 2000, target);
@@ -210,7 +210,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i', (protocol) => {
 });
 
 describe.each([2, 3] as const)('node-redis with RESP%i during a failover', (protocol) => {
-  /** Asks who serves the slots as soon as a node is lost, and tries often to get it back. */
+  /** With these options, the client refreshes its slot map as soon as it loses a node, and reconnects often. */
   const alert: Options = {
     topologyRefreshOnReconnectionAttemptStrategy: 1,
     defaults: { socket: { reconnectStrategy: 5 } },
@@ -278,7 +278,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i during a failover', (prot
 });
 
 describe('node-redis with nodes that behave as Redis 7.0', () => {
-  it('works without the handshake commands that they lack', async () => {
+  it('works although the nodes lack some of its handshake commands', async () => {
     await using cluster = await startCluster({ masters: 3, replicas: 1, version: '7.0' });
     const redis = await connect(cluster, 3, { useReplicas: true });
     const keys = cluster.masters.flatMap((master) => keysForNode(master, 5));
@@ -287,7 +287,7 @@ describe('node-redis with nodes that behave as Redis 7.0', () => {
   });
 });
 
-/** What a program has to do by itself: repeat a command that was waiting for a node that is gone. */
+/** A program has to retry by itself a command that was waiting for a dead node. */
 async function retried<T>(run: () => Promise<T>): Promise<T> {
   try {
     return await run();

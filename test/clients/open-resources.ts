@@ -1,13 +1,13 @@
 /** Counts what this thread has open, by kind: also timers and sockets that keep no process alive. */
 import { createHook } from 'node:async_hooks';
 
-/** Handles and timers; requests and promises come and go with them. */
+/** Only handles and timers are counted, because requests and promises come and go with them. */
 const KINDS = new Set(['Timeout', 'TCPWRAP', 'TCPSERVERWRAP', 'PIPEWRAP', 'PIPESERVERWRAP']);
 
 export interface OpenResources extends Disposable {
-  /** What was opened since and is still open, such as `{ TCPSERVERWRAP: 12 }`. */
+  /** Counts the resources that were opened since watching began and are still open, such as `{ TCPSERVERWRAP: 12 }`. */
   count(): Record<string, number>;
-  /** The same once nothing is open any more; closing takes some turns of the event loop. Gives up after many of them. */
+  /** As count(), but first waits until nothing is open, for a limited number of turns of the event loop. */
   countAtEnd(): Promise<Record<string, number>>;
 }
 

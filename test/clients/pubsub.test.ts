@@ -1,4 +1,4 @@
-/** Pub/sub by ioredis and node-redis as they are: subscriptions of the cluster, sharded ones, and what becomes of them. */
+/** Classic and sharded pub/sub with unmodified ioredis and node-redis, and what happens to their subscriptions. */
 import { once } from 'node:events';
 import { type ClusterOptions, Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-/** Publishes again and again until it is heard: a client may still be busy to subscribe elsewhere. */
+/** Publishes repeatedly until a message arrives, because a client may still be resubscribing on another node. */
 async function untilHeard(publish: () => Promise<unknown>, heard: Promise<unknown>): Promise<void> {
   let isHeard = false;
   const end = heard.then(() => {

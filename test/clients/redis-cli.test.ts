@@ -1,4 +1,4 @@
-/** redis-cli as it is: the client with -c, and the cluster manager behind --cluster. */
+/** Unmodified redis-cli, both as a cluster client (-c) and as the cluster manager (--cluster). */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -56,7 +56,7 @@ describeWithRedisCli('redis-cli', () => {
       expect(stdout).toBe(`MOVED 16383 ${owner.name}\n\n`);
     });
 
-    it('inserts masses of keys by --pipe', async () => {
+    it('inserts keys in bulk with --pipe', async () => {
       const keys = keysForNode(cluster.masters[0]!, 1000);
       const input = keys.map((key) => `*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n$1\r\nx\r\n`).join('');
       const { stdout } = await runRedisCli(['-p', port, '--pipe'], input);
@@ -101,7 +101,7 @@ describeWithRedisCli('redis-cli', () => {
       );
     });
 
-    it('has nothing to rebalance and nothing to fix', async () => {
+    it('finds nothing to do in --cluster rebalance and --cluster fix', async () => {
       const { stdout } = await runRedisCli(['--cluster', 'rebalance', address]);
       expect(stdout).toContain('*** No rebalancing needed! All nodes are within the 2.00% threshold.');
       const fixed = await runRedisCli(['--cluster', 'fix', address]);
@@ -252,7 +252,7 @@ describeWithRedisCli('redis-cli', () => {
       expect(check.stdout).toContain(ALL_IS_WELL);
     });
 
-    it('takes over the keys of a single node by --cluster import', async () => {
+    it('imports the keys of a standalone server with --cluster import', async () => {
       await using single = await startStandaloneNode(version);
       const client = await single.connect();
       const keys = Array.from({ length: 30 }, (_, index) => `key:${index}`);
@@ -285,7 +285,7 @@ describeWithRedisCli('redis-cli', () => {
       }
     });
 
-    it('gives a new master the functions of the others by --cluster add-node', async () => {
+    it("copies the cluster's function libraries to a new master in --cluster add-node", async () => {
       await using empty = await startCluster(4, 0, { version, formed: false });
       const [first, ...others] = empty.nodes.map(({ name }) => name) as [string, ...string[]];
       const further = others.pop() as string;

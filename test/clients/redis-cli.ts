@@ -16,7 +16,7 @@ export function describeWithRedisCli(name: string, suite: () => void): void {
 
 /** Runs redis-cli to its end, with `input` as its standard input. */
 export function runRedisCli(args: readonly (string | number)[], input = ''): Promise<CliResult> {
-  // A terminal that knows colours gets them, and then no line is what it seems.
+  // On a colour terminal, redis-cli adds escape codes that would break the comparison of lines.
   const env = { ...process.env, TERM: 'dumb' };
   const child = spawn(redisCli().path, args.map(String), { env });
   return new Promise((resolve, reject) => {

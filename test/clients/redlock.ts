@@ -1,4 +1,4 @@
-/** The package redlock; its type declarations lie where modern module resolution does not find them. */
+/** Loads the package redlock, whose type declarations modern module resolution cannot find. */
 import type { Cluster as IoRedis } from 'ioredis';
 
 interface Lock {
@@ -12,7 +12,7 @@ interface Redlock {
 
 type RedlockClass = new (clients: readonly unknown[], settings: object) => Redlock;
 
-/** A Redlock on one cluster, which tries once. */
+/** Creates a Redlock on one cluster, without retries. */
 export async function openRedlock(redis: IoRedis): Promise<Redlock> {
   // @ts-expect-error The package's exports do not name its declarations.
   const { default: Implementation } = (await import('redlock')) as { default: RedlockClass };

@@ -39,7 +39,7 @@ describe('a master that was replaced while it was paused', () => {
     expect(cluster.lostWrites()).toMatchObject([{ args: ['cart', 'late'], reason: 'stale-master' }]);
   });
 
-  it('does the same as a standalone primary', async () => {
+  it('acknowledges and loses a write on a standalone server too', async () => {
     await using server = await startServer({ replicas: 1, clock: 'manual' });
     const redis = new Redis(server.url);
     onTestFinished(() => redis.disconnect());
@@ -55,22 +55,25 @@ describe('a master that was replaced while it was paused', () => {
 });
 
 describe('a node with a client, right after resume()', () => {
-  it.each(['pause', 'reset', 'restart'] as const)('has handled its inputs before %s()', async (next) => {
-    await using server = await startServer({ clock: 'manual' });
-    const node = server.primary;
-    const redis = new Redis(server.url).on('error', () => undefined);
-    onTestFinished(() => redis.disconnect());
-    await redis.ping();
-    node.pause();
-    const written = node.command('SET', 'cart', 'book').catch(() => undefined);
-    await server.advance(1);
-    node.resume();
-    if (next === 'pause') node.pause();
-    else await (next === 'reset' ? server.reset() : node.restart({ data: 'kept' }));
-    await written;
-    await server.advance(1);
-    expect(node.state).toBe(next === 'pause' ? 'paused' : 'running');
-    node.resume();
-    expect(await node.command('GET', 'cart')).toBe(next === 'reset' ? null : 'book');
-  });
+  it.each(['pause', 'reset', 'restart'] as const)(
+    'has run the commands sent during the pause before %s() takes effect',
+    async (next) => {
+      await using server = await startServer({ clock: 'manual' });
+      const node = server.primary;
+      const redis = new Redis(server.url).on('error', () => undefined);
+      onTestFinished(() => redis.disconnect());
+      await redis.ping();
+      node.pause();
+      const written = node.command('SET', 'cart', 'book').catch(() => undefined);
+      await server.advance(1);
+      node.resume();
+      if (next === 'pause') node.pause();
+      else await (next === 'reset' ? server.reset() : node.restart({ data: 'kept' }));
+      await written;
+      await server.advance(1);
+      expect(node.state).toBe(next === 'pause' ? 'paused' : 'running');
+      node.resume();
+      expect(await node.command('GET', 'cart')).toBe(next === 'reset' ? null : 'book');
+    },
+  );
 });

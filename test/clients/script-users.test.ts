@@ -1,4 +1,4 @@
-/** Libraries that live on scripts of their own, on a cluster over real sockets: locks, rate limits, sessions. */
+/** Libraries that rely on their own Lua scripts (locks, rate limits, sessions), on a cluster over real sockets. */
 import { RedisStore } from 'connect-redis';
 import type { SessionData } from 'express-session';
 import { Cluster as IoRedis } from 'ioredis';

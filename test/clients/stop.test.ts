@@ -1,4 +1,4 @@
-/** What real clients know when stop() resolves. */
+/** When stop() resolves, real clients have already seen their connections close. */
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { expect, it, onTestFinished } from 'vitest';

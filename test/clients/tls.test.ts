@@ -13,7 +13,7 @@ import { startRealRedis } from '../support/real-redis.js';
 import { SLOW } from '../support/slow.js';
 import { describeWithRedisCli, runRedisCli } from './redis-cli.js';
 
-/** Files of a certificate, gone after the test. */
+/** Writes a certificate and its key to files that are removed when the test ends. */
 function filesOf({ cert, key }: { readonly cert: string; readonly key: string }): {
   readonly certFile: string;
   readonly keyFile: string;
@@ -92,7 +92,7 @@ describe('a cluster with TLS', () => {
     expect(shards).not.toContain('"port",');
   });
 
-  it('does not answer a client without TLS, and lives on', async () => {
+  it('does not answer a plaintext client, and keeps running', async () => {
     const plain = new Ioredis(cluster.seeds, { clusterRetryStrategy: () => null });
     plain.on('error', () => undefined);
     onTestFinished(() => plain.disconnect());
@@ -101,12 +101,12 @@ describe('a cluster with TLS', () => {
   });
 });
 
-it('forms over the bus ports with TLS', SLOW, async () => {
+it('forms when its bus ports use TLS', SLOW, async () => {
   const cluster = await startWithTls({ masters: 3, replicas: 1, bus: 'tcp', clock: 'manual' });
   expect(cluster.replicas).toHaveLength(3);
 });
 
-it('asks clients for certificates where tls-auth-clients says so', async () => {
+it('requires client certificates according to tls-auth-clients', async () => {
   const cluster = await startWithTls({ masters: 1, replicas: 0, config: { 'tls-auth-clients': 'yes' } });
   const { ca, cert, key } = cluster.tls!;
   const options = { clusterRetryStrategy: () => null };
@@ -119,7 +119,7 @@ it('asks clients for certificates where tls-auth-clients says so', async () => {
   known.disconnect();
 });
 
-it('uses certificates of the test where config names them', async () => {
+it('uses the certificate files that the config option names', async () => {
   const identity = createCertificate(['127.0.0.1', '::1', 'localhost'], Date.now());
   const { certFile, keyFile } = filesOf(identity);
   const cluster = await startWithTls({
@@ -132,7 +132,7 @@ it('uses certificates of the test where config names them', async () => {
   redis.disconnect();
 });
 
-it('says which file cannot be read', async () => {
+it('names the certificate file that it cannot read', async () => {
   const config = { 'tls-cert-file': '/nowhere/cert.pem' };
   await expect(startCluster({ tls: true, config })).rejects.toThrow(
     /startCluster\(\): config: .*\/nowhere\/cert\.pem/,
@@ -163,7 +163,7 @@ describeWithRedisCli('with the tools and servers of Redis', () => {
       config: { ...files, 'repl-diskless-sync-delay': 0, 'tls-auth-clients': 'yes' },
     });
     const [first] = cluster.masters;
-    const tlsPort = await freePort(); // and the one of the bus 10000 above
+    const tlsPort = await freePort(); // The bus port is 10000 higher.
     const directives = {
       ...files,
       'tls-port': String(tlsPort),
@@ -187,12 +187,12 @@ describeWithRedisCli('with the tools and servers of Redis', () => {
     await eventually(async () => {
       expect(String(await real.command('CLUSTER', 'INFO'))).toContain('cluster_state:ok');
     });
-    // Its keys by MIGRATE over TLS, as a master with one slot.
+    // The real server owns one slot, and receives its keys by MIGRATE over TLS.
     await real.command('CLUSTER', 'SETSLOT', 42, 'IMPORTING', first!.id);
     await first!.command('CLUSTER', 'SETSLOT', 42, 'MIGRATING', id);
     expect(await first!.command('MIGRATE', '127.0.0.1', tlsPort, key, 0, 5000)).toBe('OK');
     expect(await first!.command('EXISTS', key).catch(String)).toContain('ASK 42');
-    // And back, so that it can become a replica.
+    // The slot moves back, so that the real server can become a replica.
     await first!.command('CLUSTER', 'SETSLOT', 42, 'STABLE');
     expect(await real.command('MIGRATE', '127.0.0.1', first!.port, key, 0, 5000)).toBe('OK');
     await real.command('CLUSTER', 'SETSLOT', 42, 'STABLE');

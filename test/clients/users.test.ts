@@ -53,7 +53,7 @@ describe('users of a cluster', () => {
     );
   });
 
-  it('replicas log in with masteruser, and to the next master too', async () => {
+  it('replicas authenticate as masteruser, also to the new master after a failover', async () => {
     const [master, other] = cluster.masters;
     const [replica] = master!.replicas;
     expect(await replica!.command('INFO', 'replication')).toContain('master_link_status:up');
@@ -63,7 +63,7 @@ describe('users of a cluster', () => {
     await cluster.advance('5s');
     expect(await master!.command('INFO', 'replication')).toContain('role:slave');
     expect(await master!.command('INFO', 'replication')).toContain('master_link_status:up');
-    // Who holds the cluster has all rights.
+    // node.command() runs without a user, and so has all permissions.
     expect(await other!.command('ACL', 'WHOAMI')).toBeNull();
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Every command of the table with arguments that make some sense, or none, on keys of every type: whatever comes, the node
- * answers as the protocol allows, and no exception escapes from it.
+ * Runs every command with plausible or nonsensical arguments on keys of every type. The node must always send a valid
+ * reply, and never throw.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -17,7 +17,7 @@ import { replyEnd } from '../support/reply-end.js';
 import { SEED } from '../support/seed.js';
 import { SLOW } from '../support/slow.js';
 
-/** Of each command and subcommand. */
+/** The number of calls for each command and subcommand. */
 const CALLS = Number(process.env['FUZZ_CALLS'] ?? 6);
 
 /** These end or stop the node, as they are meant to. */
@@ -99,7 +99,7 @@ describe.each([
           const client = connected(machine, dice);
           const argv = [...command.fullName.split('|'), ...someArguments(dice, command)];
           client.sendBytes(encodeRequest(argv));
-          // What waits is woken by time, what is queued runs.
+          // EXEC runs any queued commands, and passing time wakes a blocked client.
           client.sendBytes(encodeRequest(['EXEC']));
           world.pass(1000);
           check(
@@ -160,7 +160,7 @@ function someArguments(dice: Dice, command: ResolvedCommand): string[] {
   return dice.oneIn(8) ? words.slice(0, -1) : words;
 }
 
-/** The argument as it is described, with values that may not suit it. */
+/** Generates an argument from its description in COMMAND DOCS, with values that may be invalid. */
 function spoken(
   dice: Dice,
   { type, token, parts, isOptional, isMultiple, repeatsToken }: ArgumentDoc,

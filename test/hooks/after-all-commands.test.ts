@@ -9,7 +9,7 @@ import { sleep } from '../kit/virtual-time/helpers.js';
 const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true } as const;
 const startTime = new Date('2030-01-01T12:00:00Z');
 const MINUTE = 60_000;
-/** The subject of these blocks is what one leaves for the next. */
+/** These blocks test what one block leaves for the next, so they must not be shuffled. */
 const IN_ORDER: object = { shuffle: false };
 
 type Step = () => unknown;
@@ -17,7 +17,7 @@ type Step = () => unknown;
 /** Declares a block with its hooks and tests, and then a test that checks what the block has left. */
 function block(title: string, steps: { seed?: Step; tests: Step[]; cleanUp: Step; check: Step }): void {
   describe(title, () => {
-    describe('the block', () => {
+    describe('a block whose afterAll a rollback repeats', () => {
       beforeAll(async () => void (await steps.seed?.()));
       afterAll(async () => void (await steps.cleanUp()));
       it.for(steps.tests)('runs test %$', async (run) => void (await run()));
@@ -121,7 +121,7 @@ describe.each([
   [['RPUSH', 'jobs'], ['LMOVE', 'jobs', 'active', 'LEFT', 'RIGHT'], 1],
   [['XADD', 'feed', '*', 'name'], ['XREADGROUP', 'GROUP', 'mail', 'ada', 'STREAMS', 'feed', '>'], 1],
   [['RPUSH', 'jobs'], ['LPOP', 'jobs'], 0],
-])('a job from %j that only the repeat of %j gets', IN_ORDER, (add, take, count) => {
+])('a job from %j that %j gets only when a rollback repeats the afterAll', IN_ORDER, (add, take, count) => {
   const server = useServer(options);
   const warnings = collectWarnings();
   const run = (...words: string[]) => server.primary.command(...words);

@@ -91,7 +91,7 @@ for (const options of [{}, { scope: 'worker' }, { virtualTime: true }] as const)
     });
 
     test.concurrent.for([1, 2])(
-      'has empty nodes in test %i, which does not name them',
+      'finds empty nodes in test %i, which does not ask for the cluster fixture',
       async (_, { app }) => {
         expect([await app.incr('visits'), starts]).toEqual([1, 1]);
       },

@@ -20,7 +20,7 @@ function barrier(count: number): () => Promise<void> {
     });
 }
 
-describe('a fixture', () => {
+describe('the fixture server', () => {
   const allHaveWritten = barrier(3);
   const used = new Set<Server>();
   afterAll(() => expect(used.size).toBe(3));
@@ -44,8 +44,8 @@ const ownTest = serverTest();
 const port = await freePorts(1);
 const fixedPortTest = serverTest({ port });
 
-describe('a fixture that a test stops', () => {
-  ownTest.for([1, 2])('runs in test %i, without earlier events', async (_, { server }) => {
+describe('a fixture whose server a test stops', () => {
+  ownTest.for([1, 2])('gives test %i a running server without earlier events', async (_, { server }) => {
     expect(server.events).toEqual([]);
     expect(await server.primary.command('PING')).toBe('PONG');
     await server.stop();
@@ -54,7 +54,7 @@ describe('a fixture that a test stops', () => {
 
 describe('a fixture with a fixed port', () => {
   fixedPortTest.concurrent.for([1, 2, 3])(
-    'belongs to concurrent test %i until its last callback',
+    'is used by concurrent test %i alone, until its onTestFinished callback has run',
     async (_, { server, onTestFinished }) => {
       expect([server.port, await server.primary.command('INCR', 'visits')]).toEqual([port, 1]);
       onTestFinished(async () => expect(await server.primary.command('INCR', 'visits')).toBe(2));
@@ -65,7 +65,7 @@ describe('a fixture with a fixed port', () => {
 describe('a fixture with fixed ports for its Sentinels', async () => {
   const sentinelPort = await freePorts(3);
   sentinelTest({ sentinelPort }).concurrent.for([1, 2])(
-    'is lent to concurrent test %i in turn',
+    'is used by concurrent test %i only when it has its turn',
     async (_, { group }) => {
       expect([group.sentinels[0]?.port, await group.primary.command('INCR', 'visits')]).toEqual([
         sentinelPort,
@@ -89,7 +89,7 @@ describe('startServer() in concurrent tests', () => {
     expect(await server.primary.command('PING')).toBe('PONG');
   });
 
-  test.concurrent('starts another for a short test', async ({ onTestFinished }) => {
+  test.concurrent('starts a separate server for a short test', async ({ onTestFinished }) => {
     onTestFinished(lastHasEnded);
     started.push(await startServer());
     await allHaveStarted();
@@ -103,20 +103,20 @@ describe.concurrent('startServer() in beforeAll, while a test of another suite r
   const testHasEnded = barrier(2);
   let server: Server;
 
-  test('is already running during that test', async ({ onTestFinished }) => {
+  test("the server is already running during the other suite's test", async ({ onTestFinished }) => {
     onTestFinished(testHasEnded);
     await testIsRunning();
     await hasStarted();
     expect(server.primary.isRunning).toBe(true);
   });
 
-  describe('the suite', () => {
+  describe('the suite of that beforeAll', () => {
     beforeAll(async () => {
       await testIsRunning();
       server = await startServer();
       await hasStarted();
     });
-    test('still has its server when that test has ended', async () => {
+    test("still has its server after the other suite's test has ended", async () => {
       await testHasEnded();
       expect(server.primary.isRunning).toBe(true);
     });

@@ -40,9 +40,12 @@ describe('a test that needs a failing fixture', () => {
     await log(server, 'afterEach');
   });
   afterAll(() => expect(errors).toEqual(['no licence', 'no licence']));
-  broken.fails('gets the error of the builder form', ({ builder: _ }) => undefined);
-  broken.fails('gets the error of the object form', ({ object: _ }) => undefined);
-  broken('is rolled back', async ({ server }) => expect(await entriesOf(server)).toEqual([]));
+  broken.fails(
+    'gets the error of a fixture from extend(name, options, function)',
+    ({ builder: _ }) => undefined,
+  );
+  broken.fails('gets the error of a fixture from extend({ name: ... })', ({ object: _ }) => undefined);
+  broken('has its writes rolled back', async ({ server }) => expect(await entriesOf(server)).toEqual([]));
 });
 
 for (const [isFirst, setter, options] of [
@@ -63,16 +66,19 @@ for (const [isFirst, setter, options] of [
     .extend('app', FILE, ({ server, port }) => log(server, 'app').then(() => ({ port })));
 
   describe(`a fixture of ${isFirst ? 'the first' : 'a later'} test that needs ${setter}`, () => {
-    if (!isFirst) base('follows a test without it', ({ server }) => log(server, 'test'));
+    if (!isFirst) base('an earlier test runs without the fixture', ({ server }) => log(server, 'test'));
 
     describe('starts after that set-up', () => {
       const expected = ['set-up app', 'app set-up', 'app set-up'];
       if (setter === 'a beforeEach hook') beforeEach<ServerFixtures>(setUp);
-      test.for([1, 2, 3])('and only its own data is kept (%i)', async (_, { server, app }) => {
-        expect(app.port).toBe(server.port);
-        expect(await entriesOf(server)).toEqual(expected.shift()?.split(' '));
-        await log(server, 'test');
-      });
+      test.for([1, 2, 3])(
+        "and a rollback keeps the fixture's data, but not that of the set-up (test %i)",
+        async (_, { server, app }) => {
+          expect(app.port).toBe(server.port);
+          expect(await entriesOf(server)).toEqual(expected.shift()?.split(' '));
+          await log(server, 'test');
+        },
+      );
     });
   });
 }
@@ -82,7 +88,7 @@ const extended = plain.extend('app', FILE, ({ server }) => log(server, 'app'));
 
 describe('a fixture of a later test that does not fail', () => {
   beforeEach<ServerFixtures>(({ server }) => log(server, 'set-up'));
-  plain('follows a test without it', ({ server }) => log(server, 'test'));
+  plain('an earlier test runs without the fixture', ({ server }) => log(server, 'test'));
   extended('starts before the beforeEach hooks', async ({ server, app: _ }) => {
     expect(await entriesOf(server)).toEqual(['app', 'set-up']);
   });
@@ -100,8 +106,11 @@ const shared = serverTest({ betweenTests: 'rollback' })
   });
 
 describe.concurrent('a fixture that vitest is already starting', () => {
-  shared('starts once for a test without nodes', ({ service: _ }) => expect(starts).toBe(1));
-  shared('starts once for a test with nodes', ({ server: _, marker: _marker, service: _service }) =>
+  shared('starts only once, for a test that does not ask for nodes', ({ service: _ }) =>
     expect(starts).toBe(1),
+  );
+  shared(
+    'starts only once, for a test that asks for nodes',
+    ({ server: _, marker: _marker, service: _service }) => expect(starts).toBe(1),
   );
 });

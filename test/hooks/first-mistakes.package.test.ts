@@ -156,7 +156,7 @@ it.each([
     [],
   ],
 ])(
-  '%s tells a later beforeAll from a test and an afterAll',
+  'in %s, the warning about undone faults lists those of a later beforeAll, and none of a test or an afterAll',
   (name, names, command) => {
     const code = `${REQUIRES} ${names} const cluster = kit.useCluster(3, 1, ${name === 'Mocha' ? '{}' : 'hooks'}); ${LATER_BLOCK}`;
     const { status, output } = run({ 'blocks.cjs': code }, [...command, 'blocks.cjs']);

@@ -1,4 +1,7 @@
-/** A long move of slots in a file that runs in virtual time, where a timer can be all that watches it. */
+/**
+ * A long move of slots in a file that runs in virtual time, where a timer can be the only thing that observes the
+ * move.
+ */
 import { Cluster } from 'ioredis';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { useCluster } from '../../src/hooks/vitest.js';
@@ -6,7 +9,7 @@ import { afterEachStep, prepareMove } from '../kit/topologies/unwatched-moves.js
 import { sleep } from '../kit/virtual-time/helpers.js';
 import { SLOW } from '../support/slow.js';
 
-describe('a long move beside an idle client', SLOW, () => {
+describe('a migration of many slots beside an idle client', SLOW, () => {
   const cluster = useCluster(3, 0, { virtualTime: { timeouts: 'real' } });
   let redis: Cluster;
   beforeEach(async () => {
@@ -17,7 +20,7 @@ describe('a long move beside an idle client', SLOW, () => {
   });
   afterAll(() => redis.disconnect());
 
-  it('takes large groups of slots', async () => {
+  it('moves the slots in large groups', async () => {
     const { from, move } = await prepareMove(cluster);
     let mostOpen = 0;
     afterEachStep(from, (open) => {

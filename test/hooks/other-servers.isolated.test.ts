@@ -18,10 +18,10 @@ const warningOf = (call: string, port: number) =>
     `No client has used the nodes of ${call}, but Redis clients went to 127.0.0.1:${port}.`,
   );
 
-/** Its reply looks like a command. */
+/** Starts a server whose reply looks like a Redis command. */
 async function otherServer() {
   const server = createServer((socket) => socket.once('data', () => socket.end(PING)));
-  // Each address gets one warning, so a port must not come twice.
+  // Each address gets only one warning, so no port may be used twice.
   const port = await freePorts(1);
   await once(server.listen(port, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
@@ -84,7 +84,7 @@ describe('a hook', () => {
         await send(second.port);
       },
     ],
-  ])('is silent if %s', async (_, run) => {
+  ])('gives no warning about another server if %s', async (_, run) => {
     const { port } = await otherServer();
     expect(await warningsOfSuite((server) => run(server, port))).toEqual([]);
   });
@@ -94,7 +94,7 @@ describe.each([false, true])('a fixture with virtualTime: %s', (virtualTime) => 
   let port = 0;
   afterAll(() => expect(takeWarnings()).toEqual([warningOf('the fixture', port)]));
 
-  describe('whose clients all go elsewhere', () => {
+  describe('whose clients all connect to another server', () => {
     serverTest({ virtualTime })('warns after its suite', async ({ server }) => {
       ({ port } = await otherServer());
       await send(port);

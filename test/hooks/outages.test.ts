@@ -24,7 +24,7 @@ describe.each<[string, (cluster: Cluster) => unknown]>([
     };
   });
 
-  it('the shutdown finds the data of the last test', async () => {
+  it('the cleanup of beforeAll can read the data of the last test', async () => {
     expect(await cluster.nodeForKey('cart').command('SET', 'cart', 'book')).toBe('OK');
     await disturb(cluster);
     endMs = Date.now();
@@ -34,13 +34,13 @@ describe.each<[string, (cluster: Cluster) => unknown]>([
 describe.each(['flowing', 'skipping'] as const)('after a test that has paused a %s clock', (clock) => {
   const server = useServer({ clock });
   afterAll(async () => expect(await server.primary.command('BLPOP', 'jobs', 0.001)).toBeNull());
-  it('a blocking command of the shutdown times out', () => server.pause());
+  it('a blocking command in afterAll times out', () => server.pause());
 });
 
 describe('after a test on a manual clock', () => {
   const server = useServer({ clock: 'manual' });
   afterAll(() => void expect(server.parts.pump.mode).toBe('manual'));
-  it('the clock still stands', async () => {
+  it('the clock is still manual in afterAll', async () => {
     server.pause();
     await server.primary.kill();
   });
@@ -51,7 +51,7 @@ describe('after an unfinished migration', () => {
   afterAll(async () => {
     expect(await cluster.nodeForKey('a').command('MGET', '{a}1', '{a}2')).toEqual(['one', null]);
   });
-  it('a command of the shutdown with several keys gets no TRYAGAIN', async () => {
+  it('an MGET in afterAll gets no TRYAGAIN', async () => {
     const from = cluster.nodeForKey('a');
     const to = cluster.masters.find((node) => node !== from)!;
     const slot = Number(await from.command('CLUSTER', 'KEYSLOT', 'a'));
@@ -103,7 +103,7 @@ describe('a migration that its test has left paused', () => {
       await move.abort();
       expect(await move.source.command('MGET', ...KEYS)).toEqual(KEYS);
     });
-    it('goes on from that key in an afterAll', async () => {
+    it('continues from that key in an afterAll', async () => {
       move = await cluster.migrateSlot({ ...(await prepare(cluster)), pauseAt: { keys: ['{a}2'] } });
     });
   });
@@ -115,7 +115,7 @@ describe('a migration that its test has left paused', () => {
       await move.abort();
       await expect(move.continue()).rejects.toThrow('did not move');
     });
-    it('does not begin again', async () => {
+    it('does not begin again at continue()', async () => {
       move = await cluster.migrateSlot({
         ...(await prepare(cluster)),
         how: 'atomic',
@@ -125,13 +125,13 @@ describe('a migration that its test has left paused', () => {
   });
 });
 
-describe('without a hook in between', () => {
+describe('suites without a suite hook between them', () => {
   const server = useServer();
   let [tests, starts] = [0, 0];
   beforeAll(() => server.parts.log.onEvent(({ event }) => event.kind === 'started' && starts++));
 
   describe.each([1, 2, 3])('suite %i', () => {
-    it('only the reset restarts the nodes', async () => {
+    it('a killed server is restarted only once, by the reset before the next test', async () => {
       expect(starts).toBe(tests++);
       await server.primary.kill();
     });
@@ -141,7 +141,7 @@ describe('without a hook in between', () => {
 describe("with betweenTests: 'nothing'", () => {
   const server = useServer({ betweenTests: 'nothing' });
   afterAll(() => void expect(server.primary.state).toBe('stopped'));
-  it('the outage stays', () => server.primary.kill());
+  it('a killed server is still stopped in afterAll', () => server.primary.kill());
 });
 
 const test = serverTest().extend(

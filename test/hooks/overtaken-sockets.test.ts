@@ -1,4 +1,4 @@
-/** What a failure says after the clock has jumped beside a socket of a fixture's set-up. */
+/** The note that a failure gets if the clock has jumped while a socket from a fixture's set-up was open. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterAll, describe, expect, type TestContext } from 'vitest';
@@ -25,7 +25,9 @@ describe.shuffle('a socket of a beforeEach hook', () => {
     return () => void socket.destroy();
   });
 
-  test('is named after a jump, also once it is used or closed', { repeats: 1 }, async ({ task, server }) => {
+  test("is named in the failure's note after a clock jump, even if it is used or closed later", {
+    repeats: 1,
+  }, async ({ task, server }) => {
     expect(notesOf(task)).not.toContain('outsidePeers');
     await server.primary.command('SET', 'lock', 1, 'PX', 60_900);
     await sleep(60_000);
@@ -35,13 +37,13 @@ describe.shuffle('a socket of a beforeEach hook', () => {
     expect(await server.primary.command('EXISTS', 'lock')).toBe(1);
   });
 
-  test("needs 'always-real-time' after unref()", async ({ task }) => {
+  test("gets the advice outsidePeers: 'always-real-time' after unref()", async ({ task }) => {
     socket.unref();
     await sleep(60_000);
     expect(notesOf(task)).toMatch(noteWith('always-real-time'));
   });
 
-  test('is not named after a sleep at real speed', async ({ task }) => {
+  test("is not named in the failure's note after a sleep at real speed", async ({ task }) => {
     await send(socket);
     await sleep(25);
     expect(notesOf(task)).not.toContain('outsidePeers');
@@ -50,13 +52,13 @@ describe.shuffle('a socket of a beforeEach hook', () => {
   test.for([
     ['expected [] to have a length of 1', true],
     ['WRONGTYPE Operation against a key holding the wrong kind of value', false],
-  ] as const)('is added to the failure "%s": %s', async ([message, isNamed], { task }) => {
+  ] as const)('for the failure "%s", is named in the note: %s', async ([message, isNamed], { task }) => {
     const running = Object.assign(vitestTestOf(task.context), { expectsFailure: true });
     await sleep(60_000);
     expect(noteWith('real-time').test(running.fail(false, new Error(message)))).toBe(isNamed);
   });
 
-  test('is not named if it was closed before the jump', async ({ task }) => {
+  test("is not named in the failure's note if it was closed before the clock jumped", async ({ task }) => {
     socket.destroy();
     await sleep(60_000);
     expect(notesOf(task)).not.toContain('outsidePeers');
@@ -75,7 +77,7 @@ const test = serverTest({ virtualTime: true, strict: 'latest' }).extend(
 );
 
 test.for([1, 2])(
-  'a socket of a file-scoped fixture is named in test %i, which uses it',
+  "a socket of a file-scoped fixture is named in the failure's note of test %i, which uses it",
   async (_, { subscriber, task }) => {
     await sleep(60_000);
     await send(subscriber);

@@ -86,16 +86,17 @@ describe("with strict: 'latest'", () => {
       await redis.ping();
       await redis.quit();
     });
-    test('the commands of a set-up take time', () => expect(Date.now()).toBeGreaterThan(setUpMs));
+    test('the commands of a beforeEach hook take virtual time', () =>
+      expect(Date.now()).toBeGreaterThan(setUpMs));
   });
 
-  describe('a hook that waits for something outside', () => {
+  describe('a beforeEach hook that waits for a real timer', () => {
     const test = serverTest(options);
     let isReady = false;
     test.beforeEach(async () => {
       isReady = await new Promise((resolve) => startRealTimer(1200, () => resolve(true)));
     });
-    test('goes on in real time', SLOW, () => expect(isReady).toBe(true));
+    test('continues in real time', SLOW, () => expect(isReady).toBe(true));
   });
 
   describe.each(['reset', 'nothing'] as const)("a hook with betweenTests: '%s'", (betweenTests) => {
@@ -122,7 +123,7 @@ describe("with strict: 'latest'", () => {
   });
 });
 
-describe("the replay of a fixture without strict: 'latest'", () => {
+describe("a fixture without strict: 'latest', in a run that REDIS_TEST_CLUSTER_SEED repeats", () => {
   const test = serverTest({ virtualTime: true });
   let setUp: unknown[] = [];
   beforeAll(() => {
@@ -150,12 +151,12 @@ describe('advanceTo() beside a kept client', () => {
     return () => redis.disconnect();
   });
 
-  it("blames no earlier test for the test's own advance", async () => {
+  it('does not blame an earlier test in its error if the test itself has advanced past the date', async () => {
     await server.advance('2h');
     await expect(server.advanceTo(deadlineMs)).rejects.toThrow(/got \d+$/);
   });
 
-  it('names startTime if an earlier test has skipped past the date', async () => {
+  it('names startTime in its error if an earlier test has skipped past the date', async () => {
     await expect(server.advanceTo(deadlineMs)).rejects.toThrow(
       /Earlier tests have skipped 72000\d\d ms.*startTime/,
     );

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vites
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
 
 const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true } as const;
-/** The subject of these blocks is what one leaves for the next. */
+/** These blocks test what one block leaves for the next, so they must not be shuffled. */
 const IN_ORDER: object = { shuffle: false };
 
 describe.each([true, false])('with virtualTime: %s, a later block', IN_ORDER, (virtualTime) => {
@@ -52,7 +52,7 @@ describe('the commands of an afterAll hook', IN_ORDER, () => {
     await run('RPUSH', '{a}jobs', 'mail');
   });
 
-  describe('that follows a failover', () => {
+  describe('when the hook follows a failover', () => {
     afterAll(async () => {
       await run('EVALSHA', sha, '1', 'a');
       await run('MULTI');
@@ -72,7 +72,7 @@ describe('the commands of an afterAll hook', IN_ORDER, () => {
     });
   });
 
-  it.for([1, 2])('run once on the saved state, as test %i sees', async () => {
+  it.for([1, 2])('are repeated once on the data that the rollback restores, as test %i sees', async () => {
     expect(await run('GET', 'a')).toBe('2');
     expect(await run('LLEN', '{a}jobs')).toBe(1);
     expect(await run('ACL', 'USERS')).toEqual(['default']);
@@ -115,7 +115,7 @@ describe('the writes of a worker between the blocks', () => {
   describe.for([1, 2, 3, 4])('block %i', () => {
     beforeAll(() => undefined);
     afterAll(() => undefined);
-    it('are not saved', async () => {
+    it('are not in the data that the rollback restores', async () => {
       seen.push(Number(await server.primary.command('GET', 'ticks')));
       expect(seen.at(-1)).toBe(seen[0]);
       await server.advance('1s');
@@ -137,7 +137,7 @@ describe.each([true, false])("with virtualTime: %s, the job of a block's last te
 
   describe.for([1, 2, 3])('block %i', () => {
     afterAll(() => server.primary.command('DEL', 'other'));
-    it('leaves no trace', async () => {
+    it('leaves no writes of its worker in the next block', async () => {
       expect(await server.primary.command('GET', 'steps')).toBeNull();
       await server.primary.command('RPUSH', 'jobs', 'mail');
     });
@@ -158,7 +158,8 @@ describe.for([
       await server.primary.command('SET', 'role', 'guest');
       await server.primary.kill();
     });
-    it(`leaves the role ${role}`, async () => expect(await server.primary.command('GET', 'role')).toBe(role));
+    it(`makes GET role return ${role} in the test`, async () =>
+      expect(await server.primary.command('GET', 'role')).toBe(role));
   });
 });
 
@@ -180,7 +181,8 @@ describe.each(['a client that polls', 'a silent socket'])('beside %s', IN_ORDER,
       await server.primary.command('SET', 'role', 'guest');
       hookEndMs = Date.now();
     });
-    it('waits about 30 ms of virtual time', () => expect(Date.now() - hookEndMs).toBeLessThan(50));
+    it('starts its test after about 30 ms of virtual time', () =>
+      expect(Date.now() - hookEndMs).toBeLessThan(50));
   });
 
   describe.for([0, 15])('a block whose application connects after %i ms', (delayMs) => {
@@ -190,6 +192,7 @@ describe.each(['a client that polls', 'a silent socket'])('beside %s', IN_ORDER,
       for (const step of [0, 1, 2, 3]) setTimeout(() => redis.incr('steps'), delayMs + 50 * step);
       return () => redis.disconnect();
     });
-    it('waits for its start', async () => expect(await server.primary.command('GET', 'steps')).toBe('4'));
+    it("starts its test after the application's first writes", async () =>
+      expect(await server.primary.command('GET', 'steps')).toBe('4'));
   });
 });

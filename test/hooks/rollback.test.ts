@@ -48,7 +48,7 @@ describe.each<[string, () => Deployment, boolean]>([
     await master().command('FUNCTION', 'LOAD', LIBRARY);
     sha = String(await master().command('SCRIPT', 'LOAD', 'return 2'));
     redis = new Redis(master().url, { username: 'worker', password: 'example' }).on('error', ignore);
-    // The start does not await these.
+    // Like an application that starts up, this hook does not await its commands.
     void redis.set('{a}lease', 'mine', 'EX', 3600);
     void redis.xgroup('CREATE', '{a}orders', 'billing', '$', 'MKSTREAM');
     consumer = consume(redis, blocks);
@@ -104,14 +104,14 @@ describe('a rollback', () => {
     expect(events).toEqual([]);
   });
 
-  it('leaves reset() as it is', { repeats: 1 }, async () => {
+  it('does not keep an explicit reset() from deleting the data of beforeAll', { repeats: 1 }, async () => {
     expect(await server.primary.command('DBSIZE')).toBe(1);
     await server.reset();
     expect(await server.primary.command('SETNX', 'book', 'none')).toBe(1);
   });
 });
 
-it('shared nodes refuse a rollback', async () => {
+it("a shared server refuses betweenTests: 'rollback'", async () => {
   await using server = await startServer();
   await using shared = await connectServer((await shareCluster(server)).address);
   expect(() => new Rollback('useSharedServer()', [shared])).toThrow(
@@ -158,7 +158,7 @@ describe('a snapshot between tests', () => {
     expect(await reading).toBeNull();
   });
 
-  it('gives each release its own encoding of a value', async () => {
+  it('restores a value with the OBJECT ENCODING of each Redis version', async () => {
     await using source = await startServer({ version: '7.0' });
     await source.primary.command('SADD', 'tags', 'red', 'blue');
     const betweenTests = await source.snapshot();
@@ -174,7 +174,7 @@ describe('a snapshot between tests', () => {
     expect(encodings).toEqual(['listpack', 'hashtable']);
   });
 
-  it('lets the clients go on if it does not fit', async () => {
+  it('still serves the clients if the version cannot restore the snapshot', async () => {
     await using file = await start('HSETEX', 'cart', 'EX', '600', 'FIELDS', '1', 'item', 'book');
     await expect(file.hooks.run('beforeEach')).rejects.toThrow('has hash fields with a TTL');
     expect(await file.redis.ping()).toBe('PONG');
@@ -190,10 +190,10 @@ const test = serverTest({ betweenTests: 'rollback' })
   .extend('app', { scope: 'file' }, log('app'))
   .extend('unused', { scope: 'file' }, log('unused'));
 
-describe("the rollback of a fixture has the file's fixtures, and not the set-up of a test", () => {
+describe("a fixture's rollback keeps the data of file-scoped fixtures, and not that of beforeEach", () => {
   beforeEach<ServerFixtures>(log('hook'));
 
-  test('if the test does not name them', async ({ server }) => {
+  test('in a test that does not ask for those fixtures', async ({ server }) => {
     expect(await server.primary.command('LRANGE', 'log', 0, -1)).toEqual(['app', 'automatic', 'hook']);
   });
 

@@ -35,20 +35,23 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
       expect(await counts(server, 'worker', 'ofSuite', 'each')).toEqual([0, 1, 1]);
     });
 
-    test('runs a test only once, although it reads its parameters', ({
-      // This comment hides nothing.
+    test('runs a test only once, even with a comment among its fixture parameters', ({
+      // This comment must not hide the parameter below from the search for fixtures.
       commented,
     }) => {
       expect([commented, ++runs]).toEqual([1, 1]);
     });
 
-    built.for([1, 2])('keeps a late builder, in test %i', async (_, { server, built, inherited }) => {
-      expectTypeOf(built).toEqualTypeOf<number>();
-      expect([built, inherited, ...(await counts(server, 'built', 'each'))]).toEqual([1, 1, 1, 1]);
-    });
+    built.for([1, 2])(
+      'keeps the data of a fixture that a later extend(name, options, function) adds, in test %i',
+      async (_, { server, built, inherited }) => {
+        expectTypeOf(built).toEqualTypeOf<number>();
+        expect([built, inherited, ...(await counts(server, 'built', 'each'))]).toEqual([1, 1, 1, 1]);
+      },
+    );
 
     listed.for([1, 2])(
-      'keeps a late fixture in the object form, in test %i',
+      'keeps the data of a fixture that a later extend({ name: ... }) adds, in test %i',
       async (_, { server, listed }) => {
         expect([listed, ...(await counts(server, 'listed', 'each'))]).toEqual([1, 1, 1]);
       },
@@ -59,7 +62,7 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
       hooked.beforeAll(({ late, ofOtherSuite }) => void expect([late, ofOtherSuite]).toEqual([1, 1]));
       test.beforeEach(({ ofHook }) => void expect(ofHook).toBe(1));
       aroundEach<{ ofAround: number }>((run, { ofAround: _ }) => run());
-      test.for([1, 2])('keeps their data, in test %i', async (_, { server }) => {
+      test.for([1, 2])('keeps the data of those fixtures, in test %i', async (_, { server }) => {
         expect(await counts(server, 'late', 'ofHook', 'ofAround', 'each')).toEqual([1, 1, 1, 1]);
       });
     });

@@ -42,7 +42,7 @@ describe('a connection that has sent LISTEN before the nodes started', () => {
     return () => void db.destroy();
   });
   test.beforeEach(async () => void (await query(db)));
-  test('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
+  test('keeps the clock at real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
 });
 
 describe("a kept connection on which only the first test's set-up uses the database's clock", () => {
@@ -56,7 +56,7 @@ describe("a kept connection on which only the first test's set-up uses the datab
   test.beforeEach(async () => {
     await query(db, setUps++ === 0 ? "insert into holds values (now() + interval '1 s')" : undefined);
   });
-  test.for([1, 2])('means real speed only in that test (%i)', async (_, { server }) => {
+  test.for([1, 2])('keeps the clock at real speed only in that test (%i)', async (_, { server }) => {
     expect((await skippedMs(server)) > 0).toBe(setUps > 1);
   });
 });
@@ -83,7 +83,7 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
     base.for([
       ['queries it', () => query(db)],
       ['listens to it', () => db.once('data', () => undefined)],
-    ] as const)('means real speed once the test %s', async ([, use], { server }) => {
+    ] as const)('keeps the clock at real speed once the test %s', async ([, use], { server }) => {
       await use();
       expect(await skippedMs(server)).toBe(0);
     });
@@ -102,7 +102,7 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
     ['NATS', () => ask(db, Buffer.from('CONNECT {}\r\n'))],
   ])('with %s', (_, setUp) => {
     prepare(setUp);
-    base('means real speed', async ({ server }) => {
+    base('keeps the clock at real speed', async ({ server }) => {
       expect(await skippedMs(server)).toBe(0);
       // SUBSCRIBE goes to another server, so the fixture would rightly warn that its nodes are unused.
       await client(server).ping();
@@ -112,7 +112,7 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
   describe('with an explicit outsidePeers', () => {
     const test = serverTest({ virtualTime: { outsidePeers: 'real-time' }, strict: 'latest' });
     prepare(() => query(db), test);
-    test('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
+    test('keeps the clock at real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
   });
 });
 
@@ -125,6 +125,6 @@ const test = serverTest({ virtualTime: true, strict: 'latest' }).extend<{ db: So
   },
 });
 
-test('the clock jumps after a query in a fixture', async ({ db: _ }) => {
+test('the clock still jumps after a database query in a fixture', async ({ db: _ }) => {
   expect(await timed(() => sleep(HOUR))).toBe(HOUR);
 });

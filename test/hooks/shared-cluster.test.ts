@@ -44,7 +44,7 @@ describe('a shared cluster', () => {
     vi.unstubAllEnvs();
   });
 
-  it('is told to vitest too, and started once', async () => {
+  it("is also passed to vitest's provide(), and is started only once", async () => {
     const provided: string[] = [];
     vi.spyOn(process, 'emitWarning').mockReturnValue();
     const again = sharedCluster(1, 0);
@@ -56,7 +56,7 @@ describe('a shared cluster', () => {
     expect(process.env[VARIABLE]).toBeUndefined();
   });
 
-  it('is there between the hooks, as it started before each test', async () => {
+  it('is available from beforeAll to afterAll, and is reset before each test', async () => {
     const { hooks, shared } = file();
     expect(hooks.names.sort()).toEqual(['afterAll', 'beforeAll', 'beforeEach']);
     expect(() => shared.nodes).toThrow(
@@ -77,7 +77,7 @@ describe('a shared cluster', () => {
     expect(() => shared.nodes).toThrow(expect.objectContaining({ code: 'NOT_STARTED' }));
   });
 
-  it('is what the matchers and the helpers for keys take, too', async () => {
+  it('works with the matchers and with keyForNode()', async () => {
     expect.extend(clusterMatchers);
     const { hooks, shared } = file();
     await hooks.run('beforeAll');
@@ -94,7 +94,7 @@ describe('a shared cluster', () => {
     await hooks.run('afterAll');
   });
 
-  it('belongs to one process at a time', async () => {
+  it('is leased to one process at a time', async () => {
     const { hooks, shared } = file();
     await hooks.run('beforeAll');
     await using other = await connectCluster();
@@ -110,7 +110,7 @@ describe('a shared cluster', () => {
     expect(await other.faults).toEqual([]);
   });
 
-  it('files in one process share one lease, whose hooks all begin before the first test', async () => {
+  it('has one lease for all files of a process, whose hooks all begin before the first test', async () => {
     const files = [file(), file()] as const;
     for (const { hooks } of files) await hooks.run('beforeAll');
     await files[0].shared.advance('1h');
@@ -120,7 +120,7 @@ describe('a shared cluster', () => {
     await files[1].hooks.run('afterAll');
   });
 
-  it('belongs to several that leave it in peace', async () => {
+  it("is used by several files at once with turn: 'shared'", async () => {
     const files = [file({ turn: 'shared' }), file({ turn: 'shared', betweenTests: 'flush' })] as const;
     for (const { hooks } of files) await hooks.run('beforeAll');
     await files[0].shared.nodeForSlot(42).command('SET', keyForSlot(42), 'value');
@@ -153,7 +153,7 @@ describe('the handover of a lease', () => {
   const FILES: UseSharedClusterOptions[] = [{}, { betweenTests: 'nothing' }, { turn: 'shared' }];
 
   it.each(FILES.slice(0, 2).flatMap((first) => FILES.map((second) => [first, second])))(
-    'revives the nodes that a file with %o stopped, for a file with %o',
+    'restarts the nodes that a file with %o stopped, for a file with %o',
     async (first, second) => {
       await inFile(first, async ({ nodes }) => Promise.all([nodes[0]!.kill(), nodes[1]!.pause()]));
       await inFile(second, async (shared) => {
@@ -242,7 +242,7 @@ describe('several global setups', () => {
 });
 
 describe('useSharedCluster', () => {
-  it('gives the hook time to wait for its turn, in the way of each runner', async () => {
+  it('sets a timeout for the hook that waits for the lease, in the way that each runner expects', async () => {
     const calls: unknown[] = [];
     const hook = (run: () => unknown, ...rest: unknown[]): void => void calls.push([run, ...rest]);
     useSharedCluster(
@@ -260,7 +260,7 @@ describe('useSharedCluster', () => {
     expect(timeout).toHaveBeenCalledWith(600_000);
   });
 
-  it('says when nothing is shared', async () => {
+  it('fails with NOT_STARTED if no global setup has shared a cluster', async () => {
     vi.stubEnv(VARIABLE, '');
     const { hooks } = file();
     await expect(hooks.run('beforeAll')).rejects.toMatchObject({

@@ -35,7 +35,7 @@ describe("while vitest's main process does not answer progress reports", () => {
     expect(await server.primary.command('TTL', 'session')).toBe(1);
   });
 
-  it('an annotation, which waits for them, takes no virtual time', async ({ annotate }) => {
+  it('an annotation, which waits for those answers, takes no virtual time', async ({ annotate }) => {
     const answer = withholdAnswers();
     await server.advance('1h');
     const timer = setInterval(() => undefined, 100);
@@ -54,7 +54,7 @@ describe("while vitest's main process does not answer progress reports", () => {
     expect(await server.primary.command('TTL', 'session')).toBe(1);
   });
 
-  it('recordArtifact(), which waits for them, takes no virtual time', async ({ task }) => {
+  it('recordArtifact(), which waits for those answers, takes no virtual time', async ({ task }) => {
     const answer = withholdAnswers();
     await server.advance('1h');
     const timer = setInterval(() => undefined, 100);

@@ -30,7 +30,7 @@ describe('on a clock that is behind the real date', () => {
     return () => redis.disconnect();
   });
 
-  it('tests within one millisecond get different ids', { repeats: 3 }, async () => {
+  it('tests within one millisecond get different stream ids', { repeats: 3 }, async () => {
     const { length } = ids;
     const id = await server.primary.command('XADD', 'feed', '*', 'a', 1);
     await server.advance(0);
@@ -105,7 +105,7 @@ it.each([
   { strict: 'latest', after: `${startTime}000-0`, next: EXACT },
   { strict: true, after: EXACT, next: EXACT },
 ] as const)(
-  'with strict: $strict, an XREAD that a test has left behind $after leads to $next',
+  'with strict: $strict, after a test has left an XREAD blocked at $after, the next XADD gives the id $next',
   async ({ strict, after, next }) => {
     const server = await newServer({ strict, startTime, clock: 'manual' });
     const add = () => server.primary.command('XADD', 'feed', '*', 'a', 1);

@@ -16,26 +16,29 @@ it.each([
   { how: 'real time', client: 'closes', keepsDate: false, keepsIds: false },
   { how: 'startTime', client: 'stays', keepsDate: false, keepsIds: false },
   { how: 'a direct reset()', client: 'stays', keepsDate: false, keepsIds: false },
-])('with $how and a client that $client', async ({ how, client, keepsDate, keepsIds }) => {
-  await using server = await startServer(how === 'startTime' ? { startTime: new Date('2040-01-01') } : {});
-  const plan = planOf('reset', 1000, how !== 'real time');
-  const add = async (key: string) =>
-    Number.parseInt(String(await server.primary.command('XADD', key, '*', 'a', 1)), 10);
-  await server.betweenTests(plan);
-  const laterMs = server.now() + HALF_AN_HOUR;
-  const socket = await openSocket(server.port);
-  await server.advance('1h');
-  await add('events');
-  socket.write('XREAD STREAMS events 0\r\n');
-  await once(socket, 'data');
-  if (client === 'closes') socket.destroy();
+])(
+  'a reset keeps the skipped date and stream ids only where needed, with $how and a client that $client',
+  async ({ how, client, keepsDate, keepsIds }) => {
+    await using server = await startServer(how === 'startTime' ? { startTime: new Date('2040-01-01') } : {});
+    const plan = planOf('reset', 1000, how !== 'real time');
+    const add = async (key: string) =>
+      Number.parseInt(String(await server.primary.command('XADD', key, '*', 'a', 1)), 10);
+    await server.betweenTests(plan);
+    const laterMs = server.now() + HALF_AN_HOUR;
+    const socket = await openSocket(server.port);
+    await server.advance('1h');
+    await add('events');
+    socket.write('XREAD STREAMS events 0\r\n');
+    await once(socket, 'data');
+    if (client === 'closes') socket.destroy();
 
-  await (how === 'a direct reset()' ? server.reset({ rewind: true }) : server.betweenTests(plan));
+    await (how === 'a direct reset()' ? server.reset({ rewind: true }) : server.betweenTests(plan));
 
-  expect(server.now() > laterMs).toBe(keepsDate);
-  expect((await add('events')) > laterMs).toBe(keepsIds);
-  expect((await add('unused')) > laterMs).toBe(keepsDate);
-});
+    expect(server.now() > laterMs).toBe(keepsDate);
+    expect((await add('events')) > laterMs).toBe(keepsIds);
+    expect((await add('unused')) > laterMs).toBe(keepsDate);
+  },
+);
 
 it.each([
   ['XREAD BLOCK 0 STREAMS other events $ $', true],
@@ -45,26 +48,29 @@ it.each([
   [`EVAL "return redis.call('XRANGE', 'events', '-', '+')" 0`, true],
   ['XLEN events', false],
   ['XRANGE other - +', false],
-])("after a client's %s, the ids of events stay ahead: %s", async (command, staysAhead) => {
-  await using server = await startServer();
-  const { primary } = server;
-  const plan = planOf('reset', 1000);
-  await server.betweenTests(plan);
-  await server.advance('1h');
-  await primary.command('XGROUP', 'CREATE', 'events', 'workers', '$', 'MKSTREAM');
-  await primary.command('XADD', 'events', '*', 'a', 1);
-  // The handle is no client.
-  await primary.command('XRANGE', 'events', '-', '+');
-  const socket = await openSocket(server.port);
-  socket.write(`PING\r\n${command}\r\n`);
-  await once(socket, 'data');
-
-  for (const test of ['second', 'third']) {
+])(
+  "after a client's %s, new ids of the stream events stay ahead of the date after a reset: %s",
+  async (command, staysAhead) => {
+    await using server = await startServer();
+    const { primary } = server;
+    const plan = planOf('reset', 1000);
     await server.betweenTests(plan);
-    const id = String(await primary.command('XADD', 'events', '*', 'a', 1));
-    expect(Number.parseInt(id, 10) > server.now(), `in the ${test} test`).toBe(staysAhead);
-  }
-});
+    await server.advance('1h');
+    await primary.command('XGROUP', 'CREATE', 'events', 'workers', '$', 'MKSTREAM');
+    await primary.command('XADD', 'events', '*', 'a', 1);
+    // A read through the handle does not count as a client's read.
+    await primary.command('XRANGE', 'events', '-', '+');
+    const socket = await openSocket(server.port);
+    socket.write(`PING\r\n${command}\r\n`);
+    await once(socket, 'data');
+
+    for (const test of ['second', 'third']) {
+      await server.betweenTests(plan);
+      const id = String(await primary.command('XADD', 'events', '*', 'a', 1));
+      expect(Number.parseInt(id, 10) > server.now(), `in the ${test} test`).toBe(staysAhead);
+    }
+  },
+);
 
 it('a reset restores an expired key of dump.rdb if the last client has just closed', async () => {
   const expiry = Buffer.alloc(8);
@@ -79,7 +85,7 @@ it('a reset restores an expired key of dump.rdb if the last client has just clos
   expect(await server.primary.command('GET', 'cart')).toBe('book');
 });
 
-it('the date stays for a connected client if the hook joins a reset() that was not awaited', async () => {
+it('the date is not rewound for a connected client if the hook overlaps with a reset() that was not awaited', async () => {
   await using server = await startServer();
   const laterMs = server.now() + HALF_AN_HOUR;
   await openSocket(server.port);
@@ -88,7 +94,7 @@ it('the date stays for a connected client if the hook joins a reset() that was n
   expect(server.now()).toBeGreaterThan(laterMs);
 });
 
-it("the wait for clients ends within the runner's timeout", () => {
+it("the wait for reconnecting clients between tests is shorter than the runner's timeout", () => {
   expect([200, 2000, 5000, 60_000, 0].map((timeoutMs) => clientWaitMs(timeoutMs))).toEqual([
     140, 1400, 3500, 5500, 5500,
   ]);
@@ -104,8 +110,8 @@ const test = serverTest({ virtualTime: true })
     return beats;
   });
 
-describe('a file-scoped fixture that reaches the nodes through two others', () => {
-  test('joins virtual time', async ({ beats, server }) => {
+describe('a file-scoped fixture that depends on the nodes through two other fixtures', () => {
+  test('has timers that run in virtual time', async ({ beats, server }) => {
     await server.advance('310s');
     expect(beats).toHaveLength(5);
   });

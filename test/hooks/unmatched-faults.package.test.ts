@@ -44,7 +44,7 @@ interface Way {
   readonly name: string;
   readonly header: string;
   readonly command: readonly string[];
-  /** The flag that selects the tests whose name has "passes". Default: that of vitest and Jest. */
+  /** The flag that selects the tests whose name has "passes". The default is the flag of vitest and Jest. */
   readonly filter?: string;
   readonly files?: Readonly<Record<string, string>>;
 }
@@ -115,20 +115,20 @@ function run(command: readonly string[], code: string, files: Way['files'] = {},
 describe.each(WAYS)('in $name', { timeout: 120_000 }, ({ header, command, filter, files }) => {
   const code = header + TESTS;
 
-  it('one warning lists the faults of a hook and of a test', () =>
+  it('one warning lists the unmatched faults of a hook and of a test', () =>
     expect(run(command, code, files)).toMatchObject({ status: 0, warnings: 1, listed: ['hook', 'test'] }));
 
-  it('the faults of a failed test and of its hook are ignored', () =>
+  it('the unmatched faults of a failed test and of its hook get no warning', () =>
     expect(run(command, code, files, { FAILS: '1' })).toMatchObject({ status: 1, listed: ['test'] }));
 
-  it('the fault of a hook is ignored if a filter leaves tests out', () =>
+  it('the unmatched fault of a hook gets no warning if a filter skips tests', () =>
     expect(run([...command, filter ?? '--testNamePattern=passes'], code, files)).toMatchObject({
       status: 0,
       listed: ['test'],
     }));
 });
 
-it('the setup entry lists a fault of beforeAll, and none that may still meet a shutdown', {
+it('the setup entry warns of an unmatched fault of beforeAll, but not of one that afterAll injects', {
   timeout: 120_000,
 }, () => {
   const code = `${NODE_TEST} ${OF_ENTRY}
@@ -138,7 +138,9 @@ it('the setup entry lists a fault of beforeAll, and none that may still meet a s
   expect(run(['--import=redis-test-cluster/setup'], code)).toMatchObject({ status: 0, listed: ['first'] });
 });
 
-it('a program without a runner gets the warning when it stops the nodes', { timeout: 120_000 }, () => {
+it('a program without a runner gets the warning about unmatched faults when it stops the nodes', {
+  timeout: 120_000,
+}, () => {
   const code = `require('redis-test-cluster').startCluster(3, 1).then((cluster) => {
     const nodes = () => cluster;
     ${miss('program')}
@@ -147,7 +149,9 @@ it('a program without a runner gets the warning when it stops the nodes', { time
   expect(run([], code)).toMatchObject({ status: 0, warnings: 1, listed: ['program'] });
 });
 
-it('concurrent tests of a fixture need only one match on any of their servers', { timeout: 120_000 }, () => {
+it('a fault of beforeEach gets no warning if it matches on the server of any concurrent test', {
+  timeout: 120_000,
+}, () => {
   const code = `import { Redis } from 'ioredis';
     import { serverTest } from 'redis-test-cluster/vitest';
     const it = serverTest();
@@ -160,7 +164,7 @@ it('concurrent tests of a fixture need only one match on any of their servers', 
   expect(run(VITEST, code)).toMatchObject({ status: 0, warnings: 0 });
 });
 
-it('a hook that starts new nodes for each test gets no warning after a match, and else only one', {
+it('a fault on new nodes for each test gets no warning if it has matched once, and otherwise only one', {
   timeout: 120_000,
 }, () => {
   const code = `${NODE_TEST}

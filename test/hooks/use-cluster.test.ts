@@ -5,7 +5,7 @@ import { Cluster, keyForSlot } from '../../src/index.js';
 import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
 
 describe('useCluster', () => {
-  it('starts, resets and stops a cluster by the hooks, which it stands for', async () => {
+  it("starts, resets and stops a cluster in the runner's hooks, and returns a handle for it", async () => {
     const hooks = new HandDrivenHooks();
     const cluster = useCluster(3, 1, jestLike(hooks), { clock: 'manual' });
     expect(hooks.names.sort()).toEqual(['afterAll', 'beforeAll', 'beforeEach']);
@@ -55,7 +55,7 @@ describe('useCluster', () => {
     await hooks.run('afterAll');
   });
 
-  it('leaves the tests alone where they ask for that', async () => {
+  it("keeps the data between tests with betweenTests: 'nothing'", async () => {
     const hooks = new HandDrivenHooks();
     const cluster = useCluster(1, 0, { betweenTests: 'nothing' }, jestLike(hooks));
     await hooks.run('beforeAll');

@@ -6,7 +6,7 @@ import { clientOf } from '../kit/topologies/sentinel/on-every-backend.js';
 describe('useSentinel()', () => {
   const group = useSentinel({ clock: 'manual', name: 'orders' });
 
-  it.each([1, 2])('gives test %i the first primary, although each fails over', async () => {
+  it.each([1, 2])('gives test %i the original primary, although each test fails over', async () => {
     expect([group.name, group.primary]).toEqual(['orders', group.nodes[0]]);
     expect((await group.failover()).promoted).not.toBe(group.nodes[0]);
   });
@@ -19,7 +19,7 @@ describe('useSharedSentinel()', () => {
   const group = useSharedSentinel();
 
   it.each([1, 2])(
-    'gives test %i a healthy group, although each kills a Sentinel and the primary',
+    'gives test %i a healthy group, although each test kills a Sentinel and the primary',
     async () => {
       expect([group.primary, ...group.sentinels.map(({ state }) => state)]).toEqual([
         group.nodes[0],

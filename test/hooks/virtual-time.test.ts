@@ -27,15 +27,15 @@ describe('the option virtualTime of the fixtures', () => {
     },
   );
 
-  test('covers a test that does not name the fixture', { timeout: 20_000 }, async () => {
+  test('applies to a test that does not ask for the fixture', { timeout: 20_000 }, async () => {
     expect(await timed(() => sleep(DAY))).toBe(DAY);
   });
 
-  test.extend({ days: 3 })('covers an extended test', async ({ days }) => {
+  test.extend({ days: 3 })('applies to a test from test.extend()', async ({ days }) => {
     expect(await timed(() => sleep(days * DAY))).toBe(days * DAY);
   });
 
-  test.each([1, 2])('covers test.each() with the value %i', expectToSleep);
+  test.each([1, 2])('applies to test.each() with the value %i', expectToSleep);
 
   test.concurrent.each([
     [1, 2],
@@ -48,25 +48,25 @@ describe('the option virtualTime of the fixtures', () => {
   test.runIf(true).each`
     days | run
     ${2} | ${expectToSleep}
-  `('covers a table with $days days and a function', ({ days, run }) => run(days), 20_000);
+  `('applies to a test.each table with $days days and a function', ({ days, run }) => run(days), 20_000);
 
   const { each, extend } = test;
-  each([1])('covers an each() that was taken from its test', expectToSleep);
-  extend({ other: 1 })('covers an extend() that was taken from its test', () => expectToSleep(1));
+  each([1])('applies to an each() that was destructured from test', expectToSleep);
+  extend({ other: 1 })('applies to an extend() that was destructured from test', () => expectToSleep(1));
 
-  test.skipIf(false).sequential('covers a chain of modifiers', () => expectToSleep(1));
+  test.skipIf(false).sequential('applies to a test with a chain of modifiers', () => expectToSleep(1));
 
-  test.extend({ other: 1 }).each([1])('covers test.each() of an extended test', expectToSleep);
+  test.extend({ other: 1 }).each([1])('applies to test.each() of an extended test', expectToSleep);
 
   // The types of vitest offer extend() only on a `test` without modifiers.
   const sleepy = (test.skipIf(false).concurrent as typeof test).extend<{ woken: Promise<unknown>[] }>({
     woken: ({ server: _ }, use) => use([sleep(600_000)]),
   });
-  sleepy('covers the timer of a fixture that extends a test with modifiers', async ({ woken }) => {
+  sleepy('applies to the timer of a fixture that extends a test with modifiers', async ({ woken }) => {
     expect(await timed(() => Promise.all(woken))).toBeGreaterThan(500_000);
   });
 
-  groupTest('lets ioredis and node-redis sit through a Sentinel failover', SLOW, async ({ group }) => {
+  groupTest('lets ioredis and node-redis wait out a Sentinel failover', SLOW, async ({ group }) => {
     const { name, sentinels } = group;
     const ignore = (): void => undefined;
     const ioredis = new Redis({ name, sentinels }).on('error', ignore);

@@ -12,34 +12,34 @@ import { scattered } from '../kit/start/layout/layouts.js';
 
 const small = clusterTest({ masters: 1, replicas: 0, scope: 'worker' });
 
-describe('the fixture', () => {
+describe('the fixture cluster', () => {
   let before: Cluster | null = null;
-  test('gives a cluster', async ({ cluster }) => {
+  test('gives a test a cluster of six nodes', async ({ cluster }) => {
     before = cluster;
     await cluster.nodeForSlot(42).command('SET', keyForSlot(42), 'left behind');
     await cluster.nodeForSlot(0).kill();
     expect(cluster.nodes).toHaveLength(6);
   });
 
-  test('gives the same one to the next test, as it was', async ({ cluster }) => {
+  test('gives the next test the same cluster in its initial state', async ({ cluster }) => {
     expect(before === null || cluster === before).toBe(true);
     expect(cluster.nodes.every(({ isRunning }) => isRunning)).toBe(true);
     expect(await cluster.nodeForSlot(42).command('GET', keyForSlot(42))).toBeNull();
   });
 
-  small('can be another one', ({ cluster }) => {
+  small('can have other options through clusterTest()', ({ cluster }) => {
     expect(cluster.nodes).toHaveLength(1);
   });
 });
 
 describe('startCluster', () => {
   const started: Cluster[] = [];
-  test('stops at the end of the test', async () => {
+  test('runs a cluster until the end of the test', async () => {
     started.push(await startCluster(1, 0));
     expect(started[0]!.nodes[0]!.isRunning).toBe(true);
   });
 
-  test('has stopped then', () => {
+  test('has stopped the cluster of an earlier test', () => {
     for (const cluster of started) expect(cluster.nodes[0]!.isRunning).toBe(false);
   });
 
@@ -48,7 +48,7 @@ describe('startCluster', () => {
     beforeAll(async () => {
       cluster = await startCluster({ masters: 1, replicas: 0 });
     });
-    test('lives as long as the file', () => {
+    test('keeps the cluster running for the tests that follow', () => {
       expect(cluster.nodes[0]!.isRunning).toBe(true);
     });
   });
@@ -60,7 +60,7 @@ describe('a layout', () => {
   const withFixture = clusterTest(options);
 
   withFixture.for([1, 2])(
-    'is back in the hook and the fixture before test %i',
+    'is restored by useCluster() and clusterTest() before test %i',
     async (_, { cluster: fixture }) => {
       for (const one of [cluster, fixture]) {
         expect(one.masters.map(({ slots }) => ({ slots }))).toEqual(options.layout);
@@ -77,7 +77,7 @@ describe('a layout', () => {
 describe('the matchers', () => {
   const cluster = useCluster(3, 1);
 
-  test('say who owns what', () => {
+  test("check slots, keys, roles and the cluster's view", () => {
     const [first, second] = cluster.masters;
     expect(first).toOwnSlot(0);
     expect(first).not.toOwnSlot(16383);
@@ -87,7 +87,7 @@ describe('the matchers', () => {
     expect(cluster).toHaveOneView();
   });
 
-  test('say what is wrong', async () => {
+  test('describe the actual state when they fail', async () => {
     const [first, second] = cluster.masters;
     expect(() => expect(second).toOwnSlot(0)).toThrow(
       `expected ${second!.name} to serve slot 0, but it serves 5461-10922`,

@@ -5,9 +5,9 @@ import { SLOW } from '../support/slow.js';
 import { APPLICATIONS, stepsOf, waysToWait } from './busy-applications.js';
 import { assertSame, calmStories, play, runs, setups, start, stories } from './timing.js';
 
-/** When it is detected depends on the heartbeats before it. */
+/** The time at which this crash is detected depends on the heartbeats before it. */
 const CRASH = { what: 'kill', node: 1, thenMs: 25_000 };
-/** Nothing in the state of the nodes shows it until the next replication ping. */
+/** Nothing in the state of the nodes shows this partition until the next replication ping. */
 const SILENT_PARTITION = [
   { seed: 1, replicas: 1, topology: 'standalone' },
   [
@@ -16,38 +16,42 @@ const SILENT_PARTITION = [
   ],
 ];
 const GROUP = { seed: 1, replicas: 1, nodeTimeout: 3000, topology: 'sentinel' };
-/** The replica has acknowledged everything but hellos. */
+/** The replica has acknowledged everything except the Sentinels' hello messages. */
 const SILENT_PARTITION_OF_GROUP = [GROUP, SILENT_PARTITION[1]];
-/** A hello blocks the link of a Sentinel during the pause. */
+/** A Sentinel's hello message blocks its link to the node during the pause. */
 const PAUSED_WRITES = [GROUP, [{ what: 'pause-writes', node: 0, ms: 27_000 }]];
 const YEAR_MS = 365 * 86_400_000;
 
-it('sleeping crons give the same events at the same times as running every tick', SLOW, async () => {
-  await fc.assert(
-    fc.asyncProperty(setups, stories, async (setup, story) => {
-      await using sleeping = await start(setup);
-      await using ticking = await start(setup);
-      ticking.parts.pump.clock.cronsSleep = false;
-      const [actual, expected] = await Promise.all(
-        [sleeping, ticking].map(async (handle) => [
-          ...(await play(handle, [...story, CRASH], (ms) => handle.advance(ms, { skipIdle: false }))),
-          ...handle.nodes.map(({ isRunning, process }) =>
-            JSON.stringify(
-              isRunning && [
-                process.node.cluster?.state.messagesSent,
-                process.node.stats.totalCommandsProcessed,
-              ],
+it(
+  'skipping idle cron ticks gives the same events at the same times as running every tick',
+  SLOW,
+  async () => {
+    await fc.assert(
+      fc.asyncProperty(setups, stories, async (setup, story) => {
+        await using sleeping = await start(setup);
+        await using ticking = await start(setup);
+        ticking.parts.pump.clock.cronsSleep = false;
+        const [actual, expected] = await Promise.all(
+          [sleeping, ticking].map(async (handle) => [
+            ...(await play(handle, [...story, CRASH], (ms) => handle.advance(ms, { skipIdle: false }))),
+            ...handle.nodes.map(({ isRunning, process }) =>
+              JSON.stringify(
+                isRunning && [
+                  process.node.cluster?.state.messagesSent,
+                  process.node.stats.totalCommandsProcessed,
+                ],
+              ),
             ),
-          ),
-        ]),
-      );
-      assertSame(actual, expected);
-    }),
-    runs(5),
-  );
-});
+          ]),
+        );
+        assertSame(actual, expected);
+      }),
+      runs(5),
+    );
+  },
+);
 
-it('advance(a + b) equals advance(a) then advance(b), with or without skipping', SLOW, async () => {
+it('advance(a + b) equals advance(a) then advance(b), with or without skipIdle', SLOW, async () => {
   const splits = fc.noBias(fc.record({ percent: fc.nat(100), first: fc.boolean(), second: fc.boolean() }));
   await fc.assert(
     fc.asyncProperty(setups, calmStories, splits, async (setup, story, { percent, first, second }) => {
@@ -65,7 +69,7 @@ it('advance(a + b) equals advance(a) then advance(b), with or without skipping',
 });
 
 it.for(Object.entries(APPLICATIONS))(
-  "with 'latest', no way to wait changes %s",
+  "with strict: 'latest', %s behaves the same however the test waits",
   SLOW,
   async ([, application]) => {
     const [seeds, roundTrips] = [fc.noShrink(fc.nat()), fc.constantFrom(0.5, 0.1, 3)];
@@ -80,7 +84,7 @@ it.for(Object.entries(APPLICATIONS))(
   },
 );
 
-it('skipping changes nothing during a long advance under faults', SLOW, async () => {
+it('skipIdle changes nothing during a long advance() under faults', SLOW, async () => {
   await fc.assert(
     fc.asyncProperty(setups, stories, async (setup, given) => {
       const story = given.with(-1, { ...given.at(-1), thenMs: 200_000 });
@@ -117,7 +121,7 @@ it('advance(ttl) delivers the expiry notifications, and not a millisecond earlie
   );
 });
 
-it("clock: 'follow' reads the Date wherever it is set, and nodes still fail over in time", async () => {
+it("clock: 'follow' tracks a faked Date through any jump, and nodes still fail over in time", async () => {
   onTestFinished(() => void vi.useRealTimers());
   const dates = fc.noBias(
     fc.array(fc.integer({ min: 25 * YEAR_MS, max: 80 * YEAR_MS }), { minLength: 2, maxLength: 4 }),

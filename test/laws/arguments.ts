@@ -19,7 +19,7 @@ const BY_KIND: Record<Kind, fc.Arbitrary<unknown>> = {
   time: placeholder('time'),
   function: placeholder('function'),
   version: fc.constantFrom(...REDIS_VERSIONS),
-  // Only ever reported to the in-memory client of a run, which follows no redirect.
+  // Such an address is only reported to the in-memory client of a run, which follows no redirect.
   address: fc.nat(200).map((n) => `node-${n}.invalid:6379`),
   duration: fc.constantFrom(0, 100, '1s', '5s'),
   'signed-duration': fc.constantFrom('1s', '-30s', '1h'),
@@ -86,7 +86,8 @@ function arbitraryOfForm(form): fc.Arbitrary<unknown> {
 function fieldOf(name: string, schema): fc.Arbitrary<unknown> {
   // The default of these would be waited out in full.
   if (name === 'timeout') return fc.constant(/real time/i.test(notesOf(schema).about ?? '') ? 1 : '8s');
-  // Only announce() has an optional one. The others enter it into the deployment's own table, which refuses localhost.
+  // Only announce() has an optional hostname. The other methods enter it into the deployment's name table, which
+  // refuses localhost.
   if (name === 'hostname' && !isOptional(schema)) return fc.constant('moving.invalid');
   const value = BY_NAME[name] ?? arbitraryOf(schema);
   return isOptional(schema)

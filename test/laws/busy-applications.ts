@@ -13,7 +13,10 @@ type Start = (
   step: (name: unknown) => void,
 ) => Promise<{ work(): Promise<unknown>; close(): unknown }>;
 
-/** None has a timer that fires while it works, because advance() may complete the commands after one. */
+/**
+ * No application has a timer that fires while it works, because advance() may complete the commands that follow a
+ * timer.
+ */
 export const APPLICATIONS: Record<string, Start> = {
   async 'a long import with ioredis'(cluster, step) {
     const redis = new Client(cluster.seeds);

@@ -40,7 +40,7 @@ describe.each(Object.keys(PATHS))('%s', (path) => {
     if (path !== 'HTTP') expect(error.stack.split('\n    at ')[1]).toContain('lineOfTheUser');
   }
 
-  it('a wrong argument is refused by name, before any effect', async () => {
+  it('an invalid argument is refused with its name, before the call has any effect', async () => {
     const cluster = await startStill({ masters: 2 });
     const [call, run] = [await PATHS[path](cluster), new Run(cluster, {})];
     const state = () => [cluster.now(), cluster.events.length, cluster.faults.length, String(cluster)];
@@ -137,7 +137,7 @@ it("options may be omitted, and a fault's filter may be reused", async () => {
   expect(cluster.inFlight(filter)).toEqual([]);
 });
 
-describe('nesting', () => {
+describe('the depth of nested JSON', () => {
   const text = fc.string({ unit: fc.constantFrom('[', ']', '{', '}', '"', '\\') });
   const nested = (levels, name) =>
     levels.reduce((inner, isArray) => (isArray ? [name, inner] : { [name]: inner }), name);

@@ -1,4 +1,7 @@
-/** Runs a scenario under all laws. A law wraps each step: it looks before, lets the step run, and looks again. */
+/**
+ * Runs a scenario and checks all laws (the guarantees of the handle). Each law wraps every step, and looks at the
+ * state before and after it.
+ */
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -12,7 +15,7 @@ import { membersOf, Run, start } from './run.js';
 import { scenarios } from './scenarios.js';
 import { snapshotLaw } from './snapshot-law.js';
 
-/** Every scenario ends with these, so that each state that it reaches is tried. */
+/** Every scenario ends with these steps, so that they are tried on each state that a scenario reaches. */
 const LAST_STEPS = [
   { call: 'snapshot', params: {} },
   { call: 'advance', params: { duration: 150 } },
@@ -63,7 +66,7 @@ export async function checkScenario({ setup, steps }): Promise<void> {
   }
 }
 
-/** As when a test times out in the middle of a call. */
+/** Stops the nodes after some turns of the event loop, as when a test times out in the middle of a call. */
 async function stopSoon(handle, turns: number): Promise<void> {
   for (let turn = 0; turn < turns ** 2; turn++) await new Promise(setImmediate);
   await handle.stop();

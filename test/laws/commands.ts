@@ -1,7 +1,7 @@
 /** Commands that leave state on a node other than keys, or that carry a secret. */
 import { library } from './data.js';
 
-/** Planted as every kind of secret. */
+/** This text is used as every kind of secret, so that leaks can be searched for. */
 export const MARKER = 'plum-4711';
 
 export const WITH_SECRETS = [
@@ -18,7 +18,7 @@ export const WITH_SECRETS = [
   `CONFIG SET tls-client-key-file-pass ${MARKER}`,
   `CONFIG SET requirpas ${MARKER}`,
   'CONFIG GET *auth requirepass',
-  // The timeout is no number, so nothing is connected to.
+  // The timeout is not a number, so MIGRATE fails before it connects.
   `MIGRATE 127.0.0.1 0 a 0 never AUTH2 user ${MARKER}`,
 ].map((line) => line.split(' '));
 
@@ -60,7 +60,7 @@ export const WITH_STATE = [
   ].map((line) => line.split(' ')),
 ];
 
-/** For the Sentinels. None of them names an address. */
+/** Commands for the Sentinels. None of them names an address. */
 export const FOR_SENTINELS = [
   'FAILOVER mymaster',
   'FAILOVER mymaster COORDINATED',

@@ -35,7 +35,7 @@ export const WRITES = {
   array: ['ARSET K 5 v', 'ARSET K 100000 w'],
 };
 
-/** By the reply of TYPE. */
+/** The commands that read a key, by the reply of TYPE. */
 const READS = {
   string: ['GET K'],
   list: ['LRANGE K 0 -1'],

@@ -5,7 +5,7 @@ import { Run, start } from './run.js';
 
 /** Real time in which both sides must reach the same state. It covers a failover. */
 const CONVERGENCE_MS = 25_000;
-/** The defaults of an engine, for both sides. */
+/** The default directives of an engine, which both sides get. */
 const TIMING = { 'repl-diskless-sync-delay': 0, 'repl-ping-replica-period': 1 };
 /** Calls whose result does not depend on ids, ports, or the moment at which they run. */
 const COMPARED =

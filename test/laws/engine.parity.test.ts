@@ -15,7 +15,7 @@ const ENGINES = {
 
 for (const [offset, [version, program]] of Object.entries(ENGINES).entries())
   describe.concurrent(program.name, { ...needs(program), timeout: 240_000 }, () => {
-    // They mostly wait in real time, so they run concurrently and are not shrunk.
+    // The sequences mostly wait in real time, so they run concurrently and are not shrunk.
     const all = fc.sample(
       scenarios({ topology: WITHOUT_SENTINEL, version: [version], clock: ['flowing'] }).filter(
         ({ steps }) => steps.length > 5,
@@ -23,7 +23,9 @@ for (const [offset, [version, program]] of Object.entries(ENGINES).entries())
       { seed: 10 * SEED + offset, numRuns },
     );
     for (const [index, scenario] of all.entries())
-      it(`matches built-in nodes in sequence ${index} of seed ${SEED}`, async ({ expect }) => {
+      it(`an engine behaves like built-in nodes in random sequence ${index} of seed ${SEED}`, async ({
+        expect,
+      }) => {
         const { compared } = await checkOnEngine(scenario, program.path).catch((error) => {
           const steps = scenario.steps.map(({ call, send, on }) =>
             on === undefined ? '-' : `${call ?? send.join(' ')}@${on}`,

@@ -52,18 +52,22 @@ it.each([
       await cluster.advance(5000);
     },
   ],
-])('no value outlives the reset after %s', { timeout: 120_000 }, async (_name, disturb) => {
-  const cluster = await startStill({ masters: 3, replicas: 1 });
-  for (let test = 0; test < 2; test++) {
-    const copies = await fill(cluster);
-    expect(copies).toHaveLength(6);
-    await disturb(cluster);
-    copies.push(...copiesIn(cluster));
-    await cluster.reset();
-    for (let turn = 0; turn < 3; turn++) {
-      await new Promise(setImmediate);
-      collect();
+])(
+  'no stored value stays in memory after the reset that follows %s',
+  { timeout: 120_000 },
+  async (_name, disturb) => {
+    const cluster = await startStill({ masters: 3, replicas: 1 });
+    for (let test = 0; test < 2; test++) {
+      const copies = await fill(cluster);
+      expect(copies).toHaveLength(6);
+      await disturb(cluster);
+      copies.push(...copiesIn(cluster));
+      await cluster.reset();
+      for (let turn = 0; turn < 3; turn++) {
+        await new Promise(setImmediate);
+        collect();
+      }
+      expect(copies.filter((copy) => copy.deref() !== undefined)).toHaveLength(0);
     }
-    expect(copies.filter((copy) => copy.deref() !== undefined)).toHaveLength(0);
-  }
-});
+  },
+);

@@ -21,7 +21,7 @@ const paramsOf = (name, ...args) =>
 
 afterEach(() => vi.unstubAllEnvs());
 
-it('a variable that is empty or switched off is not set', async () => {
+it('an environment variable that is empty or switched off counts as unset', async () => {
   const cluster = await startStill(SINGLE);
   await holds(20, typed(fc.constantFrom('', '0', 'false', 'no', 'off')), async (value) => {
     for (const name of ['LOG', 'ENGINE', 'REPORT', 'ADDRESS'])
@@ -32,7 +32,7 @@ it('a variable that is empty or switched off is not set', async () => {
   });
 });
 
-it('a log level is that level in any case', async () => {
+it('REDIS_TEST_CLUSTER_LOG accepts a log level in upper or lower case', async () => {
   const levels = ['debug', 'verbose', 'notice', 'warning'];
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   await holds(20, typed(fc.constantFrom(...levels)), (value) => {
@@ -43,7 +43,7 @@ it('a log level is that level in any case', async () => {
   });
 });
 
-it('a duration means the same in every spelling and on every path', async () => {
+it('a duration means the same in every spelling, in process and over HTTP', async () => {
   const cluster = await startStill(SINGLE);
   const { address } = await cluster.openControl();
   const send = (params) => post(address, 'advance', JSON.stringify(params));
@@ -96,7 +96,7 @@ it('no parameter in the query of a POST is ignored', async () => {
   );
 });
 
-it('a release is found in every spelling', () =>
+it('the option version accepts every spelling of a release', () =>
   holds(10, fc.constantFrom(...REDIS_VERSIONS), fc.nat(3), async (release, spelling) => {
     const version = [
       `${release}.4`,
@@ -112,7 +112,7 @@ it('a release is found in every spelling', () =>
     }
   }));
 
-it('REDIS_URL logs in', () =>
+it('a client can log in with REDIS_URL, whatever characters the password has', () =>
   holds(
     9,
     fc.string({ unit: fc.constantFrom(...'a@:/%#?é'), minLength: 1 }),
@@ -138,7 +138,7 @@ it('REDIS_URL logs in', () =>
     },
   ));
 
-it('a mistake near a password does not print it', () => {
+it('an error about input that contains a password does not print the password', () => {
   const secret = 'xyzzy42';
   const flags = (...args) => parseStartArguments(args).cluster;
   const mistakes = [

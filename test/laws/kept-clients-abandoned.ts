@@ -13,7 +13,7 @@ const otherMaster = (handle) => handle.masters.find((node) => node !== masterOf(
 const pausedMove = (handle) =>
   handle.migrateSlot({ key: 'a', to: otherMaster(handle), pauseAt: 'importing' });
 
-/** By the name of the declaration. */
+/** The calls that every topology has, by the name of the method's declaration. */
 const COMMON_CALLS = {
   inVirtualTime: (handle) =>
     handle.inVirtualTime(async () => {
@@ -84,7 +84,7 @@ const CLUSTER_CALLS = {
   disputeSlot: (handle) => handle.disputeSlot(42, handle.masters),
 };
 
-/** By topology. */
+/** The calls to abandon, by topology. */
 export const CALLS = {
   standalone: COMMON_CALLS,
   sentinel: { ...COMMON_CALLS, ...SENTINEL_CALLS },
@@ -109,14 +109,14 @@ export async function seenAfterAbandoning(file, { first, call, turns }, second) 
     hasCalled = true;
     for (;;) {
       await CALLS[handle.parts.topology.kind][call](handle).catch((error) => {
-        // A call may not fit what the last one has left.
+        // A call may be invalid in the state that the previous call has left.
         if (error.code === 'CANCELLED') throw error;
       });
       await turn();
     }
   };
   const ended = abandoned.run(body).catch((error) => error.code);
-  // Negative: among the steps.
+  // With a negative number of turns, the runner gives up during the steps, before the call.
   if (turns >= 0) while (!hasCalled) await turn();
   for (let count = 0; count < Math.abs(turns); count++) await turn();
   abandoned.fail(true);

@@ -51,20 +51,24 @@ it(
   },
 );
 
-it('a rewind on an engine takes back skipped time, and the backlog shrinks', needs(real), async () => {
-  await using server = await startServer({ engine: real.path, replicas: 1 });
-  const { primary } = server;
-  for (let count = 0; count < 50; count++) await primary.command('SET', count, 'x'.repeat(10_000));
-  await server.advance('30m');
-  await server.reset({ rewind: true });
-  await primary.command('SET', 'a', 1, 'PXAT', Date.now() + 600_000);
-  expect(await primary.command('PTTL', 'a')).toBeGreaterThan(500_000);
-  const info = await primary.command('INFO', 'replication');
-  expect(info).toContain('repl_backlog_size:1048576');
-  expect(Number(/repl_backlog_histlen:(\d+)/.exec(info)[1])).toBeLessThan(100_000);
-});
+it(
+  'reset({ rewind: true }) on an engine takes back skipped time, and the replication backlog shrinks',
+  needs(real),
+  async () => {
+    await using server = await startServer({ engine: real.path, replicas: 1 });
+    const { primary } = server;
+    for (let count = 0; count < 50; count++) await primary.command('SET', count, 'x'.repeat(10_000));
+    await server.advance('30m');
+    await server.reset({ rewind: true });
+    await primary.command('SET', 'a', 1, 'PXAT', Date.now() + 600_000);
+    expect(await primary.command('PTTL', 'a')).toBeGreaterThan(500_000);
+    const info = await primary.command('INFO', 'replication');
+    expect(info).toContain('repl_backlog_size:1048576');
+    expect(Number(/repl_backlog_histlen:(\d+)/.exec(info)[1])).toBeLessThan(100_000);
+  },
+);
 
-it('ends the calls of an abandoned test on an engine', needs(real), async () => {
+it('cancels the pending calls of an abandoned test on an engine', needs(real), async () => {
   await using file = await openFile({ topology: 'standalone', replicas: 1, engine: real.path });
   const steps = [
     ['ioredis INCR', 'a'],

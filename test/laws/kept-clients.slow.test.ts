@@ -6,7 +6,7 @@ import { seenAfterAbandoning } from './kept-clients-abandoned.js';
 
 const GROUP = { topology: 'sentinel', replicas: 1, version: '7.2' };
 
-it('every step on a Sentinel group sees the same as alone, however the test before it ended', async () => {
+it('kept Sentinel clients get the same replies as in a test that runs alone, however the previous test ended', async () => {
   const steps = [...Object.keys(STEPS), 'node-redis INCR', 'node-redis cached GET'].map((name) => [
     name,
     'a',
@@ -18,7 +18,7 @@ it('every step on a Sentinel group sees the same as alone, however the test befo
     expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
 });
 
-it('sees the same as alone on a Sentinel group after a test that was abandoned in a change', async () => {
+it('kept Sentinel clients get the same replies after a test is abandoned during a topology change', async () => {
   const steps = ['node-redis INCR', 'ioredis INCR', 'push jobs'].map((name) => [name, 'a']);
   const seen = await seenAlone(GROUP, steps);
   await using file = await openFile(GROUP);

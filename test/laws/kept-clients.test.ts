@@ -1,4 +1,4 @@
-/** A test that follows another and a reset, with the same real clients, sees what it sees alone. */
+/** After another test and a reset, a test gets the same replies through the same real clients as when it runs alone. */
 
 import { EventEmitter } from 'node:events';
 import fc from 'fast-check';
@@ -33,122 +33,141 @@ const stepsOf = (names) =>
     size: 'max',
   });
 
-it('a random test sees the same after a random test and a reset as alone', LONG, async () => {
-  const steps = stepsOf(Object.keys(STEPS));
-  const scenario = fc.constantFrom(...TOPOLOGIES).chain((topology) =>
-    fc.record({
-      setup: fc.record({
-        topology: fc.constant(topology),
-        replicas: fc.constantFrom(0, 1),
-        version,
+it(
+  'a random test gets the same replies after another random test and a reset as when it runs alone',
+  LONG,
+  async () => {
+    const steps = stepsOf(Object.keys(STEPS));
+    const scenario = fc.constantFrom(...TOPOLOGIES).chain((topology) =>
+      fc.record({
+        setup: fc.record({
+          topology: fc.constant(topology),
+          replicas: fc.constantFrom(0, 1),
+          version,
+        }),
+        first: steps,
+        ending: fc.constantFrom(...Object.keys(topology === 'cluster' ? ENDINGS : ALL_ENDINGS)),
+        second: steps,
       }),
-      first: steps,
-      ending: fc.constantFrom(...Object.keys(topology === 'cluster' ? ENDINGS : ALL_ENDINGS)),
-      second: steps,
-    }),
-  );
-  await fc.assert(
-    fc.asyncProperty(scenario, async ({ setup, first, ending, second }) => {
-      const alone = await seenAlone(setup, second);
+    );
+    await fc.assert(
+      fc.asyncProperty(scenario, async ({ setup, first, ending, second }) => {
+        const alone = await seenAlone(setup, second);
+        await using file = await openFile(setup);
+        expect(await seenAfter(file, first, ending, second)).toEqual(alone);
+      }),
+      { numRuns: RUNS || 5 },
+    );
+  },
+);
+
+it(
+  'kept clients get the same replies as in a test that runs alone, however the previous test ended',
+  LONG,
+  async () => {
+    const names = ['node-redis cached GET', 'ioredis script in a transaction', ...Object.keys(STEPS)];
+    const steps = [...names, 'node-redis INCR', 'node-redis cached GET'].map((name) => [name, 'a']);
+    const alone = await seenAlone(SERVER, steps);
+    expect(alone).toContainEqual(['publish', undefined, ['ioredis got a', 'node-redis got a']]);
+    await using file = await openFile(SERVER);
+    await file.untilConnected();
+    await runSteps(file, steps);
+    for (const ending of Object.keys(ALL_ENDINGS))
+      expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
+  },
+);
+
+describe.each(Object.keys(TOPOLOGY_ENDINGS))(
+  "kept clients that have learnt the cluster's topology after %s",
+  (ending) => {
+    const setup = { topology: 'cluster', replicas: 1, version: '7.2' };
+    const names = ['ioredis INCR', 'node-redis INCR', 'ioredis script', 'node-redis cached GET', 'push jobs'];
+    const steps = names.flatMap((name) => ['a', 'b'].map((key) => [name, key]));
+
+    // While its node is gone, the subscriber of ioredis reconnects without a pause, and adds a listener to its old socket each time.
+    beforeEach(() => {
+      const limit = EventEmitter.defaultMaxListeners;
+      EventEmitter.defaultMaxListeners = 0;
+      return () => {
+        EventEmitter.defaultMaxListeners = limit;
+      };
+    });
+
+    it('get the same replies after a reset as in a test that runs alone', LONG, async () => {
+      const alone = await seenAlone(setup, steps);
       await using file = await openFile(setup);
-      expect(await seenAfter(file, first, ending, second)).toEqual(alone);
-    }),
-    { numRuns: RUNS || 5 },
-  );
-});
-
-it('every step sees the same as alone, however the test before it ended', LONG, async () => {
-  const names = ['node-redis cached GET', 'ioredis script in a transaction', ...Object.keys(STEPS)];
-  const steps = [...names, 'node-redis INCR', 'node-redis cached GET'].map((name) => [name, 'a']);
-  const alone = await seenAlone(SERVER, steps);
-  expect(alone).toContainEqual(['publish', undefined, ['ioredis got a', 'node-redis got a']]);
-  await using file = await openFile(SERVER);
-  await file.untilConnected();
-  await runSteps(file, steps);
-  for (const ending of Object.keys(ALL_ENDINGS))
-    expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
-});
-
-describe.each(Object.keys(TOPOLOGY_ENDINGS))('clients that know the whole cluster after %s', (ending) => {
-  const setup = { topology: 'cluster', replicas: 1, version: '7.2' };
-  const names = ['ioredis INCR', 'node-redis INCR', 'ioredis script', 'node-redis cached GET', 'push jobs'];
-  const steps = names.flatMap((name) => ['a', 'b'].map((key) => [name, key]));
-
-  // While its node is gone, the subscriber of ioredis reconnects without a pause, and adds a listener to its old socket each time.
-  beforeEach(() => {
-    const limit = EventEmitter.defaultMaxListeners;
-    EventEmitter.defaultMaxListeners = 0;
-    return () => {
-      EventEmitter.defaultMaxListeners = limit;
-    };
-  });
-
-  it('see the same as alone', LONG, async () => {
-    const alone = await seenAlone(setup, steps);
-    await using file = await openFile(setup);
-    expect(await seenAfter(file, steps, ending, steps)).toEqual(alone);
-  });
-
-  it('see the same as alone in virtual time', LONG, async () => {
-    const alone = await seenAlone(setup, steps);
-    await using handle = await startNodes(setup);
-    await handle.inVirtualTime(async () => {
-      await using file = await openClients(handle);
       expect(await seenAfter(file, steps, ending, steps)).toEqual(alone);
     });
-  });
-});
 
-it('a random test sees the same after one that was abandoned at a random await', LONG, async () => {
-  const scenario = fc.constantFrom(...TOPOLOGIES).chain((topology) =>
-    fc.record({
-      setup: fc.record({ topology: fc.constant(topology), replicas: fc.constant(1), version }),
-      first: fc.record({
-        first: stepsOf(FIRST_STEPS),
-        call: fc.constantFrom(...Object.keys(CALLS[topology])),
-        turns: fc.integer({ min: -20, max: 80 }),
-      }),
-      second: stepsOf(Object.keys(STEPS)),
-    }),
-  );
-  await fc.assert(
-    fc.asyncProperty(scenario, async ({ setup, first, second }) => {
-      const seen = await seenAlone(setup, second);
-      await using file = await openFile(setup);
-      expect(await seenAfterAbandoning(file, first, second)).toEqual({ seen, ended: 'CANCELLED' });
-    }),
-    RUNS > 0 ? { numRuns: RUNS, endOnFailure: true } : { numRuns: 5 },
-  );
-});
-
-it('sees the same as alone, whichever method the abandoned test had pending', LONG, async () => {
-  const setup = { topology: 'cluster', replicas: 1, version: '7.2' };
-  const names = [
-    'node-redis INCR',
-    'ioredis INCR',
-    'ioredis INCR',
-    'absolute deadline',
-    'push jobs',
-    'stream id',
-  ];
-  const steps = names.map((name) => [name, 'a']);
-  const seen = await seenAlone(setup, steps);
-  await using file = await openFile(setup);
-  for (const call of Object.keys(CALLS.cluster))
-    expect(await seenAfterAbandoning(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
-      seen,
-      ended: 'CANCELLED',
+    it('get the same replies after a reset as in a test that runs alone, in virtual time', LONG, async () => {
+      const alone = await seenAlone(setup, steps);
+      await using handle = await startNodes(setup);
+      await handle.inVirtualTime(async () => {
+        await using file = await openClients(handle);
+        expect(await seenAfter(file, steps, ending, steps)).toEqual(alone);
+      });
     });
-});
+  },
+);
 
-it('abandons every asynchronous method', () => {
+it(
+  'a random test gets the same replies after another one was abandoned at a random await',
+  LONG,
+  async () => {
+    const scenario = fc.constantFrom(...TOPOLOGIES).chain((topology) =>
+      fc.record({
+        setup: fc.record({ topology: fc.constant(topology), replicas: fc.constant(1), version }),
+        first: fc.record({
+          first: stepsOf(FIRST_STEPS),
+          call: fc.constantFrom(...Object.keys(CALLS[topology])),
+          turns: fc.integer({ min: -20, max: 80 }),
+        }),
+        second: stepsOf(Object.keys(STEPS)),
+      }),
+    );
+    await fc.assert(
+      fc.asyncProperty(scenario, async ({ setup, first, second }) => {
+        const seen = await seenAlone(setup, second);
+        await using file = await openFile(setup);
+        expect(await seenAfterAbandoning(file, first, second)).toEqual({ seen, ended: 'CANCELLED' });
+      }),
+      RUNS > 0 ? { numRuns: RUNS, endOnFailure: true } : { numRuns: 5 },
+    );
+  },
+);
+
+it(
+  'kept clients get the same replies after an abandoned test, whichever method it had pending',
+  LONG,
+  async () => {
+    const setup = { topology: 'cluster', replicas: 1, version: '7.2' };
+    const names = [
+      'node-redis INCR',
+      'ioredis INCR',
+      'ioredis INCR',
+      'absolute deadline',
+      'push jobs',
+      'stream id',
+    ];
+    const steps = names.map((name) => [name, 'a']);
+    const seen = await seenAlone(setup, steps);
+    await using file = await openFile(setup);
+    for (const call of Object.keys(CALLS.cluster))
+      expect(await seenAfterAbandoning(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
+        seen,
+        ended: 'CANCELLED',
+      });
+  },
+);
+
+it('the list of abandoned calls covers every asynchronous method', () => {
   const names = Object.entries(METHODS)
     .filter(([, { form, only = 'process' }]) => form === undefined && only === 'process')
     .map(([name]) => name);
   expect(Object.keys({ ...CALLS.cluster, ...CALLS.sentinel }).sort()).toEqual(names.sort());
 });
 
-it('sees the same as alone after a test that timed out in waitFor()', async () => {
+it('kept clients get the same replies after a test that timed out in waitFor()', async () => {
   const steps = [
     ['absolute deadline', 'a'],
     ['node-redis cached GET', 'a'],

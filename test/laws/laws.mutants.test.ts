@@ -92,11 +92,15 @@ it.each([
     },
     { methods: ['flush'], commands: only('PAUSE') },
   ],
-])('notices when %s', { timeout: 120_000 }, async (_mutant, message, apply, restrictions = {}) => {
-  apply();
-  const result = await checkLaws(
-    { seed: 1, numRuns: 300, endOnFailure: true },
-    { ...SMALL, ...restrictions },
-  );
-  expect(result.errorInstance?.message).toMatch(message);
-});
+])(
+  'the random scenarios detect the planted bug that %s',
+  { timeout: 120_000 },
+  async (_mutant, message, apply, restrictions = {}) => {
+    apply();
+    const result = await checkLaws(
+      { seed: 1, numRuns: 300, endOnFailure: true },
+      { ...SMALL, ...restrictions },
+    );
+    expect(result.errorInstance?.message).toMatch(message);
+  },
+);

@@ -45,7 +45,7 @@ interface Acknowledged {
   readonly argv: readonly [command: string, key: string, value?: string];
 }
 
-/** A client that can tell from the final data which of its writes survived: each leaves a trace of its own. */
+/** A client that can tell from the final data which of its writes survived, because each write leaves its own trace. */
 export class Witness {
   readonly #random: Random;
   readonly #databases: readonly number[];

@@ -75,7 +75,7 @@ export class TokenClient {
     ])();
   }
 
-  /** Moves, copies or deletes tokens. It names none, except to choose a member. */
+  /** Returns a command that moves, copies or deletes tokens. It contains no token, except to select a member. */
   #move(): string[] {
     const lists = (): string[] => [this.#of(LISTS), this.#of(LISTS)];
     const string = (): string => this.#strings.at(-1 - this.#random.below(3)) ?? `${TAG}none`;
@@ -95,7 +95,7 @@ export class TokenClient {
     ])();
   }
 
-  /** What can fail is a RENAME without its source, which stores no token, and PUSH_AND_FAIL. */
+  /** Only two commands can fail: a RENAME without its source, which stores no token, and PUSH_AND_FAIL. */
   async #send(node: TestNode, commands: readonly string[][]): Promise<void> {
     for (const argv of commands) {
       const isAnswered = await node.command(...argv).then(
@@ -144,7 +144,7 @@ export class TokenClient {
   }
 }
 
-/** Whether the token in the command, if any, is one that it stores first. */
+/** Whether the command stores its token, if it has one, for the first time. */
 export function isStore([command]: readonly string[]): boolean {
   return command !== 'SMOVE' && command !== 'HDEL';
 }

@@ -127,7 +127,7 @@ function lawsOf(seed: number): void {
         if ('primary' in handle) await handle.failover({ mode: 'force', oldMaster, to: replica() });
         else await handle.failover(replica(), { mode: 'takeover', oldMaster });
       };
-      /** As Sentinel or an operator does it. */
+      /** Swaps the roles as Sentinel or an operator does. */
       const swapRoles = async (): Promise<void> => {
         const next = replica();
         await next.command('REPLICAOF', 'NO', 'ONE');

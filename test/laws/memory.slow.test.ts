@@ -1,4 +1,4 @@
-/** 100 MB go through every log at once, in each place of a command. */
+/** Sends 100 MB through all logs at once, in each position of a command, and checks that the memory is freed. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
@@ -31,7 +31,7 @@ it.each([
   ['client names', (large) => [['CLIENT', 'SETNAME', large]]],
   ['user names', (large) => [['AUTH', large, 'x']]],
   ['messages', (large) => [['PUBLISH', 'news', large]]],
-])('large %s are not kept', async (_what, commands) => {
+])('logs and recordings do not keep large %s in memory', async (_what, commands) => {
   const cluster = await startStill({ masters: 1, config: { 'slowlog-log-slower-than': 0 } });
   const messages = { scope: ['bus', 'replication'] };
   cluster.record({ commands: true, messages });

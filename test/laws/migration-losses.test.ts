@@ -28,7 +28,7 @@ const PAUSES = [
 async function migrateUnderFaults(cluster: Cluster, client: ModelClient, random: Random): Promise<void> {
   const [source, target] = [cluster.nodeForKey('a'), cluster.nodeForSlot(0)];
   const shards = [source, target].map((master) => [master, ...master.replicas]);
-  /** Earlier faults make the kit refuse some calls, which is part of the story. */
+  /** Earlier faults make the handle refuse some calls, which is a valid part of the scenario. */
   const attempt = async (what: string, act: () => unknown): Promise<void> => {
     client.story.push(what);
     try {
@@ -110,7 +110,7 @@ it.each([...new Set([...SEEDS, ...RARE_SEEDS])])(
       story,
     ).toEqual([]);
     if (differing.length > 0 || client.overwritten.size > 0) return;
-    // A rollback that a client has seen stays listed, even if a second one happens to cancel it.
+    // A lost write that a client has observed stays listed, even if a second rollback happens to undo the loss.
     expect(
       entries.filter((entry) => !client.sawRollback || entry.endsWith('stranded')),
       story,

@@ -14,7 +14,10 @@ const TTL_STEP_S = 100_000;
 export class ModelClient {
   /** What has happened, for the message of a failure. */
   readonly story: string[] = [];
-  /** The keys that were written while they, or a key of the same write, differed. Such a loss cannot be made good. */
+  /**
+   * The keys that were written while they, or a key of the same write, differed from the model. Such a loss cannot be
+   * undone.
+   */
   readonly overwritten = new Set<string>();
   /** The keys that a write may have made from a key that differed. The loss is listed under that other key. */
   readonly derived = new Set<string>();
@@ -41,7 +44,7 @@ export class ModelClient {
     if (answer === null || answer.reply === null) return;
     if (answer.reply === 0 && commands[0]?.[0] !== 'HSET') return;
     this.story.push(`${answer.node.name}: ${commands.flat().join(' ')}`);
-    // Neither is the deletion in a script that has found no key.
+    // A script's deletion that has found no key does not count as a write either.
     const effects: readonly Command[] =
       answer.reply === 'absent' ? [['INCRBY', ...commands.flat().slice(-2)]] : commands;
     for (const command of effects) await this.#model.command(...command).catch(() => undefined);
@@ -73,7 +76,10 @@ export class ModelClient {
     }
   }
 
-  /** The keys that read otherwise than the acknowledged writes have left them. One that cannot be read counts as absent. */
+  /**
+   * The keys whose values differ from what the acknowledged writes should have left. A key that cannot be read counts
+   * as absent.
+   */
   async differing(keys = KEYS): Promise<string[]> {
     const found: string[] = [];
     for (const key of keys) {

@@ -85,7 +85,7 @@ class Story {
     this.#isolated.clear();
   }
 
-  /** Promotes a replica that is not cut off. A refusal or a timeout is part of the story. */
+  /** Promotes a replica that is not cut off. A refusal or a timeout is a valid outcome. */
   async #failOver(): Promise<void> {
     const replicas = this.#reachable(this.#handle.replicas);
     if (replicas.length === 0) return;
@@ -155,13 +155,13 @@ class Story {
   }
 }
 
-/** Tells one random story of outages, and checks the law after each of its steps. */
+/** Runs one random sequence of outages, and checks the handle's description of the nodes after each step. */
 export async function checkOutages(topology: Topology, seed: number): Promise<void> {
   await using handle = await STARTS[topology]({ seed, clock: 'manual', replicas: 1 + (seed % 2) });
   await tellStory(handle, topology, seed);
 }
 
-/** The same on a random layout, after each of its masters has crashed once. */
+/** Runs such a sequence on a random layout, after each of its masters has crashed once. */
 export async function checkUnevenOutages(seed: number): Promise<void> {
   const layout = randomLayout(new Random(seed));
   const version = seed % 2 === 0 ? '7.2' : 'valkey-9.1';
@@ -181,7 +181,7 @@ export async function checkUnevenOutages(seed: number): Promise<void> {
     expect(await cluster.runUntil('ok', { timeout: 0 }), context).toBe(canElect || isUnneeded);
     await cluster.reset();
   }
-  // A story isolates nodes, which takes two.
+  // The sequence isolates nodes, which needs at least two of them.
   if (cluster.nodes.length > 1) await tellStory(cluster, 'cluster', seed);
 }
 

@@ -6,11 +6,17 @@ import { checkOutages, checkUnevenOutages, STARTS, type Topology } from './outag
 const SEEDS = seeds(Number(process.env['OUTAGE_SEEDS'] ?? 6));
 
 describe.each(Object.keys(STARTS) as Topology[])('the handle of a %s deployment', (topology) => {
-  it.each(SEEDS)('stays right during the outages of seed %i', { timeout: 60_000 }, (seed) =>
-    checkOutages(topology, seed),
+  it.each(SEEDS)(
+    'describes the nodes and reads their data correctly during the random outages of seed %i',
+    { timeout: 60_000 },
+    (seed) => checkOutages(topology, seed),
   );
 });
 
 describe('the handle of a cluster with an uneven layout', () => {
-  it.each(SEEDS)('stays right during the outages of seed %i', { timeout: 60_000 }, checkUnevenOutages);
+  it.each(SEEDS)(
+    'describes the nodes and reads their data correctly during the random outages of seed %i',
+    { timeout: 60_000 },
+    checkUnevenOutages,
+  );
 });

@@ -48,7 +48,7 @@ export async function post(address, path, body = '', signal = undefined) {
 }
 
 function callerOf(handle, root, convert) {
-  // Not async: the frame of a caller that does not await is the hardest to keep.
+  // This function is not async, because the stack frame of a caller that does not await is the hardest to keep.
   return function lineOfTheUser(name, given = {}) {
     const method = methodOf(name, handle.parts.topology.kind);
     const params = mapLeaves(given, convert);

@@ -6,7 +6,7 @@ import { failure, startFor } from '../kit/testkit/testkit.js';
 import { needs, redisServer, server } from '../support/needs.js';
 import { checkPlainData } from './plain-data.js';
 
-it('random data is read back equal on a real cluster', {
+it('getData() and a client read back what setData() has written on a real cluster', {
   ...needs(redisServer()),
   timeout: 120_000,
 }, async () => {
@@ -18,7 +18,10 @@ it('random data is read back equal on a real cluster', {
 });
 
 for (const program of [redisServer(), server('valkey-server-9.1')])
-  it(`follows a paused migration on ${program.name}`, { ...needs(program), timeout: 60_000 }, async () => {
+  it(`setData() and getData() follow a paused migration on ${program.name}`, {
+    ...needs(program),
+    timeout: 60_000,
+  }, async () => {
     const cluster = await startFor({ engine: program.path, masters: 2, replicas: 0 });
     const source = cluster.nodeForKey('{a}');
     const to = cluster.masters.find((node) => node !== source);

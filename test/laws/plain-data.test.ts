@@ -7,7 +7,7 @@ import { post } from './paths.js';
 import { checkPlainData } from './plain-data.js';
 
 it.each(['in process', 'on shared nodes'])(
-  'random data is read back equal %s',
+  'getData() and a client read back what setData() has written %s',
   { timeout: 60_000 },
   async (path) => {
     const cluster = await startStill();

@@ -136,7 +136,7 @@ export async function checkPlainData(handle, redis, numRuns: number): Promise<vo
   await checkOwnNames(handle);
 }
 
-/** A key matches its own name, although as a pattern that name matches only other keys. */
+/** keys() and getData() find a key by its exact name, even if that name as a glob pattern matches only other keys. */
 async function checkOwnNames(handle): Promise<void> {
   await handle.flush();
   await handle.setData({ 'page?filter[tag]=a': 1, 'page?filtert=a': 2, 'App\\User': 3, 'open[': 4 });

@@ -48,17 +48,21 @@ it('ends the slow load of a real server', needs(redis), async () => {
   expect(await server.primary.command('GET', 'cart')).toBe('book');
 });
 
-it('waits for a replica that lacked the last write when the test began', needs(redis), async () => {
-  await using server = await startServer({ engine: redis.path, replicas: 1 });
-  const lag = server.primary.replicas[0]?.lag('1m');
-  await server.primary.command('SET', 'cart', 'book');
-  lag?.dispose();
-  expect(server.problem('in-sync')).not.toBeNull();
-  const repair = repairerOf(server);
-  await server.primary.kill();
-  await repair();
-  expect(server.problem('ok')).toBeNull();
-});
+it(
+  'the repair waits for a replica that lacked the last write when the test began',
+  needs(redis),
+  async () => {
+    await using server = await startServer({ engine: redis.path, replicas: 1 });
+    const lag = server.primary.replicas[0]?.lag('1m');
+    await server.primary.command('SET', 'cart', 'book');
+    lag?.dispose();
+    expect(server.problem('in-sync')).not.toBeNull();
+    const repair = repairerOf(server);
+    await server.primary.kill();
+    await repair();
+    expect(server.problem('ok')).toBeNull();
+  },
+);
 
 it('waits for the CLUSTER FAILOVER of a real server', needs(redis), async () => {
   await using cluster = await startCluster({ engine: redis.path, masters: 3, replicas: 1 });

@@ -12,7 +12,6 @@ import { CALLS } from './kept-clients-abandoned.js';
 
 const KEYS = ['{a}1', '{a}2', '{a}3', 'b', 'c'];
 const NAME = 'cache.shop.test';
-/** Set it to try other seeds. */
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 const ownerOf = (handle, key = 'a') => handle.primary ?? handle.nodeForKey(key);
@@ -22,7 +21,7 @@ const paused =
   (handle) =>
     handle.migrateSlot({ key: 'a', to: otherMaster(handle), pauseAt, ...more });
 
-/** What stays in place after its call has returned. */
+/** Faults that stay active after their call has returned. */
 const COMMON_FAULTS = {
   none: () => undefined,
   inject: (handle) => handle.inject({ error: 'LOADING' }),
@@ -59,7 +58,7 @@ const CLUSTER_FAULTS = {
     ),
 };
 
-/** With these calls a test deletes or replaces data on purpose, and the calls of the second list are made to keep it. */
+/** The calls in DELETING delete or replace data on purpose. Those in KEEPING get arguments that keep the data. */
 const DELETING = ['flush', 'reset', 'restore', 'setData'];
 const KEEPING = {
   'node.restart': (handle) => ownerOf(handle).restart({ data: 'kept' }),
@@ -82,7 +81,7 @@ async function abandon(handle, fault, call, turns: number): Promise<void> {
   await test.use(handle);
   test.afterEnd(repair);
   await test.run(() => fault(handle));
-  // A call may not fit the fault, and the cancelled one fails too.
+  // A call may be invalid under the fault, and the cancelled call fails too.
   const calling = test.run(async () => await call(handle)).catch(() => undefined);
   for (let count = 0; count < turns; count++) await turn();
   test.fail(true);
@@ -116,7 +115,7 @@ describe.for(Object.keys(TOPOLOGIES))("betweenTests: 'repair' on a %s", (topolog
   ].map(([fault, call]) => ({ fault, call, turns: draw(2 ** draw(7)), seed: draw(1000) }));
 
   it.for(pairs)(
-    'follows the fault $fault and $call, abandoned after $turns turns',
+    'leaves healthy nodes after the fault $fault and the call $call, abandoned after $turns turns of the event loop',
     async ({ fault, call, turns, seed }) => {
       const version = seed % 2 === 0 ? '8.6' : 'valkey-9.1';
       await using handle = await start({ seed, version, clock: 'manual' });
@@ -129,7 +128,7 @@ describe.for(Object.keys(TOPOLOGIES))("betweenTests: 'repair' on a %s", (topolog
   );
 });
 
-it('leaves what was in place before the test', async () => {
+it('a repair keeps a paused migration and a clock skew from before the test', async () => {
   await using cluster = await startCluster({ replicas: 0, seed: 1, clock: 'manual' });
   await ownerOf(cluster).command('MSET', '{a}1', 'x', '{a}2', 'y');
   const migration = await paused({ keys: 1 })(cluster);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import { repairerOf } from '../../src/session/repair.js';
 
-it('does not put the nodes ahead of the wall clock', async () => {
+it('a repair does not put the nodes ahead of the wall clock', async () => {
   await using cluster = await startCluster(3);
   const repair = repairerOf(cluster);
   await cluster.nodeForKey('cart').kill();
@@ -11,7 +11,7 @@ it('does not put the nodes ahead of the wall clock', async () => {
   expect(cluster.problem('ok')).toBeNull();
 });
 
-it('waits until no node flags a restarted replica as failed', async () => {
+it('a repair waits until no node flags a restarted replica as failed', async () => {
   await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
   for (const downMs of [30_000, 30_130, 30_260]) {
     const repair = repairerOf(cluster);
@@ -22,7 +22,7 @@ it('waits until no node flags a restarted replica as failed', async () => {
   }
 });
 
-it('reports nodes that stay unhealthy, after the test that has caused it', async () => {
+it('a repair reports nodes that stay unhealthy, only after the test that has caused that', async () => {
   await using cluster = await startCluster({ masters: 3, replicas: 0, clock: 'manual' });
   const problems: string[] = [];
   for (const nodesConf of ['kept', 'lost', 'lost'] as const) {
@@ -33,7 +33,7 @@ it('reports nodes that stay unhealthy, after the test that has caused it', async
   expect(problems).toEqual([expect.stringMatching(/^lost: .*cluster_state:fail/)]);
 });
 
-it('restarts the clock only if the test has paused it', async () => {
+it('a repair resumes the clock only if the test has paused it', async () => {
   await using server = await startServer();
   const repair = repairerOf(server);
   server.pause();
@@ -43,7 +43,7 @@ it('restarts the clock only if the test has paused it', async () => {
   expect(server.parts.pump.mode).toBe('flowing');
 });
 
-it('aborts a SHUTDOWN that waits for a replica', async () => {
+it('a repair aborts a SHUTDOWN that waits for a replica', async () => {
   await using server = await startServer({ replicas: 1, clock: 'manual' });
   const repair = repairerOf(server);
   server.primary.replicas[0]?.pause();
@@ -56,7 +56,7 @@ it('aborts a SHUTDOWN that waits for a replica', async () => {
   expect(await reply).toContain('Errors trying to SHUTDOWN');
 });
 
-it('waits for DEBUG SLEEP', async () => {
+it('a repair waits for DEBUG SLEEP to end', async () => {
   await using server = await startServer({ clock: 'manual', config: { 'enable-debug-command': 'yes' } });
   const repair = repairerOf(server);
   const startMs = server.now();
@@ -67,7 +67,7 @@ it('waits for DEBUG SLEEP', async () => {
   expect(await reply).toBe('OK');
 });
 
-it('lets Sentinels fail over at once after an attempt that has failed', async () => {
+it('a repair lets Sentinels fail over at once after an attempt that has failed', async () => {
   await using group = await startSentinel({ clock: 'manual', seed: 1 });
   const repair = repairerOf(group);
   for (const node of group.nodes) await node.kill();
@@ -77,24 +77,27 @@ it('lets Sentinels fail over at once after an attempt that has failed', async ()
   expect(await group.waitFor('ok')).toBeLessThan(40_000);
 });
 
-it.each(['pause', 'pause and resume', '1h', '-1h'] as const)('ends TILT mode after %s', async (cause) => {
-  await using group = await startSentinel({ clock: 'manual', seed: 1, downAfter: 1000 });
-  const { primary, sentinels } = group;
-  const repair = repairerOf(group);
-  for (const sentinel of sentinels) {
-    if (cause === '1h' || cause === '-1h') sentinel.jumpClock(cause);
-    else sentinel.pause();
-  }
-  await group.advance('3s');
-  if (cause === 'pause and resume') for (const sentinel of sentinels) sentinel.resume();
-  await repair();
-  expect(group.primary.name).toBe(primary.name);
-  await primary.kill();
-  expect(await group.waitFor('ok')).toBeLessThan(10_000);
-});
+it.each(['pause', 'pause and resume', '1h', '-1h'] as const)(
+  "a repair ends the Sentinels' TILT mode after %s",
+  async (cause) => {
+    await using group = await startSentinel({ clock: 'manual', seed: 1, downAfter: 1000 });
+    const { primary, sentinels } = group;
+    const repair = repairerOf(group);
+    for (const sentinel of sentinels) {
+      if (cause === '1h' || cause === '-1h') sentinel.jumpClock(cause);
+      else sentinel.pause();
+    }
+    await group.advance('3s');
+    if (cause === 'pause and resume') for (const sentinel of sentinels) sentinel.resume();
+    await repair();
+    expect(group.primary.name).toBe(primary.name);
+    await primary.kill();
+    expect(await group.waitFor('ok')).toBeLessThan(10_000);
+  },
+);
 
-// With seed 113, each ping of the master crosses an acknowledgement.
-it.each([1, 113])('waits for a FAILOVER that a fault has held up, with seed %i', async (seed) => {
+// With seed 113, each ping of the master is in flight at the same time as an acknowledgement.
+it.each([1, 113])('a repair waits for a FAILOVER that a fault has held up, with seed %i', async (seed) => {
   await using server = await startServer({ seed, replicas: 1, clock: 'manual' });
   const repair = repairerOf(server);
   const [replica] = server.primary.replicas;
@@ -108,24 +111,27 @@ it.each([1, 113])('waits for a FAILOVER that a fault has held up, with seed %i',
 it.each([
   ['1h', 0],
   ['-1h', 2000],
-] as const)('leaves no stale times after a skew of %s for %d ms', async (skew, durationMs) => {
-  const config = { 'min-replicas-to-write': 1, timeout: 300 };
-  await using server = await startServer({ replicas: 1, clock: 'manual', seed: 1, config });
-  await server.primary.command('PING');
-  const repair = repairerOf(server);
-  for (const node of server.nodes) node.jumpClock(skew);
-  await server.advance(durationMs);
-  await repair();
-  expect(await server.primary.command('INFO', 'replication')).toContain('lag=0');
-  expect(await server.primary.replicas[0]?.command('INFO')).toContain('master_last_io_seconds_ago:0');
-  for (const node of server.nodes) expect(await node.command('CLIENT', 'LIST')).not.toMatch(/idle=[^0]/);
-  for (let count = 0; count < 20; count++) {
-    expect(await server.primary.command('SET', 'cart', count)).toBe('OK');
-    await server.advance(100);
-  }
-});
+] as const)(
+  'a repair leaves no stale lag or idle times after a clock skew of %s for %d ms',
+  async (skew, durationMs) => {
+    const config = { 'min-replicas-to-write': 1, timeout: 300 };
+    await using server = await startServer({ replicas: 1, clock: 'manual', seed: 1, config });
+    await server.primary.command('PING');
+    const repair = repairerOf(server);
+    for (const node of server.nodes) node.jumpClock(skew);
+    await server.advance(durationMs);
+    await repair();
+    expect(await server.primary.command('INFO', 'replication')).toContain('lag=0');
+    expect(await server.primary.replicas[0]?.command('INFO')).toContain('master_last_io_seconds_ago:0');
+    for (const node of server.nodes) expect(await node.command('CLIENT', 'LIST')).not.toMatch(/idle=[^0]/);
+    for (let count = 0; count < 20; count++) {
+      expect(await server.primary.command('SET', 'cart', count)).toBe('OK');
+      await server.advance(100);
+    }
+  },
+);
 
-it('waits for a CLUSTER FAILOVER', async () => {
+it('a repair waits for a CLUSTER FAILOVER to finish', async () => {
   await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
   const [replica] = cluster.nodeForKey('cart').replicas;
   const repair = repairerOf(cluster);
@@ -134,7 +140,7 @@ it('waits for a CLUSTER FAILOVER', async () => {
   expect(replica?.role).toBe('master');
 });
 
-it.for([0, 40_000])('closes a migration %i ms after its source has crashed', async (downMs) => {
+it.for([0, 40_000])('a repair closes a migration %i ms after its source has crashed', async (downMs) => {
   await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
   const problems: string[] = [];
   const repair = repairerOf(cluster, (problem) => problems.push(problem));
@@ -157,7 +163,7 @@ it.for([0, 40_000])('closes a migration %i ms after its source has crashed', asy
 });
 
 it.each(['lag', 'restart', 'failover'] as const)(
-  'waits for a killed master although the nodes were unhealthy after an earlier %s',
+  'a repair waits for a killed master although the nodes were unhealthy after an earlier %s',
   async (change) => {
     await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
     const other = cluster.nodeForKey('b');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { connected } from './data.js';
 import { membersOf, start } from './run.js';
 
-/** A release that lacks one of them answers with the same error both times. */
+/** Commands that show a node's state. A release that lacks one of them answers with the same error both times. */
 const QUESTIONS = [
   'INFO everything',
   'CONFIG GET *',
@@ -29,7 +29,7 @@ const QUESTIONS = [
   'SENTINEL DEBUG',
 ];
 
-/** Fields that change on an idle deployment as time passes: clocks, and what counts heartbeats or their bytes. */
+/** Fields that change on an idle deployment as time passes: clocks, and counters of heartbeats or their bytes. */
 const BY_TIME = new RegExp(
   [
     'uptime|_time|lru_clock|seconds|instantaneous_|active_clients|eventloop_|io_thread_\\d|used_cpu',
@@ -39,7 +39,7 @@ const BY_TIME = new RegExp(
   ].join('|'),
 );
 
-/** What counts the clients that stay connected, and what they have subscribed to, watch or wait for. */
+/** Fields that count the clients that stay connected, and what they have subscribed to, watch or wait for. */
 const OF_CLIENTS =
   /PUBSUB CHANNELS|: ((connected|blocked|pubsub|tracking|watching)_clients|clients_in_timeout_table|total_(blocking|watched)_keys|pubsub(shard)?_(channels|patterns)|tracking_total_prefixes):/;
 
@@ -62,7 +62,7 @@ export function resetLaw(run) {
     for (const move of run.moves) await move[Symbol.asyncDispose]();
     hasKeptClients ||= keepsClients;
     const [actual, expected] = [await observe(run.handle), await observeFresh(run.setup)];
-    // Clients that stayed have used up ids.
+    // Clients that stayed connected have used up client ids, so CLIENT ID may differ.
     const onlyIn = (one, other, sign) =>
       [...one]
         .filter((line) => !other.has(line) && !(hasKeptClients && line.includes('CLIENT ID')))
@@ -77,7 +77,7 @@ export function resetLaw(run) {
   };
 }
 
-/** Of a second deployment, since the questions leave traces themselves. */
+/** Observes a second, new deployment, because the observing commands leave traces themselves. */
 async function observeFresh(given) {
   // The seed decides how many heartbeats the Sentinels have sent when they are ready.
   const setup = { ...given, seed: given.topology === 'sentinel' ? given.seed : 1, clock: 'manual' };

@@ -16,7 +16,7 @@ it.each([
   ['statistics', '7.2', send('GET b')],
   ['a migration of Redis', '8.6', atomic('handoff')],
   ['a migration of Valkey', 'valkey-9.1', atomic('failover-paused')],
-])('leaves no trace of %s', async (_what, version, step) => {
+])('reset() leaves no trace of %s', async (_what, version, step) => {
   const setup = { topology: 'cluster', version, clock: 'manual', seed: 1, masters: 2, replicas: 0 };
   await expect(
     checkScenario({ setup, steps: [step, { call: 'reset', on: 0, params: {} }] }),
@@ -27,7 +27,7 @@ describe.each([
   ['rewound', 'PING'],
   ['replaced', 'CONFIG SET maxmemory-samples 9'],
 ])('when the nodes are %s', (how, command) => {
-  it('clients keep their state, and time stands still', async () => {
+  it('clients keep their state through reset(), and no time passes', async () => {
     const cluster = await startStill();
     const node = cluster.nodeForKey('a');
     const [subscriber, worker, late, cache, watcher] = Array.from({ length: 5 }, () => dial(cluster, node));
@@ -58,7 +58,7 @@ describe.each([
   });
 });
 
-it('disconnects only the clients of users that it deletes', async () => {
+it('reset() disconnects only the clients of ACL users that it deletes', async () => {
   const cluster = await startStill({ masters: 1, replicas: 0 });
   const [guest, other] = [dial(cluster, cluster.nodes[0]), dial(cluster, cluster.nodes[0])];
   expect(await guest('ACL SETUSER guest on nopass +@all', 'AUTH guest x')).toBe('+OK +OK');
@@ -66,7 +66,7 @@ it('disconnects only the clients of users that it deletes', async () => {
   expect([await guest(), await other('PING')]).toEqual(['closed', '+PONG']);
 });
 
-it('keeps sockets open with the bus over TCP', async () => {
+it('reset() keeps client sockets open when the cluster bus uses TCP', async () => {
   const cluster = await startStill({ masters: 2, replicas: 0, bus: 'tcp' });
   const socket = await openSocket(cluster.nodeForKey('a').port);
   socket.write('CONFIG RESETSTAT\r\n');
@@ -76,7 +76,7 @@ it('keeps sockets open with the bus over TCP', async () => {
   expect(await read(socket, 5)).toBe('$-1\r\n');
 });
 
-it('keeps the ids of nodes that were never formed into a cluster', async () => {
+it('reset() keeps the ids of nodes that were never formed into a cluster', async () => {
   const cluster = await startStill({ masters: 1, replicas: 0, formed: false });
   const [node] = cluster.nodes;
   const { id } = node;
@@ -102,7 +102,7 @@ it('reset() leaves room for as many keys under maxmemory as a new cluster has', 
   expect(counts).toEqual([55, 55, 55]);
 });
 
-it('the idle time of a connected client starts again', async () => {
+it('reset() restarts the idle time of a connected client', async () => {
   const cluster = await startStill({ masters: 1, replicas: 0, config: { timeout: 60 } });
   const client = dial(cluster, cluster.nodes[0]);
   await cluster.advance('50s');

@@ -16,7 +16,7 @@ export interface Setup {
   /** For each client, its node, and its commands before and after the first restore. */
   readonly clients?: readonly (readonly ['master' | 'replica', string[], string[]?])[];
   readonly disturb?: (nodes) => unknown;
-  /** Whether something could tell, so that restore() has to stream all keys. */
+  /** Whether a program could notice keys that reach the replicas directly, so that restore() has to stream all keys. */
   readonly streams?: boolean;
 }
 

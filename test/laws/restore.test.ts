@@ -16,20 +16,26 @@ function countBypasses(): () => number {
 }
 
 describe.each(Object.entries<Setup>(SETUPS))('restore() on %s', (_name, setup) => {
-  it.for(seeds(1))('equals a streamed one (seed %i)', { timeout: 120_000 }, async (seed) => {
-    const dump = await sampleDump(library, setup, seed);
-    const run = { seed, port: await freePorts(6) };
-    const bypasses = countBypasses();
-    const streamed = await storyOf(library, setup, run, dump, true);
-    expect(bypasses()).toBe(0);
-    const chosen = await storyOf(library, setup, run, dump, false);
-    expect(bypasses() > 0).toBe(setup.streams !== true);
-    const differences = chosen.flatMap((line, index) =>
-      line === streamed[index] ? [] : [[line, streamed[index]]],
-    );
-    expect(differences.slice(0, 5), `the first difference: ${differences[0]?.[0].slice(0, 200)}`).toEqual([]);
-    expect(chosen).toHaveLength(streamed.length);
-  });
+  it.for(seeds(1))(
+    'gives the same results as replicating every key through the replication stream (seed %i)',
+    { timeout: 120_000 },
+    async (seed) => {
+      const dump = await sampleDump(library, setup, seed);
+      const run = { seed, port: await freePorts(6) };
+      const bypasses = countBypasses();
+      const streamed = await storyOf(library, setup, run, dump, true);
+      expect(bypasses()).toBe(0);
+      const chosen = await storyOf(library, setup, run, dump, false);
+      expect(bypasses() > 0).toBe(setup.streams !== true);
+      const differences = chosen.flatMap((line, index) =>
+        line === streamed[index] ? [] : [[line, streamed[index]]],
+      );
+      expect(differences.slice(0, 5), `the first difference: ${differences[0]?.[0].slice(0, 200)}`).toEqual(
+        [],
+      );
+      expect(chosen).toHaveLength(streamed.length);
+    },
+  );
 });
 
 describe('restore()', () => {

@@ -68,7 +68,7 @@ const SET_UP: Command[] = [
     'TS.CREATE {t}series DUPLICATE_POLICY SUM',
     'TS.CREATE {t}sums',
     'TS.CREATERULE {t}series {t}sums AGGREGATION sum 10',
-    // It fills a batch.
+    // This value is large enough to fill a batch of a restore.
     `RPUSH {t}large ${'x'.repeat(60_000)}`,
     ...Object.entries(WRITES).flatMap(([name, lines]) =>
       lines.map((line) => line.replace(/\bK\b/, `{t}${name}`)),
@@ -165,32 +165,37 @@ describe.each<[string, (seed: number) => Promise<Deployment>]>([
   ['Redis 7.0', (seed) => server({ seed, version: '7.0', modules: false, replicas: 2 })],
   ['Valkey', (seed) => server({ seed, version: 'valkey-9.0', modules: false })],
 ])('after random commands on %s', (name, start) => {
-  it.for(seeds(1))('each node equals a full restore (seed %i)', { timeout: 60_000 }, async (seed) => {
-    const dice = new Dice(new Random(seed));
-    const [tested, model] = [await start(seed), await start(seed)];
-    const runOnBoth = async (first: Command[] = []): Promise<void> => {
-      const commands = [...first, ...randomCommands(dice, name !== 'a cluster')];
-      expect(await send(tested, commands)).toEqual(await send(model, commands));
-      for (const nodes of [tested, model]) await nodes.advance(1234);
-      expect(tested.parts.members.map(keysOf)).toEqual(model.parts.members.map(keysOf));
-    };
-    await runOnBoth(SET_UP);
-    // The second save has both untouched and changed values.
-    for (const kind of ['rollback', 'rollback', 'snapshot']) {
-      const saved = await model.snapshot();
-      const data = kind === 'rollback' ? savePresentData(tested.parts) : dataOfSnapshot(tested.parts, saved);
-      for (let test = 0; test < 2; test++) {
-        await reset(tested, data);
-        await reset(model, 'delete');
-        // A listener on the network makes restore() decode every value and stream it.
-        const stopListening = model.parts.network.addFrameListener(() => false);
-        await model.restore(structuredClone(saved));
-        stopListening();
-        expect(await stateOf(tested)).toEqual(await stateOf(model));
-        await runOnBoth();
+  it.for(seeds(1))(
+    'each node has the same data after a rollback as after a full restore() (seed %i)',
+    { timeout: 60_000 },
+    async (seed) => {
+      const dice = new Dice(new Random(seed));
+      const [tested, model] = [await start(seed), await start(seed)];
+      const runOnBoth = async (first: Command[] = []): Promise<void> => {
+        const commands = [...first, ...randomCommands(dice, name !== 'a cluster')];
+        expect(await send(tested, commands)).toEqual(await send(model, commands));
+        for (const nodes of [tested, model]) await nodes.advance(1234);
+        expect(tested.parts.members.map(keysOf)).toEqual(model.parts.members.map(keysOf));
+      };
+      await runOnBoth(SET_UP);
+      // The second save has both untouched and changed values.
+      for (const kind of ['rollback', 'rollback', 'snapshot']) {
+        const saved = await model.snapshot();
+        const data =
+          kind === 'rollback' ? savePresentData(tested.parts) : dataOfSnapshot(tested.parts, saved);
+        for (let test = 0; test < 2; test++) {
+          await reset(tested, data);
+          await reset(model, 'delete');
+          // A listener on the network makes restore() decode every value and stream it.
+          const stopListening = model.parts.network.addFrameListener(() => false);
+          await model.restore(structuredClone(saved));
+          stopListening();
+          expect(await stateOf(tested)).toEqual(await stateOf(model));
+          await runOnBoth();
+        }
       }
-    }
-  });
+    },
+  );
 });
 
 /** A server with data of every type, after its second rollback. */
@@ -240,7 +245,7 @@ describe('a rollback', () => {
     expect(replies).toEqual([2, ['default', 'guest'], ['timeout', '7']]);
   });
 
-  it('starts a library anew without compiling it', async () => {
+  it('resets the local variables of a function library without compiling it again', async () => {
     const { nodes, data, master } = await rolledBack();
     await master.command('FCALL', 'visit', 1, 'visits');
     const compile = vi.spyOn(LuaState.prototype, 'load');

@@ -81,7 +81,7 @@ function stepsOf(topology, { methods, commands, writes }) {
     { weight: 20, arbitrary: fc.oneof(...calls) },
     ...(topology === 'sentinel' ? [{ weight: 4, arbitrary: sendOf(FOR_SENTINELS) }] : []),
   );
-  // After nothing but writes, reset() takes its shortcut.
+  // If a test has only written data, reset() takes a faster path, so some scenarios reset early.
   const early = fc.nat(7).map((n) => (n === 7 ? [{ call: 'reset', on: 0, params: {} }] : []));
   return fc
     .tuple(fc.array(write, { maxLength: 5 }), early, fc.array(step, { maxLength: 10 }))

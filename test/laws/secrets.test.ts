@@ -104,7 +104,7 @@ it.each([`requirepass=${MARKER}`, `requirepass "${MARKER}`, `port 1 requirepass 
   },
 );
 
-it('takes no other directive for a secret', () => {
+it('treats only the four password directives as secrets', () => {
   expect(DIRECTIVE_NAMES.filter(isSecretName).sort()).toEqual([
     'masterauth',
     'requirepass',

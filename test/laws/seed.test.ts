@@ -7,7 +7,7 @@ import { assertSame, play, runs, setups, start, stories } from './timing.js';
 
 const CRASH = { what: 'kill', node: 0, thenMs: 25_000 };
 
-it('repeats a run on any date and on any ports', SLOW, async () => {
+it('a seed repeats a run on any date and on any ports', SLOW, async () => {
   const dates = fc.noBias(fc.integer({ min: 1e11, max: 4e12 }));
   await fc.assert(
     fc.asyncProperty(setups, stories, dates, async (setup, story, startTime) => {
@@ -20,7 +20,7 @@ it('repeats a run on any date and on any ports', SLOW, async () => {
   );
 });
 
-it('repeats a run after reset(), whatever came before', SLOW, async () => {
+it('a seed repeats a run after reset(), whatever came before', SLOW, async () => {
   const onlyData = fc.nat(30_000).map((thenMs) => [{ what: 'pop', node: 0, thenMs }]);
   await fc.assert(
     fc.asyncProperty(setups, fc.oneof(onlyData, stories), stories, async (setup, before, story) => {
@@ -58,7 +58,7 @@ it.each([
       }),
   ],
   ['server', () => startServer({ replicas: 1, clock: 'manual', startTime: new Date(1e12) })],
-])('a timeout on a %s offers a call that reproduces it', async (_, begin) => {
+])('the timeout error on a %s prints a start call that reproduces the timeout', async (_, begin) => {
   const first = await timeoutOf(await begin());
   const again = new Function('startCluster', 'startServer', `return ${first.line}`);
   expect(await timeoutOf(await again(startCluster, startServer))).toEqual(first);
@@ -68,14 +68,14 @@ it.each([
   { config: { requirepass: 'hidden' } },
   { config: { user: ['a on >hidden'] } },
   { files: { notes: 'hidden' } },
-])('the offered call does not print %j', async (options) => {
+])('the start call in a timeout error leaves out the secrets of %j', async (options) => {
   const { line } = await timeoutOf(await startCluster(1, 0, { ...options, seed: 5 }));
   expect(line).toBe(
     "startCluster({ ...options, seed: 5, masters: 1, replicas: 0 }) // timing repeats exactly only with clock: 'manual'",
   );
 });
 
-it('a failed simulation offers a call with its workload and without passwords', async () => {
+it('a failed simulation prints a call that repeats it, with its workload and without passwords', async () => {
   const options = { seeds: [3], replicas: 0, cluster: { config: { masterauth: 'hidden' } } };
   const workload = async (sim) => {
     await sim.client.command('CONFIG', 'SET', 'masterauth', 'hidden');

@@ -1,11 +1,11 @@
-/** Whichever key a selection of readSnapshot() takes, it finds its way past the values of the others. */
+/** Whichever key readSnapshot() is told to select, it skips the values of the other keys correctly. */
 import { expect, it } from 'vitest';
 import { readSnapshot } from '../../src/index.js';
 import { dumpAfter } from '../kit/testkit/dump-files.js';
 import { WRITES } from './data.js';
 
 it.each(['6.2', '7.0', '7.2', '7.4', '8.6', '8.8', 'valkey-9.0'])(
-  'a selection skips every type of %s',
+  'readSnapshot() with selected keys skips the values of every other type of %s',
   async (version) => {
     const lacks = {
       '8.8': [],

@@ -119,7 +119,10 @@ function isHealthy({ handle, isResponsive }): boolean {
   );
 }
 
-/** Then it depends on the claimant whether a client is sent on to the keys that have moved. */
+/**
+ * Whether several nodes claim a migrating slot. It then depends on the node whether a client is redirected to the
+ * keys that have moved.
+ */
 function migratesDisputedSlot({ nodes }): boolean {
   const claimants = (slot) =>
     nodes.filter(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last));
@@ -135,7 +138,7 @@ function hasDeadOwner(handle): boolean {
   );
 }
 
-/** Read from memory, because a refusal has to be checked on nodes that do not answer too. */
+/** Reads the keys from the nodes' memory, because a refusal also has to be checked on nodes that do not answer. */
 function stored(nodes) {
   return nodes
     .filter(({ isRunning }) => isRunning)

@@ -7,37 +7,41 @@ import { library, onKey, readKeys, readLibraries, TAGS, WRITES } from './data.js
 const redis = redisServer();
 const valkey = server('valkey-server-9.1');
 
-it('carries every common type to a real server and back, during a migration', needs(redis), async () => {
-  const [ours, real] = await Promise.all([
-    startStill({ version: 'valkey-9.1' }),
-    startFor({ engine: redis.path, replicas: 0, config: { 'lazyfree-lazy-user-flush': 'yes' } }),
-  ]);
-  const types = Object.keys(WRITES).filter((type) => !/ttl|group|nacked/i.test(type));
-  const keys = TAGS.flatMap((tag) => types.map((type) => `0 {${tag}}${type}`));
-  for (const key of keys) await onKey(ours, 0, key.slice(2), WRITES[key.slice(5)]);
-  await ours.nodeForKey('a').command('FUNCTION', 'LOAD', library('one'));
-  const expected = await readKeys(ours, keys);
-  await real.restore(await ours.snapshot());
-  expect(await readKeys(real, keys)).toEqual(expected);
-  expect(await readLibraries(real)).toEqual([['one'], [], []]);
+it(
+  'a snapshot carries every common type to a real server and back, during a migration',
+  needs(redis),
+  async () => {
+    const [ours, real] = await Promise.all([
+      startStill({ version: 'valkey-9.1' }),
+      startFor({ engine: redis.path, replicas: 0, config: { 'lazyfree-lazy-user-flush': 'yes' } }),
+    ]);
+    const types = Object.keys(WRITES).filter((type) => !/ttl|group|nacked/i.test(type));
+    const keys = TAGS.flatMap((tag) => types.map((type) => `0 {${tag}}${type}`));
+    for (const key of keys) await onKey(ours, 0, key.slice(2), WRITES[key.slice(5)]);
+    await ours.nodeForKey('a').command('FUNCTION', 'LOAD', library('one'));
+    const expected = await readKeys(ours, keys);
+    await real.restore(await ours.snapshot());
+    expect(await readKeys(real, keys)).toEqual(expected);
+    expect(await readLibraries(real)).toEqual([['one'], [], []]);
 
-  await real.migrateSlot({ key: 'a', to: real.nodeForKey('b'), pauseAt: { keys: 3 } });
-  await real.restore(await real.snapshot());
-  await ours.reset();
-  await ours.restore(await real.snapshot());
-  expect(await readKeys(ours, keys)).toEqual(expected);
+    await real.migrateSlot({ key: 'a', to: real.nodeForKey('b'), pauseAt: { keys: 3 } });
+    await real.restore(await real.snapshot());
+    await ours.reset();
+    await ours.restore(await real.snapshot());
+    expect(await readKeys(ours, keys)).toEqual(expected);
 
-  await ours.nodeForKey('c').command('SETBIT', 'c', 80_000_000, 1);
-  await ours.nodeForKey('c').command('SET', '{c}next', 1);
-  const tooLarge = await ours.snapshot();
-  await real.nodeForKey('c').command('CONFIG', 'SET', 'maxmemory', '8mb');
-  await expect(real.restore(tooLarge)).rejects.toThrow(/OOM.*previous data was put back/);
-  await real.nodeForKey('c').command('CONFIG', 'SET', 'min-replicas-to-write', 1);
-  await expect(real.restore(tooLarge)).rejects.toThrow(/NOREPLICAS.*Nothing was changed/);
-  expect(await readKeys(real, [...keys, '0 c'])).toEqual(expected);
-});
+    await ours.nodeForKey('c').command('SETBIT', 'c', 80_000_000, 1);
+    await ours.nodeForKey('c').command('SET', '{c}next', 1);
+    const tooLarge = await ours.snapshot();
+    await real.nodeForKey('c').command('CONFIG', 'SET', 'maxmemory', '8mb');
+    await expect(real.restore(tooLarge)).rejects.toThrow(/OOM.*previous data was put back/);
+    await real.nodeForKey('c').command('CONFIG', 'SET', 'min-replicas-to-write', 1);
+    await expect(real.restore(tooLarge)).rejects.toThrow(/NOREPLICAS.*Nothing was changed/);
+    expect(await readKeys(real, [...keys, '0 c'])).toEqual(expected);
+  },
+);
 
-it('keeps databases and field TTLs on a real Valkey', needs(valkey), async () => {
+it('a snapshot keeps databases and hash field TTLs on a real Valkey', needs(valkey), async () => {
   const options = { masters: 1, replicas: 0, config: { 'cluster-databases': 4 } };
   const [ours, real] = await Promise.all([
     startStill({ ...options, version: 'valkey-9.1' }),

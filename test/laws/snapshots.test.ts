@@ -18,25 +18,28 @@ it('refuses a snapshot with functions on Redis 6.2', async () => {
   );
 });
 
-it.each(REDIS_VERSIONS.filter(since('7.0')))('loads a file of format 1 on %s', async (version) => {
-  const cluster = await start({ version, masters: 1 });
-  await cluster.restore(FORMAT_1);
-  expect(
-    await readKeys(
-      cluster,
-      ['string', 'list', 'set', 'zset', 'hash', 'stream'].map((key) => `0 ${key}`),
-    ),
-  ).toEqual({
-    '0 string': ['string', 60_000, 'größe'],
-    '0 list': ['list', -1, ['a', '1']],
-    '0 set': ['set', -1, ['a', 'b']],
-    '0 zset': ['zset', -1, ['a', 1.5]],
-    '0 hash': ['hash', -1, 1, ['v', null, null]],
-    '0 stream': ['stream', -1, [['1-1', ['f', 'v']]], []],
-  });
-  expect(await cluster.nodes[0].command('FCALL', 'one', 0)).toBe(1);
-  expect((await cluster.snapshot()).format).toBe(FORMAT_1.format);
-});
+it.each(REDIS_VERSIONS.filter(since('7.0')))(
+  'restores a snapshot file of format 1 on %s',
+  async (version) => {
+    const cluster = await start({ version, masters: 1 });
+    await cluster.restore(FORMAT_1);
+    expect(
+      await readKeys(
+        cluster,
+        ['string', 'list', 'set', 'zset', 'hash', 'stream'].map((key) => `0 ${key}`),
+      ),
+    ).toEqual({
+      '0 string': ['string', 60_000, 'größe'],
+      '0 list': ['list', -1, ['a', '1']],
+      '0 set': ['set', -1, ['a', 'b']],
+      '0 zset': ['zset', -1, ['a', 1.5]],
+      '0 hash': ['hash', -1, 1, ['v', null, null]],
+      '0 stream': ['stream', -1, [['1-1', ['f', 'v']]], []],
+    });
+    expect(await cluster.nodes[0].command('FCALL', 'one', 0)).toBe(1);
+    expect((await cluster.snapshot()).format).toBe(FORMAT_1.format);
+  },
+);
 
 it('restores other databases, field TTLs, idle times and the functions of one master', async () => {
   const cluster = await start(DATABASES);
@@ -54,7 +57,7 @@ it('restores other databases, field TTLs, idle times and the functions of one ma
 });
 
 it.each(['continue', 'abort'])(
-  'works in the middle of a slot migration, which can then %s',
+  'snapshots work in the middle of a slot migration, which can then %s',
   async (ending) => {
     const cluster = await start();
     await cluster.nodeForKey('a').command('MSET', '{a}1', 1, '{a}2', 2);
@@ -120,7 +123,7 @@ it('notices a snapshot that was edited between two restores', async () => {
   expect(await cluster.nodes[0].command('GET', '{a}1')).toBe('two');
 });
 
-it('does not copy functions to a master that disputes a slot', async () => {
+it("restore() does not copy functions to a master that claims another master's slot", async () => {
   const cluster = await startStill({ masters: 3, replicas: 0 });
   const [first, , last] = cluster.masters;
   await first.command(

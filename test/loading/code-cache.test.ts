@@ -35,7 +35,7 @@ it('compiles the files again after the project has moved', () => {
   expect(moved.misses).toEqual(['a.cjs', 'b.cjs']);
 });
 
-it('leaves the files of the folder thread to their own cache, and saves that too', () => {
+it('keeps the files of dist/src/thread in a separate cache, and saves that too', () => {
   const { sources, folder, write } = project();
   write('c.cjs', "module.exports = require('../thread/b.cjs').value();");
   const cache = new CodeCache(sources, folder);
@@ -45,13 +45,13 @@ it('leaves the files of the folder thread to their own cache, and saves that too
   expect(readdirSync(join(folder, 'thread'))).toEqual(['b.cjs.bin']);
 });
 
-it('writes an entry again only for a use that it does not hold yet', () => {
+it('rewrites a cache entry only for a kind of use, such as a cluster, that it does not cover yet', () => {
   const { run } = project();
   const runs = [run('server'), run('cluster'), run('server'), run('cluster', 'server'), run()];
   expect(runs.map((outcome) => outcome.length - 1)).toEqual([2, 2, 0, 0, 0]);
 });
 
-it('adds the functions of a new use to those in the entry', () => {
+it('adds the compiled functions of a new kind of use to the cache entry', () => {
   const { sources, folder, write } = project();
   const body = (name: string) => `exports.${name} = (n) => { ${'n = n * 3 + 1;'.repeat(500)} return n; };`;
   write('c.cjs', body('server') + body('cluster'));
@@ -77,7 +77,7 @@ it.each([
   ['empty', (entry: Buffer) => entry.subarray(0, 0)],
   ['truncated', (entry: Buffer) => entry.subarray(0, -9)],
   ['overwritten', (entry: Buffer) => entry.fill(255, 100, 120)],
-])('replaces an entry that is %s', (_, damage) => {
+])('replaces a cache entry that is %s', (_, damage) => {
   const { folder, run } = project();
   run();
   const file = join(folder, 'b.cjs.bin');
@@ -85,7 +85,7 @@ it.each([
   expect([run(), run()]).toEqual([['é1', 'b.cjs'], ['é1']]);
 });
 
-it('works when nothing can be written', () => {
+it('loads the code even if the cache cannot be written', () => {
   const { write, run } = project();
   write('cache', 'a file in place of the folder');
   run();

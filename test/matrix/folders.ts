@@ -1,4 +1,7 @@
-/** Where the matrix installs: what stands beside the package is kept from run to run, the package is new each time. */
+/**
+ * The folders in which the matrix installs. The other packages are kept from run to run, and this package is
+ * installed anew each time.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -39,7 +42,7 @@ export async function install(folder: string, packages: readonly string[]): Prom
   await run('npm', ['install', ...quiet, ...packages], folder);
 }
 
-/** @returns the packed file, named by what is in it: npm takes a file of the same name for the same package. */
+/** @returns the tarball, named after its content, because npm treats a file of the same name as the same package. */
 export async function pack(folder: string): Promise<string> {
   const printed = await run('npm', ['pack', '--json', '--pack-destination', folder], root);
   // npm 12 prints an object, and earlier releases an array.
@@ -53,7 +56,7 @@ export async function pack(folder: string): Promise<string> {
   return path;
 }
 
-/** What is committed, as a URL that package managers understand. */
+/** Returns the last commit as a git URL that package managers understand. */
 export async function lastCommit(): Promise<string> {
   return `git+file://${root}#${(await run('git', ['rev-parse', 'HEAD'], root)).trim()}`;
 }

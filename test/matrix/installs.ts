@@ -5,17 +5,17 @@ import { run } from './run.js';
 
 export interface Manager {
   readonly name: string;
-  /** The package that it comes in, and its program there. */
+  /** The npm package that contains the package manager, and the path of its program there. */
   readonly package: string;
   readonly program: string;
-  /** What adds our package from a place. */
+  /** The arguments that install this package from a file or git URL. */
   add(place: string): readonly string[];
-  /** Before a script, where not node itself runs it. */
+  /** The subcommand that runs a script, if plain node cannot run it. */
   readonly runs?: string;
   /** Files that the project has beside package.json. */
   files?(place: string): Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
-  /** It takes no URL of a repository on this machine. */
+  /** Whether the package manager refuses the URL of a repository on this machine. */
   readonly isWithoutGit?: true;
 }
 
@@ -31,7 +31,7 @@ export const managers: readonly Manager[] = [
     package: 'pnpm@10.34.9',
     program: 'node_modules/.bin/pnpm',
     add: (place) => ['add', place],
-    // Whose package is built while it is installed has to be named with its commit.
+    // pnpm builds a package during the install only if it is listed here, with its commit.
     files: (place) => ({
       'pnpm-workspace.yaml': `onlyBuiltDependencies:\n  - 'redis-test-cluster@${place}'\n`,
     }),
@@ -48,7 +48,7 @@ export const managers: readonly Manager[] = [
     package: 'yarn@1.22.22',
     program: 'node_modules/.bin/yarn',
     add: (place) => ['add', place],
-    // What this repository is tested with may want a newer Node.js than the package.
+    // The development dependencies of this repository may require a newer Node.js than the package does.
     env: { YARN_IGNORE_ENGINES: 'true' },
   },
   {
@@ -57,7 +57,7 @@ export const managers: readonly Manager[] = [
     program: 'node_modules/.bin/yarn',
     add: (place) => ['add', `redis-test-cluster@${place}`],
     runs: 'node',
-    // Without it the project would be a part of one in a folder above.
+    // Without a lock file, Yarn would treat the project as part of one in a parent folder.
     files: () => ({ 'yarn.lock': '' }),
     isWithoutGit: true,
   },
@@ -71,10 +71,10 @@ const USE = `
 `;
 
 /**
- * @param tools has the program of the manager.
+ * @param tools the folder that has the package manager.
  * @param project an empty folder.
- * @param place `file:` or `git+file:`.
- * Rejects with what was said when it does not install or does not run.
+ * @param place a `file:` or `git+file:` URL.
+ * @throws with the output, if the package does not install or does not run.
  */
 export async function installAndUse(
   manager: Manager,

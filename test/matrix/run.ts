@@ -14,7 +14,7 @@ export function run(
   cwd: string,
   env: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  // Not as a part of the run that this is a test of.
+  // The child must not inherit the variables of the test run that starts it.
   const { VITEST: _, NODE_OPTIONS: _options, NODE_TEST_CONTEXT: _context, ...own } = envForRegistry();
   const options = {
     cwd,

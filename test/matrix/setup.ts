@@ -66,9 +66,9 @@ export function describeSetupEntry(packed: () => string): void {
         };
         it('runs the shop', () => onNode(run(shop)));
         it('runs the bookings', () => onNode(run(bookings(database.url))));
-        it('keeps its defaults', () => onNode(run(defaults)));
+        it('passes the scenario of its default behaviour', () => onNode(run(defaults)));
         if (run === vitest && version === versions[0])
-          it('sees through a spy', () => onNode(run(spiedTimer)));
+          it('keeps a timer in virtual time under a spy on setTimeout()', () => onNode(run(spiedTimer)));
       });
 
     it('refuses setupFilesAfterEnv of Jest@29', () =>

@@ -12,10 +12,14 @@ import { folderWith } from './folders.js';
 const project = new Project();
 const NODE = `node-${process.platform}-${process.arch}`;
 const LONG = { ...needs(registry()), timeout: 900_000 };
-// Otherwise its installation downloads Redis.
+// Without this variable, installing redis-memory-server downloads Redis.
 process.env['REDISMS_DISABLE_POSTINSTALL'] = '1';
 
-/** As much of Docker's API as a start needs. Each container is the same server of this test. @returns the variables that lead to it. */
+/**
+ * Starts a mock with as much of Docker's API as a container's start needs. Every container is the same server of this
+ * test.
+ * @returns the environment variables that point to the mock.
+ */
 async function startDocker(): Promise<Record<string, string>> {
   const redis = await startServer();
   await redis.primary.command('SET', 'owner', 'Docker');
@@ -52,7 +56,7 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
     return await project.start([node, project.path('containers.cjs'), scenario], { env, flags }).outcome;
   };
 
-  it('have the common clock, files, logs and wait strategies, and leave to Docker what they lack', async () => {
+  it('share the clock, support files, logs and wait strategies, and leave unsupported containers to Docker', async () => {
     const { stdout, stderr } = await run('all');
     expect(JSON.parse(stdout || JSON.stringify(stderr))).toEqual({
       clock: [1, 0, 0, expect.stringContaining('NOAUTH'), 'Connection is closed.'],

@@ -23,7 +23,7 @@ const project = new Project();
 const NODE = `node-${process.platform}-${process.arch}`;
 const TEST = 'node suite.cjs';
 
-/** It writes a file, since each tool decorates the output in its own way. os.uptime() stays real. */
+/** The suite writes its result to a file, since each tool decorates the output in its own way. os.uptime() stays real. */
 const SUITE = `const { uptime } = require('node:os');
 const socket = require('node:net').connect(require('./port.json'), '127.0.0.1');
 socket.write('FLUSHALL\\r\\n');

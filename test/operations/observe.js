@@ -1,4 +1,7 @@
-/** What an application with a default client meets during an operation on its cluster. It is JavaScript, so that `run` can start it. */
+/**
+ * Records the errors and delays that an application with a default client sees during an operation on its cluster. This
+ * file is JavaScript, so that `run` can start it.
+ */
 import { Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
 

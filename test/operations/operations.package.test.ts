@@ -14,7 +14,7 @@ const files = {
     process.exit();`,
 };
 
-describe('under run, a client meets what it met on real servers', () => {
+describe('under `run`, a client sees the same errors and delays during an operation as on real servers', () => {
   it.each(recordedCells())('$operation, $client', { timeout: 120_000 }, async (cell) => {
     const command = [process.execPath, 'cell.mjs', JSON.stringify(cell)];
     const { code, stdout, stderr } = await project.start(command, { files, options: { cluster: SHAPE } })

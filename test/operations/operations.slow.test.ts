@@ -6,14 +6,14 @@ import { recordedCells } from './recording.js';
 
 const cells = recordedCells();
 
-describe('in virtual time, a client meets what it met on real servers', () => {
+describe('in virtual time, a client sees the same errors and delays during an operation as on real servers', () => {
   it.each(cells)('$operation, $client', async (cell) => {
     const cluster = await startFor({ ...SHAPE, seed: 1 });
     expect(await cluster.inVirtualTime(() => observe(cluster, keysForSlot, cell))).toMatchObject(cell.seen);
   });
 });
 
-describe('in real time, a client meets the same errors, without a warning', () => {
+describe('in real time, a client sees the same errors during an operation as on real servers, without a warning', () => {
   const fastForwarded = ['crash of a master', 'replace all nodes'];
   it.each(cells.filter(({ operation }) => !fastForwarded.includes(operation)))(
     '$operation, $client',

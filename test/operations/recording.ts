@@ -1,4 +1,4 @@
-/** What the clients met on a cluster of Redis 7.2. record.ts writes it. */
+/** The errors and delays that clients saw on a real cluster of Redis 7.2. record.ts writes the recording. */
 import { readFileSync } from 'node:fs';
 import type { Cell } from './observe.js';
 

@@ -1,4 +1,4 @@
-/** What a test, a suite or a file leaves for the next one, where that takes a process of its own to show. */
+/** Projects that check what a test, a suite or a file leaves for the next one, where that needs a separate process. */
 import { JEST, type Runner, VITEST } from './runners.js';
 
 const failedAfterAll: Runner = {

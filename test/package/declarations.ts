@@ -23,7 +23,7 @@ export interface Exported {
 export interface Declarations {
   readonly checker: TypeScript.TypeChecker;
   readonly exports: readonly Exported[];
-  /** Something of the package itself, and not of Node.js or of the language. */
+  /** Whether the node is declared by the package itself, and not by Node.js or the language. */
   isOwn(node: TypeScript.Node): boolean;
 }
 

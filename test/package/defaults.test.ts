@@ -118,24 +118,28 @@ async function startIdleDatabase(givesUpAfterMs: number): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-it.for(Object.entries(WAYS))('the column %s is right', { timeout: 120_000 }, async ([way, start]) => {
-  const expected = documented(way);
-  const cwd = mkdtempSync(project.path('defaults-'));
-  const setupFiles = way === 'Setup entry' ? ['redis-test-cluster/setup'] : [];
-  const config = { test: { setupFiles, testTimeout: 60_000, hookTimeout: 60_000 } };
-  writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
-  writeFileSync(join(cwd, 'vitest.config.js'), `export default ${JSON.stringify(config)};`);
-  writeFileSync(join(cwd, 'probe.test.js'), start + PROBE);
-  const env = {
-    ...SEED_ENV,
-    PATH: process.env['PATH'],
-    REDIS_URL: `redis://127.0.0.1:${await freePort()}`,
-    DATABASE_PORT: `${await startIdleDatabase(expected['outsidePeers'] === "'real-time'" ? 1000 : 20_000)}`,
-  };
-  const launcher = way === '`run`' ? [project.cli, 'run', '--', process.execPath] : [];
-  await promisify(execFile)(process.execPath, [...launcher, project.path('vitest/vitest.mjs'), 'run'], {
-    cwd,
-    env,
-  });
-  expect(JSON.parse(readFileSync(join(cwd, 'seen.json'), 'utf8'))).toEqual(expected);
-});
+it.for(Object.entries(WAYS))(
+  "the column %s in the manual's table of defaults matches what a test observes",
+  { timeout: 120_000 },
+  async ([way, start]) => {
+    const expected = documented(way);
+    const cwd = mkdtempSync(project.path('defaults-'));
+    const setupFiles = way === 'Setup entry' ? ['redis-test-cluster/setup'] : [];
+    const config = { test: { setupFiles, testTimeout: 60_000, hookTimeout: 60_000 } };
+    writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
+    writeFileSync(join(cwd, 'vitest.config.js'), `export default ${JSON.stringify(config)};`);
+    writeFileSync(join(cwd, 'probe.test.js'), start + PROBE);
+    const env = {
+      ...SEED_ENV,
+      PATH: process.env['PATH'],
+      REDIS_URL: `redis://127.0.0.1:${await freePort()}`,
+      DATABASE_PORT: `${await startIdleDatabase(expected['outsidePeers'] === "'real-time'" ? 1000 : 20_000)}`,
+    };
+    const launcher = way === '`run`' ? [project.cli, 'run', '--', process.execPath] : [];
+    await promisify(execFile)(process.execPath, [...launcher, project.path('vitest/vitest.mjs'), 'run'], {
+      cwd,
+      env,
+    });
+    expect(JSON.parse(readFileSync(join(cwd, 'seen.json'), 'utf8'))).toEqual(expected);
+  },
+);

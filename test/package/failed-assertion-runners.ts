@@ -69,7 +69,7 @@ const diffsInVitest: Runner = {
   status: 1,
 };
 
-/** Jest prints no inherited getter of any class, so its diffs need not have those lines. */
+/** Jest prints no inherited getter of any class, so its diffs need not have the lines of such getters. */
 const diffsInJest: Runner = {
   name: 'Jest, with failed assertions on a cluster, nodes, faults, a migration and counters',
   needs: ['jest'],

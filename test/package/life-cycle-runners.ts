@@ -1,4 +1,7 @@
-/** What lives how long in each runner: calls of tests that time out, the user's hooks, and the fixtures of vitest. */
+/**
+ * Projects that check lifetimes in each runner: the calls of tests that time out, the user's hooks, and the fixtures
+ * of vitest.
+ */
 import { body, cjs, JEST, type Runner, VITEST } from './runners.js';
 import { SCENARIO_FILES } from './scenario-runners.js';
 
@@ -18,7 +21,7 @@ const EXPECTED = [
   'report: \\S+\\.html',
 ];
 
-/** Output that has all of these, and no word of an unhandled rejection. */
+/** Matches output that has all of these patterns, and does not mention an unhandled rejection. */
 function withAll(patterns: readonly string[]): RegExp {
   const all = patterns.map((pattern) => `(?=[^]*${pattern})`).join('');
   return new RegExp(`^(?![^]*(unhandled|cancelled, because))${all}`, 'i');

@@ -1,4 +1,7 @@
-/** One application through a file of tests, for the clients, topologies and runners that next-test/disturbances does not draw. */
+/**
+ * Runs one application through a file of tests, for the clients, topologies and runners that next-test/disturbances
+ * does not generate.
+ */
 import { type Plan, SHARED_FILES } from './next-test/disturbances/plans.js';
 import { JEST, type Runner, VITEST } from './runners.js';
 

@@ -128,7 +128,7 @@ const TYPED_USE = `
   }
 `;
 
-/** What the compiler says about files of the project; '' = nothing. */
+/** Returns the compiler's errors for these files of the project, or '' if there are none. */
 function typeErrors(...files: readonly string[]): string {
   const tsc = join(root, 'node_modules/typescript/bin/tsc');
   const options = '--noEmit --strict --module NodeNext --target ES2022 --lib ES2023,ESNext.Disposable';
@@ -146,7 +146,10 @@ const useCluster = `
   await cluster.stop();
 `;
 
-/** What keeps a process alive beside its standard streams and the loader of modules: sockets, servers, timers. */
+/**
+ * An expression for what keeps a process alive besides its standard streams and the module loader: sockets, servers
+ * and timers.
+ */
 const open = `process.getActiveResourcesInfo().filter((name) => !/TTY|Pipe|FS|Close/.test(name))`;
 
 describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS }, () => {
@@ -245,7 +248,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     );
   });
 
-  it('gives the two builds the same exports', () => {
+  it('has the same exports in its ES module and CommonJS builds', () => {
     const code = `
       import { createRequire } from 'node:module';
       import * as esm from 'redis-test-cluster';
@@ -257,7 +260,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(esm).toEqual(expect.arrayContaining(['RedisTestClusterError', 'keyForSlot', 'startCluster']));
   });
 
-  it('gives both the same classes', () => {
+  it('has the same classes for import and require()', () => {
     const code = `
       import { createRequire } from 'node:module';
       import { Cluster, RemoteCluster, RedisTestClusterError, startCluster } from 'redis-test-cluster';
@@ -272,7 +275,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(run('classes.mjs', code)).toBe('true true false\ntrue true Cluster\ntrue true\n');
   });
 
-  it('loads what is used: nodes with the first cluster, commands and scripts with the first of them', () => {
+  it('loads the code of nodes at the first start, and that of commands and scripts at their first use', () => {
     const code = `
       process.env.REDIS_TEST_CLUSTER_CODE_CACHE = 'off';
       const loaded = () => Object.keys(require.cache)
@@ -408,7 +411,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(run('emptied.cjs', code)).toBe('a,b true\n');
   });
 
-  it('can load each of its files first', () => {
+  it('has no file that fails to initialize its exports when it is loaded first', () => {
     const files = packed.filter((path) => /shared\/(?!cli\.).*\.cjs$/.test(path));
     expect(files.length).toBeGreaterThan(20);
     const code = `
@@ -453,7 +456,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     }
   });
 
-  it('types check in a project that imports it and in one that requires it', () => {
+  it('has types that compile in a project that imports it and in one that requires it', () => {
     writeFileSync(join(project, 'types.mts'), TYPED_USE);
     writeFileSync(join(project, 'types.cts'), TYPED_USE);
     expect(typeErrors('types.mts', 'types.cts')).toBe('');
@@ -468,7 +471,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(typeErrors('user.mts')).toBe('');
   });
 
-  it('types check with TypeScript 5.4, however it resolves modules', { timeout: 180_000 }, () => {
+  it('has types that compile with TypeScript 5.4, with any module resolution', { timeout: 180_000 }, () => {
     const old = join(work, 'old-compiler');
     npm(work, 'install', '--prefix', old, '--no-audit', '--no-fund', 'typescript@5.4');
     const check = (options: string, ...files: string[]): string => {
@@ -493,11 +496,11 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(check('--module node16 --allowJs --checkJs', 'read.mjs')).toBe('');
   });
 
-  it('tells in editors what each option of its functions means', () => {
+  it('has a doc comment for each option of its functions', () => {
     expect(uncommentedOptions(declarations)).toEqual([]);
   });
 
-  it('tells in editors that a start leaves the timers real, and that a reset deletes the data of beforeAll', () => {
+  it('has doc comments that say that a start leaves the timers real, and that a reset deletes the data of beforeAll', () => {
     const without = (functions: RegExp, words: string) => {
       const chosen = declarations.exports.filter(({ name }) => functions.test(name));
       expect(chosen).toHaveLength(6);
@@ -532,7 +535,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(missing).toEqual([]);
   });
 
-  it('has a reference that says what its declarations say (npm run docs:generate)', () => {
+  it('has an API reference that matches its declarations (npm run docs:generate)', () => {
     execFileSync(process.execPath, [join(root, 'scripts/generate/reference/main.js')], { cwd: source });
     const pagesIn = (folder: string) =>
       Object.fromEntries(
@@ -575,7 +578,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     linkPackages(USED_BY_EXAMPLES, project, root);
     const examples = examplesIn(root, 'ts').map(({ code }) => code);
     expect(examples.length).toBeGreaterThan(10);
-    // Each is a module of its own; what it takes for known is global.
+    // Each example is a module of its own. The names that it uses without declaring them are globals.
     const files = examples.map((code, index) => {
       writeFileSync(join(project, `example-${index + 1}.mts`), `${code}\nexport {};\n`);
       return `example-${index + 1}.mts`;
@@ -758,9 +761,12 @@ describe.each([5, 7])(
       expect(errorsIn(files, AFTER_INIT)).toBe('');
     });
 
-    it.each(Object.entries(WITH_ONE_ENTRY))('can export what %s gets from a single entry', (name, code) => {
-      expect(errorsIn({ [name]: code }, AFTER_INIT)).toBe('');
-    });
+    it.each(Object.entries(WITH_ONE_ENTRY))(
+      'can export the values that %s gets from a single entry',
+      (name, code) => {
+        expect(errorsIn({ [name]: code }, AFTER_INIT)).toBe('');
+      },
+    );
   },
 );
 
@@ -776,7 +782,7 @@ describe.each([
   ...catalogueComparisons,
   lateModules,
 ])('a project tested by $name', withRegistry, (runner) => {
-  it('finds its cluster in every test as it started', { timeout: 90_000 }, () => {
+  it('gives the expected results with the installed package', { timeout: 90_000 }, () => {
     const { status, stdout, stderr } = runProject(runner, project, root);
     expect(stdout + stderr).toMatch(runner.success);
     expect(status).toBe(runner.status ?? 0);
@@ -808,7 +814,7 @@ function npm(cwd: string, ...args: string[]): string {
   return result.stdout;
 }
 
-/** Reads until the pattern is there. @returns its first group. */
+/** Reads until the output matches the pattern. @returns the first group of the match. */
 function textUntil(stream: Readable, pattern: RegExp): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
@@ -821,7 +827,7 @@ function textUntil(stream: Readable, pattern: RegExp): Promise<string> {
   });
 }
 
-/** Runs a program of the project; the time limit is there for one that does not end by itself. */
+/** Runs a program of the project. The time limit ends a program that does not exit by itself. */
 function run(name: string, code: string): string {
   writeFileSync(join(project, name), code);
   const result = spawnSync(process.execPath, [name], {

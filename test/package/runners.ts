@@ -5,24 +5,24 @@ import { dirname, join } from 'node:path';
 
 export interface Runner {
   readonly name: string;
-  /** Packages of the project beside ours. */
+  /** The packages that the project needs besides this one. */
   readonly needs: readonly string[];
   readonly files: Readonly<Record<string, string>>;
-  /** What runs it, below node_modules of the repository. Default: this Node.js. */
+  /** The program that runs the tests, below node_modules of the repository. Default: this Node.js. */
   readonly program?: string;
-  /** Its arguments; paths of packages stand below node_modules of the repository. */
+  /** The program's arguments. Paths of packages are relative to node_modules of the repository. */
   readonly command: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** What its output says when both tests passed. */
+  /** Matches the output when the tests have passed. */
   readonly success: RegExp;
   /** Its exit code, if tests are meant to fail. */
   readonly status?: number;
 }
 
-/** It only ends a hang. On two busy cores, the longest programs take over a minute. */
+/** This timeout only ends a hang. On two busy cores, the longest programs take over a minute. */
 export const PROGRAM_TIMEOUT_MS = 180_000;
 
-/** Two tests, by `test` and `assert`, of a `cluster` that is reset between them. */
+/** Two tests of a `cluster` that is reset between them. They use only `test` and `assert`. */
 export const body = `
   test('serves a key', async () => {
     const key = keyForSlot(42);
@@ -49,7 +49,10 @@ export const esm = `
   import { useCluster } from 'redis-test-cluster/hooks';
 `;
 
-/** For two files that share the cluster of a global setup; each checks that it is the one of the other. */
+/**
+ * The body of two files that share the cluster of a global setup. Each checks that it has the same cluster as the
+ * other.
+ */
 const sharedBody = `
   const test = typeof it === 'function' ? it : globalThis.test ?? nodeTest;
   const ask = (node, line) => new Promise((resolve, reject) => {
@@ -113,8 +116,8 @@ const sharedEsm = `
 `;
 
 /**
- * Fake timers of the runner, in step and followed. What differs: `use(what to leave real)`, `real()`, `move(ms)`, and
- * `timers`, what advance() takes.
+ * Tests of the runner's fake timers, which advance() moves or which the nodes follow. Each runner defines
+ * `use(what to leave real)`, `real()`, `move(ms)`, and `timers`, which advance() takes.
  */
 const fakeTimers = `
   test('in step', async () => {
@@ -189,7 +192,7 @@ export const runners: readonly Runner[] = [
     success: /Tests.* 2 passed/,
   },
   {
-    name: 'vitest, with its own hooks handed in',
+    name: 'vitest, with its hooks passed to useCluster()',
     needs: ['vitest'],
     files: {
       'hooks.test.mjs': `${esm}
@@ -336,7 +339,7 @@ export const runners: readonly Runner[] = [
         const { sharedCluster } = require('redis-test-cluster/hooks');
         const { setup, teardown } = sharedCluster(3, 1);
         module.exports = { mochaGlobalSetup: setup, mochaGlobalTeardown: teardown };`,
-      // In a suite: hooks at the top would be those of both files.
+      // The hooks are inside a suite, because Mocha would apply top-level hooks to both files.
       ...twoFiles('test.cjs', `describe('a shared cluster', () => { ${sharedCjs}`, '});'),
     },
     command: [
@@ -405,7 +408,7 @@ export function runProject(runner: Runner, project: string, root: string): Spawn
     writeFileSync(join(folder, name), code);
   }
   const placed = (word: string): string => (word.startsWith('node_modules/') ? join(root, word) : word);
-  // Not as a part of the run that this is a test of.
+  // The child must not inherit the variables of the test run that starts it.
   const { VITEST: _, NODE_OPTIONS: _options, NODE_TEST_CONTEXT: _context, ...env } = process.env;
   return spawnSync(placed(runner.program ?? process.execPath), runner.command.map(placed), {
     cwd: folder,

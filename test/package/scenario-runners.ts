@@ -1,4 +1,4 @@
-/** One set of files, in scenarios/, for every runner in each of its modes. */
+/** Runs the files of scenarios/ in every runner, in each of its modes. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterTests } from './after-tests-runners.js';
@@ -49,7 +49,7 @@ const mocha = (mode: string, ...words: string[]): Runner =>
     `${TESTS} passing`,
   );
 
-/** It also counts the subtest. */
+/** node:test also counts the subtest. */
 const nodeTest = (mode: string, ...files: string[]): Runner =>
   scenarios(`node:test, ${mode}`, [], ['--test', '--test-reporter=tap', ...files], `# pass ${TESTS + 1}\\b`);
 
@@ -107,7 +107,7 @@ const stopsWithItsFile = `
         for (const { primary } of [server, started]) expect(await primary.command('INCR', 'key')).toBe(count);
     });`;
 
-/** Each of two files starts something, and its tests find only what that has left. */
+/** Each of two files starts its own nodes, and its tests find only the data of that file's set-up. */
 function rollbackInFiles(name: string, needs: string, command: string[], head: string): Runner {
   const file = `
     import assert from 'node:assert/strict';

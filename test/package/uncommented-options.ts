@@ -1,4 +1,4 @@
-/** What a caller may give to the package and an editor says nothing about. */
+/** Finds the options of the package that have no doc comment for an editor to show. */
 import type TypeScript from '@typescript/typescript6';
 import { type Declarations, ts } from './declarations.js';
 

@@ -1,5 +1,5 @@
-// What users may do, byte for byte against a real redis-server: refusals, logins, transactions, channels, and what ends
-// a connection.
+// Compares ACL enforcement with a real redis-server byte for byte: denials, logins, transactions, channels and
+// disconnections.
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { Transcript } from './transcript.js';

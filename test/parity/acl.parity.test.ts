@@ -4,11 +4,11 @@ import { describeParity } from '../support/real-redis.js';
 import { type Call, callsOf, Pair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
-/** Of "secret". */
+/** The SHA-256 hash of "secret". */
 const HASH = '2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b';
 
 describeParity('ACL', () => {
-  it('takes rules and shows them as Redis does', async () => {
+  it('accepts and lists rules as Redis does', async () => {
     await using pair = await Pair.start();
     for (const rules of RULES.map(rulesOf)) {
       await pair.sameAll([
@@ -25,7 +25,7 @@ describeParity('ACL', () => {
     for (const call of callsOf(REQUIREPASS)) await pair.same(call, { normalise: withSortedRules });
   });
 
-  it('answers in RESP3', async () => {
+  it('replies in RESP3 as Redis does', async () => {
     await using pair = await Pair.start({ protocol: 3 });
     await pair.sameAll(callsOf(CALLS));
     for (const rules of STEPS.map(rulesOf)) {
@@ -69,7 +69,10 @@ function withSortedItems(reply: TypedReply): unknown {
   );
 }
 
-/** What may differ in ACL LOG and INFO: times (and with them how long replies were), places in memory, the connection. */
+/**
+ * Removes what may differ in ACL LOG and INFO: times, the reply lengths that depend on them, memory addresses and the
+ * connection.
+ */
 function withoutTimes(reply: TypedReply): unknown {
   let previous: unknown;
   return JSON.parse(JSON.stringify(reply), (key, value: unknown) => {

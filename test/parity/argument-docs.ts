@@ -1,7 +1,7 @@
 /** The arguments of a command in COMMAND DOCS. */
 import type { TypedReply } from './typed-reply.js';
 
-/** Without the sentences that a few arguments have in Valkey. */
+/** Removes the summaries that a few arguments have in Valkey. */
 export function withoutArgumentSummaries(reply: TypedReply): TypedReply {
   if (!Array.isArray(reply.value)) return reply;
   const items = reply.value as readonly TypedReply[];

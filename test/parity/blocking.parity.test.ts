@@ -28,7 +28,7 @@ describeParity('blocked clients are served as redis-server serves them', () => {
     });
   }
 
-  it('counts blocked commands where redis-server counts them', async () => {
+  it('counts blocked commands in the statistics as redis-server does', async () => {
     const theirs = await play(real.port, STATISTICS, 2, readStatistics);
     const ours = await play(cluster.nodes[0]!.port, STATISTICS, 2, readStatistics);
     expect(ours).toEqual(theirs);
@@ -161,7 +161,7 @@ const SCRIPTS: Record<string, string> = {
     p LRANGE k 0 -1
     reply p
   `,
-  'one element for each': `
+  'each blocked client gets one pushed element': `
     a BLPOP k 0
     blocked 1
     b BLPOP k 0
@@ -247,7 +247,7 @@ const SCRIPTS: Record<string, string> = {
     reply c
     blocked 0
   `,
-  'what came behind a blocked command waits': `
+  'commands pipelined after a blocking command wait for it': `
     a BLPOP k 0
     a SET other 1
     a GET other
@@ -260,7 +260,7 @@ const SCRIPTS: Record<string, string> = {
     reply a
     reply a
   `,
-  'one moves to what another waits for': `
+  'a blocking move wakes a client that waits on its destination': `
     a BLMOVE {k}1 {k}2 LEFT RIGHT 0
     blocked 1
     b BLMOVE {k}2 {k}3 RIGHT LEFT 0
@@ -280,7 +280,7 @@ const SCRIPTS: Record<string, string> = {
     p KEYS *
     reply p
   `,
-  'a circle of two': `
+  'two BLMOVEs that feed each other': `
     a BLMOVE {k}1 {k}2 LEFT RIGHT 0
     blocked 1
     b BLMOVE {k}2 {k}1 LEFT RIGHT 0
@@ -292,7 +292,7 @@ const SCRIPTS: Record<string, string> = {
     p LRANGE {k}1 0 -1
     reply p
   `,
-  'the target is no list': `
+  'the destination of a blocking move is not a list': `
     a BLMOVE {k}1 {k}2 LEFT RIGHT 0
     blocked 1
     b BLPOP {k}1 0
@@ -304,7 +304,7 @@ const SCRIPTS: Record<string, string> = {
     reply a
     reply b
   `,
-  'a key of another type does not wake': `
+  'a key of another type does not wake a client': `
     a BLPOP k 0
     blocked 1
     p SET k text
@@ -320,7 +320,7 @@ const SCRIPTS: Record<string, string> = {
     reply p
     reply a
   `,
-  'pushed and gone in one transaction': `
+  'an element that is pushed and removed in one transaction': `
     a BLPOP k 0
     blocked 1
     p MULTI
@@ -347,7 +347,7 @@ const SCRIPTS: Record<string, string> = {
     reply p
     reply a
   `,
-  'a transaction is served as a whole': `
+  'blocked clients are served only after a whole transaction': `
     a BLPOP k 0
     blocked 1
     b BLPOP k 0
@@ -367,7 +367,7 @@ const SCRIPTS: Record<string, string> = {
     reply a
     reply b
   `,
-  'keys that come by other ways': `
+  'a list that appears without a push, as by RENAME': `
     a BLPOP k 0
     blocked 1
     p RPUSH {k}2 x y
@@ -388,7 +388,7 @@ const SCRIPTS: Record<string, string> = {
     p DBSIZE
     reply p
   `,
-  'a client that goes is not served': `
+  'a client that disconnects is not served': `
     a BLPOP k 0
     blocked 1
     b BLPOP k 0
@@ -400,7 +400,7 @@ const SCRIPTS: Record<string, string> = {
     reply b
     reply a
   `,
-  'expired before it is served': `
+  'a key that expires before the client is served': `
     a BLPOP k 0
     blocked 1
     p MULTI
@@ -416,7 +416,7 @@ const SCRIPTS: Record<string, string> = {
     reply p
     reply a
   `,
-  'a script of its own on one connection': `
+  'a blocking command under CLIENT REPLY OFF': `
     a CLIENT REPLY OFF
     a BLPOP k 0
     blocked 1
@@ -428,7 +428,7 @@ const SCRIPTS: Record<string, string> = {
     a CLIENT REPLY ON
     reply a
   `,
-  'more than one element at once': `
+  'BLMPOP with COUNT': `
     a BLMPOP 0 1 k LEFT COUNT 2
     blocked 1
     b BLMPOP 0 1 k RIGHT COUNT 10
@@ -504,7 +504,7 @@ const SCRIPTS: Record<string, string> = {
     unblock a ERROR
     reply a
   `,
-  'sorted sets that come by other ways': `
+  'a sorted set that appears without ZADD, as by RENAME': `
     a BZPOPMIN z 0
     blocked 1
     p ZADD {z}2 1 a 2 b

@@ -1,4 +1,7 @@
-/** Every CLUSTER subcommand, well and badly called, on a one-node cluster of ours and on a real redis-server: replies byte for byte. */
+/**
+ * Compares the replies to valid and invalid calls of every CLUSTER subcommand, byte for byte, between a one-node
+ * cluster of built-in nodes and a real redis-server.
+ */
 
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
@@ -16,7 +19,7 @@ import {
 } from '../support/real-redis.js';
 
 const NOBODY = 'f'.repeat(40);
-/** Short, as a master waits that long after it was in a minority: which it is while it has no slots. */
+/** The timeout is short, because a master without slots is in a minority, and waits this long after it leaves one. */
 const NODE_TIMEOUT_MS = 500;
 
 /** The keys of a slot are in a hash table, whose order is another in each process. */
@@ -226,7 +229,7 @@ describeParity('the cluster commands', () => {
     version = redis.ours;
     const options = { masters: 1, replicas: 0, nodeTimeout: NODE_TIMEOUT_MS, version } as const;
     cluster = await startCluster({ ...options, formed: false });
-    // In its first seconds a master does not look at the cluster.
+    // During its first seconds, a master does not update the cluster state.
     await untilInfo('cluster_size:0');
     await redis.command('CLUSTER', 'ADDSLOTS', 1);
     await untilInfo('cluster_size:1');
@@ -269,15 +272,15 @@ describeParity('the cluster commands', () => {
   }
 
   describe.each([2, 3] as const)('in RESP%i', (protocol) => {
-    it('answer alike on a node that is alone', async () => {
+    it('reply as on redis-server on a node without peers', async () => {
       await compare(await pair(protocol), ALONE);
     });
 
-    it('answer alike on a node that meets others', async () => {
+    it('reply as on redis-server on a node that meets other nodes', async () => {
       await compare(await pair(protocol), MEETING);
     });
 
-    it('answer alike when the cluster is up and has keys', async () => {
+    it('reply as on redis-server when the cluster is up and has keys', async () => {
       const sides = await pair(protocol);
       for (const side of sides) await side.raw('CLUSTER ADDSLOTSRANGE 0 16383');
       await cluster.advance(NODE_TIMEOUT_MS * 2);
@@ -286,7 +289,7 @@ describeParity('the cluster commands', () => {
     });
   });
 
-  it('explain themselves with the same lines of syntax', async () => {
+  it('have the same syntax lines in CLUSTER HELP as on redis-server', async () => {
     const [ours, real] = await pair(2);
     const syntax = async (side: Side) =>
       (await side.raw('CLUSTER HELP')).split('\r\n').filter((line) => !line.startsWith('+    '));
@@ -296,7 +299,7 @@ describeParity('the cluster commands', () => {
     );
   });
 
-  it('are declared as COMMAND INFO and COMMAND DOCS say', async () => {
+  it('have the same COMMAND INFO and COMMAND DOCS as on redis-server', async () => {
     const { commands } = new CommandTable(version, [clusterCommands]);
     for (const command of commands.values()) {
       const [info] = (await redis.command('COMMAND', 'INFO', command.fullName)) as Reply[][];
@@ -363,7 +366,7 @@ function fields(flat: Reply | undefined): Map<string, Reply> {
 /** One of the two servers, with what differs between them taken out of its replies. */
 class Side {
   readonly #connection: RealConnection;
-  /** Outside of the transactions and modes of the first one. */
+  /** A second connection, which the transactions and modes of the first one do not affect. */
   readonly #observer: RealConnection;
   readonly #port: number;
 

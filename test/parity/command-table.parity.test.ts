@@ -15,14 +15,17 @@ describeParity('the table of commands', () => {
 
     afterAll(() => pair.stop());
 
-    it('has as many commands, of the same names', async () => {
+    it('has the same number and names of commands as redis-server', async () => {
       await pair.same(['COMMAND', 'LIST'], { normalise: list });
       await pair.same(['COMMAND', 'COUNT']);
     });
 
-    it.each(['COMMAND', 'COMMAND INFO'])('%s describes them alike', async (command) => {
-      await pair.same(command.split(' '), { normalise: infos });
-    });
+    it.each(['COMMAND', 'COMMAND INFO'])(
+      '%s describes all commands as redis-server does',
+      async (command) => {
+        await pair.same(command.split(' '), { normalise: infos });
+      },
+    );
 
     it('COMMAND DOCS has the same facts for all commands', async () => {
       await pair.same(['COMMAND', 'DOCS'], { normalise: docs });
@@ -46,7 +49,7 @@ function list(reply: TypedReply): unknown {
   return { type: reply.type, names: names.map(({ type, value }) => `${type}${String(value)}`).sort() };
 }
 
-/** By name; subcommands too. The notes of key specs are in our own words. */
+/** Sorts commands and subcommands by name. The notes of key specs are in our own words, so they are not compared. */
 function infos(reply: TypedReply): unknown {
   return byName((reply.value as TypedReply[]).map(info));
 }

@@ -25,13 +25,13 @@ export type Call = readonly Argument[];
 export interface CompareOptions {
   /** The order of the items is undefined: `items` of an array, `pairs` of a map or of a flat list of pairs. */
   readonly unordered?: 'items' | 'pairs';
-  /** Makes alike what may differ, such as times. */
+  /** Normalises the parts of a reply that may differ, such as times. */
   readonly normalise?: (reply: TypedReply) => unknown;
 }
 
 export type Version = RedisVersion;
 
-/** With PARITY_ALL a test goes on after a difference and tells of all, which `npm run parity` does. */
+/** With PARITY_ALL, which `npm run parity` sets, a test continues after a difference and reports all of them. */
 export const TELLS_ALL = process.env['PARITY_ALL'] !== undefined;
 const compared = TELLS_ALL ? expect.soft : expect;
 
@@ -39,7 +39,7 @@ export interface PairOptions {
   readonly protocol?: 2 | 3;
   /** Default true: in cluster mode, with every slot. */
   readonly cluster?: boolean;
-  /** For both. */
+  /** Directives for both servers. */
   readonly config?: Readonly<Record<string, string>>;
 }
 
@@ -50,7 +50,7 @@ interface Ours {
 
 export class Pair {
   readonly version: Version;
-  /** As the real server tells it, such as `7.2.4`. */
+  /** The version that the real server reports, such as `7.2.4`. */
   readonly release: string;
   readonly #server: RealRedis;
   readonly #node: Ours;
@@ -84,7 +84,7 @@ export class Pair {
     return new Pair(version, server, node, theirs, ours);
   }
 
-  /** Sends all of them to both in one go, text as latin1; gives the bytes of all replies. */
+  /** Sends all calls to both servers in one write, with text as latin1. Returns the bytes of all replies. */
   async exchange(calls: readonly (readonly string[])[]): Promise<{ theirs: Buffer[]; ours: Buffer[] }> {
     const [theirs, ours] = await Promise.all([this.#askTheirs(calls), this.#ours.rawAll(calls)]);
     return { theirs, ours };
@@ -133,7 +133,7 @@ export class Pair {
 }
 
 async function clusterOfOne(version: Version, config: Readonly<Record<string, string>>): Promise<Ours> {
-  // Of this directive startCluster has another default than redis-server.
+  // startCluster() and redis-server have different defaults for this directive.
   const cluster = await startCluster(1, 0, { version, config: { 'rdb-del-sync-files': 'no', ...config } });
   return { port: cluster.nodes[0]!.port, stop: () => cluster.stop() };
 }

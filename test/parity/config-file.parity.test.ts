@@ -12,7 +12,7 @@ import { type RedisVersion, releaseOf } from '../../src/server/releases/releases
 import { allOf, inValkey, since, until } from '../../src/server/releases/since.js';
 import { describeParity, findRedisServer, versionLike } from '../support/real-redis.js';
 
-/** What no directive is, is told after the start, by the log. */
+/** These releases keep an unknown directive for modules, and report it in the log only after the start. */
 const takesUnknownForModules = since({ redis: '8.6.0' });
 /** Valkey 8.1 leaves quotes in quotes as they are, and cannot read its own file. */
 const leavesQuotes = allOf(inValkey, until({ valkey: '9.0.0' }));
@@ -31,7 +31,7 @@ describeParity('a configuration file', () => {
 
   afterAll(() => rmSync(directory, { recursive: true }));
 
-  describe('is refused in the same words', () => {
+  describe('is rejected with the same message as by redis-server', () => {
     it.each([
       ['port'],
       ['port 1 2'],
@@ -77,7 +77,7 @@ describeParity('a configuration file', () => {
         version,
         release,
       );
-      // Where nothing is wrong the server goes on until it is ended.
+      // With a valid file, the server runs until the timeout ends it.
       const timeout = report === '' ? 500 : 5000;
       const { stdout, stderr, status } = spawnSync(findRedisServer()!, [path], {
         encoding: 'latin1',
@@ -94,7 +94,7 @@ describeParity('a configuration file', () => {
     });
 
     it.each([[['--port']], [['--port', 'x', '--hz', '5']], [['--hz', '--port', '1']], [['--save', '1']]])(
-      'rejects it from the command line: %j',
+      'rejects the command line %j as redis-server does',
       (argv) => {
         const { stderr } = spawnSync(findRedisServer()!, argv, { encoding: 'latin1', timeout: 5000 });
         // The options are appended to a file that is not there.
@@ -104,7 +104,7 @@ describeParity('a configuration file', () => {
     );
   });
 
-  it('is rewritten alike', () => {
+  it('is rewritten by CONFIG REWRITE as on redis-server', () => {
     const path = join(directory, 'redis.conf');
     const password = leavesQuotes(version) ? 'a long password' : 'a "quoted" password';
     const text = [
@@ -150,7 +150,7 @@ describeParity('a configuration file', () => {
   });
 });
 
-/** With the number of the server that is installed. */
+/** The report names the version of the installed server. */
 function reportOf(load: () => unknown, version: RedisVersion, release: string): string {
   try {
     load();

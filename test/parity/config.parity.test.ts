@@ -8,7 +8,7 @@ import type { TypedReply } from './typed-reply.js';
 /** What depends on where the server runs or on how it was started. */
 const OF_THE_MACHINE = ['dir', 'port', 'cluster-port', 'bind', 'save', 'pidfile', 'logfile', 'loglevel'];
 
-/** All but one that Redis 7 hides and does not let change, which nodes have from Redis 8 on. */
+/** All directives but one, which is hidden and immutable in Redis 7, and which built-in nodes have from Redis 8 on. */
 const COMPARED = DIRECTIVE_NAMES.filter((name) => name !== 'lua-enable-deprecated-api');
 
 describeParity('CONFIG', () => {
@@ -23,13 +23,13 @@ describeParity('CONFIG', () => {
       }
     });
 
-    it(`SET accepts and refuses alike (RESP${protocol})`, async () => {
+    it(`SET accepts and refuses the same values as redis-server (RESP${protocol})`, async () => {
       await using pair = await Pair.start({ protocol });
       for (const call of CONFIG_CALLS) await pair.same(call, call[1] === 'GET' ? { unordered: 'pairs' } : {});
     });
   }
 
-  it('SET refuses bad values of every directive alike', { timeout: 60_000 }, async () => {
+  it('SET refuses bad values of every directive as redis-server does', { timeout: 60_000 }, async () => {
     await using pair = await Pair.start();
     for (const name of COMPARED) {
       if (name.startsWith('tls-') || NEVER_SET.includes(name)) continue;

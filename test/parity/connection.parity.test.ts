@@ -7,7 +7,7 @@ import { parseTypedReply, type TypedReply } from './typed-reply.js';
 
 describeParity('connection commands', () => {
   for (const protocol of [2, 3] as const) {
-    it(`answer alike in RESP${protocol}`, async () => {
+    it(`reply as on redis-server (RESP${protocol})`, async () => {
       await using pair = await Pair.start({ protocol });
       // One by one: while replies wait to be written, 7.2.4 forgets the error of a failed AUTH.
       for (const call of CONNECTION_CALLS) await pair.same(call);
@@ -21,7 +21,7 @@ describeParity('connection commands', () => {
       for (const call of LIST_CALLS) await pair.same(call, { normalise: fieldNames });
     });
 
-    it(`ask for the password alike (RESP${protocol})`, async () => {
+    it(`require the password as on redis-server (RESP${protocol})`, async () => {
       await using servers = await Servers.start({ requirepass: 'secret' });
       const client = await servers.connect();
       if (protocol === 3)
@@ -31,7 +31,7 @@ describeParity('connection commands', () => {
     });
   }
 
-  it('count a name that HELLO sets before it fails, as the release does', async () => {
+  it('keep or drop the SETNAME of a failed HELLO as the real server does', async () => {
     await using servers = await Servers.start({});
     const client = await servers.connect();
     await client.same(['HELLO', 2, 'SETNAME', 'early', 'NOTHING']);
@@ -303,7 +303,7 @@ const PASSWORD_CALLS: readonly Call[] = [
   ['PING'],
 ];
 
-/** Numbers of clients and the release's last digit depend on the server; everything else has to be alike. */
+/** Removes client ids and the patch version, which depend on the server. Everything else must match. */
 function withoutIds(reply: TypedReply): unknown {
   if (!Array.isArray(reply.value)) return reply;
   const items = reply.value as readonly TypedReply[];
@@ -400,7 +400,7 @@ class Client {
     expectSame(call, theirs, ours, options);
   }
 
-  /** As `same`, with a command that names something of the server it goes to. */
+  /** As `same`, for a command whose arguments depend on the server that it goes to. */
   async sameFor(callFor: (side: Side) => Call): Promise<void> {
     const { theirs, ours } = await this.#exchange(callFor);
     expectSame(callFor('ours'), theirs, ours);

@@ -1,4 +1,4 @@
-/** What a client can ask any release about itself: its identity, and every directive with its default. */
+/** Compares the identity that each release reports, and every directive with its default. */
 import { expect, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { Pair } from './compare.js';

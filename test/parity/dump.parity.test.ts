@@ -90,7 +90,9 @@ function bulkOf(reply: Buffer): Buffer {
 interface Payload {
   readonly make: readonly Call[];
   readonly read: readonly Call[];
-  /** The bytes are the same, too: nothing depends on times or on the order of a hash table. */
+  /**
+   * True if the payload's bytes must match too, because they depend neither on times nor on the order of a hash table.
+   */
   readonly isExact: boolean;
 }
 
@@ -206,7 +208,7 @@ const PAYLOADS: Readonly<Record<string, Payload>> = {
   },
 };
 
-/** Of the text `hello`, as RDB version 10, which both releases read. */
+/** The DUMP payload of the string `hello` in RDB version 10, which both releases read. */
 const HELLO = Buffer.from('000568656c6c6f0a006372df766534200a', 'hex');
 
 const TABLES: Readonly<Record<string, readonly Call[]>> = {
@@ -219,7 +221,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     SET n 1000
     DUMP n
   `),
-  'what is no payload': [
+  'invalid payloads': [
     ['RESTORE', 'k', 0, 'x'],
     ['RESTORE', 'k', 0, ''],
     ['RESTORE', 'k', 0, 'twelve bytes'],

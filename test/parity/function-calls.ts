@@ -29,7 +29,7 @@ const run = (body: string, ...args: string[]): Call[] => [
 ];
 
 export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
-  'LOAD and its first line': [
+  'FUNCTION LOAD and the shebang line': [
     load(''),
     load('return 1'),
     load('#!lua'),
@@ -121,7 +121,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
       FUNCTION LIST
     `),
   ],
-  'what a library finds while it is loaded': [
+  'the globals that a library sees during FUNCTION LOAD': [
     ...[
       'string',
       'tostring',
@@ -151,7 +151,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
     library("redis.register_function('upvalue', function() return redis.register_function end)", 'upvalue'),
     ['FCALL', 'upvalue', '0'],
   ],
-  'what functions find': [
+  'the globals and API that a running function sees': [
     ...run('return {#KEYS, #ARGV, KEYS[1], ARGV[1]}', '1', 'k', 'v'),
     ...run('return redis.call("PING")'),
     ...run('return redis.call("SET", KEYS[1], ARGV[1])', '1', 'k', 'v'),
@@ -226,7 +226,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
       COMMAND GETKEYS FCALL f 2 a b c
     `),
   ],
-  'LIST, STATS, HELP and what else there is': [
+  'FUNCTION LIST, STATS, HELP and other subcommands': [
     ...callsOf(`
       FUNCTION LIST
       FUNCTION STATS

@@ -11,7 +11,7 @@ const OTHER_AGAIN = "#!lua name=other\nredis.register_function('two', function()
 const PATIENTLY = { interval: 20, timeout: 15_000 };
 const NO_DELAY = { 'repl-diskless-sync-delay': '0' };
 
-/** What there is, whatever the order. */
+/** Lists the function libraries in a fixed order. */
 async function librariesOf(connection: RealConnection): Promise<string[]> {
   const libraries = (await connection.command('FUNCTION', 'LIST', 'WITHCODE')) as unknown[][];
   const inOrder = libraries.map((library) =>
@@ -32,7 +32,7 @@ async function sameLibraries(master: RealConnection, replica: RealConnection, co
 
 describeParity('function libraries', () => {
   for (const master of ['redis-server', 'ours'] as const) {
-    it(`replicate from ${master}, all at once and one by one`, async () => {
+    it(`replicate from ${master}, by a full sync and in the replication stream`, async () => {
       const args = Object.entries(NO_DELAY).flatMap(([name, value]) => [`--${name}`, value]);
       await using server = await startRealRedis({ args });
       const version = server.ours;
@@ -70,7 +70,7 @@ describeParity('function libraries', () => {
     });
   }
 
-  it('go from one to the other by FUNCTION RESTORE, and on to the replica', async () => {
+  it('move between built-in and real servers by FUNCTION RESTORE, and then reach the replica', async () => {
     await using server = await startRealRedis();
     const version = server.ours;
     await using node = await startStandaloneNode(version, NO_DELAY);

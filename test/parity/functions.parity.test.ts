@@ -58,7 +58,7 @@ describeParity('functions answer as on redis-server', () => {
   });
 });
 
-/** Which of several is there already is a matter of their order. */
+/** Hides which library the error names as already existing, because that depends on their order. */
 function anyLibrary(reply: TypedReply): unknown {
   return { ...reply, value: String(reply.value).replace(/Library \w+/, 'Library <name>') };
 }

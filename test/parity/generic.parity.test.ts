@@ -34,7 +34,7 @@ describeParity('commands on keys answer as redis-server does', () => {
         for (const pattern of PATTERNS) await pair.same(['KEYS', pattern], { unordered: 'items' });
       });
 
-      it('SCAN goes once through all keys, whatever the steps are', async () => {
+      it('SCAN returns all keys in a full iteration, with any COUNT', async () => {
         await pair.same(['FLUSHALL']);
         const keys = Array.from({ length: 500 }, (_, index) =>
           index % 2 === 0 ? `k${index}` : `{tag}${index}`,
@@ -60,7 +60,7 @@ describeParity('commands on keys answer as redis-server does', () => {
         }
       });
 
-      it('RANDOMKEY names a key', async () => {
+      it('RANDOMKEY returns an existing key', async () => {
         await pair.same(['FLUSHALL']);
         await pair.same(['RANDOMKEY']);
         await pair.same(['SET', 'only', 'v']);
@@ -70,7 +70,7 @@ describeParity('commands on keys answer as redis-server does', () => {
   }
 });
 
-/** What every step of SCAN gave, sorted. */
+/** Returns the sorted results of a full SCAN iteration. */
 async function scanAll(pair: Pair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
   const found = { theirs: new Set<string>(), ours: new Set<string>() };
   for (const side of ['theirs', 'ours'] as const) {

@@ -40,8 +40,8 @@ describeParity('geo commands answer as redis-server does', () => {
 });
 
 /**
- * Stored distances show every digit. The C library does not round its sines to the nearest double in one case of a
- * thousand, and which one that is cannot be told.
+ * Ignores the last digit, which stored distances show. In one case of a thousand, the C library does not round a sine
+ * to the nearest double, and that case cannot be predicted.
  */
 function lastDigitAside(reply: TypedReply): unknown {
   if (Array.isArray(reply.value)) return (reply.value as readonly TypedReply[]).map(lastDigitAside);
@@ -107,7 +107,7 @@ class RandomPlaces {
     const [west, east, south, north] = this.#area;
     const longitude = west + this.#random.fraction() * (east - west);
     const latitude = south + this.#random.fraction() * (north - south);
-    // Coarse places coincide, so that equal distances come in an order of their own.
+    // Rounded positions coincide, which tests the order of equal distances.
     const round = (degrees: number): number => Math.round(degrees) + 0;
     const isCoarse = this.#random.below(4) === 0;
     const wrapped = longitude > 180 ? longitude - 360 : longitude;

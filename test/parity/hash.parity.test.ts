@@ -42,7 +42,7 @@ describeParity('hash commands answer as redis-server does', () => {
         await pair.same(['HLEN', 'h']);
       });
 
-      it('HSCAN goes once through a big hash, whatever the steps are', async () => {
+      it('HSCAN returns all fields of a big hash in a full iteration, with any COUNT', async () => {
         await pair.same(['FLUSHALL']);
         const fields = Array.from({ length: 1000 }, (_, field) => [`f${field}`, `v${field}`]).flat();
         await pair.same(['HSET', 'h', ...fields]);
@@ -58,7 +58,7 @@ describeParity('hash commands answer as redis-server does', () => {
         }
       });
 
-      it('HRANDFIELD draws members only, as many as asked for', async () => {
+      it('HRANDFIELD returns only existing fields, as many as requested', async () => {
         await pair.same(['FLUSHALL']);
         await pair.same(['HSET', 'h', 'a', '1', 'b', '2', 'c', '3', 'd', '4']);
         for (const count of ['2', '3', '-10', '-1', '1']) {
@@ -72,7 +72,7 @@ describeParity('hash commands answer as redis-server does', () => {
   }
 });
 
-/** What every step gave, sorted. */
+/** Returns the sorted results of a full HSCAN iteration. */
 async function scanAll(pair: Pair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
   const found = { theirs: new Set<string>(), ours: new Set<string>() };
   for (const side of ['theirs', 'ours'] as const) {

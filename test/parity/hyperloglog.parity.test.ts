@@ -19,7 +19,7 @@ describeParity('HyperLogLog commands answer as redis-server does', () => {
         });
       }
 
-      it('the bytes are the same after each element, until they are dense and beyond', async () => {
+      it('the stored bytes match after each PFADD, in the sparse and the dense encoding', async () => {
         await pair.same(['FLUSHALL']);
         for (let step = 0; step < 1500; step++) {
           await pair.same(['PFADD', 'h', `element ${step * 31}`]);
@@ -50,11 +50,12 @@ describeParity('HyperLogLog commands answer as redis-server does', () => {
         await pair.same(['PFDEBUG', 'DECODE', 'h']);
       });
 
-      it('a value that ends in the middle of an opcode is handled alike', async () => {
+      it('a value that ends in the middle of an opcode is handled as on the real server', async () => {
         await pair.same(['FLUSHALL']);
         const random = new Random(11);
         for (let round = 0; round < 60; round++) {
-          // 01xxxxxx needs a second byte, which is missing; so registers are in nobody's place, or the code has them.
+          // The opcode 01xxxxxx needs a second byte, which is missing, so the opcodes may or may not cover all
+          // registers.
           const zeros = String.fromCharCode(64 + random.below(64));
           const values = String.fromCharCode(
             ...Array.from({ length: random.below(4) }, () => random.below(256)),
@@ -153,7 +154,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     PFADD h d
     PFCOUNT h
   `),
-  'what is no HyperLogLog': [
+  'values that are not valid HyperLogLogs': [
     ...callsOf(`
       SET s text
       SET n 5

@@ -1,4 +1,5 @@
-// Lists with elements that are kept as they are, in nodes of their own: by DEBUG QUICKLIST-PACKED-THRESHOLD, and by the default of the release.
+// Lists whose large elements are stored in plain quicklist nodes, as set by DEBUG QUICKLIST-PACKED-THRESHOLD or by the
+// release's default.
 import { afterAll, beforeAll, it } from 'vitest';
 import { Random } from '../../src/server/time/random.js';
 import { describeParity } from '../support/real-redis.js';
@@ -52,7 +53,9 @@ describeParity('lists with large elements', () => {
     [5, '0', -1, [1, 10, 3000, 4080, 4096, 4097]],
     [6, '5k', -1, [1, 10, 3000, 4090, 5000, 5001]],
   ] as const) {
-    it(`match at a threshold of ${threshold}, in nodes of ${size}`, { timeout: 60_000 }, async () => {
+    it(`match redis-server with a packed threshold of ${threshold} and list-max-listpack-size ${size}`, {
+      timeout: 60_000,
+    }, async () => {
       const random = new Random(seed);
       await pair.sameAll([
         ['FLUSHALL'],
@@ -69,7 +72,7 @@ describeParity('lists with large elements', () => {
           ]),
         );
       }
-      // The one that wrote it may have had another threshold.
+      // The server that wrote an RDB file may have had another threshold.
       await pair.sameAll([
         ['DEBUG', 'QUICKLIST-PACKED-THRESHOLD', '3b'],
         ['DEBUG', 'RELOAD'],

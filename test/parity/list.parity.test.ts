@@ -20,7 +20,7 @@ describeParity('list commands answer as redis-server does', () => {
     });
   }
 
-  it('keeps nodes compressed that are far from both ends', async () => {
+  it('compresses the quicklist nodes beyond list-compress-depth', async () => {
     await using pair = await Pair.start({
       config: {
         'list-compress-depth': '1',
@@ -30,7 +30,7 @@ describeParity('list commands answer as redis-server does', () => {
       },
     });
     for (let element = 0; element < 40; element++) {
-      // Some nodes are too short to be compressed, some have nothing in common with themselves.
+      // Some quicklist nodes are too short to be compressed, and some have no repetitions.
       const text = element < 20 ? `${element} `.repeat(element) : `${element ** 7}`.repeat(element % 7);
       await pair.same(['RPUSH', 'l', text]);
       await pair.same(['DUMP', 'l']);
@@ -150,7 +150,7 @@ const TABLES: Record<string, Call[]> = {
     LMPOP 9223372036854775807 {t}2 LEFT
     LMPOP 1
   `),
-  'changing inside': callsOf(`
+  'LSET and other changes in the middle of a list': callsOf(`
     RPUSH l a b c a b c a
     LSET l 0 first
     LSET l -1 last
@@ -366,7 +366,7 @@ const TABLES: Record<string, Call[]> = {
     ['OBJECT', 'ENCODING', 'l'],
     ['LRANGE', 'l', 0, -1],
   ],
-  'copies and names': callsOf(`
+  'copying and renaming lists': callsOf(`
     RPUSH {t}a 1 2 3
     COPY {t}a {t}b
     RPUSH {t}b 4

@@ -12,10 +12,10 @@ import type { TypedReply } from './typed-reply.js';
 const SEEDS = [1, 2, 3, 4, 5];
 const CASES_PER_SEED = 300;
 
-/** Where a value lies. */
+/** Matches the memory address that Lua prints. */
 const ADDRESS = /(table|function|thread|userdata)(?:: builtin)?: (?:0x)?[0-9a-f]+/g;
 
-describeParity('the libraries of Lua do what they do on redis-server', () => {
+describeParity('the Lua libraries behave as on redis-server', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await Pair.start();

@@ -1,4 +1,4 @@
-/** What the libraries of Redis scripts are tried with. */
+/** Test cases for the Lua libraries of Redis scripts. */
 import { linesOf } from './lua-cases.js';
 
 const T_LOOP = 'local t = {} t[1] = t return';

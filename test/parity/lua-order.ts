@@ -1,11 +1,11 @@
-/** In what order the keys of a Lua table come: Valkey's Lua hashes strings in a way of its own, ours as that of Redis does. */
+/** The order of a Lua table's keys. Valkey's Lua has its own string hash, while ours uses the same one as Redis. */
 import { since } from '../../src/server/releases/since.js';
 import type { Version } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 export const hashesOtherwise = since({ valkey: '8.1.0' });
 
-/** Then the same keys and values have to be there. */
+/** For releases with another string hash, compares keys and values in any order. */
 export function asOrdered(version: Version): (reply: TypedReply) => unknown {
   return hashesOtherwise(version) ? inAnyOrder : (reply) => reply;
 }

@@ -1,4 +1,7 @@
-/** MIGRATE from and to every kind of node: two real ones, two of ours, and one of each in both directions answer alike and leave the same behind. */
+/**
+ * MIGRATE gives the same replies and leaves the same data between two real nodes, two built-in nodes, and one of each
+ * in both directions.
+ */
 import { expect, it } from 'vitest';
 import { describeParity, type RealConnection, startRealRedis } from '../support/real-redis.js';
 import { callsOf } from './compare.js';
@@ -84,7 +87,7 @@ async function transcript(from: Peer, to: Peer): Promise<string[]> {
     for (const call of calls) {
       const argv = call.map((word) => (word === 'HOST' ? '127.0.0.1' : word === 'PORT' ? to.port : word));
       const reply = String(await connection.raw(...argv));
-      // How long it took differs, and which lines there are depends on what was asked.
+      // The durations differ, and the other lines of INFO depend on earlier commands.
       const shown = call[0] === 'INFO' ? (/cmdstat_migrate:calls=\d+/.exec(reply)?.[0] ?? '') : reply;
       lines.push(`${call.join(' ')} -> ${shown.replaceAll(String(to.port), 'PORT')}`);
     }

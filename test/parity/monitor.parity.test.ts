@@ -1,10 +1,10 @@
-/** MONITOR against a real redis-server: what is shown, of whom, and how. */
+/** Compares MONITOR with a real redis-server: which commands it shows, of which clients, and in what format. */
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { Transcript } from './transcript.js';
 
 describeParity('MONITOR', () => {
-  it('shows commands alike', async () => {
+  it('shows commands as redis-server does', async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       m: MONITOR
@@ -34,7 +34,7 @@ describeParity('MONITOR', () => {
     `);
   });
 
-  it('shows transactions alike', async () => {
+  it('shows transactions as redis-server does', async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       m: MONITOR
@@ -52,7 +52,7 @@ describeParity('MONITOR', () => {
     `);
   });
 
-  it('treats the connection alike', async () => {
+  it('treats the monitoring connection as redis-server does', async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       m: MONITOR | MONITOR | PING

@@ -1,4 +1,4 @@
-/** Commands that came after Redis 7.2: where a release has them not, both sides have to refuse them. */
+/** Commands that came after Redis 7.2. In a release that lacks them, both servers must refuse them. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { callsOf, Pair } from './compare.js';
@@ -19,7 +19,7 @@ describeParity('commands of newer releases', () => {
   });
 });
 
-/** HELP tells the same syntax, and what it does in our own words: those lines are indented. */
+/** Removes the indented lines of HELP, which are in our own words. The syntax lines must match. */
 function withoutHelpInWords(reply: TypedReply): unknown {
   const lines = Array.isArray(reply.value) ? reply.value : [];
   const isHelp = String(lines[0]?.value).includes('<subcommand>');

@@ -1,4 +1,5 @@
-// What newer releases do in their own way, and what no single call shows: each story is told to a real server and to a node of its release.
+// Behaviour of newer releases that no single call shows. Each story runs on a real server and on a built-in node of the
+// same release.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -52,7 +53,7 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
     await client.same('ZSCORE near a');
   },
 
-  async 'scripts of EVAL make room for others'(client) {
+  async 'EVAL scripts are evicted from a full script cache'(client) {
     const script = (number: number): string => `return ${number}`;
     await client.same('SCRIPT LOAD', script(0));
     for (let number = 1; number <= 500; number++) await client.ask('EVAL', script(number), 0);
@@ -63,10 +64,10 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
     await client.same('EVAL', script(3), 0);
     await client.info(/evicted_scripts:\d+|number_of_cached_scripts:\d+/g);
   },
-  async 'a script is shown with its first line'(client) {
+  async 'SCRIPT SHOW includes the shebang line'(client) {
     await client.same('SCRIPT SHOW', String(await client.ask('SCRIPT LOAD', '#!lua\nreturn 1')));
   },
-  async 'scripts make up codes of errors'(client) {
+  async 'INFO errorstats with many custom error codes from scripts'(client) {
     for (let code = 0; code < 140; code++)
       await client.ask('EVAL', 'return {err = ARGV[1]}', 0, `E${code} x`);
     await client.all('EXEC');
@@ -74,7 +75,7 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
     await client.all('CONFIG RESETSTAT; EXEC');
     await client.info(/errorstat_.*/g);
   },
-  async 'a script waits for its clock'(client) {
+  async 'a script busy-waits on os.clock()'(client) {
     await client.same('EVAL', 'local t = os.clock() while os.clock() - t < 0.001 do end return 1', 0);
   },
   async 'INFO keysizes follows every change of a key'(client) {
@@ -90,17 +91,17 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
     }
   },
   async 'deprecated functions of Lua'(client) {
-    // Debian took them out of its 7.0.
+    // Debian has removed these Lua functions from its Redis 7.0.
     if (String(await client.ask('INFO server')).includes('redis_version:7.0')) return client.all('PING');
     await client.all('EVAL return(type(setfenv)) 0; CONFIG SET lua-enable-deprecated-api yes');
     await client.all('EVAL return(type(setfenv)..type(getfenv)..type(newproxy)) 0');
   },
-  async 'a master that imports lets nothing expire'(client) {
+  async 'no key expires on a master in import-mode'(client) {
     await client.all(`CONFIG SET import-mode yes; SET k v; PEXPIREAT k 1; DBSIZE; GET k; CLIENT IMPORT-SOURCE on;
       GET k; TTL k; CLIENT IMPORT-SOURCE off; APPEND k new; SET l v; PEXPIREAT l 1; CONFIG SET import-mode no; GET l; DBSIZE;
       CONFIG SET import-mode yes; CONFIG SET maxmemory-policy allkeys-lru maxmemory 1; SET m v; DBSIZE`);
   },
-  async 'payloads of other releases'(client) {
+  async 'RESTORE of other RDB versions under rdb-version-check'(client) {
     for (const check of ['strict', 'relaxed']) {
       await client.same('CONFIG SET rdb-version-check', check);
       for (const version of [11, 13, 80, 81])
@@ -118,18 +119,18 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
     client.seen.push(String(await client.ask('CLIENT LIST')).match(/user=\w+/g));
     client.seen.push(String(await kept.ask('ECHO after')).startsWith('NOPERM'));
   },
-  async 'users that are kept to databases'(client) {
+  async 'ACL users that are restricted to certain databases'(client) {
     await client.all(`ACL SETUSER u on nopass +@all ~* db=0,1; AUTH u any; SET k v; COPY k l DB 1 DB 2; SELECT 99;
       SWAPDB 2 99; SELECT 2; FLUSHALL; ACL SETUSER u db=0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15; FLUSHALL`);
   },
-  async 'clients by several ids'(client, another) {
+  async 'CLIENT KILL with several ids'(client, another) {
     const ids: number[] = [];
     for (let count = 0; count < 3; count++) ids.push(Number(await (await another()).ask('CLIENT ID')));
     const [first = 0, second = 0, third = 0] = ids;
     await client.same('CLIENT KILL ID', first, 'ID', second);
     await client.same('CLIENT KILL ID', third, third, 'SKIPME', 'yes');
   },
-  async 'fields whose time has passed are counted'(client) {
+  async 'INFO counts expired hash fields'(client) {
     await client.all(
       'HSET h a 1 b 2 c 3; HEXPIRE h 0 FIELDS 1 a; HGETEX h EXAT 1 FIELDS 1 b; HSETEX h EXAT 1 FIELDS 1 d 4',
     );
@@ -137,7 +138,7 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
     await client.all('CONFIG RESETSTAT');
     await client.info(/expired_(fields|subkeys):\d+/g);
   },
-  async 'a master that turns replica sends its clients on'(client, another) {
+  async 'a master that becomes a replica redirects its clients'(client, another) {
     const [queuing, waiting] = [await another(), await another()];
     await queuing.all('CLIENT CAPA redirect; MULTI; SET k v');
     await waiting.all('CLIENT CAPA redirect');
@@ -147,20 +148,20 @@ const STORIES: Record<string, (client: Client, another: () => Promise<Client>) =
     client.seen.push(await waited);
     await queuing.all('EXEC; GET k');
   },
-  async 'what the slow log tells of scripts and secrets'(client) {
+  async 'SLOWLOG entries of scripts and of secret directives'(client) {
     await client.all('CLIENT SETNAME me; CONFIG SET slowlog-log-slower-than 0; EVAL redis.call("ping") 0');
     await client.same('CONFIG SET tls-key-file-pass', '');
     const entries = (await client.ask('SLOWLOG GET 3')) as unknown[][];
     client.seen.push(entries.map(([, , , argv, , name]) => [argv, name]));
   },
-  async 'Valkey passes for Redis'(client) {
+  async 'extended-redis-compatibility makes Valkey report itself as Redis'(client) {
     await client.all('CONFIG SET extended-redis-compatibility yes');
     await client.info(/^(redis|server)_mode:\w+/gm);
   },
 };
 
 for (const server of everyServer()) {
-  describe(`beside ${server.name}`, needs(server), () => compareWith(server.path));
+  describe(`a built-in node compared with ${server.name}`, needs(server), () => compareWith(server.path));
 }
 
 function compareWith(path: string): void {
@@ -174,7 +175,7 @@ function compareWith(path: string): void {
     const storage = new MemoryStorage();
     storage.write('users.acl', new Uint8Array(), true);
     await using ours = await startStandaloneNode(real.ours, { ...config, aclfile: 'users.acl' }, storage);
-    // The handle of the real one has a connection of its own.
+    // The real server's handle has a connection of its own, so the built-in node gets one too.
     await ours.connect();
 
     const told = async (server: { connect(): Promise<RealConnection> }): Promise<unknown[]> => {

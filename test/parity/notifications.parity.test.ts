@@ -1,9 +1,12 @@
-/** Keyspace events against a real redis-server: which come, in which order, and where beside the command's own reply. */
+/**
+ * Compares keyspace events with a real redis-server: which are sent, in which order, and whether before or after the
+ * command's reply.
+ */
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { Transcript } from './transcript.js';
 
-/** Each with what it needs before. */
+/** Write commands, each preceded by the commands that prepare its keys. */
 const WRITES = `
   SET s 1
   SET s 2 GET
@@ -103,13 +106,13 @@ const WRITES = `
 
 describeParity('keyspace events', () => {
   for (const classes of ['KEA', 'KEAmn']) {
-    it(`come alike for every write (${classes})`, async () => {
+    it(`match redis-server for every write (${classes})`, async () => {
       await using transcript = await Transcript.start({ config: { 'notify-keyspace-events': classes } });
       await transcript.play('listener3: PSUBSCRIBE __key*__:*');
       await transcript.play(linesOf('writer', WRITES));
     });
 
-    it(`come alike to the client that writes (${classes})`, async () => {
+    it(`match redis-server for the client that writes (${classes})`, async () => {
       await using transcript = await Transcript.start({ config: { 'notify-keyspace-events': classes } });
       await transcript.play('writer3: PSUBSCRIBE __key*__:*');
       await transcript.play(linesOf('writer3', WRITES));
@@ -120,7 +123,7 @@ describeParity('keyspace events', () => {
     });
   }
 
-  it('follow the classes asked for', async () => {
+  it('are limited to the classes in notify-keyspace-events', async () => {
     await using transcript = await Transcript.start();
     await transcript.play('listener: PSUBSCRIBE *');
     for (const classes of ['', 'K', 'A', 'K$', 'E$', 'Kg', 'Eh', 'KEx', 'AK', 'En', 'Km', 'KEA', 'KEAn']) {

@@ -1,4 +1,4 @@
-/** Commands that need no more than a call or two: those that save, look after memory, or change the mode of a client. */
+/** Commands that one or two calls cover: those that save, manage memory, or change the mode of a client. */
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { callsOf, Pair } from './compare.js';
@@ -31,16 +31,16 @@ const CALLS = callsOf(`
   CLUSTER HELP x
 `);
 
-/** What they tell is the affair of the machine. */
+/** The replies to these calls depend on the machine. */
 const OF_THE_MACHINE = callsOf(`
   MEMORY DOCTOR
   LATENCY DOCTOR
   LASTSAVE
 `);
 
-describeParity('commands of a call or two', () => {
+describeParity('commands for saving, memory and client modes', () => {
   for (const protocol of [2, 3] as const) {
-    it(`answer alike (RESP${protocol})`, async () => {
+    it(`reply as on redis-server (RESP${protocol})`, async () => {
       await using pair = await Pair.start({ protocol, config: { save: '' } });
       await pair.sameAll(CALLS);
       await pair.sameAll(OF_THE_MACHINE, { normalise: ({ type }) => type });

@@ -9,7 +9,7 @@ const CONFIG = {
   'repl-diskless-sync-delay': '0',
 };
 
-/** What ends each channel of messages. */
+/** The message that marks the end of each channel's messages. */
 const LAST = 'end';
 
 describeParity('PUBLISH with replicas', () => {
@@ -21,7 +21,7 @@ describeParity('PUBLISH with replicas', () => {
   });
 });
 
-/** Runs with fresh servers: whoever once followed the other would go on with its stream. */
+/** Runs with fresh servers, because a former replica would continue its old replication stream. */
 async function withPeers<Result>(run: (real: Peer, ours: Peer) => Promise<Result>): Promise<Result> {
   await using real = await startRealRedis({
     args: Object.entries(CONFIG).flatMap(([name, value]) => [`--${name}`, value]),
@@ -76,7 +76,7 @@ async function until(connection: RealConnection, last: string): Promise<string> 
   let heard = '';
   for (;;) {
     const push = (await connection.nextPush()).toString();
-    // Masters ping when they like.
+    // A master's PINGs come at unpredictable times.
     if (!push.includes('"ping"') && !push.includes('"PING"') && !push.includes('"INFO"')) heard += push;
     if (push.includes(last)) return heard;
   }

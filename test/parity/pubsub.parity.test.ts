@@ -9,7 +9,7 @@ const keepsChannelsUnordered = since({ redis: '7.4.0', valkey: '8.0.0' });
 describeParity('pub/sub', () => {
   for (const s of ['sub', 'sub3']) {
     for (const cluster of [false, true]) {
-      it(`delivers alike to ${s} (cluster mode: ${cluster})`, async () => {
+      it(`delivers messages to ${s} as redis-server does (cluster mode: ${cluster})`, async () => {
         await using transcript = await Transcript.start({ cluster });
         await transcript.play(`
           ${s}: SUBSCRIBE news
@@ -65,7 +65,7 @@ describeParity('pub/sub', () => {
       });
     }
 
-    it(`lets ${s} do alike what a subscriber may do`, async () => {
+    it(`allows the subscriber ${s} the same commands as redis-server does`, async () => {
       await using transcript = await Transcript.start();
       await transcript.play(`
         ${s}: SUBSCRIBE a
@@ -93,7 +93,7 @@ describeParity('pub/sub', () => {
       `);
     });
 
-    it(`answers ${s} alike in a transaction`, async () => {
+    it(`replies to ${s} in a transaction as redis-server does`, async () => {
       await using transcript = await Transcript.start();
       await transcript.play(`
         ${s}: MULTI
@@ -115,7 +115,7 @@ describeParity('pub/sub', () => {
       `);
     });
 
-    it(`silences ${s} alike`, async () => {
+    it(`applies CLIENT REPLY to ${s} as redis-server does`, async () => {
       await using transcript = await Transcript.start();
       await transcript.play(`
         ${s}: CLIENT REPLY OFF | SUBSCRIBE a
@@ -133,7 +133,7 @@ describeParity('pub/sub', () => {
     });
   }
 
-  it('puts own messages alike beside the reply', async () => {
+  it("orders a publisher's own messages and its reply as redis-server does", async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       a3: SUBSCRIBE a
@@ -155,7 +155,7 @@ describeParity('pub/sub', () => {
     `);
   });
 
-  it('counts subscribers alike', async () => {
+  it('counts subscribers as redis-server does', async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       a: SUBSCRIBE a b
@@ -182,9 +182,9 @@ describeParity('pub/sub', () => {
     `);
   });
 
-  it('refuses sharded channels alike in a cluster', async () => {
+  it('refuses shard channels in cluster mode as redis-server does', async () => {
     await using transcript = await Transcript.start({ cluster: true });
-    // More than one are told of in the order of a hash table, which is another in each process.
+    // These releases list several channels in the order of a hash table, which differs in each process.
     const isAnyOrder = keepsChannelsUnordered(transcript.version);
     const first = isAnyOrder ? '{x}a {x}a' : '{x}a {x}b {x}a';
     await transcript.play(`
@@ -210,7 +210,7 @@ describeParity('pub/sub', () => {
     `);
   });
 
-  it('follows cluster-allow-pubsubshard-when-down alike', async () => {
+  it('applies cluster-allow-pubsubshard-when-down as redis-server does', async () => {
     for (const allowed of ['yes', 'no']) {
       await using transcript = await Transcript.start({
         cluster: true,

@@ -170,7 +170,7 @@ export class RandomLuaCases {
       'tobit',
     ]);
     const second = this.#pick([number, () => String(this.#below(34))])();
-    // So many digits are none to us, but kill the real server.
+    // So many digits are harmless for a built-in node, but crash the real server.
     return `bit.${name}(${number()}, ${name === 'tohex' && second === '-2^31' ? '-8' : second})`;
   }
 

@@ -50,7 +50,7 @@ export function randomScripts(seed: number, count: number): string[] {
           'redis.error_reply("E t")',
         ]);
       case 4:
-        // One entry: the order of more is not defined.
+        // The map has one entry, because the order of several is undefined.
         return `{map = {[${one(['1', '"k"', 'true'])}] = ${value(depth + 1)}}}`;
       case 5:
         return `{${one(MARKS)} = ${value(depth + 1)}}`;

@@ -12,7 +12,7 @@ import {
 import { Pair } from './compare.js';
 import { type StandaloneNode, startStandaloneNode } from './standalone-node.js';
 
-/** Either kind of server, spoken to in the same way. */
+/** A common interface for real servers and built-in nodes. */
 interface Peer {
   readonly port: number;
   command(...args: readonly (string | number)[]): Promise<Reply>;
@@ -138,7 +138,7 @@ async function dataset(peer: Peer): Promise<Map<string, unknown>> {
 }
 
 async function expectSameData(master: Peer, ...replicas: readonly Peer[]): Promise<void> {
-  // Nothing may expire between the one look and the others.
+  // No key may expire between reading the master and reading its replicas.
   await until('the expiry of a key', async () => (await master.command('EXISTS', 'soon')) === 0, master);
   await inSync(master, ...replicas);
   const expected = await dataset(master);
@@ -147,30 +147,34 @@ async function expectSameData(master: Peer, ...replicas: readonly Peer[]): Promi
 }
 
 describeParity('a real replica of our master', () => {
-  it.each(FORMS)('gets the same data by %s and the stream', { timeout: 40_000 }, async (_form, config) => {
-    await using replica = await realServer(config);
-    await using master = await ourNode(replica.ours, config);
-    await fill(master);
-    await follow(replica, master);
-    await expectSameData(master, replica);
-    await change(master);
-    expect(await master.command('WAIT', 1, 5000)).toBe(1);
-    await expectSameData(master, replica);
-    const [ours, theirs] = [await info(master), await info(replica)];
-    expect(theirs.get('master_replid')).toBe(ours.get('master_replid'));
-    expect(ours.get('slave0')).toMatch(
-      new RegExp(
-        `^ip=127.0.0.1,port=${replica.port},state=online,offset=\\d+,lag=[01](,type=replica|,io-thread=0)?$`,
-      ),
-    );
-    expect(await master.command('ROLE')).toEqual([
-      'master',
-      expect.any(Number),
-      [['127.0.0.1', String(replica.port), expect.stringMatching(/^\d+$/)]],
-    ]);
-  });
+  it.each(FORMS)(
+    'gets the same data by %s and by the replication stream',
+    { timeout: 40_000 },
+    async (_form, config) => {
+      await using replica = await realServer(config);
+      await using master = await ourNode(replica.ours, config);
+      await fill(master);
+      await follow(replica, master);
+      await expectSameData(master, replica);
+      await change(master);
+      expect(await master.command('WAIT', 1, 5000)).toBe(1);
+      await expectSameData(master, replica);
+      const [ours, theirs] = [await info(master), await info(replica)];
+      expect(theirs.get('master_replid')).toBe(ours.get('master_replid'));
+      expect(ours.get('slave0')).toMatch(
+        new RegExp(
+          `^ip=127.0.0.1,port=${replica.port},state=online,offset=\\d+,lag=[01](,type=replica|,io-thread=0)?$`,
+        ),
+      );
+      expect(await master.command('ROLE')).toEqual([
+        'master',
+        expect.any(Number),
+        [['127.0.0.1', String(replica.port), expect.stringMatching(/^\d+$/)]],
+      ]);
+    },
+  );
 
-  it('goes on from the backlog after a lost connection', { timeout: 40_000 }, async () => {
+  it('resyncs partially from the backlog after a lost connection', { timeout: 40_000 }, async () => {
     await using replica = await realServer();
     await using master = await ourNode(replica.ours);
     await fill(master);
@@ -190,30 +194,34 @@ describeParity('a real replica of our master', () => {
 });
 
 describeParity('our replica of a real master', () => {
-  it.each(FORMS)('gets the same data by %s and the stream', { timeout: 40_000 }, async (_form, config) => {
-    await using master = await realServer(config);
-    await using replica = await ourNode(master.ours, config);
-    await fill(master);
-    await replica.command('SET', 'left', 'over');
-    await follow(replica, master);
-    await expectSameData(master, replica);
-    await change(master);
-    expect(await master.command('WAIT', 1, 5000)).toBe(1);
-    await expectSameData(master, replica);
-    const [theirs, ours] = [await info(master), await info(replica)];
-    expect(ours.get('master_replid')).toBe(theirs.get('master_replid'));
-    expect(theirs.get('slave0')).toMatch(new RegExp(`^ip=127.0.0.1,port=${replica.port},state=online,`));
-    expect(await replica.command('ROLE')).toEqual([
-      'slave',
-      '127.0.0.1',
-      master.port,
-      'connected',
-      expect.any(Number),
-    ]);
-    await expect(replica.command('SET', 'a', 'b')).rejects.toThrow(/^READONLY/);
-  });
+  it.each(FORMS)(
+    'gets the same data by %s and by the replication stream',
+    { timeout: 40_000 },
+    async (_form, config) => {
+      await using master = await realServer(config);
+      await using replica = await ourNode(master.ours, config);
+      await fill(master);
+      await replica.command('SET', 'left', 'over');
+      await follow(replica, master);
+      await expectSameData(master, replica);
+      await change(master);
+      expect(await master.command('WAIT', 1, 5000)).toBe(1);
+      await expectSameData(master, replica);
+      const [theirs, ours] = [await info(master), await info(replica)];
+      expect(ours.get('master_replid')).toBe(theirs.get('master_replid'));
+      expect(theirs.get('slave0')).toMatch(new RegExp(`^ip=127.0.0.1,port=${replica.port},state=online,`));
+      expect(await replica.command('ROLE')).toEqual([
+        'slave',
+        '127.0.0.1',
+        master.port,
+        'connected',
+        expect.any(Number),
+      ]);
+      await expect(replica.command('SET', 'a', 'b')).rejects.toThrow(/^READONLY/);
+    },
+  );
 
-  it('goes on from the backlog after a lost connection', { timeout: 40_000 }, async () => {
+  it('resyncs partially from the backlog after a lost connection', { timeout: 40_000 }, async () => {
     await using master = await realServer();
     await using replica = await ourNode(master.ours);
     await fill(master);
@@ -255,7 +263,9 @@ describeParity('our replica of a real master', () => {
 });
 
 describeParity('a change of masters among real servers and ours', () => {
-  it('needs no snapshot: ours is promoted, and both others follow it', { timeout: 60_000 }, async () => {
+  it('needs no full sync when the built-in replica is promoted and both real servers follow it', {
+    timeout: 60_000,
+  }, async () => {
     await using old = await realServer();
     await using ours = await ourNode(old.ours);
     await using other = await realServer();
@@ -273,7 +283,9 @@ describeParity('a change of masters among real servers and ours', () => {
     expect(await number(ours, 'sync_full', 'stats')).toBe(0);
   });
 
-  it('needs no snapshot: a real one is promoted, and ours follows it', { timeout: 60_000 }, async () => {
+  it('needs no full sync when a real replica is promoted and the built-in node follows it', {
+    timeout: 60_000,
+  }, async () => {
     await using heir = await realServer();
     await using old = await ourNode(heir.ours);
     await using other = await ourNode(heir.ours);
@@ -321,13 +333,13 @@ describeParity('a change of masters among real servers and ours', () => {
   });
 });
 
-describeParity('what replication tells', () => {
+describeParity('replication commands and INFO, compared with redis-server', () => {
   /** INFO replication as names, with what tells the servers apart left out. */
   async function names(peer: Peer): Promise<string[]> {
     return [...(await info(peer)).keys()];
   }
 
-  it('has the same lines in the same order, and the same values where they are fixed', {
+  it('INFO replication has the same lines in the same order, and the same values where they are fixed', {
     timeout: 40_000,
   }, async () => {
     await using real = await realServer();
@@ -355,7 +367,9 @@ describeParity('what replication tells', () => {
     expect(await ours.command('ROLE')).toEqual(await real.command('ROLE'));
   });
 
-  it('is refused in the same words', { timeout: 20_000 }, async () => {
+  it('ROLE, WAIT, REPLCONF and related commands give the same replies and errors', {
+    timeout: 20_000,
+  }, async () => {
     await using real = await realServer();
     await using ours = await ourNode(real.ours);
     const calls: (readonly (string | number)[])[] = [
@@ -419,7 +433,9 @@ describeParity('what replication tells', () => {
     }
   });
 
-  it('is refused in cluster mode, and declared in the same way', { timeout: 30_000 }, async () => {
+  it('the commands give the same errors in cluster mode, and have the same declarations', {
+    timeout: 30_000,
+  }, async () => {
     await using pair = await Pair.start();
     const names = ['psync', 'sync', 'replconf', 'role', 'replicaof', 'slaveof', 'failover', 'wait'];
     if (pair.version !== '7.0') names.push('waitaof');

@@ -185,11 +185,11 @@ describeParity('routing', () => {
     await Promise.all((servers ?? []).map((server) => server.stop()));
   });
 
-  it('answers alike while a slot moves', async () => {
+  it('replies as redis-server does while a slot migrates', async () => {
     await compare(MIGRATION);
   });
 
-  it('answers alike on a replica', async () => {
+  it('replies as redis-server does on a replica', async () => {
     for (const side of [ours, real]) {
       const [a, , c] = side.connections;
       await c!.command('CLUSTER', 'REPLICATE', side.ids[0]!);

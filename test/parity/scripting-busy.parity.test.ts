@@ -24,7 +24,7 @@ function start(): Promise<Transcript> {
   return Transcript.start({ config: CONFIG, texts: TEXTS });
 }
 
-describeParity('a busy node', () => {
+describeParity('a node that runs a long script, compared with redis-server', () => {
   it('refuses what other clients send, and is released by SCRIPT KILL', async () => {
     await using transcript = await start();
     await transcript.play(`
@@ -74,7 +74,7 @@ describeParity('a busy node', () => {
     `);
   });
 
-  it('is released however the script protects itself', async () => {
+  it('is released by SCRIPT KILL even if the script catches errors', async () => {
     await using transcript = await start();
     await transcript.play('o: PING');
     for (const text of ['catch', 'handled', 'coroutine', 'resumed'] as const) {
@@ -87,7 +87,7 @@ describeParity('a busy node', () => {
     }
   });
 
-  it('answers CLIENT LIST and INFO of what ran before and after', async () => {
+  it('reports the commands before and after the script in CLIENT LIST and INFO', async () => {
     await using transcript = await start();
     await transcript.play(`
       c: PING
@@ -102,7 +102,7 @@ describeParity('a busy node', () => {
     await transcript.fields('o', 'errorstats', ['errorstat_ERR', 'errorstat_UNKILLABLE']);
   });
 
-  it('is released by FUNCTION KILL from a function', async () => {
+  it('is released from a long function by FUNCTION KILL', async () => {
     await using transcript = await start();
     await transcript.play(`
       o: FUNCTION LOAD <text:library>
@@ -153,7 +153,7 @@ describeParity('a busy node', () => {
     `);
   });
 
-  it('keeps what a pipeline holds behind the script', async () => {
+  it('runs the commands that were pipelined after the script once it ends', async () => {
     await using transcript = await start();
     await transcript.play(`
       o: PING
@@ -164,7 +164,7 @@ describeParity('a busy node', () => {
     `);
   });
 
-  it('runs a script of a transaction', async () => {
+  it('runs a long script inside a transaction', async () => {
     await using transcript = await start();
     await transcript.play(`
       o: PING

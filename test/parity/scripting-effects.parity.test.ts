@@ -27,7 +27,7 @@ const FAILING: readonly Call[] = [
 ];
 
 describeParity('effects of scripts', () => {
-  it('count alike', async () => {
+  it('are counted in the statistics as on redis-server', async () => {
     await using pair = await Pair.start();
     for (const call of FAILING) {
       await pair.both(['CONFIG', 'RESETSTAT']);
@@ -36,7 +36,7 @@ describeParity('effects of scripts', () => {
     }
   });
 
-  it('go to the AOF alone, or past it, by redis.set_repl()', async () => {
+  it('go only to the AOF, or skip it, according to redis.set_repl()', async () => {
     await using pair = await Pair.start({ config: { appendonly: 'yes', 'enable-debug-command': 'yes' } });
     const flags = ['ALL', 'NONE', 'AOF', 'REPLICA', 'ALL'];
     const writes = flags.map(
@@ -51,7 +51,7 @@ describeParity('effects of scripts', () => {
     ]);
   });
 
-  it('are logged as slow, and counted by duration, alike', async () => {
+  it('appear in SLOWLOG and LATENCY HISTOGRAM as on redis-server', async () => {
     await using pair = await Pair.start();
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     await pair.sameAll([
@@ -79,7 +79,7 @@ describeParity('effects of scripts', () => {
     await pair.same(['INFO', 'errorstats', 'commandstats'], { normalise: withoutDurations });
   });
 
-  it('are shown by MONITOR alike', async () => {
+  it('appear in MONITOR as on redis-server', async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       m: MONITOR
@@ -97,7 +97,7 @@ describeParity('effects of scripts', () => {
     `);
   });
 
-  it('are published, and keys remembered, alike', async () => {
+  it('include the same messages, keyspace events and client tracking as on redis-server', async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       c: CONFIG SET notify-keyspace-events KEA
@@ -112,7 +112,7 @@ describeParity('effects of scripts', () => {
     `);
   });
 
-  it('are replicated alike', async () => {
+  it('are replicated as on redis-server', async () => {
     await using server = await startRealRedis({ args: ['--repl-diskless-sync-delay', '0'] });
     const version = server.ours;
     await using node = await startStandaloneNode(version, { 'repl-diskless-sync-delay': '0' });
@@ -178,7 +178,7 @@ function whatWasSlow({ value }: TypedReply): unknown {
   return (value as readonly TypedReply[]).map((entry) => (entry.value as readonly TypedReply[])[3]);
 }
 
-/** Of LATENCY HISTOGRAM the commands and how often they ran. */
+/** Keeps only the command names and call counts of LATENCY HISTOGRAM. */
 function callsOfHistogram({ value }: TypedReply): unknown {
   const items = value as readonly TypedReply[];
   const pairs: string[] = [];
@@ -189,7 +189,7 @@ function callsOfHistogram({ value }: TypedReply): unknown {
   return pairs.toSorted();
 }
 
-/** Without times, and without what asks for the statistics. */
+/** Removes the durations, and the commands that read the statistics. */
 function withoutDurations({ value }: TypedReply): unknown {
   return String(value)
     .split('\r\n')

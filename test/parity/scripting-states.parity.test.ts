@@ -76,7 +76,7 @@ async function sameScripts(pair: Pair): Promise<void> {
 }
 
 describeParity('scripts', () => {
-  it('behave alike on a replica whose master is unreachable', async () => {
+  it('behave as on redis-server on a replica whose master is unreachable', async () => {
     await using pair = await Pair.start({ cluster: false });
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     await sameScripts(pair);
@@ -95,7 +95,7 @@ describeParity('scripts', () => {
     await pair.same(['FUNCTION', 'LIST']);
   });
 
-  it('behave alike without enough replicas', async () => {
+  it('behave as on redis-server without enough replicas', async () => {
     await using pair = await Pair.start({ cluster: false, config: { 'min-replicas-to-write': '1' } });
     await pair.same(['CONFIG', 'SET', 'min-replicas-to-write', 0]);
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
@@ -103,7 +103,7 @@ describeParity('scripts', () => {
     await sameScripts(pair);
   });
 
-  it('behave alike when memory is short', async () => {
+  it('behave as on redis-server when maxmemory is exceeded', async () => {
     await using pair = await Pair.start({ cluster: false });
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     await pair.same(['CONFIG', 'SET', 'maxmemory', 1]);
@@ -112,7 +112,7 @@ describeParity('scripts', () => {
     await sameScripts(pair);
   });
 
-  it('behave alike when memory gets short while they run', async () => {
+  it('behave as on redis-server when they exceed maxmemory while they run', async () => {
     await using pair = await Pair.start({ cluster: false });
     const fill = 'for i = 1, 8 do redis.call("SET", "key" .. i, string.rep("x", 1000000)) end return 1';
     const read = 'return redis.call("STRLEN", "key8")';
@@ -133,7 +133,7 @@ describeParity('scripts', () => {
     ]);
   });
 
-  it('behave alike when the disk fails', async () => {
+  it('behave as on redis-server when the disk fails', async () => {
     await using server = await startRealRedis({ args: ['--dbfilename', 'taken'] });
     const version = server.ours;
     const storage = new MemoryStorage();
@@ -165,7 +165,7 @@ describeParity('scripts', () => {
 
 /** Slot 12539 is that of "key". */
 describeParity('scripts in a cluster', () => {
-  it('behave alike when slots are missing or the cluster is down', async () => {
+  it('behave as on redis-server when slots are unassigned or the cluster is down', async () => {
     await using pair = await Pair.start();
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     const all: readonly Call[] = [

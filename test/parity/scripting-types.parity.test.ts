@@ -88,7 +88,7 @@ const READS = [
 
 describeParity('every type of reply', () => {
   for (const protocol of [2, 3] as const) {
-    it(`is a value of a script, and comes back (RESP${protocol})`, async () => {
+    it(`is converted to a Lua value and back as on redis-server (RESP${protocol})`, async () => {
       await using pair = await Pair.start({
         protocol,
         cluster: false,

@@ -10,31 +10,31 @@ import { remembersTwoSlots } from './valkey-faults.js';
 
 describeParity('scripts', () => {
   for (const protocol of [2, 3] as const) {
-    it(`answer alike (RESP${protocol})`, async () => {
+    it(`reply as on redis-server (RESP${protocol})`, async () => {
       await using pair = await Pair.start({ protocol });
       for (const scripts of Object.values(SCRIPTS)) await pair.sameAll(scripts.map(callOf));
       if (pair.version === '7.2') await pair.sameAll(FORBIDDEN_LATER.map(callOf));
     });
   }
 
-  it("find in Lua's own libraries what they find on redis-server", async () => {
+  it("get the same results from Lua's standard libraries as on redis-server", async () => {
     await using pair = await Pair.start();
     await pair.sameAll(STANDARD_LIBRARY_SCRIPTS.map(callOf));
   });
 
   for (const protocol of [2, 3] as const) {
-    it(`return random values alike (RESP${protocol})`, async () => {
+    it(`return randomly generated values as on redis-server (RESP${protocol})`, async () => {
       await using pair = await Pair.start({ protocol });
       for (const seed of [1, 2, 3]) await pair.sameAll(randomScripts(seed, 200).map(callOf));
     });
   }
 
-  it('are cached, flushed and refused alike', async () => {
+  it('are cached, flushed and refused as on redis-server', async () => {
     await using pair = await Pair.start();
     const isSpoilt = remembersTwoSlots(pair.version);
     await pair.sameAll(CALLS.filter((call) => !isSpoilt || !String(call[1]).includes('"MGET"')));
     await pair.same(['SCRIPT', 'HELP'], { normalise: (reply) => syntaxOf(reply) });
-    // By itself: in a pipeline it is refused, if a reply is still to be written.
+    // These calls are not pipelined, because the server refuses them while a reply is still pending.
     for (const mode of ['NO', 'no', 'maybe']) await pair.same(['SCRIPT', 'DEBUG', mode]);
   });
 });
@@ -43,7 +43,7 @@ function callOf(script: string): Call {
   return ['EVAL', script, 2, '{k}1', '{k}2', 'first', 'second'];
 }
 
-/** What the lines of HELP mean is said in our own words. */
+/** Keeps only the syntax lines of HELP, because the explanations are in our own words. */
 function syntaxOf({ type, value }: TypedReply): unknown {
   const lines = (value as readonly TypedReply[]).map((line) => String(line.value));
   return { type, lines: lines.filter((line) => !line.startsWith('    ')) };

@@ -1,4 +1,7 @@
-/** Scripts and blocked clients of a cluster node, beside a real one: which slot a transaction holds its scripts to, and who is told that a slot is gone. */
+/**
+ * Compares scripts and blocked clients in cluster mode with a real server: which slot the scripts of a transaction may
+ * use, and which clients are told that a slot has moved.
+ */
 import { afterAll, beforeAll, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { Transcript } from './transcript.js';
@@ -19,7 +22,7 @@ describeParity('a node that has every slot', () => {
   });
   afterAll(() => transcript.stop());
 
-  it('holds the scripts of a transaction to the slot of its keys', () =>
+  it("restricts the scripts in a transaction to the slot of the transaction's keys", () =>
     transcript.play(`
       one: SET {b} secret
       one: MULTI | SET {a} 1 | EVAL <text:getB> 0 | EXEC

@@ -1,6 +1,6 @@
 /** Scripts that a real server and a node answer alike, whatever the protocol. Each gets the keys {k}1 and {k}2 and two arguments. */
 export const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
-  'what they return': [
+  'return values of scripts': [
     'return 1',
     'return {1, 2, {3, "x"}, nil, 5}',
     'return nil',
@@ -42,7 +42,7 @@ export const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
     'return',
     '',
   ],
-  'what redis.call gives': [
+  'return values of redis.call': [
     'return redis.call("SET", KEYS[1], "value")',
     'return redis.call("GET", KEYS[1])',
     'return redis.call("GET", KEYS[2])',
@@ -100,7 +100,7 @@ export const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
     'return redis.setresp()',
     'return redis.setresp("3")',
   ],
-  'errors and where they are': [
+  'errors and their source positions': [
     'error("text")',
     'error("text", 0)',
     'error("text", 2)',
@@ -229,7 +229,7 @@ export const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
     "local f = coroutine.wrap(function() error('t') end) local g = function() return f() end return {pcall(g)}",
     "local f = coroutine.wrap(function() error('t') end) local g = function() local x = f() return x end return {pcall(g)}",
   ],
-  'the table redis': [
+  'the global table `redis`': [
     'return redis.sha1hex("")',
     'return redis.sha1hex(5)',
     'return redis.sha1hex()',
@@ -258,7 +258,7 @@ export const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
     'return redis.replicate_commands()',
     'local names = {} for name in pairs(redis) do names[#names + 1] = name end table.sort(names) return names',
   ],
-  'what is locked': [
+  'read-only globals and libraries': [
     'x = 1',
     'function f() end',
     'redis.x = 1',
@@ -341,7 +341,7 @@ export const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
     'table.insert(KEYS, 1) return KEYS',
     'table.sort(_G) return 1',
   ],
-  'what Lua has': [
+  'the available Lua globals and libraries': [
     'os.exit()',
     'print("x")',
     'return io',

@@ -7,7 +7,7 @@ import { withoutArgumentSummaries } from './argument-docs.js';
 import { type Call, callsOf, Pair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
-/** How large a table is depends on how it has grown, and on what the server has had time to move. */
+/** In these releases, the size of a hash table depends on how it grew and on how far rehashing has got. */
 const growsAtLeisure = since({ redis: '7.4.0', valkey: '8.0.0' });
 const hasMoreToDebug = since({ redis: '7.4.0', valkey: '8.0.0' });
 
@@ -28,7 +28,7 @@ describeParity('server commands', () => {
 
     afterAll(() => pair.stop());
 
-    it('COMMAND INFO of every command is the real one', async () => {
+    it('COMMAND INFO of every command matches redis-server', async () => {
       for (const { name } of COMMAND_GROUPS.flatMap((group) => group.load())) {
         const { theirs, ours } = await pair.both(['COMMAND', 'INFO', name]);
         const isLater = (ours.value as TypedReply[])[0]?.value === null;
@@ -36,7 +36,7 @@ describeParity('server commands', () => {
       }
     });
 
-    it('COMMAND DOCS tells the real facts in our own words', async () => {
+    it('COMMAND DOCS matches redis-server, apart from the wording of descriptions', async () => {
       for (const { name } of COMMAND_GROUPS.flatMap((group) => group.load())) {
         const { theirs, ours } = await pair.both(['COMMAND', 'DOCS', name]);
         expect(facts(ours), `COMMAND DOCS ${name}`).toEqual(facts(theirs));
@@ -48,14 +48,14 @@ describeParity('server commands', () => {
         ...['ACL', 'CLIENT', 'CLUSTER', 'COMMAND', 'CONFIG', 'DEBUG', 'FUNCTION', 'LATENCY', 'MEMORY'],
         ...['MODULE', 'OBJECT', 'PUBSUB', 'SCRIPT', 'SLOWLOG', 'XGROUP', 'XINFO'],
       ]) {
-        // Later releases have many switches for tests of their own parts: ours has some of them.
+        // Later releases have many DEBUG subcommands for their own tests. Built-in nodes have only some of them.
         if (container === 'DEBUG' && hasMoreToDebug(pair.version)) await hasSomeOf(pair, ['DEBUG', 'HELP']);
         else await pair.same([container, 'HELP'], { normalise: withoutExplanations });
         await pair.same([container.toLowerCase(), 'help', 'me']);
       }
     });
 
-    it('every subcommand answers alike', async () => {
+    it('every subcommand replies as on redis-server', async () => {
       await pair.sameAll(SERVER_CALLS);
       // Later releases draw something else each time, above the line with their version.
       const art = hasMoreToDebug(pair.version) ? { normalise: lastLine } : {};
@@ -65,7 +65,7 @@ describeParity('server commands', () => {
       await pair.sameAll(UNORDERED_CALLS, { unordered: 'items' });
     });
 
-    it('DEBUG HTSTATS tells of as many entries', async () => {
+    it('DEBUG HTSTATS reports as many entries as redis-server', async () => {
       const sizes = ({ type, value }: TypedReply): unknown => ({
         type,
         lines: String(value)
@@ -306,7 +306,7 @@ const INFO_SECTIONS: readonly (readonly string[])[] = [
   ['replication'],
 ];
 
-/** Names of sections and fields; of a replication or memory field the value is the machine's affair. */
+/** Keeps the names of sections and fields. The values of replication and memory fields depend on the machine. */
 function fieldNames(reply: TypedReply): unknown {
   const lines = String(reply.value).split('\r\n');
   return {
@@ -315,7 +315,7 @@ function fieldNames(reply: TypedReply): unknown {
   };
 }
 
-/** The lines of syntax; what they mean is in our own words, in as many lines. */
+/** Compares the syntax lines of HELP. The explanations are in our own words, in the same number of lines. */
 async function hasSomeOf(pair: Pair, call: Call): Promise<void> {
   const { theirs, ours } = await pair.both(call);
   const lines = (reply: TypedReply) =>

@@ -8,7 +8,7 @@ import type { TypedReply } from './typed-reply.js';
 
 const UNORDERED: CompareOptions = { normalise: sorted };
 
-/** Whose order is another in each process. */
+/** These releases compute unions in hash tables, whose order differs in each process. */
 const unitesInHashTables = since({ redis: '8.0.0', valkey: '8.0.0' });
 
 describeParity('set commands answer as redis-server does', () => {
@@ -27,7 +27,7 @@ describeParity('set commands answer as redis-server does', () => {
         });
       }
 
-      it('integers are listed in their order, and so are small sets', async () => {
+      it('integer sets and small sets are listed in the same order as on the real server', async () => {
         await pair.same(['FLUSHALL']);
         const inUnion = unitesInHashTables(pair.version) ? ({ unordered: 'items' } as const) : {};
         const integers = [
@@ -56,7 +56,7 @@ describeParity('set commands answer as redis-server does', () => {
         await pair.same(['SUNION', 'i', '{i}2'], inUnion);
       });
 
-      it('SPOP and SRANDMEMBER draw members only, as many as asked for', async () => {
+      it('SPOP and SRANDMEMBER return only existing members, as many as requested', async () => {
         for (const members of [INTEGERS, TEXTS, LONG_TEXTS, MANY]) {
           for (const count of ['1', '2', '5', '-7', '-1', '9']) {
             await pair.same(['DEL', 's']);
@@ -79,7 +79,7 @@ describeParity('set commands answer as redis-server does', () => {
         }
       });
 
-      it('taking all but a few chooses the encoding anew', async () => {
+      it('SPOP of almost all members changes the encoding as on the real server', async () => {
         for (const members of [INTEGERS, TEXTS, MANY]) {
           await pair.same(['DEL', 's']);
           await pair.same(['SADD', 's', ...members]);
@@ -91,7 +91,7 @@ describeParity('set commands answer as redis-server does', () => {
         }
       });
 
-      it('SSCAN goes once through a big set, whatever the steps are', async () => {
+      it('SSCAN returns all members of a big set in a full iteration, with any COUNT', async () => {
         await pair.same(['DEL', 's']);
         await pair.same(['SADD', 's', ...MANY]);
         for (const options of [
@@ -133,7 +133,7 @@ describeParity('set commands answer as redis-server does', () => {
   }
 });
 
-/** Arrays and sets sorted, whatever depth they are at: the order in a hash table is nobody's business. */
+/** Sorts arrays and sets at any depth, because the order of a hash table is undefined. */
 function sorted(reply: TypedReply): unknown {
   if (!Array.isArray(reply.value)) return reply;
   const items = (reply.value as readonly TypedReply[]).map(sorted);
@@ -175,7 +175,7 @@ const CONFIGURATIONS: Record<string, string>[] = [
 ];
 
 const TABLES: Record<string, Call[]> = {
-  'putting in and taking out': callsOf(`
+  'adding and removing members': callsOf(`
     SADD s a
     SADD s a b c a
     SADD s
@@ -235,7 +235,7 @@ const TABLES: Record<string, Call[]> = {
     SMOVE {s}2 {s}int 2
     OBJECT ENCODING {s}int
   `),
-  'the algebra': callsOf(`
+  'unions, intersections and differences': callsOf(`
     SADD {s}1 a b c d 1 2 3
     SADD {s}2 c d e 2 3 4
     SADD {s}3 1 2 3 4 5

@@ -86,7 +86,7 @@ function randomRound(random: Random): Call[] {
     ...(random.below(3) === 0 ? ['GET', '#', 'GET', 'w_*'] : []),
     ...(random.below(4) === 0 ? ['STORE', 'out'] : []),
   ];
-  // Equal weights come in no certain order: all are different.
+  // All weights differ, because the order of equal weights is undefined.
   const weights = [...new Set(elements)].map((each, index): Call => ['SET', `w_${each}`, (index * 7) % 41]);
   return [
     ['FLUSHALL'],

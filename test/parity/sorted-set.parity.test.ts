@@ -41,7 +41,7 @@ describeParity('sorted set commands answer as redis-server does', () => {
         await pair.same(['OBJECT', 'ENCODING', 'y']);
       });
 
-      it('ZSCAN goes once through a big sorted set, whatever the steps are', async () => {
+      it('ZSCAN returns all members of a big sorted set in a full iteration, with any COUNT', async () => {
         await pair.same(['FLUSHALL']);
         const members = Array.from({ length: 1000 }, (_, member) => [member / 7, `m${member}`]).flat();
         await pair.same(['ZADD', 'z', ...members]);
@@ -51,7 +51,7 @@ describeParity('sorted set commands answer as redis-server does', () => {
         }
       });
 
-      it('ZRANDMEMBER draws members only, as many as asked for', async () => {
+      it('ZRANDMEMBER returns only existing members, as many as requested', async () => {
         await pair.same(['FLUSHALL']);
         await pair.same(['ZADD', 'z', '1', 'a', '2', 'b', '3', 'c', '4', 'd']);
         for (const count of ['2', '3', '-10', '-1', '1']) {
@@ -65,7 +65,7 @@ describeParity('sorted set commands answer as redis-server does', () => {
   }
 });
 
-/** What every step gave, sorted. */
+/** Returns the sorted results of a full ZSCAN iteration. */
 async function scanAll(pair: Pair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
   const found = { theirs: new Set<string>(), ours: new Set<string>() };
   for (const side of ['theirs', 'ours'] as const) {
@@ -691,7 +691,7 @@ const TABLES: Record<string, Call[]> = {
     ZRANDMEMBER z -3 WITHSCORES
     ZRANDMEMBER z 1 WITHSCORES
   `),
-  'which arguments are keys': callsOf(`
+  'COMMAND GETKEYS of sorted set commands': callsOf(`
     COMMAND GETKEYS ZADD z 1 a
     COMMAND GETKEYS ZUNION 2 a b
     COMMAND GETKEYS ZUNION 2 a b WEIGHTS 1 2
@@ -725,7 +725,7 @@ const TABLES: Record<string, Call[]> = {
     GEORADIUS g 1 2 3 m STORE d
     GEOSEARCHSTORE a b FROMLONLAT 1 2 BYRADIUS 1 m
   `),
-  'what any key can do': callsOf(`
+  'generic key commands on a sorted set': callsOf(`
     ZADD {z}1 1 a -0 b 0.1 c
     TYPE {z}1
     OBJECT ENCODING {z}1

@@ -15,8 +15,8 @@ describeParity('clients that wait for streams', () => {
   }
 });
 
-describeParity('clients that wait for a stream of a database', () => {
-  it('learn that it went by SWAPDB', async () => {
+describeParity('clients blocked on a stream, with several databases', () => {
+  it('react as on redis-server when SWAPDB takes the stream away', async () => {
     await using transcript = await Transcript.start({ cluster: false });
     await transcript.play(`
       w: XGROUP CREATE s g $ MKSTREAM
@@ -51,7 +51,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
     w: XADD s 10-0 f v
     w: XADD s 10-1 f v
   `,
-  'of several streams': `
+  'a blocking read of several streams': `
     w: XADD {s}1 5-0 f v
     a: XREAD BLOCK 0 STREAMS {s}1 {s}2 $ $
     b3: XREAD BLOCK 0 STREAMS {s}2 {s}1 0 $
@@ -59,7 +59,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
     a: XREAD BLOCK 0 STREAMS {s}1 {s}2 {s}3 5-0 1-0 0
     w: MULTI | XADD {s}3 1-1 f v | XADD {s}1 6-0 f v | XADD {s}3 1-2 f v | EXEC
   `,
-  'a transaction and a script of commands': `
+  'a stream that changes within a transaction': `
     a: XREAD BLOCK 0 STREAMS s $
     w: MULTI | XADD s 1-1 f v | XADD s 2-1 f v | EXEC
     a: XREAD BLOCK 0 STREAMS s $
@@ -103,7 +103,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
     w: MULTI | XADD s 4-1 f v | XADD s 5-1 f v | EXEC
     w: XADD s 6-1 f v
   `,
-  'the group goes': `
+  'the consumer group is destroyed': `
     w: XGROUP CREATE s g $ MKSTREAM
     a: XREADGROUP GROUP g alice BLOCK 0 STREAMS s >
     w: XGROUP DESTROY s g
@@ -131,7 +131,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
     w: MULTI | XADD s 1-1 f v | XDEL s 1-1 | EXEC
     w: XADD s 2-1 f v
   `,
-  'unblocked by hand': `
+  'CLIENT UNBLOCK': `
     a: XREAD BLOCK 0 STREAMS s $
     w: CLIENT UNBLOCK <id:a> TIMEOUT
     a: XREAD BLOCK 0 STREAMS s $
@@ -140,7 +140,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
   `,
 };
 
-/** Each with what it needs before. */
+/** Write commands, each preceded by the commands that prepare its keys. */
 const WRITES = `
   XADD x 1-1 f v
   XADD x 2-1 f v
@@ -201,9 +201,9 @@ const WRITES = `
   FLUSHALL
 `;
 
-describeParity('keyspace events of streams and others', () => {
+describeParity('keyspace events of streams, HyperLogLogs, bitmaps and SORT', () => {
   for (const classes of ['KEA', 'EAmn']) {
-    it(`come alike for every write (${classes})`, async () => {
+    it(`match redis-server for every write (${classes})`, async () => {
       await using transcript = await Transcript.start({ config: { 'notify-keyspace-events': classes } });
       await transcript.play('listener3: PSUBSCRIBE __key*__:*');
       await transcript.play(
@@ -215,7 +215,7 @@ describeParity('keyspace events of streams and others', () => {
     });
   }
 
-  it('watched keys and cached keys notice alike', async () => {
+  it('WATCH and client tracking notice the same changes as on redis-server', async () => {
     await using transcript = await Transcript.start();
     await transcript.play(`
       tracker3: CLIENT TRACKING ON

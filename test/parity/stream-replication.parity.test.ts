@@ -12,7 +12,7 @@ const CONFIG = {
   'stream-node-max-entries': '5',
 };
 
-/** Before the replica comes: part of its snapshot. */
+/** These commands run before the replica connects, so they are part of its snapshot. */
 const BEFORE = callsOf(`
   XADD s 1-1 f v
   XADD s 2-1 f v g w
@@ -108,8 +108,8 @@ const AFTER = callsOf(`
 
 const HELLO = Buffer.from('000568656c6c6f0a00', 'hex');
 
-describeParity('replication of streams and more', () => {
-  it('is as between real servers', { timeout: 60_000 }, async () => {
+describeParity('replication of streams, HyperLogLogs, bitmaps, SORT and RESTORE', () => {
+  it('gives the same commands and data as between real servers', { timeout: 60_000 }, async () => {
     const atOurs = await withPeers((real, ours) => followed(real, ours));
     const atReal = await withPeers((real, ours) => followed(ours, real));
     expect(atReal.commands).toEqual(atOurs.commands);
@@ -148,7 +148,7 @@ async function followed(master: Peer, replica: Peer): Promise<{ commands: string
   const commands: string[] = [];
   for (;;) {
     const line = (await monitor.nextPush()).toString();
-    // Of what the replica was told, not of what this test asks it.
+    // Keep only the replicated commands, not those that this test sends.
     if (!line.includes('"SELECT"') && !line.includes('"PING"')) commands.push(comparable(line));
     if (line.includes('"last"')) break;
   }
@@ -158,7 +158,7 @@ async function followed(master: Peer, replica: Peer): Promise<{ commands: string
   )) {
     const atMaster = withoutTimes(parseTypedReply(await writer.raw(...call)));
     const atReplica = withoutTimes(parseTypedReply(await control.raw(...call)));
-    // What a replica does not know: consumers that read nothing.
+    // A replica does not know about consumers that have read nothing.
     data.push({
       call,
       same: JSON.stringify(atMaster) === JSON.stringify(atReplica),

@@ -28,7 +28,7 @@ describeParity('stream commands answer as redis-server does', () => {
         });
       }
 
-      it('HELP has as many lines', async () => {
+      it('HELP has as many lines as on the real server', async () => {
         for (const call of callsOf('XGROUP HELP\nXINFO HELP')) {
           const { theirs, ours } = await pair.both(call);
           expect((ours.value as unknown[]).length).toBe((theirs.value as unknown[]).length);
@@ -567,7 +567,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     SET s text
     XLEN s
   `),
-  'copies, names and digests': [
+  'copying, renaming and digests of streams': [
     ...FIVE,
     ...callsOf(`
       XGROUP CREATE s g 0

@@ -188,7 +188,7 @@ describeParity('client tracking', () => {
     `);
   });
 
-  it('orders invalidations and keyspace events alike', async () => {
+  it('orders invalidations and keyspace events as redis-server does', async () => {
     await using transcript = await Transcript.start({ config: { 'notify-keyspace-events': 'KEA' } });
     await transcript.play(`
       a3: CLIENT TRACKING ON
@@ -204,7 +204,7 @@ describeParity('client tracking', () => {
     `);
   });
 
-  it('orders invalidations for blocked clients alike', async () => {
+  it('orders invalidations for blocked clients as redis-server does', async () => {
     await using transcript = await Transcript.start({ config: { 'notify-keyspace-events': 'KEA' } });
     await transcript.play(`
       m: MONITOR

@@ -9,10 +9,10 @@ const sizesOtherwise = since('7.2');
 
 describeParity('transactions', () => {
   for (const protocol of [2, 3] as const) {
-    it(`answer alike (RESP${protocol})`, async () => {
+    it(`reply as on redis-server (RESP${protocol})`, async () => {
       await using pair = await Pair.start({ protocol });
       for (const calls of Object.values(TRANSACTIONS)) {
-        // How much a key takes is another estimate in each later release.
+        // Each later release estimates the size of a key differently.
         const compared = sizesOtherwise(pair.version) ? calls.filter(([name]) => name !== 'MEMORY') : calls;
         await pair.sameAll([...compared, ['RESET'], ['FLUSHALL'], ['HELLO', protocol]], {
           normalise: withoutGreeting,
@@ -22,7 +22,7 @@ describeParity('transactions', () => {
   }
 });
 
-/** The reply of HELLO has the number of the client. */
+/** Removes the reply of HELLO, which contains the client's id. */
 function withoutGreeting(reply: TypedReply): unknown {
   const isGreeting =
     Array.isArray(reply.value) && (reply.value as readonly TypedReply[])[0]?.value === 'server';
@@ -30,7 +30,7 @@ function withoutGreeting(reply: TypedReply): unknown {
 }
 
 const TRANSACTIONS: Readonly<Record<string, readonly Call[]>> = {
-  'know the hash slots of keys that are named in odd ways': [
+  'find the hash slots of commands with unusual key arguments': [
     ...[
       ['PFMERGE', 'a'],
       ['ZUNION', '2x', 'a', 'b'],
@@ -69,7 +69,7 @@ const TRANSACTIONS: Readonly<Record<string, readonly Call[]>> = {
     ['multi'],
     ['Exec'],
   ],
-  'refuse what is wrong at once, and everything at EXEC': [
+  'reject an invalid command when it is queued, and then abort at EXEC': [
     ['MULTI'],
     ['NOTHING'],
     ['GET', 'key'],
@@ -94,7 +94,7 @@ const TRANSACTIONS: Readonly<Record<string, readonly Call[]>> = {
     ['EXEC', 'x'],
     ['DISCARD', 'x'],
   ],
-  'refuse some commands without giving up': [
+  'reject a nested MULTI or WATCH': [
     ['MULTI'],
     ['MULTI'],
     ['WATCH', 'key'],
@@ -139,7 +139,7 @@ const TRANSACTIONS: Readonly<Record<string, readonly Call[]>> = {
     ['WATCH'],
     ['UNWATCH', 'x'],
   ],
-  'let what changes nothing pass': [
+  'are not aborted by commands that leave a watched key unchanged': [
     ['WATCH', 'nothing'],
     ['DEL', 'nothing'],
     ['FLUSHALL'],

@@ -164,7 +164,8 @@ export class Transcript {
 
   async #same(line: string): Promise<void> {
     this.#barrier ??= await this.#open(2);
-    // One round until all is handled, one until it is written; the end of a server may take longer to be noticed.
+    // After one round trip all commands are handled, and after a second one all output is written. The exit of a server
+    // may take longer to notice.
     const handled = (): Promise<unknown> =>
       Promise.all(SIDES.map((side) => this.#barrier?.[side].ask(BARRIER)));
     await handled();
@@ -182,13 +183,13 @@ export class Transcript {
   }
 }
 
-/** What has not come by then does not come. */
+/** Output that has not arrived after this time counts as missing. */
 const PATIENCE_MS = TELLS_ALL ? 500 : 3000;
 
 type Side = 'theirs' | 'ours';
 const SIDES: readonly Side[] = ['theirs', 'ours'];
 
-/** All that one connection gets. */
+/** Collects everything that one connection receives. */
 class Stream {
   id = '';
   #received = '';

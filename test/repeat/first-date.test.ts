@@ -7,11 +7,14 @@ it.each([
   [0, 1],
   [250, 251],
   [999, 999],
-])('a file that opens at millisecond %i begins at %i, and gives the date back', (realMs, firstMs) => {
-  const clock = new VirtualClock(1e12 + realMs);
-  const dates = RunDates.of(clock);
-  const leave = dates.enter(false, true);
-  expect([clock.nowMs(), dates.latest?.anchorMs]).toEqual([1e12 + firstMs, 1e12 + firstMs]);
-  leave();
-  expect(clock.nowMs()).toBe(1e12 + realMs);
-});
+])(
+  'a test file that is loaded at millisecond %i starts its clock at %i, and restores the date afterwards',
+  (realMs, firstMs) => {
+    const clock = new VirtualClock(1e12 + realMs);
+    const dates = RunDates.of(clock);
+    const leave = dates.enter(false, true);
+    expect([clock.nowMs(), dates.latest?.anchorMs]).toEqual([1e12 + firstMs, 1e12 + firstMs]);
+    leave();
+    expect(clock.nowMs()).toBe(1e12 + realMs);
+  },
+);

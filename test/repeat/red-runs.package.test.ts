@@ -1,4 +1,4 @@
-/** A red run prints a line, and that line alone repeats it. `RED_RUNS=20` makes this a long run. */
+/** A failed run prints a line, and that line alone repeats the run. `RED_RUNS=20` makes this a long run. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -110,10 +110,10 @@ describe.each<{ way: string; args: string[]; files: Record<string, string> }>([
         ${ON_IMPORT}`,
     },
   },
-])('a red run with $way', { timeout: 240_000 }, ({ args, files }) => {
+])('a failed run with $way', { timeout: 240_000 }, ({ args, files }) => {
   const seeds = Array.from({ length: RED_RUNS }, (_, index) => SEED + index);
 
-  it.each(seeds)('fails again with the same replies, seed %i', (seed) => {
+  it.each(seeds)('fails again with the same replies under the printed seed, seed %i', (seed) => {
     const all = { ...files, 'shop.cjs': readFileSync(project.path('red-shop.cjs'), 'utf8') };
     // A long run leaves the seed to chance, as a user does.
     const red = run(folderWith(all), args, RED_RUNS > 1 ? '' : seed);
@@ -128,11 +128,11 @@ describe.each<{ way: string; args: string[]; files: Record<string, string> }>([
 const RECORD =
   "const record = (text) => process.getBuiltinModule('fs').appendFileSync('replies.txt', text + '\\n');";
 
-describe('the printed line', { timeout: 240_000 }, () => {
+describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 }, () => {
   it.each([
     { runner: 'vitest', args: VITEST, load: "import * as kit from 'redis-test-cluster';" },
     { runner: 'Jest', args: JEST, load: "const kit = require('redis-test-cluster');" },
-  ])('comes with a bare start in $runner, if strict or virtual time is on', ({ args, load }) => {
+  ])('is printed for a plain startServer() in $runner, if strict or virtual time is on', ({ args, load }) => {
     const folder = folderWith({
       'bare.test.js': `${load} ${RECORD}
         test('passes', async () => await (await kit.startServer({ strict: true })).stop());
@@ -158,7 +158,7 @@ describe('the printed line', { timeout: 240_000 }, () => {
     expect(run(folder, args, red.printed[0]).replies).toBe(red.replies);
   });
 
-  it('repeats a file alone that Mocha has run after another', () => {
+  it('repeats a file on its own that Mocha has run after another file', () => {
     const file = `${RECORD}
       describe(__filename, () => {
         const group = require('redis-test-cluster/hooks').useSentinel({ strict: true });
@@ -289,17 +289,20 @@ describe('the printed line', { timeout: 240_000 }, () => {
     ['reset', true],
     ['rollback', true],
     ['flush', false],
-  ])("after skipped time with betweenTests: '%s' names rewind: %s", (betweenTests, namesRewind) => {
-    const folder = folderWith({
-      'skip.js': `
+  ])(
+    "after skipped time with betweenTests: '%s', comes with the advice to rewind: %s",
+    (betweenTests, namesRewind) => {
+      const folder = folderWith({
+        'skip.js': `
         it('skips', () => require('redis-test-cluster').currentDeployment().advance('1h'));
         it('fails', () => Promise.reject(new Error('red')));`,
-      'package.json': JSON.stringify({ redisTestCluster: { betweenTests } }),
-    });
-    const { output } = run(folder, [...MOCHA_WITH_ENTRY, 'skip.js'], SEED);
-    expect(output).toContain('With the option startTime');
-    expect(output.includes('rewind: true')).toBe(namesRewind);
-  });
+        'package.json': JSON.stringify({ redisTestCluster: { betweenTests } }),
+      });
+      const { output } = run(folder, [...MOCHA_WITH_ENTRY, 'skip.js'], SEED);
+      expect(output).toContain('With the option startTime');
+      expect(output.includes('rewind: true')).toBe(namesRewind);
+    },
+  );
 
   it('has no date with startTime, at which the first test begins however slow the imports are', () => {
     const folder = folderWith({
@@ -314,7 +317,7 @@ describe('the printed line', { timeout: 240_000 }, () => {
     expect(red, red.output).toMatchObject({ printed: ['0'], replies: `${2e12}\n` });
   });
 
-  it('comes with a bare start at the top of a file of vitest', () => {
+  it('is printed for a plain startCluster() at the top of a vitest file', () => {
     const folder = folderWith({
       'top.test.mjs': `
         await (await import('redis-test-cluster')).startCluster({ strict: true });
@@ -323,7 +326,7 @@ describe('the printed line', { timeout: 240_000 }, () => {
     expect(run(folder, VITEST, 3).printed).toEqual(['3']);
   });
 
-  it('ends a failed run, which keeps the real date, and no other', () => {
+  it('ends the output of `run` only after a failure, and does not change the real date', () => {
     const folder = folderWith({
       'keys.cjs': `${RECORD}
         const redis = new (require('ioredis'))();

@@ -16,7 +16,7 @@ async function noteOfFailure(options: ServerOptions): Promise<string> {
 }
 
 describe('REDIS_TEST_CLUSTER_SEED', () => {
-  it('gives each deployment another seed, unless it has its own', async () => {
+  it('gives each deployment a different seed, unless it has the option seed', async () => {
     setVariable('77');
     await using one = await startServer();
     await using own = await startServer({ seed: 5 });
@@ -65,7 +65,7 @@ describe('REDIS_TEST_CLUSTER_SEED', () => {
     }
   });
 
-  it('leaves the date to startTime', async () => {
+  it('does not override the date of the option startTime', async () => {
     setVariable(`1-${PAST_MS}-00000000-0`);
     await using server = await startServer({ clock: 'manual', startTime: 2 * PAST_MS });
     expect(await server.inVirtualTime(() => Date.now())).toBe(2 * PAST_MS);

@@ -37,12 +37,15 @@ describe.each([1, 2, 3])('with seed %i', (seed) => {
     ['at a date during the job', (server) => server.advanceTo(Date.now() + 5020), false, true],
     ['after the job', (server) => server.advance(5001).then(() => server.advance(1000)), true, false],
     ['by completing the job', (server) => server.advance(5070).then(() => server.advance(0)), true, false],
-  ])('the latest advance ends %s', async (_, wait, isDone, hasHint) => {
-    expect(await failAfter(await newServer({ strict: 'latest', seed }), wait)).toEqual({ isDone, hasHint });
-  });
+  ])(
+    'a failure suggests waitFor() only if work is unfinished, when the latest advance() ends %s',
+    async (_, wait, isDone, hasHint) => {
+      expect(await failAfter(await newServer({ strict: 'latest', seed }), wait)).toEqual({ isDone, hasHint });
+    },
+  );
 });
 
-it("the next test gets no hint for an earlier test's advance()", async () => {
+it("a failure does not suggest waitFor() because of an earlier test's advance()", async () => {
   const server = await newServer({ strict: 'latest' });
   expect(await failAfter(server, () => server.advance(5001))).toMatchObject({ hasHint: true });
   expect(await failAfter(server, () => sleep(1))).toMatchObject({ hasHint: false });

@@ -17,7 +17,7 @@ const visit = (
 });
 const isFree = () => true;
 
-it('counts the ports after the first seed as nodes of the cluster', () => {
+it('the advised setting treats the ports after the first seed as nodes of the cluster', () => {
   const visits = [
     visit('server', 7002),
     visit('cluster', 7001),
@@ -31,13 +31,13 @@ it('counts the ports after the first seed as nodes of the cluster', () => {
   });
 });
 
-it('redirects the ports of a cluster if a real one has them', () => {
+it('the advised setting redirects the ports of a cluster if they are in use', () => {
   expect(settingFor([visit('cluster', 7000)], {}, (port) => port !== 7001).cluster).toEqual({
     addresses: [7000, 7001, 7002, 7003, 7004, 7005].map((port) => `localhost:${port}`),
   });
 });
 
-it('keeps the present options, and moves an address to the topology that its client expects', () => {
+it('the advised setting keeps the present options, and moves an address to the topology that its client expects', () => {
   const present = { strict: true, addresses: ['127.0.0.1:7000'] };
   expect(settingFor([visit('cluster', 7000, 'server')], present, isFree)).toEqual({
     strict: true,
@@ -49,7 +49,7 @@ it.each([
   ['a cluster and Sentinels', [visit('cluster', 7000), visit('sentinel', 5000)], {}],
   ['a cluster beside present Sentinels', [visit('cluster', 7000)], { sentinel: {} }],
   ['Sentinels beside its listed address', [visit('sentinel', 5000)], { addresses: ['localhost:6380'] }],
-])('keeps a server for a plain client when it adds %s', (_, unmet, present) => {
+])('the advised setting keeps a server for a plain client when it adds %s', (_, unmet, present) => {
   expect(settingFor([visit('server', 6380, 'server'), ...unmet], present, isFree).server).toEqual({});
 });
 
@@ -57,14 +57,17 @@ it.each([
   ['$CACHE_REDIS_IMAGE', { CACHE_REDIS_IMAGE: 'redis' }],
   ['redis:$CACHE_TAG', { CACHE_TAG: 'latest' }],
   ['redis', {}],
-])('finds a Compose file with the image %s in a subfolder, with its override', async (image, variables) => {
-  const root = mkdtempSync(join(tmpdir(), 'rtc-advice-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const files = [join('ops', 'compose.yml'), join('ops', 'compose.override.yml')] as const;
-  for (const folder of ['.git', 'ops']) mkdirSync(join(root, folder));
-  writeFileSync(join(root, files[0]), `services: { cache: { image: '${image}' } }`);
-  writeFileSync(join(root, files[1]), "services: { cache: { ports: ['6380:6379'] } }");
-  const [found] = await composeProjectsFrom(root);
-  expect(found).toMatchObject({ files });
-  expect([found?.variables, found?.topologies.get(6380)]).toEqual([variables, 'server']);
-});
+])(
+  'the advice finds a Compose file with the image %s in a subfolder, with its override file',
+  async (image, variables) => {
+    const root = mkdtempSync(join(tmpdir(), 'rtc-advice-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const files = [join('ops', 'compose.yml'), join('ops', 'compose.override.yml')] as const;
+    for (const folder of ['.git', 'ops']) mkdirSync(join(root, folder));
+    writeFileSync(join(root, files[0]), `services: { cache: { image: '${image}' } }`);
+    writeFileSync(join(root, files[1]), "services: { cache: { ports: ['6380:6379'] } }");
+    const [found] = await composeProjectsFrom(root);
+    expect(found).toMatchObject({ files });
+    expect([found?.variables, found?.topologies.get(6380)]).toEqual([variables, 'server']);
+  },
+);

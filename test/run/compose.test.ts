@@ -21,8 +21,8 @@ function read(text: string | Buffer, files: Record<string, string> = {}, environ
 
 const service = (fields: string): string => `services:\n  cache:\n    image: redis:7.2\n    ${fields}`;
 
-describe('a service', () => {
-  it('is taken with a directive of Redis 8.12, and skipped if that is misspelt', async () => {
+describe('a Compose service', () => {
+  it('gets a stand-in with a directive of Redis 8.12, and is skipped if the directive is misspelt', async () => {
     const node = (name: string): string =>
       `{ image: "redis:8.12", command: --cluster-enabled yes --${name} no }`;
     const { options, report } = await read(
@@ -67,12 +67,12 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     ]);
   });
 
-  it('is named if it is built, in a file of the first format', async () => {
+  it('is reported as skipped if it is built from a Dockerfile, in a Compose file of version 1', async () => {
     const { report } = await read('cache: { image: redis }\nstore: { build: ., ports: [6385:6379] }');
     expect(report).toContain('skipped store, because it is built from a Dockerfile.');
   });
 
-  it('is named if it has a Unix socket, is built with the port of Redis, or has no image', async () => {
+  it('is named in the report if it has a Unix socket, is built with the port of Redis, or has no image', async () => {
     const { report } = await read(
       service(
         'command: --unixsocket /tmp/r.sock\n  store: { build: ., ports: [6385:6379] }\n  redis: { command: x }',
@@ -214,7 +214,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     ['command: --tls-port 1 --tls-cert-file /r.crt', "it reads '/r.crt', which is not a file in its volumes"],
     ['command: --tls-port 1', 'it has a tls-port but no tls-cert-file'],
     ['command: --loadmodule /rejson.so', "it reads '/rejson.so', which is not a file in its volumes"],
-  ])('with %j is skipped with its cause', (fields, cause) =>
+  ])('with %j is skipped, and the report says why', (fields, cause) =>
     expect(read(service(fields), { 's.conf': '' })).rejects.toThrow(`\n  skipped cache, because ${cause}`),
   );
 
@@ -232,7 +232,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     'command: --dir /app\n    working_dir: /app',
     `command: sh -c 'mkdir -p /a/b && echo > /a/b/r.conf && redis-server /a/b/r.conf --dir /a'`,
     'command: --tls-port 1 --tls-cert-file /tls/r.crt --tls-key-file /tls/r.key\n    volumes: [certs:/tls]',
-  ])('with %j is taken', async (fields) =>
+  ])('with %j gets a stand-in', async (fields) =>
     expect((await read(service(fields))).report).toContain('took cache:'),
   );
 
@@ -271,7 +271,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     [9, '', 3, 2],
     [6, '--requirepass secret', 3, 1],
   ])(
-    'among %i nodes with %j that no service joins is told how to get replicas',
+    'among %i cluster nodes with %j that no service joins gets a warning that says how to get replicas',
     async (count, flags, masters, replicas) => {
       const node = { image: 'redis', command: `--cluster-enabled yes ${flags}` };
       const nodes = Object.fromEntries(Array.from({ length: count }, (_, index) => [`node${index}`, node]));
@@ -295,7 +295,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     expect(options.cluster).toMatchObject({ masters: 6, replicas: 0 });
   });
 
-  it('is not at the usual address if it is published at another', async () => {
+  it('makes localhost:6379 unreachable if it is published at another port', async () => {
     const composition = await read(service('ports: [6380:6379]'));
     const unreachable = () => optionsOf(parseRunArguments(['--', 'npm']), composition).unreachable;
     expect(unreachable()).toEqual(['localhost:6379']);
@@ -304,7 +304,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     expect(unreachable()).toEqual([]);
   });
 
-  it('takes no client as a local one', async () => {
+  it('treats no client as local, so enable-debug-command local becomes no', async () => {
     const { options } = await read(service('command: --enable-debug-command local'));
     expect(options.servers).toMatchObject([{ config: { 'enable-debug-command': 'no' } }]);
   });
@@ -346,14 +346,14 @@ describe('the arguments of modules', () => {
     expect(report.includes('module arguments')).toBe(fields.includes('NOGC'));
   });
 
-  it('are named without their values if they have no effect', async () => {
+  it('are named in the report, without their values, if they have no effect', async () => {
     const { options, report } = await stack('environment: [REDISEARCH_ARGS=TIMEOUT=5 OSS_GLOBAL_PASSWORD p]');
     expect(report).toContain('arguments of cache have no effect: TIMEOUT=..., OSS_GLOBAL_PASSWORD.');
     expect(JSON.stringify(options.servers)).not.toContain('search-');
   });
 });
 
-describe('a group', () => {
+describe('a replication group, Sentinel group or cluster of services', () => {
   const reportOf = async (primary: string, other: string, image = 'redis:7.2'): Promise<string> =>
     (
       await read(
@@ -386,7 +386,7 @@ describe('a group', () => {
       sentinel(`${RESOLVES}sentinel auth-pass g q`),
       "m does not accept its 'sentinel auth-pass'",
     ],
-  ])('with %j does not get %j', async (primary, other, cause) =>
+  ])('with the primary %j skips the service %j', async (primary, other, cause) =>
     expect(await reportOf(primary, other)).toContain(`skipped r, because ${cause}`),
   );
 
@@ -396,16 +396,16 @@ describe('a group', () => {
     ['', sentinel(`${RESOLVES}sentinel auth-pass g p`), undefined],
     ['', sentinel('', '$$(getent hosts m | awk "{ print \\$$1 }")'), undefined],
     ['', sentinel(''), 'redis:6.0'],
-  ])('with %j gets %j', async (primary, other, image) =>
+  ])('with the primary %j includes the service %j', async (primary, other, image) =>
     expect(await reportOf(primary, other, image)).toContain('took r:'),
   );
 
-  it('names a password that only its first node has', async () =>
+  it('reports a password that only its first node has as not applied', async () =>
     expect(await reportOf('--requirepass p', replica('--masterauth p'))).toContain(
       'are not applied: requirepass.',
     ));
 
-  it('does not name a default that a replica spells out', async () =>
+  it('does not report a default value that a replica spells out', async () =>
     expect(await reportOf('', replica('--slave-read-only yes'))).not.toContain('are not applied'));
 
   const clusterWith = (create: string) => {
@@ -418,7 +418,7 @@ describe('a group', () => {
     );
   };
 
-  it('names a node that is listed twice', () =>
+  it('is refused if --cluster create lists a node twice', () =>
     expect(clusterWith('a:6379 b:6379 b:6379 -a p --cluster-yes')).rejects.toThrow('lists a node twice'));
 
   it.each([
@@ -559,7 +559,7 @@ describe('services that share a network', () => {
     ['service:a', { ports: ['${UNSET:?}:3000'] }, ['cache:6379']],
     ['service:a', { network_mode: 'service:cache' }, ['cache:6379']],
     ['service:missing', {}, ['cache:6379']],
-  ])('with %s beside the application %j are at %j', async (mode, fields, addresses) => {
+  ])('with %s beside the application %j have the addresses %j', async (mode, fields, addresses) => {
     const { seats, options } = await readServices({
       cache: sharing('redis-server', mode),
       a: { image: 'node', ...fields },
@@ -627,7 +627,7 @@ describe('a data file of a service', () => {
     ['volumes: [./other:/data], command: --appendonly yes', '/data/appendonlydir/appendonly.aof.manifest'],
     [`volumes: [./seed:/seed], command: sh -c 'cp /seed/dump.rdb /data/ && redis-server'`, '/data/dump.rdb'],
     ['build: seed', '/data/dump.rdb'],
-  ])('is named with %s', async (fields, path) =>
+  ])('is reported as not loaded with %s', async (fields, path) =>
     expect(await warningsOf(fields)).toContain(
       `These data files of cache are not loaded: ${path}. To seed the nodes from an RDB file, call restore(await readSnapshot(file)) on the handle from connectServer().`,
     ),
@@ -655,7 +655,7 @@ describe('the flag --compose', () => {
       'b.yml',
     ]));
 
-  it('names the deployments of the options that it replaces', async () => {
+  it('warns of the deployments in the options that it replaces', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{"server":{"replicas":2}}');
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     onTestFinished(() => {
@@ -667,7 +667,7 @@ describe('the flag --compose', () => {
   });
 });
 
-describe('a file', () => {
+describe('a Compose file', () => {
   it('gives a Sentinel group', async () => {
     const { options, seats, report } = await read(`services:
       primary: { image: bitnami/redis:7.4, environment: { REDIS_PASSWORD: p } }
@@ -736,7 +736,7 @@ describe('a file', () => {
     expect(options.cluster).toMatchObject({ masters: 3, replicas: 1 });
   });
 
-  it('names its override file', async () =>
+  it('gets a notice that its override file is not read', async () =>
     expect((await read(service(''), { 'compose.override.yaml': '' })).report).toContain(
       'compose.override.yaml is not read.',
     ));

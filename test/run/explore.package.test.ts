@@ -30,7 +30,7 @@ const id = () => require('node:crypto').randomUUID();
 const shop = { 'shop.cjs': SHOP, 'shop.test.cjs': SHOP_TEST };
 
 describe('run --explore', { timeout: 180_000 }, () => {
-  it('reports the line of the application, leaves out the test file, and prints a replay and an entry that work', async () => {
+  it('reports the line of the application, leaves out the test file, and prints a working replay command and accept entry', async () => {
     const start = (flags: string[], options = {}) =>
       project.start([node, 'shop.test.cjs'], { flags: ['--explore', ...flags], files: shop, options })
         .outcome;
@@ -55,7 +55,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     ['at once', '{}'],
     ['later', '{ enableAutoPipelining: true }'],
   ])(
-    'keeps lines apart when the tests change their order, with a client that writes %s',
+    "tells the application's lines apart when the tests change their order, with a client that writes %s",
     async (_, options) => {
       const files = {
         'shop.cjs': SHOP.replace('Redis()', `Redis(${options})`),
@@ -74,7 +74,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     },
   );
 
-  it('does not count a place as tried if the reply of another line was lost', async () => {
+  it('does not count a line as tried if the lost reply belonged to another line', async () => {
     const files = {
       'app.cjs': `const [fs, redis] = [require('node:fs'), new (require('ioredis').Redis)()];
         const one = redis.pipeline().incr('n');
@@ -87,7 +87,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     expect(stdout).toMatch(/could not decide 2 places.*Tried 0 of 2.*told from those of another line/s);
   });
 
-  it('takes an equal write of another line for a retry only if the run without faults has not sent it', async () => {
+  it('treats an equal write from another line as a retry only if the run without faults has not sent it', async () => {
     const files = {
       'app.cjs': `const connect = () => new (require('ioredis').Redis)({ retryStrategy: null });
         (async () => {
@@ -125,7 +125,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     );
   });
 
-  it('loses the replies of commands without a wait between them both together and alone', async () => {
+  it('loses the replies of back-to-back commands both together and one at a time', async () => {
     const files = {
       'app.cjs': `const [assert, redis] = [require('node:assert'), new (require('ioredis').Redis)()];
         (async () => {
@@ -142,7 +142,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     expect(stdout).toMatch(/found 2 problems.*Sent at: app\.cjs:6\n.*Sent at: app\.cjs:9\n.*:alone -- /s);
   });
 
-  it("finds a missing TTL and its lines with node-redis in Jest's sandbox, and none for writes that leave together", async () => {
+  it("finds a missing TTL and its lines with node-redis in Jest's sandbox, and none for writes that are sent together", async () => {
     const files = {
       'cache.js': `exports.put = async (client) => {
         await Promise.all([client.set('b', 1), client.expire('b', 60)]);
@@ -165,7 +165,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     ]);
   });
 
-  it('names the line that has called a library, on a cluster, and the places for which the time was up', async () => {
+  it('names the line that has called a library, on a cluster, and the lines that it had no time to try', async () => {
     const files = {
       'jobs.cjs': `const redis = new (require('ioredis').Cluster)([{ host: 'localhost', port: 6379 }]);
         const queue = new (require('bullmq').Queue)('{mails}', { connection: redis });

@@ -13,7 +13,7 @@ async function unlistedPort(): Promise<number> {
   return server.port;
 }
 
-describe('a failed first try', { timeout: 120_000 }, () => {
+describe('a first run that fails for lack of the right nodes', { timeout: 120_000 }, () => {
   it.each([
     ['cluster sentinel server:6379'],
     ['cluster server:6379'],
@@ -21,7 +21,7 @@ describe('a failed first try', { timeout: 120_000 }, () => {
     ['node-redis'],
     ['server sentinel'],
     ['sentinel:26379'],
-  ])('of the clients %s ends with a setting that works', async (kinds) => {
+  ])('prints a setting that works for the clients %s', async (kinds) => {
     const clients = await Promise.all(
       kinds.split(' ').map(async (kind) => (kind.includes(':') ? kind : `${kind}:${await unlistedPort()}`)),
     );
@@ -32,7 +32,7 @@ describe('a failed first try', { timeout: 120_000 }, () => {
     expect(await project.start(suite(clients), { files }).outcome).toMatchObject({ code: 0 });
   });
 
-  it('ends with the command for the Compose file that has the right topology, whatever its name', async () => {
+  it('prints the command for the Compose file that has the right topology, whatever its name', async () => {
     const port = await unlistedPort();
     const files = {
       'compose.yml': `services: { one: { image: redis, ports: ['${port}:6379'] } }`,
@@ -48,7 +48,7 @@ describe('a failed first try', { timeout: 120_000 }, () => {
     expect(await project.start(command, { files, flags }).outcome).toMatchObject({ code: 0 });
   });
 
-  it('with a skipped Compose service ends with a setting that keeps the other services', async () => {
+  it('prints a setting for a skipped Compose service that keeps the other services', async () => {
     const [seed, sentinel] = [await unlistedPort(), await unlistedPort()];
     const files = {
       'sentinel.conf': 'sentinel resolve-hostnames yes\nsentinel monitor orders primary 6379 1',
@@ -72,7 +72,7 @@ describe('a failed first try', { timeout: 120_000 }, () => {
     expect(await project.start(command, { files, flags, options }).outcome).toMatchObject({ code: 0 });
   });
 
-  it('of a client with a password in its code ends with the setting for that password', async () => {
+  it('prints the setting for a password that a client has in its code', async () => {
     const command = suite(['password:6379']);
     const { code, stderr } = await project.start(command, { options: { server: { version: '7.4' } } })
       .outcome;
@@ -93,7 +93,7 @@ describe('a failed first try', { timeout: 120_000 }, () => {
   });
 });
 
-it('leaves no trace of the warm-up on the server', async () => {
+it("the launcher's warm-up leaves no trace on the server", async () => {
   const script = `const redis = new (require('ioredis'))();
     Promise.all([redis.dbsize(), redis.info('commandstats')])
       .then(([size, info]) => console.log(size, /eval/.test(info))).finally(() => redis.disconnect())`;

@@ -32,7 +32,7 @@ require('redis-test-cluster').explore({ standalone: true, faults: ['lost-reply']
 };
 
 describe.each(['shop (1)', '100% #1 (läden) [a]'])('in the folder %s', { timeout: 180_000 }, (folder) => {
-  it('explore() prints the entry of a plain folder, and accepts the one that release 0.10 printed', async () => {
+  it('explore() prints the same accept entry as in a plain folder, and accepts the entry that release 0.10 printed', async () => {
     const explore = (folder: string, accept: object[] = []) =>
       project.start([process.execPath, 'explore.cjs', JSON.stringify(accept)], { files, folder }).outcome;
     const entryIn = async (folder: string) =>

@@ -95,7 +95,7 @@ describe('the command of a container', () => {
     [['sh', '-c', 'for p in 1 2; do redis-server --port $p; done'], "its shell script uses 'for'"],
     [['sh', '-c', 'redis-server; if true'], 'has a syntax error'],
     [['sh', '-c', 'while true; do sleep 1; done'], 'has a loop that does not end'],
-  ])('%j is refused with its cause', (command, cause) =>
+  ])('%j is refused, and the error says why', (command, cause) =>
     expect(argvOf('redis', command)).rejects.toThrow(cause),
   );
 
@@ -105,7 +105,7 @@ describe('the command of a container', () => {
     ['redis:7-alpine', ['bash', '-c', 'redis-server'], 'bash: not found'],
     ['redis:7-alpine', ['sh', '-c', 'echo "#!/bin/bash\nredis-server" > /s; /s'], 'bash: not found'],
     ['redis:7', ['valkey-server'], "it runs 'valkey-server'"],
-  ])('of %s with %j is refused', (name, command, cause) =>
+  ])('is refused for the image %s with %j', (name, command, cause) =>
     expect(argvOf(name, command)).rejects.toThrow(cause),
   );
 
@@ -120,7 +120,7 @@ describe('the command of a container', () => {
     expect(await argvOf('redis', ['bash', '-c', script])).toEqual(['1', '2', 'xa', 'xb']);
   });
 
-  it('may have any tag in another registry', async () =>
+  it('is accepted for an image with any tag in another registry', async () =>
     expect(await argvOf('example.com/redis:prod')).toEqual([]));
 });
 

@@ -48,7 +48,7 @@ describe('the fault matrix, recorded from Redis on Linux', LONG, () => {
 });
 
 describe('an outage of nodes in another process', LONG, () => {
-  it('trips the connect timeout and keep-alive without strict, and the half-open connection loses a job', async () => {
+  it('triggers the connect timeout and keep-alive without strict, and the half-open connection loses a job', async () => {
     const { result } = await project.run('outages.cjs', 'worker');
     expect(result).toEqual(['Connection timeout', 'ETIMEDOUT', 'second']);
   });
@@ -68,14 +68,14 @@ describe('an outage of nodes in another process', LONG, () => {
     expect(result).toEqual(['read ETIMEDOUT', expect.stringMatching(/^connect ETIMEDOUT 127.0.0.1:/)]);
   });
 
-  it('reaches a child of the setup entry', async () => {
+  it('affects a child process under the setup entry', async () => {
     const variables = { REDIS_TEST_CLUSTER_SETUP: '{"virtualTime":false}' };
     const printed = await node([...ENTRY, project.path('outages.cjs'), 'parent'], variables);
     expect(printed).toContain('["read ETIMEDOUT",true]');
   });
 });
 
-describe('the other effects of strict', LONG, () => {
+describe('the option strict in the built package', LONG, () => {
   it.each([
     ['refuses an unlisted server', false, ['refused', 'refused'], null],
     ['reaches a server in passThrough', true, [1, 2], '2'],

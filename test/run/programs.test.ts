@@ -39,7 +39,7 @@ function uncoveredIn(args: string[]) {
   return programOf({ file: args[0] as string, args, envPairs, cwd }).uncovered;
 }
 
-describe('the programs that run names as not covered', () => {
+describe('the programs that run reports as not sharing its clock or redirects', () => {
   it.each([
     [['turbo', 'run', 'test'], []],
     [['bash', 'test.sh'], []],
@@ -79,7 +79,7 @@ describe('the programs that run names as not covered', () => {
     ],
     [['sh', '-c', 'until node a.js; do sleep 1; done; while ! ruby a.rb; do :; done'], ['ruby']],
     [['sh', '-c', 'for i in $(seq 3); do { pidof redis-server; }; done'], []],
-  ])('in %j are %j', (args, uncovered) => {
+  ])('in the command %j are %j', (args, uncovered) => {
     expect(uncoveredIn(args)).toEqual(uncovered);
   });
 

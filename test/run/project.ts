@@ -32,14 +32,14 @@ export interface Outcome {
 }
 
 export interface Settings {
-  /** Those of the setup entry. */
+  /** The options of the setup entry. */
   readonly options?: object;
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** The launcher leads a process group. */
+  /** Whether the launcher leads a process group. */
   readonly hasGroup?: boolean;
   readonly system?: System;
-  /** It needs the program `script` of Linux. All output is then in `stdout`. */
+  /** Whether the launcher has a terminal, which needs the program `script` of Linux. All output is then in `stdout`. */
   readonly hasTerminal?: boolean;
   /** False: the launcher gets only `env`, and an empty home folder. */
   readonly inheritsEnv?: boolean;

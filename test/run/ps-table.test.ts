@@ -13,7 +13,7 @@ const ROWS = [
   row(2, own + 1, own, '00:58 S+   node'),
 ];
 
-/** Reads twice, since a list counts when it repeats. */
+/** Reads the process table twice, since a list of processes counts only when it repeats. */
 async function statesIn(rows: readonly string[], environments = ''): Promise<unknown> {
   const table = new PsTable('MARK', async ([option]) =>
     option === '-E' ? environments : [...ROWS, ...rows].join('\n'),
@@ -63,13 +63,16 @@ it.each([
   ['before the launcher', 30_000, 29_990, false],
   ['after the launcher, when pids have wrapped around', 32_760, 305, true],
   ['before the launcher, when pids have wrapped around', 305, 32_760, false],
-])('tells that an orphan of the same age has started %s', async (_, launcher, orphan, isOurs) => {
-  vi.spyOn(process, 'pid', 'get').mockReturnValue(launcher);
-  const table = new PsTable('MARK', async () => `${launcher} 9 9 00:00 S node\n${orphan} 1 9 00:00 R job`);
-  const none = { accounted: new Set<number>(), started: new Set<number>() };
-  await table.read(none);
-  expect(await table.read(none)).toMatchObject(isOurs ? [{ name: 'job' }] : []);
-});
+])(
+  'uses the pid to tell that an orphan as old as the launcher has started %s',
+  async (_, launcher, orphan, isOurs) => {
+    vi.spyOn(process, 'pid', 'get').mockReturnValue(launcher);
+    const table = new PsTable('MARK', async () => `${launcher} 9 9 00:00 S node\n${orphan} 1 9 00:00 R job`);
+    const none = { accounted: new Set<number>(), started: new Set<number>() };
+    await table.read(none);
+    expect(await table.read(none)).toMatchObject(isOurs ? [{ name: 'job' }] : []);
+  },
+);
 
 it('reads again when a shell has fallen asleep, because its new child may be missing from the list', async () => {
   const states = ['R', 'S', 'S'];
@@ -81,6 +84,6 @@ it('reads again when a shell has fallen asleep, because its new child may be mis
   expect(await table.read(known)).toContainEqual(expect.objectContaining({ name: 'sh', state: 'passive' }));
 });
 
-it('reports that there is no table if ps fails', async () => {
+it('reports that there is no process table if ps fails', async () => {
   expect(await new PsTable('MARK', async () => '').read(known)).toBe('unavailable');
 });

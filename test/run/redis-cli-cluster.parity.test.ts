@@ -60,31 +60,35 @@ describe.each(RELEASES)('--cluster create of %s', (version, real) => {
     expect(withoutMasterIds(ours), line).toEqual(withoutMasterIds(await outputOfReal(real, args, input)));
   }
 
-  it('plans the same cluster, and refuses the same arguments', needs(real), async () => {
-    const ports = await unformedPorts({ masters: 10, version });
-    for (const line of [
-      '--cluster create',
-      '--cluster create a0',
-      '--cluster create a0 a1',
-      '--cluster create a0 a1 nonsense',
-      '--cluster create a0 a1 127.0.0.1:0',
-      '--cluster create a0 a1 a2 --cluster-replicas 1',
-      '--cluster create a0 a1 a2 --cluster-replicas',
-      '--cluster create a0 a1 a2@1 a3 --cluster-replicas none a4',
-      '--cluster-replicas 1 --cluster create a0 a1 a2 a3 a4 a5',
-      '--cluster create --cluster-replicas 1 a0 a1 a2 a3 a4 a5 a6',
-      '--cluster create a0 a1 b2 b3 c4 c5 --cluster-replicas 1',
-      '--cluster create a0 a1 a2 b3 b4 b5 --cluster-replicas 1',
-      '--cluster create a0 b1 c2 a3 c4 c5 --cluster-replicas 1',
-      '--cluster create a0 a1 a2 b3 b4 b5 c6 c7 c8 --cluster-replicas 2',
-      '--cluster create a0 a1 a2 a3 a4 a5 a6 a7 a8 b9 --cluster-replicas 2',
-      '--cluster create a0 a1 a2 -a needless',
-    ])
-      await compare(line, ports, 'no\n');
-    await compare('--cluster create a0 a1', ports, 'yes\n');
-  });
+  it(
+    'plans the same cluster as the real redis-cli, and refuses the same arguments',
+    needs(real),
+    async () => {
+      const ports = await unformedPorts({ masters: 10, version });
+      for (const line of [
+        '--cluster create',
+        '--cluster create a0',
+        '--cluster create a0 a1',
+        '--cluster create a0 a1 nonsense',
+        '--cluster create a0 a1 127.0.0.1:0',
+        '--cluster create a0 a1 a2 --cluster-replicas 1',
+        '--cluster create a0 a1 a2 --cluster-replicas',
+        '--cluster create a0 a1 a2@1 a3 --cluster-replicas none a4',
+        '--cluster-replicas 1 --cluster create a0 a1 a2 a3 a4 a5',
+        '--cluster create --cluster-replicas 1 a0 a1 a2 a3 a4 a5 a6',
+        '--cluster create a0 a1 b2 b3 c4 c5 --cluster-replicas 1',
+        '--cluster create a0 a1 a2 b3 b4 b5 --cluster-replicas 1',
+        '--cluster create a0 b1 c2 a3 c4 c5 --cluster-replicas 1',
+        '--cluster create a0 a1 a2 b3 b4 b5 c6 c7 c8 --cluster-replicas 2',
+        '--cluster create a0 a1 a2 a3 a4 a5 a6 a7 a8 b9 --cluster-replicas 2',
+        '--cluster create a0 a1 a2 -a needless',
+      ])
+        await compare(line, ports, 'no\n');
+      await compare('--cluster create a0 a1', ports, 'yes\n');
+    },
+  );
 
-  it('refuses the same nodes', needs(real), async () => {
+  it('refuses the same nodes as the real redis-cli', needs(real), async () => {
     await using formed = await startCluster({ masters: 2, replicas: 0, version });
     await using single = await startCluster({ masters: 1, replicas: 0, version });
     await using plain = await startServer({ version, config: { requirepass: 'secret' } });
@@ -94,7 +98,10 @@ describe.each(RELEASES)('--cluster create of %s', (version, real) => {
       await compare(`--cluster create ${rest}`, ports);
   });
 
-  it('joins real servers alike', { ...needs(real, redisServer()), timeout: 60_000 }, async () => {
+  it('joins real servers as the real redis-cli does', {
+    ...needs(real, redisServer()),
+    timeout: 60_000,
+  }, async () => {
     // Redis 6.2 can name neither a host nor a bus port in CLUSTER MEET.
     const [line, count] = version === '6.2' ? ['a0 a1 a2', 3] : ['b0 b1 a2 a3 c4 c5 --cluster-replicas 1', 6];
     const create = async (run: (args: string[], nodes: RealRedis[]) => Promise<Output>): Promise<object> => {

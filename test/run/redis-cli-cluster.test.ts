@@ -35,7 +35,7 @@ describe('--cluster create', () => {
     expect(roles).toEqual(['master', 'master', 'master', 'slave', 'slave', 'slave']);
   });
 
-  it('changes nothing without a yes', async () => {
+  it('changes nothing unless the prompt is answered with yes', async () => {
     await using cluster = await startCluster({ masters: 3, replicas: 0, formed: false });
     expect(await create(cluster, '--cluster-replicas 0', 'y\n')).toMatchObject({ code: 0 });
     for (const node of cluster.nodes)

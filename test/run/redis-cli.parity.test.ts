@@ -74,7 +74,7 @@ describe('the stand-in for redis-cli', () => {
     ['7.2', '99999', 'Invalid server port.\n'],
     ['8.8', 'abc', 'Could not connect to Redis at 127.0.0.1:0: Connection refused\n'],
     ['valkey-9.1', 'abc', 'Invalid server port.\n'],
-  ] as const)('of %s rejects the port %s', async (version, port, stderr) => {
+  ] as const)('rejects, as the redis-cli of %s does, the port %s', async (version, port, stderr) => {
     expect(await standIn(['-p', port, 'ping'], version)).toEqual({ code: 1, stdout: '', stderr });
   });
 
@@ -86,7 +86,7 @@ describe('the stand-in for redis-cli', () => {
     ['-u rediss://localhost ping', 'TLS'],
     ['subscribe news', 'SUBSCRIBE'],
     ['help get', 'HELP'],
-  ])('refuses %s by name', async (line, name) => {
+  ])('refuses %s, and names it in the error', async (line, name) => {
     expect(await standIn(line.split(' '))).toEqual({
       code: 1,
       stdout: '',

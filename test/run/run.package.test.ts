@@ -29,7 +29,7 @@ async function firstOutput({ launcher }: Running): Promise<string> {
   return String((await once(launcher.stdout as Readable, 'data'))[0]);
 }
 
-describe('the nodes', LONG, () => {
+describe('the nodes of run', LONG, () => {
   it('are found by a lookup in the thread pool, as a real server is', async () => {
     const { result } = await project.run('nodes.cjs', 'lookupOrder', { env: { UV_THREADPOOL_SIZE: '1' } });
     expect(result).toEqual(['earlier work', 'lookup']);
@@ -45,7 +45,7 @@ describe('the nodes', LONG, () => {
     expect([(await outcome).code, readdirSync(temporary)]).toEqual([0, []]);
   });
 
-  it('keep the process alive until a handle has closed, also if a reply arrives meanwhile', async () => {
+  it("keep the process alive until a handle's close() has resolved, even if a reply arrives meanwhile", async () => {
     expect((await project.run('nodes.cjs', 'closeDuringCall')).result).toEqual(['closed']);
   });
 
@@ -65,7 +65,7 @@ describe('the nodes', LONG, () => {
     expect((await project.run('nodes.cjs', 'dotenv', { env })).result).toEqual(['the child']);
   });
 
-  it('are one server of the newest Redis with modules for all processes and threads, which see no added address', async () => {
+  it('are by default one server of the newest Redis with modules, shared by all processes and threads without REDIS_URL', async () => {
     const { result } = await project.run('nodes.cjs', 'shared');
     expect(result).toEqual({
       visits: '4',
@@ -84,7 +84,7 @@ describe('the nodes', LONG, () => {
     },
   );
 
-  it('take an address and a login that only one process has loaded', async () => {
+  it('accept an address and a login that only one process has loaded from a .env file', async () => {
     expect((await project.run('nodes.cjs', 'dotenv')).result).toEqual(['the child']);
   });
 
@@ -135,21 +135,21 @@ describe('the nodes', LONG, () => {
     expect(stderr).not.toContain('still sending commands');
   });
 
-  it('do not stop for the connection checks of an HTTP server', async () => {
+  it('do not interrupt clock jumps for the periodic connection checks of an HTTP server', async () => {
     const { stderr } = await project.run('nodes.cjs', 'idleHttpServer');
     expect(Number(/skipped 24 h in (\d+) jumps/.exec(stderr)?.[1])).toBeLessThan(100);
   });
 
-  it('name suspend when the command fails in a long advance()', async () => {
+  it('suggest the option suspend when the command fails during a long advance()', async () => {
     const { stderr } = await project.run('nodes.cjs', 'abandonedAdvance');
     expect(stderr).toContain('pass { suspend: true }');
   });
 
-  it('count the time that a condition takes, and check it while they are dead', async () => {
+  it('count the time that a condition of waitFor() takes, and check the condition while they are killed', async () => {
     expect((await project.run('nodes.cjs', 'conditions')).result).toEqual(['TIMEOUT', true]);
   });
 
-  it('skip the time for which a command of the handle blocks', async () => {
+  it('skip the time for which a blocking node.command() waits', async () => {
     expect((await project.run('nodes.cjs', 'blockingCommand')).result).toEqual([null, 'jobs,one', 120]);
   });
 
@@ -170,16 +170,16 @@ describe('the nodes', LONG, () => {
     ]);
   });
 
-  it('advance for the whole duration when they have been idle', async () => {
+  it('move the clock by the whole duration of advance() after they have been idle', async () => {
     const { result } = await project.run('nodes.cjs', 'firstAdvance');
     expect(result).toEqual([true]);
   });
 
-  it('hold the clock during a delay in real time, and refuse under the address that the client has used', async () => {
+  it("hold the clock during a delay with clock: 'real', and name the client's own address in a refused connection", async () => {
     expect((await project.run('nodes.cjs', 'realFaults')).result).toEqual(['reply', 6379, true]);
   });
 
-  it('stop on an engine although a wait is pending', needs(program('redis-server')), async () => {
+  it('stop on an engine although a waitFor() is pending', needs(program('redis-server')), async () => {
     const options = { server: { engine: 'redis-server' } };
     expect((await project.run('nodes.cjs', 'realFaults', { options })).code).toBe(0);
   });
@@ -373,7 +373,7 @@ describe('the common clock', LONG, () => {
     expect(result).toEqual({ hours: 2, delays: [10, 10, 10], hasSeenBlock: true, hasImmediate: false });
   });
 
-  it('is shown by measurements, and skipped time counts as idle', async () => {
+  it('is seen by performance measurements, and skipped time counts as idle', async () => {
     const { result } = await project.run('clock.cjs', 'measurements');
     const spans = 'request HttpClient HttpRequest measure histogram event file'.split(' ');
     expect(result).toEqual({
@@ -399,15 +399,18 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'slowRequest')).result).toEqual(['408']);
   });
 
-  it('takes no client that has ended at once for a peer outside', async () => {
+  it('does not mistake a client that exits right after connecting for a program outside the run', async () => {
     const { stderr } = await project.run('clock.cjs', 'shortClients', { flags: ['--verbose'] });
     expect(stderr).toContain('skipped 60 min');
     expect(stderr).not.toContain('outside the command');
   });
 
-  it.skipIf(isWindows)('does not mistake a new Unix socket of the command for a peer outside', async () => {
-    expect((await project.run('clock.cjs', 'earlyUnixClient')).result).toEqual([1]);
-  });
+  it.skipIf(isWindows)(
+    'does not mistake a new Unix socket of the command for a program outside the run',
+    async () => {
+      expect((await project.run('clock.cjs', 'earlyUnixClient')).result).toEqual([1]);
+    },
+  );
 
   it('keeps the order of timers, expiry and blocking commands', async () => {
     expect((await project.run('clock.cjs', 'order')).result).toEqual(['open', 'aborted', 'open', null]);
@@ -417,7 +420,7 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'blocked')).result).toEqual(['timed-out', 'timed-out', 3]);
   });
 
-  it('fires the timers of other processes while the one that a jump has woken computes', async () => {
+  it('fires the timers of other processes while a process that a jump has woken is computing', async () => {
     expect((await project.run('clock.cjs', 'busyAfterJump')).result).toEqual([true]);
   });
 
@@ -429,7 +432,7 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'moduleHooks')).result).toEqual([0, 0]);
   });
 
-  it('does not jump while a service outside owes a reply, and the summary names it', async () => {
+  it('does not jump while a reply from a service outside the run is pending, and the summary names the service', async () => {
     const service = createServer((_, response) => void setTimeout(() => response.end(), 1000));
     await once(service.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => void service.close());
@@ -463,7 +466,7 @@ describe('the common clock', LONG, () => {
     expect(stderr).toContain('s  job.cjs: computing');
   });
 
-  it('does not name the runner of node --test after its first file', async () => {
+  it('does not report the process of node --test as holding the clock after its first file', async () => {
     const files = {
       'a.cjs': '',
       'reporter.cjs': `module.exports = async function* (events) {
@@ -526,7 +529,7 @@ describe('advance() after maxHold', LONG, () => {
     expect(await beside(await slowService(), 'advanceBesideService')).toEqual(['reply']);
   });
 
-  it('follows an explicit outsidePeers', async () => {
+  it('follows an explicit option outsidePeers', async () => {
     expect(await beside(await slowService(), 'advanceInRealTime', { outsidePeers: 'databases' })).toEqual([
       true,
     ]);
@@ -606,7 +609,7 @@ describe('a test runner', LONG, () => {
     expect([code, stdout]).toEqual([0, expect.stringContaining('1 passing')]);
   });
 
-  it("has the clock in Jest's sandbox and beside its fake timers, and the variables of that sandbox", async () => {
+  it("has the shared clock in Jest's sandbox and beside its fake timers, and redirects the sandbox's variables", async () => {
     const files = {
       'a.test.js': `process.env.CACHE_URL = 'redis://:secret@jest.invalid:7124';
         it('expires', async () => { const start = Date.now(); ${expires} expect(new Date() - start).toBeGreaterThan(3_600_000); }, 7_200_000);
@@ -711,7 +714,7 @@ describe('the launcher', LONG, () => {
     expect(await running.outcome).toMatchObject({ code: 143, stdout: 'PONG\nOK\n' });
   });
 
-  it('adds no active resource to a process, and does not name it after an argument', async () => {
+  it("adds no active resource to a process, and does not use an argument of node -e as the process's name", async () => {
     const code = `console.log(process.getActiveResourcesInfo());
       net.connect(6379, function () { this.destroy(); });
       import('redis-test-cluster').then((all) => all.startServer()).then((server) => server.stop());`;

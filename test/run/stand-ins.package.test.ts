@@ -114,7 +114,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     expect(stderr).toMatch(new RegExp(`localhost:${port} is unreachable.*\\nCould not connect to Redis`));
   });
 
-  it('keeps a redirected address from the moment at which a script file is going to start it', async () => {
+  it('takes over a redirected address from the moment at which a script file is about to start it', async () => {
     const port = await closedPort();
     const { result } = await runSpawned('scriptFile', {
       env: { ...env, REDIRECTED: port },
@@ -181,7 +181,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     });
   });
 
-  it('holds the timers of the process that waits for its start', async () => {
+  it('pauses the timers of the process that waits for its start', async () => {
     expect((await runSpawned('timers', { env })).result).toEqual(['held', 'held']);
   });
 
@@ -194,7 +194,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     [program('fuser'), 'fuser -k PORT/tcp', 'fuser -sk -TERM -n tcp PORT'],
   ] as const)
     it.runIf(process.platform === 'linux')(
-      `holds its port according to ${tool.name}`,
+      `is listed as listening on its port by ${tool.name}`,
       needs(tool),
       async () => {
         const folder = project.path(`only-${tool.name}`);
@@ -225,7 +225,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     expect((await runSpawned('silentEnd', { env })).result).toEqual({ code: 0 });
   });
 
-  it('is no engine, and is missing with --no-stand-ins', async () => {
+  it('cannot serve as the option engine, and is missing with --no-stand-ins', async () => {
     const outcomes = await Promise.all(
       [[], ['--no-stand-ins']].map((flags) => runSpawned('engine', { env, flags })),
     );

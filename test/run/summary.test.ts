@@ -5,7 +5,7 @@ it.each([
   ['docker', 'run --compose'],
   ['docker-compose', 'run --compose'],
   ['ruby', 'REDIS_URL'],
-])('says once that %s is not covered, and names %s', (name, remedy) => {
+])('the summary says once that run does not cover the program %s, and suggests %s', (name, remedy) => {
   const printed: string[] = [];
   const summary = new Summary((text) => printed.push(text));
   summary.onEntry({ kind: 'uncovered', name });
@@ -21,17 +21,20 @@ it.each([
   [{ cluster: {}, servers: [], addresses: ['*:7000'] }, '7000'],
   [{ cluster: {} }, undefined],
   [{ addresses: ['*:7000'] }, undefined],
-])('suggests the option port only for a seed that is not announced: %j', (options, port) => {
-  const printed: string[] = [];
-  new Summary((text) => printed.push(text)).noteUnannouncedSeed(options);
-  expect(/"port": (\d+)/.exec(printed.join())?.[1]).toBe(port);
-});
+])(
+  'the summary suggests the option port only for a seed address that the cluster does not announce: %j',
+  (options, port) => {
+    const printed: string[] = [];
+    new Summary((text) => printed.push(text)).noteUnannouncedSeed(options);
+    expect(/"port": (\d+)/.exec(printed.join())?.[1]).toBe(port);
+  },
+);
 
 it.each([
   ['redis-server', 'a PATH that lacks the real program'],
   ['valkey-sentinel', 'a PATH that lacks the real program'],
   ['ruby', 'Start it outside the command'],
-])('names the remedy for the time that %s has run', (what, remedy) => {
+])('the summary says how to avoid the real time during which %s has run', (what, remedy) => {
   const printed: string[] = [];
   const summary = new Summary((text) => printed.push(text));
   summary.addRealTime({ kind: 'child', what }, 5000);
@@ -43,11 +46,14 @@ it.each([
   { hasFailed: false, isVerbose: false, lines: 1 },
   { hasFailed: false, isVerbose: true, lines: 2 },
   { hasFailed: true, isVerbose: false, lines: 2 },
-])('lists where the time went only after a failure or on request: %j', ({ hasFailed, isVerbose, lines }) => {
-  const printed: string[] = [];
-  const summary = new Summary((text) => printed.push(text));
-  summary.onEntry({ kind: 'joined' });
-  summary.addRealTime({ kind: 'computing', what: '' }, 5000);
-  summary.print(5000, hasFailed, isVerbose);
-  expect(printed.join('').trim().split('\n')).toHaveLength(lines);
-});
+])(
+  'the summary lists where the time went only after a failure or on request: %j',
+  ({ hasFailed, isVerbose, lines }) => {
+    const printed: string[] = [];
+    const summary = new Summary((text) => printed.push(text));
+    summary.onEntry({ kind: 'joined' });
+    summary.addRealTime({ kind: 'computing', what: '' }, 5000);
+    summary.print(5000, hasFailed, isVerbose);
+    expect(printed.join('').trim().split('\n')).toHaveLength(lines);
+  },
+);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { captureCallSites, detached, stackOf } from '../../src/runtime/call-sites.js';
 
-it("the runner's source maps can print the copy of an async frame", async () => {
+it("a copy of an async stack frame prints like the original under the runner's source maps", async () => {
   const capture = () => captureCallSites(capture, 10);
   const start = async () => {
     await Promise.resolve();

@@ -4,11 +4,14 @@ const assert = require('node:assert/strict');
 const { builtinModules } = require('node:module');
 const catalogue = require('./catalogue.json');
 
-/** They warn when they are loaded, change the process, or hold the state of the program. */
+/**
+ * These modules are skipped, because they warn when they are loaded, change the process, or hold the state of the
+ * program.
+ */
 const SKIPPED =
   /^(_\w+|sys|punycode|wasi|repl|domain|trace_events|inspector.*|node:.*|std(in|out|err)|mainModule|cache|env|global(This)?|globalAgent|localStorage|sessionStorage|navigator|caller|arguments)$/;
 const DEPTH = 3;
-/** Jest replaces it for its source maps. */
+/** Jest replaces Error.prepareStackTrace for its source maps. */
 const OF_RUNNER = 'prepareStackTrace';
 
 process.noDeprecation = true;

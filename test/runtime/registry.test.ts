@@ -10,8 +10,8 @@ const marking = (owner: object, mark: unknown) =>
   addHandler(owner, 'run', (next, self, args) => `${mark}${next.apply(self, args)}`);
 const orders = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
 
-describe('the registry', () => {
-  it('has one wrapper for all handlers, which leave in any order', () => {
+describe('the registry of replaced functions', () => {
+  it('has one wrapper for all handlers of a function, which can be removed in any order', () => {
     fc.assert(
       fc.property(orders, fc.boolean(), (order, isInherited) => {
         const owner: { run(): string } = isInherited ? Object.create({ run: plain }) : { run: plain };
@@ -71,6 +71,6 @@ describe('the registry', () => {
   });
 });
 
-it('has the page of the manual that the catalogue gives (npm run catalogue:generate)', () => {
+it("the manual's list of replaced Node.js functions is up to date (npm run catalogue:generate)", () => {
   expect(readFileSync(join(import.meta.dirname, '../..', PAGE), 'utf8')).toBe(cataloguePage());
 });

@@ -5,21 +5,24 @@ import { withRealFiles } from '../../src/runtime/real-files.js';
 import { unstubbedFs } from '../../src/runtime/unstubbed-fs.js';
 import { readInterpreter } from '../../src/server/io/lua-interpreter.js';
 
-it.each(['openSync', 'readSync', 'closeSync'] as const)('reads its own files past a stub of %s', (name) => {
-  const stub = vi.spyOn(fs, name).mockReturnValue(0);
-  onTestFinished(() => stub.mockRestore());
-  expect(readInterpreter().length).toBeGreaterThan(0);
-  expect(fs[name]).toBe(stub);
-  expect(stub).not.toHaveBeenCalled();
-});
+it.each(['openSync', 'readSync', 'closeSync'] as const)(
+  'the package reads its own files despite a stub of %s',
+  (name) => {
+    const stub = vi.spyOn(fs, name).mockReturnValue(0);
+    onTestFinished(() => stub.mockRestore());
+    expect(readInterpreter().length).toBeGreaterThan(0);
+    expect(fs[name]).toBe(stub);
+    expect(stub).not.toHaveBeenCalled();
+  },
+);
 
-it('finds a program past a stub of existsSync', () => {
+it('the package finds a program despite a stub of existsSync', () => {
   const stub = vi.spyOn(fs, 'existsSync').mockReturnValue(false);
   onTestFinished(() => stub.mockRestore());
   expect(withRealFiles(() => fs.existsSync(process.execPath))).toBe(true);
 });
 
-it('sets the file system of mock-fs aside, and puts it back after an error too', () => {
+it('the package bypasses the file system of mock-fs, and restores it even after an error', () => {
   const mock = {};
   const files = Object.assign(binding('fs') as object, { _mockedBinding: mock });
   onTestFinished(() => void Reflect.deleteProperty(files, '_mockedBinding'));
@@ -28,7 +31,7 @@ it('sets the file system of mock-fs aside, and puts it back after an error too',
   expect(files._mockedBinding).toBe(mock);
 });
 
-it('loads code past mock-fs, which it notices by a file that is missing', () => {
+it('the package loads its code under mock-fs, which it detects by a missing file', () => {
   const files = Object.assign(binding('fs') as object, { _mockedBinding: {} });
   onTestFinished(() => void Reflect.deleteProperty(files, '_mockedBinding'));
   const mocked = { ...fs, existsSync: () => files._mockedBinding === undefined };

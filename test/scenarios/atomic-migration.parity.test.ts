@@ -19,7 +19,7 @@ function jobOf(reply: Reply): Record<string, Reply> {
   );
 }
 
-describeParity('atomic slot migration with a real neighbour', () => {
+describeParity('atomic slot migration between a built-in node and a real server', () => {
   const valkey = server('valkey-server-9.1');
 
   describe('of Valkey 9', needs(valkey), () => {

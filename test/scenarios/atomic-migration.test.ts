@@ -37,7 +37,7 @@ function field(reply: CommandReply, name: string): unknown {
   return fields[fields.indexOf(name) + 1];
 }
 
-/** The newest migration that a node tells of. */
+/** Returns the newest migration that a node reports. */
 async function jobOf(node: TestNode): Promise<CommandReply> {
   const words = node.version === '8.6' ? ['MIGRATION', 'STATUS', 'ALL'] : ['GETSLOTMIGRATIONS'];
   const [job] = (await node.command('CLUSTER', ...words)) as readonly CommandReply[];
@@ -93,7 +93,7 @@ describe.each([
     expect(await target.command('MGET', first, second)).toEqual(['changed', null]);
   });
 
-  it('keeps a key whose time to live was renewed on the way', async () => {
+  it('keeps a key whose TTL was renewed during the migration', async () => {
     const { cluster, source, target, keys } = await start(version);
     const [renewed, expired] = keys as [string, string];
     for (const key of [renewed, expired]) await source.command('EXPIRE', key, 2);
@@ -192,7 +192,7 @@ describe.each([
   });
 });
 
-describe('the keys that a target of Valkey has got so far (cluster_migrateslots.c)', () => {
+describe('the keys that a Valkey target has imported so far (cluster_migrateslots.c)', () => {
   async function halfWay() {
     const shards = await start('valkey-9.1');
     const { cluster, target } = shards;
@@ -242,7 +242,7 @@ describe('the keys that a target of Valkey has got so far (cluster_migrateslots.
     expect(await Promise.all([source, target, replica].map(countAt))).toEqual([5, 0, 0]);
   });
 
-  it('stop arriving when it stops reading and the replica output limit is reached', async () => {
+  it('stop arriving when the target stops reading and the replica output limit is reached', async () => {
     const { source, target, keys } = await halfWay();
     await source.command('CONFIG', 'SET', 'client-output-buffer-limit', 'replica 2mb 0 0');
     await target.pause();
@@ -250,7 +250,7 @@ describe('the keys that a target of Valkey has got so far (cluster_migrateslots.
     expect(field(await jobOf(source), 'message')).toMatch(/^Connection lost to target/);
   });
 
-  it('may take longer to come than repl-timeout', async () => {
+  it('may take longer than repl-timeout to arrive', async () => {
     const { cluster, source, target } = await start('valkey-9.1');
     await target.command('CONFIG', 'SET', 'repl-timeout', 2);
     await source.command('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
@@ -259,11 +259,11 @@ describe('the keys that a target of Valkey has got so far (cluster_migrateslots.
   });
 });
 
-describe('tasks of Redis, with the replies of a real 8.6.3', () => {
+describe('CLUSTER MIGRATION tasks, with the replies of a real Redis 8.6.3', () => {
   const importAt = (node: TestNode, slot: number) =>
     node.command('CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
 
-  /** Its snapshot takes five seconds. */
+  /** Starts an import whose snapshot takes five seconds. */
   async function slowImport(): Promise<Shards> {
     const shards = await start('8.6');
     await shards.source.command('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
@@ -272,7 +272,7 @@ describe('tasks of Redis, with the replies of a real 8.6.3', () => {
     return shards;
   }
 
-  it('run one at a time on a node: another target tries until it is its turn', async () => {
+  it('run one at a time on a node, so a second target retries until the source is free', async () => {
     const { cluster, source, target } = await slowImport();
     const [, , third] = masters(cluster);
     expect(await refusal(importAt(target, SLOT))).toContain(
@@ -289,7 +289,7 @@ describe('tasks of Redis, with the replies of a real 8.6.3', () => {
     expect(cluster.nodeForSlot(7)).toBe(third);
   });
 
-  it('do not begin beside an open slot', async () => {
+  it('do not start while a slot is migrating or importing', async () => {
     const { source, target } = await start('8.6');
     await target.command('CLUSTER', 'SETSLOT', 7, 'IMPORTING', source.id);
     expect(await refusal(importAt(target, SLOT))).toContain('all slot states must be STABLE');
@@ -309,7 +309,7 @@ describe('tasks of Redis, with the replies of a real 8.6.3', () => {
     );
   });
 
-  it('go on with the successor of their source', async () => {
+  it('continue from the new master after the source fails over', async () => {
     const { cluster, source, target } = await slowImport();
     await replicaOf(source).command('CLUSTER', 'FAILOVER', 'TAKEOVER');
     await cluster.advance('5s');
@@ -318,7 +318,7 @@ describe('tasks of Redis, with the replies of a real 8.6.3', () => {
   });
 });
 
-it('is refused on releases without atomic migration', async () => {
+it('atomic migration is refused on releases that lack it', async () => {
   const cluster = await startScenario();
   const [, target] = masters(cluster);
   await expect(cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target })).rejects.toThrow(
@@ -327,7 +327,7 @@ it('is refused on releases without atomic migration', async () => {
 });
 
 describe('a paused atomic migration whose leading node restarts', () => {
-  it('has failed, and says why', async () => {
+  it('is reported as failed, with the reason', async () => {
     const { cluster, source, target } = await start('valkey-9.0');
     const move = await cluster.migrateSlot({
       how: 'atomic',

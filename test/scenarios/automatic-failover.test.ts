@@ -22,7 +22,7 @@ function running(cluster: Cluster): TestNode[] {
   return cluster.nodes.filter(({ isRunning }) => isRunning);
 }
 
-/** Fast-forwards until every running node holds the node for failing. */
+/** Fast-forwards until every running node has flagged the victim as FAIL. */
 async function untilFailing(cluster: Cluster, victim: TestNode): Promise<void> {
   await cluster.waitFor(() => running(cluster).every((node) => viewOf(node, victim).isFailing), {
     what: `FAIL of ${victim.name}`,
@@ -121,7 +121,7 @@ describe('a master dies ("Replica election and promotion")', () => {
     await expect(stopRecording()).toMatchFileSnapshot('golden/automatic-failover.txt');
   });
 
-  it('together with another one, and both are replaced', async () => {
+  it('two masters that die together are both replaced', async () => {
     const cluster = await startScenario({ masters: 5 });
     const [a, b] = masters(cluster);
     const [replicaOfA, replicaOfB] = [replicaOf(a), replicaOf(b)];
@@ -137,7 +137,7 @@ describe('a master dies ("Replica election and promotion")', () => {
 });
 
 describe('several replicas of a dead master ("Replica rank")', () => {
-  it('the one with more of the data asks first and wins, the other follows it', async () => {
+  it('the replica with more data asks for votes first and wins, and the other replica follows it', async () => {
     const cluster = await startScenario({ replicas: 2 });
     const [victim] = masters(cluster);
     const [behind, ahead] = victim.replicas as [TestNode, TestNode];
@@ -160,13 +160,13 @@ describe('several replicas of a dead master ("Replica rank")', () => {
     expect(second?.event.delayMs).toBeGreaterThanOrEqual(1500);
     expect(second?.event.delayMs).toBeLessThan(2000);
     expect(eventsOf(cluster, 'election-started', { by: behind })).toEqual([]);
-    // What it missed it gets from its former sibling, which kept that part of the stream.
+    // It gets the missed writes from the backlog of the promoted replica.
     expect(eventsOf(cluster, 'partial-resync', { by: behind, since: first!.atMs })).toHaveLength(1);
     await behind.command('READONLY');
     for (const key of keys) expect(await behind.command('GET', key)).toBe('late');
   });
 
-  it('exactly one of two equal ones wins', async () => {
+  it('exactly one of two replicas with equal offsets wins', async () => {
     const cluster = await startScenario({ replicas: 2, seed: 3 });
     const [victim] = masters(cluster);
     const replicas = victim.replicas;
@@ -180,7 +180,7 @@ describe('several replicas of a dead master ("Replica rank")', () => {
 });
 
 describe('no failover happens ("Replica election and promotion")', () => {
-  // The replica has not heard of its master for 30 s when that dies.
+  // When its master dies, the replica has not heard from it for 30 s.
   it.each([
     { factor: 1, wins: false },
     { factor: 10, wins: true },

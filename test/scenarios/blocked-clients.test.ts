@@ -23,7 +23,7 @@ describe('clients blocked on keys', () => {
     expect(endedAt - startedAt).toBe(2500);
   });
 
-  it('get nothing from a key that expires while the node sleeps in the transaction that made it', async () => {
+  it('get no element from a list that expires during DEBUG SLEEP in the transaction that created it', async () => {
     const cluster = await startScenario({ config: { 'enable-debug-command': 'yes' } });
     const [node] = masters(cluster);
     const key = keyForNode(node);
@@ -76,7 +76,7 @@ describe('clients blocked on keys', () => {
     expect(await told).toMatch(/^CLUSTERDOWN/);
   });
 
-  it('are served with what a push brings, and the replicas see the pop', async () => {
+  it('get the pushed element, and the pop is replicated', async () => {
     const cluster = await startScenario();
     const [node] = masters(cluster);
     const key = keyForNode(node);
@@ -90,7 +90,7 @@ describe('clients blocked on keys', () => {
     expect(copy).toMatchObject({ type: 'list', size: 1 });
   });
 
-  it('replicate as the commands that do not block', async () => {
+  it('have their commands replicated in the non-blocking form', async () => {
     const cluster = await startScenario();
     const [node] = masters(cluster);
     const key = keyForNode(node);

@@ -54,7 +54,7 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
     },
   );
 
-  it('suspects a paused master, and takes it back', async () => {
+  it('flags a paused master as FAIL, and accepts it again when it resumes', async () => {
     const cluster = await startScenario({ bus, masters: 3, replicas: 0 });
     const [frozen, b, c] = masters(cluster);
     frozen.pause();
@@ -87,7 +87,7 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
     expect(await minority.command('DBSIZE')).toBe(1);
   });
 
-  it('comes back as it was when all its nodes were down', async () => {
+  it('recovers its previous state after all its nodes were down', async () => {
     const cluster = await startScenario({ bus });
     const roles = cluster.nodes.map(({ role }) => role);
     for (const node of cluster.nodes) await node.kill();
@@ -129,7 +129,7 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
     await cluster.waitFor('ok');
   });
 
-  it('gives a manual failover up after 5 s when the master does not hear of it', async () => {
+  it('aborts a manual failover after 5 s if the request does not reach the master', async () => {
     const cluster = await startScenario({ bus });
     const [old] = masters(cluster);
     const replica = replicaOf(old);

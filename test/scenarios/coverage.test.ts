@@ -43,7 +43,7 @@ describe('an unassigned slot ("Availability")', () => {
     expect(await b.command('SET', keyForNode(b), 'value')).toBe('OK');
   });
 
-  it('is not seen as such by others while its owner alone has dropped it', async () => {
+  it('still counts as assigned on other nodes if only its owner ran CLUSTER DELSLOTS', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     await a.command('CLUSTER', 'DELSLOTS', SLOT);
@@ -52,7 +52,7 @@ describe('an unassigned slot ("Availability")', () => {
     expect(await clusterStateOf(b)).toBe('ok');
     expect(stateOf(b).slots.ownerOf(SLOT)?.id).toBe(a.id);
     expect(await refusal(b.command('GET', keyForSlot(SLOT)))).toBe(`MOVED ${SLOT} ${a.name}`);
-    // Whoever adds it owns it, although nobody gave it a new epoch.
+    // A node that adds the slot owns it, even without a new config epoch.
     expect(await refusal(b.command('CLUSTER', 'ADDSLOTS', SLOT))).toBe(`ERR Slot ${SLOT} is already busy`);
     await b.command('CLUSTER', 'DELSLOTS', SLOT);
     await b.command('CLUSTER', 'ADDSLOTS', SLOT);
@@ -60,7 +60,7 @@ describe('an unassigned slot ("Availability")', () => {
     expect(stateOf(a).slots.ownerOf(SLOT)?.id).toBe(b.id);
   });
 
-  it('lets reads through, and only these, with cluster-allow-reads-when-down', async () => {
+  it('blocks writes but not reads with cluster-allow-reads-when-down', async () => {
     const cluster = await startScenario({ config: { 'cluster-allow-reads-when-down': true } });
     const [a] = masters(cluster);
     const key = keyForNode(a);
@@ -93,7 +93,7 @@ describe('a dead master without a replica ("Availability")', () => {
     await cluster.waitFor('ok');
   });
 
-  it('leaves the others at work, with cluster-require-full-coverage no', async () => {
+  it('leaves the other masters serving with cluster-require-full-coverage no', async () => {
     const cluster = await startScenario({
       masters: 3,
       replicas: 0,
@@ -115,7 +115,7 @@ describe('a dead master without a replica ("Availability")', () => {
 });
 
 describe('CLUSTER FLUSHSLOTS', () => {
-  it('makes a master without keys give up its slots, and others take them under no new epoch', async () => {
+  it('releases the slots of a master without keys, and other masters can take them without a new epoch', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     await a.command('SET', keyForNode(a), 'value');

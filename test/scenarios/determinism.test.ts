@@ -10,14 +10,16 @@ import {
 import { SLOW } from '../support/slow.js';
 import { atOwner, masters, nodesOf, replicaOf, START_TIME, startScenario } from './scenario.js';
 
-/** Everything that can be told of a run: events, log lines and what the nodes say in the end. Ports are those of the first node, second node... */
+/**
+ * Everything observable in a run: events, log lines and the nodes' final replies. Ports are replaced by node positions.
+ */
 interface Record {
   readonly events: string;
   readonly log: string;
   readonly nodes: string;
 }
 
-/** How virtual time is moved by so many ms. */
+/** One way to advance the clock. */
 type Advance = (cluster: Cluster, ms: number) => Promise<void>;
 
 const inOneGo: Advance = (cluster, ms) => cluster.advance(ms);
@@ -52,7 +54,7 @@ async function disturb(cluster: Cluster, advance: Advance): Promise<void> {
 async function run(options: ClusterOptions, advance: Advance = inOneGo): Promise<Record> {
   const lines: string[] = [];
   const cluster = await startScenario({
-    // Of a bus over sockets the operating system says what arrives first.
+    // With a bus over sockets, the operating system would decide the order of arrival.
     bus: 'memory',
     nodeTimeout: '3s',
     onLog: ({ atMs, node, level, text }) => lines.push(`${atMs} ${node} ${level} ${text}`),
@@ -102,14 +104,14 @@ describe('a run with a seed', () => {
     expect(second.nodes).toBe(first.nodes);
   });
 
-  it('does not depend on the steps in which time is moved', SLOW, async () => {
+  it('does not depend on the step size in which the clock is advanced', SLOW, async () => {
     const first = await run({ seed: 7 });
     const second = await run({ seed: 7 }, inSmallSteps);
     expect(second.events).toBe(first.events);
     expect(second.log).toBe(first.log);
   });
 
-  it('is another one with another seed', SLOW, async () => {
+  it('differs with another seed', SLOW, async () => {
     const first = await run({ seed: 7 });
     const second = await run({ seed: 8 });
     expect(second.events).not.toBe(first.events);

@@ -28,7 +28,7 @@ async function meetAll(cluster: Cluster): Promise<void> {
 }
 
 describe('masters with the same config epoch ("Configuration epoch conflicts resolution algorithm")', () => {
-  it('get different ones within a few heartbeats after they met, the greatest id keeping its own', async () => {
+  it('get distinct epochs within a few heartbeats of meeting, and the node with the greatest id keeps its epoch', async () => {
     const cluster = await startScenario({ masters: 5, replicas: 0, formed: false });
     for (const node of cluster.nodes) await node.command('CLUSTER', 'SET-CONFIG-EPOCH', 4);
     const greatest = cluster.nodes.toSorted((one, other) => (one.id < other.id ? 1 : -1))[0]!;
@@ -47,7 +47,7 @@ describe('masters with the same config epoch ("Configuration epoch conflicts res
     }
   });
 
-  it('resolve the epoch 0 that all nodes start with', async () => {
+  it('get distinct epochs in a new cluster, where all start with epoch 0', async () => {
     const cluster = await startScenario({ masters: 4, replicas: 0, formed: false });
     expect(configEpochs(cluster)).toEqual([0, 0, 0, 0]);
     await meetAll(cluster);
@@ -99,7 +99,7 @@ describe('CLUSTER BUMPEPOCH ("Configuration epoch")', () => {
     expect(stateOf(a).currentEpoch).toBe(7);
   });
 
-  it('ends in two epochs when two nodes run it at the same time', async () => {
+  it('results in distinct epochs when two nodes run it at the same time', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const cut = cluster.partition([a]);

@@ -15,7 +15,7 @@ import {
   viewOf,
 } from './scenario.js';
 
-/** A ping leaves half a node timeout after the last news at the latest; gossip tells of that news in whole seconds. */
+/** A ping is sent at most half a node timeout after the last pong, and gossip reports that time in whole seconds. */
 function latestPfailMs(nodeTimeoutMs: number): number {
   return 1.5 * nodeTimeoutMs + 3 * CRON_MS;
 }
@@ -27,7 +27,7 @@ function latestFailMs(nodeTimeoutMs: number): number {
 
 describe('a dead master ("Failure detection")', () => {
   it.each([500, 2000, NODE_TIMEOUT_MS, 60_000])(
-    'is suspected after a node timeout of %i ms, and failing soon after',
+    'is flagged PFAIL after a node timeout of %i ms, and FAIL soon after',
     async (nodeTimeout) => {
       const cluster = await startScenario({ nodeTimeout });
       const [victim] = masters(cluster);
@@ -65,7 +65,7 @@ describe('a dead master ("Failure detection")', () => {
     for (const { atMs } of told) expect(atMs).toBe(first?.atMs);
   });
 
-  it('is never failing while only a minority can see that it is gone', async () => {
+  it('is never flagged FAIL while only a minority of masters suspects it', async () => {
     const cluster = await startScenario({ masters: 3, replicas: 0 });
     const [a, b, c] = masters(cluster);
     await a.kill();
@@ -91,7 +91,7 @@ describe('a dead master ("Failure detection")', () => {
 });
 
 describe('the flags of a node that comes back ("Failure detection")', () => {
-  it('PFAIL goes with the first pong', async () => {
+  it('PFAIL is cleared by the first pong', async () => {
     const cluster = await startScenario({ masters: 3, replicas: 0 });
     const [a, b, c] = masters(cluster);
     await a.kill();
@@ -104,7 +104,7 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
     expect(cluster.now() - restartedAtMs).toBeLessThanOrEqual(3 * CRON_MS);
   });
 
-  it('FAIL of a replica goes with the first pong', async () => {
+  it('FAIL of a replica is cleared by the first pong', async () => {
     const cluster = await startScenario();
     const [master] = masters(cluster);
     const replica = replicaOf(master);
@@ -121,7 +121,7 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
     await cluster.waitFor('ok');
   });
 
-  it('FAIL of a master without slots goes with the first pong', async () => {
+  it('FAIL of a master without slots is cleared by the first pong', async () => {
     const cluster = await startScenario();
     const [a, b, c] = masters(cluster);
     const empty = replicaOf(a);
@@ -150,13 +150,13 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
       expect(await clusterStateOf(node)).toBe('fail');
     }
     await cluster.waitFor(() => [b, c].every((node) => !viewOf(node, a).isFailing));
-    // The pong that ends it is an answer to a ping, and there is one each half node timeout.
+    // The flag is cleared by a pong, and a ping is sent every half node timeout.
     expect(cluster.now() - failedAtMs).toBeGreaterThan(2 * NODE_TIMEOUT_MS);
     expect(cluster.now() - failedAtMs).toBeLessThanOrEqual(2.5 * NODE_TIMEOUT_MS + 3 * CRON_MS);
     await cluster.waitFor('ok');
   });
 
-  it('FAIL of a master with slots goes with the first pong when two node timeouts are over', async () => {
+  it('FAIL of a master with slots is cleared by the first pong after two node timeouts', async () => {
     const cluster = await startScenario({ masters: 3, replicas: 0 });
     const [a, b, c] = masters(cluster);
     await a.kill();
@@ -170,7 +170,7 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
 });
 
 describe('a paused process ("Failure detection")', () => {
-  it('is detected as a dead one is, although its connections are open', async () => {
+  it('is detected like a dead node, although its connections stay open', async () => {
     const cluster = await startScenario({ masters: 3, replicas: 0 });
     const [frozen, ...others] = masters(cluster);
     const pausedAtMs = cluster.now();

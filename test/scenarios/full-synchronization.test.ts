@@ -1,4 +1,4 @@
-// A full synchronization that takes its time: a child that saves slowly, a replica that loads slowly.
+// A slow full synchronization: the master's forked child saves slowly, or the replica loads slowly.
 // https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keysForNode, type TestNode } from '../../src/index.js';
@@ -32,7 +32,7 @@ async function comeBackEmpty({ replica }: Pair): Promise<void> {
   await replica.restart();
 }
 
-/** The master forgets what it sent, so that its replica needs a snapshot; that has nearly the same data. */
+/** The master loses its backlog, so that its replica needs a full sync although it has nearly the same data. */
 async function loseBacklog({ cluster, master, keys }: Pair): Promise<void> {
   await master.command('CONFIG', 'SET', 'repl-backlog-size', 16_384);
   await master.command('MULTI');
@@ -74,7 +74,7 @@ describe('a replica that loads slowly (key-load-delay)', () => {
     expect(await isUp(pair)).toBe(true);
   });
 
-  it('has the snapshot, though its master dies meanwhile', async () => {
+  it('finishes loading the snapshot even if its master dies meanwhile', async () => {
     const pair = await startPair({ 'key-load-delay': DELAY_US });
     const { cluster, master, replica, keys } = pair;
     await comeBackEmpty(pair);
@@ -87,12 +87,12 @@ describe('a replica that loads slowly (key-load-delay)', () => {
   });
 });
 
-describe('a master whose child saves slowly (rdb-key-save-delay)', () => {
+describe('a master with a slow background save (rdb-key-save-delay)', () => {
   it.each([
     ['over the disk', 'no'],
     ['straight to the replica', 'yes'],
   ])(
-    'sends the snapshot %s when the child is done, and then what was written meanwhile',
+    'sends the snapshot %s when the save is done, and then the writes made meanwhile',
     async (_way, diskless) => {
       const pair = await startPair({ 'rdb-key-save-delay': DELAY_US, 'repl-diskless-sync': diskless });
       const { cluster, master, replica, keys } = pair;
@@ -113,7 +113,7 @@ describe('a master whose child saves slowly (rdb-key-save-delay)', () => {
     },
   );
 
-  it('gives the child up when no replica waits any more', async () => {
+  it('cancels the save when no replica is waiting any more', async () => {
     const pair = await startPair({ 'rdb-key-save-delay': DELAY_US });
     const { cluster, master, replica } = pair;
     await comeBackEmpty(pair);
@@ -123,7 +123,7 @@ describe('a master whose child saves slowly (rdb-key-save-delay)', () => {
     expect((await persistenceOf(master))['rdb_bgsave_in_progress']).toBe('0');
   });
 
-  it('lets a second replica share a snapshot that goes over the disk', async () => {
+  it('lets a second replica share a disk-based snapshot', async () => {
     const cluster = await startScenario({
       masters: 3,
       replicas: 2,
@@ -144,7 +144,7 @@ describe('a master whose child saves slowly (rdb-key-save-delay)', () => {
 describe('repl-diskless-load swapdb', () => {
   const config = { 'repl-diskless-load': 'swapdb', 'rdb-key-save-delay': DELAY_US };
 
-  it('serves the old data of the same history until the new ones are there', async () => {
+  it('serves the old data of the same replication id until the new data is loaded', async () => {
     const pair = await startPair(config);
     const { cluster, replica, keys } = pair;
     await loseBacklog(pair);

@@ -15,7 +15,7 @@ async function librariesOf(node: TestNode): Promise<string[]> {
 }
 
 describe('function libraries in a cluster', () => {
-  it('replicate, as does what functions write, but stay on their shard', async () => {
+  it('replicate together with the writes of functions, but only within their shard', async () => {
     const cluster = await startScenario({ masters: 3, replicas: 1 });
     const [first, second] = masters(cluster);
     const replica = replicaOf(first);
@@ -43,7 +43,7 @@ describe('function libraries in a cluster', () => {
     expect(await librariesOf(replica)).toEqual([]);
   });
 
-  it('come with a full synchronisation, and take the place of what was there', async () => {
+  it("arrive with a full synchronisation, and replace the replica's own libraries", async () => {
     const cluster = await startScenario({ masters: 3, replicas: 1 });
     const [first] = masters(cluster);
     const replica = replicaOf(first);
@@ -67,8 +67,8 @@ describe('function libraries in a cluster', () => {
 
   it.each([
     ['an append only file', { appendonly: 'yes' }],
-    ['one without a base in RDB format', { appendonly: 'yes', 'aof-use-rdb-preamble': 'no' }],
-  ])('come back from %s, as it was written and when it is rewritten', async (_what, config) => {
+    ['an append only file without an RDB preamble', { appendonly: 'yes', 'aof-use-rdb-preamble': 'no' }],
+  ])('are reloaded from %s, before and after a rewrite', async (_what, config) => {
     const cluster = await startScenario({ masters: 3, replicas: 0, config });
     const [node] = masters(cluster);
     await node.command('FUNCTION', 'LOAD', LIBRARY);

@@ -1,11 +1,11 @@
-/** A client without a socket that keeps all that it gets: what subscribers hear. */
+/** A subscriber without a socket, which records everything that it receives. */
 import RedisParser from 'redis-parser';
 import type { Cluster, CommandReply, TestNode } from '../../src/index.js';
 import type { ClientSession } from '../../src/server/node/clients/client-session.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 
 export class Listener {
-  /** What came since the last `take`; errors by their texts. */
+  /** Everything received since the last `take`. Errors are stored as their messages. */
   heard: CommandReply[] = [];
   isClosed = false;
   readonly #cluster: Cluster;
@@ -37,7 +37,7 @@ export class Listener {
     return this;
   }
 
-  /** What came so far, which is forgotten. */
+  /** Returns what was received so far, and clears it. */
   take(): CommandReply[] {
     const { heard } = this;
     this.heard = [];

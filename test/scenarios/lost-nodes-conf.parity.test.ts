@@ -1,5 +1,6 @@
-// A master whose nodes.conf is lost, beside a real redis-server: nobody takes its place, and its replica copies the newcomer.
-// Since Valkey 8.1 the others call a node failed whose address has another one now, and its replica takes over.
+// Compares a master that has lost its nodes.conf with a real redis-server. No failover happens, and its replica syncs
+// from the new node at that address. Since Valkey 8.1, the other nodes flag a node as FAIL when another node answers at
+// its address, and its replica takes over.
 import { expect, it, onTestFinished } from 'vitest';
 import {
   type Cluster,
@@ -57,7 +58,7 @@ async function storyOn(
 }
 
 describeParity('a master that comes back without its nodes.conf', () => {
-  it('leaves its slots to its replica, at once or when that is told to take them', {
+  it('is replaced by its replica, automatically or after a manual failover, as on real servers', {
     timeout: 60_000,
   }, async () => {
     const { version, seen } = await storyOn({ engine: findRedisServer() ?? '' });

@@ -33,7 +33,7 @@ function votersBeside(cluster: Cluster, master: TestNode): TestNode[] {
   return cluster.masters.filter((node) => node !== master);
 }
 
-/** The master has heard of it, which takes a moment where the bus goes over sockets. */
+/** Waits until the master has received the failover request, which takes a moment on a bus over sockets. */
 async function untilPaused(cluster: Cluster, master: TestNode): Promise<void> {
   const steps = () => eventsOf(cluster, 'manual-failover', { by: master }).map(({ event }) => event.step);
   await cluster.waitFor(() => steps().includes('paused'));
@@ -58,7 +58,7 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
     expect(eventsOf(cluster, 'fail')).toEqual([]);
   });
 
-  it('goes over the bus as the specification has it', async () => {
+  it('exchanges the bus messages that the specification describes', async () => {
     const cluster = await startScenario({ seed: 1 });
     const replica = replicaOf(masters(cluster)[0]);
     const stopRecording = recordBus(cluster);
@@ -86,7 +86,7 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
     expect(await old.command('DBSIZE')).toBe(keys.length);
   });
 
-  it('takes over at the very offset of its master, once it has everything up to it', async () => {
+  it("promotes the replica only when it has reached its master's exact offset", async () => {
     const cluster = await startScenario();
     const [old] = masters(cluster);
     const replica = replicaOf(old);
@@ -105,13 +105,13 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
     for (const key of keys) expect(await replica.command('GET', key)).toBe('late');
   });
 
-  it('holds back writes, not reads, until the new master is there, and then sends the writers to it', async () => {
+  it('pauses writes but not reads until the promotion, and then redirects the writers', async () => {
     const cluster = await startScenario();
     const [old] = masters(cluster);
     const replica = replicaOf(old);
     const key = keyForNode(old);
     await old.command('SET', key, 'before');
-    // The votes are under way for a while.
+    // The partition delays the votes.
     const cut = cluster.partition([replica], votersBeside(cluster, old));
     await replica.command('CLUSTER', 'FAILOVER');
     await untilPaused(cluster, old);
@@ -153,7 +153,7 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
 
 describe('CLUSTER FAILOVER at a node that has won an election a moment ago', () => {
   // Redis up to 7.2 keeps the votes of the last election for two node timeouts, and counts them again.
-  it('makes it a master by its old votes, whose claims are older than those of its master, and so only for a moment', async () => {
+  it('reuses the old votes, so the node becomes master with an outdated epoch and is demoted again', async () => {
     const cluster = await startScenario();
     const [a] = masters(cluster);
     const b = replicaOf(a);
@@ -183,8 +183,8 @@ describe('CLUSTER FAILOVER at a node that has won an election a moment ago', () 
   });
 });
 
-describe('a plain CLUSTER FAILOVER that cannot end ("Manual failover")', () => {
-  it('times out after 5 s when the master does not hear of it, and the master goes on', async () => {
+describe('a plain CLUSTER FAILOVER that cannot complete ("Manual failover")', () => {
+  it('times out after 5 s if the request does not reach the master, which stays master', async () => {
     const cluster = await startScenario();
     const [old] = masters(cluster);
     const replica = replicaOf(old);
@@ -201,7 +201,7 @@ describe('a plain CLUSTER FAILOVER that cannot end ("Manual failover")', () => {
     expect(replica.role).toBe('replica');
     expect(eventsOf(cluster, 'manual-failover', { by: old })).toEqual([]);
 
-    // What was said on the cut link arrives late, and finds nobody waiting for it.
+    // The request that the partition held back arrives late, after the replica has stopped waiting.
     cut.heal();
     await cluster.advance('10s');
     expect(replica.role).toBe('replica');
@@ -246,7 +246,7 @@ describe('CLUSTER FAILOVER FORCE ("Manual failover")', () => {
     expect(await atOwner(cluster, 'GET', key)).toBe('kept');
   });
 
-  it('does not wait for what the master still has to send', async () => {
+  it('does not wait for writes that the master has not replicated yet', async () => {
     const cluster = await startScenario();
     const [old] = masters(cluster);
     const replica = replicaOf(old);
@@ -274,12 +274,12 @@ describe('CLUSTER FAILOVER FORCE ("Manual failover")', () => {
     await replica.command('CLUSTER', 'FAILOVER', 'FORCE');
     await cluster.waitFor(() => replica.role === 'master');
     expect(await replica.command('GET', keyOfB)).toBeNull();
-    // A key of a slot that it does not own: nobody sees it, and nobody removes it.
+    // The node keeps a key of a slot that it does not own. Clients cannot read the key, and nothing removes it.
     expect(await replica.command('DBSIZE')).toBe(1);
     expect(await refusal(replica.command('GET', keyOfA))).toMatch(/^MOVED /);
   });
 
-  it('needs the votes of a majority all the same', async () => {
+  it('still needs the votes of a majority', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const replica = replicaOf(a);
@@ -331,7 +331,7 @@ describe('CLUSTER FAILOVER TAKEOVER ("Manual failover")', () => {
 });
 
 describe('CLUSTER FAILOVER, when it is refused', () => {
-  it('is refused on a master, with a wrong option, and plain while the master fails', async () => {
+  it('is refused on a master, with an unknown option, and without FORCE while the master is down', async () => {
     const cluster = await startScenario();
     const [master] = masters(cluster);
     const replica = replicaOf(master);
@@ -345,7 +345,7 @@ describe('CLUSTER FAILOVER, when it is refused', () => {
     expect(await refusal(replica.command('CLUSTER', 'FAILOVER'))).toBe(
       'ERR Master is down or failed, please use CLUSTER FAILOVER FORCE',
     );
-    // What forbids it to act by itself does not forbid the operator to tell it.
+    // A setting that forbids automatic failover does not forbid a manual one.
     await replica.command('CLUSTER', 'FAILOVER', 'FORCE');
     await cluster.waitFor(() => replica.role === 'master');
   });

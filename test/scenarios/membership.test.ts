@@ -95,7 +95,7 @@ describe('fresh nodes ("Node handshake")', () => {
     expect(replica.role).toBe('master');
   });
 
-  it('know each other after the handshake of the two, and everybody by gossip', async () => {
+  it('learn of each other by a handshake, and of all other nodes by gossip', async () => {
     const cluster = await startScenario({ masters: 6, replicas: 0, formed: false });
     // A chain: each node meets only the next one.
     for (const [index, node] of cluster.nodes.slice(1).entries()) await meet(cluster.nodes[index]!, node);
@@ -165,7 +165,7 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     expect(await a.command('CLUSTER', 'FORGET', gone.id)).toBe('OK');
     await cluster.waitFor(() => others.every((node) => stateOf(node).nodes.get(gone.id) === undefined));
     for (const node of others) expect(await knownNodes(node)).toBe(5);
-    // It is not an error to say so again where it is known already.
+    // Repeating FORGET is no error on a node that has already blacklisted the id.
     for (const node of others) expect(await node.command('CLUSTER', 'FORGET', gone.id)).toBe('OK');
     await cluster.advance(5 * BLACKLIST_MS);
     for (const node of others) expect(await knownNodes(node)).toBe(5);
@@ -189,7 +189,7 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     for (const node of others) expect(await knownNodes(node)).toBe(5);
   });
 
-  it('does not end a node that lives: CLUSTER MEET brings it back, for good once the minute is over', async () => {
+  it('does not stop a running node: CLUSTER MEET adds it again, permanently once the 60 s ban is over', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const exile = replicaOf(b);
@@ -197,7 +197,7 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     for (const node of others) await node.command('CLUSTER', 'FORGET', exile.id);
     await cluster.advance('5s');
     for (const node of others) expect(stateOf(node).nodes.get(exile.id)).toBeUndefined();
-    // Nobody told the exile, and it goes on following its master.
+    // The forgotten node was not told, and keeps replicating from its master.
     expect(await knownNodes(exile)).toBe(6);
     expect(exile.role).toBe('replica');
 
@@ -259,7 +259,7 @@ describe('CLUSTER RESET ("Node reset")', () => {
     expect(await clusterStateOf(a)).toBe('ok');
   });
 
-  it('HARD gives a new id and epoch 0; the old id has no address any more', async () => {
+  it('HARD gives the node a new id and epoch 0, and other nodes flag the old id as noaddr', async () => {
     const cluster = await startScenario();
     const [a] = masters(cluster);
     const replica = replicaOf(a);
@@ -368,7 +368,7 @@ describe('a node that announces another name or port ("Heartbeat packet content"
     );
   });
 
-  it('is looked for at its new port, by its replica as well', async () => {
+  it('is contacted at its new port, also by its replica', async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const replica = replicaOf(a);

@@ -24,7 +24,7 @@ interface Member {
   readonly id: string;
   command(...argv: Argument[]): Promise<Reply>;
   crash(): Promise<void>;
-  /** It is there again, with what it has on disk. */
+  /** Brings the node back with the data on its disk. */
   recover(): Promise<void>;
 }
 
@@ -89,7 +89,7 @@ async function writeEverything(master: Member, slot: number): Promise<string[]> 
   return keys;
 }
 
-/** Every value with its type and the moment of its end, as one text. */
+/** Returns every value with its type and expiry time, as one string. */
 async function contentOf(member: Member, keys: readonly string[]): Promise<string> {
   await member.command('READONLY');
   const lines: string[] = [];

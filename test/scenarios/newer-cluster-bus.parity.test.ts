@@ -1,4 +1,5 @@
-// Where the state machines of the releases differ: a node that hand-driven peers talk to, beside a real server of its release.
+// Differences between the cluster state machines of the releases. Scripted peers talk to a built-in node and to a real
+// server of the same release.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -37,7 +38,7 @@ async function clientOf({ port }: Subject): Promise<RealConnection> {
 async function masterBeside(subject: Subject, digit: string, configEpoch: number, slots: SlotSet) {
   const peer = await HandDrivenPeer.listen(digit, subject.version);
   onTestFinished(() => peer.close());
-  // Who wants to replicate from it comes to itself, and no further.
+  // The peer announces the subject's own port, so an attempt to replicate from it only reaches the subject itself.
   peer.header = { ...peer.header, currentEpoch: configEpoch, configEpoch, slots, port: subject.port };
   const client = await clientOf(subject);
   await client.command('CLUSTER', 'MEET', HOST, subject.port, peer.busPort);
@@ -51,7 +52,10 @@ async function masterBeside(subject: Subject, digit: string, configEpoch: number
   return { id: peer.id, peer, line, send };
 }
 
-/** A master that has become the replica of another shard says something other than a heartbeat. @returns the epoch that its old slots have then. */
+/**
+ * A master that has become a replica in another shard sends a message other than a heartbeat.
+ * @returns the epoch that its old slots have afterwards.
+ */
 async function borrowedEpoch(subject: Subject): Promise<string | undefined> {
   const former = await masterBeside(subject, 'e', 5, slotsOf(0, 99));
   const other = await masterBeside(subject, 'f', 9, slotsOf(100, 199));
@@ -79,7 +83,9 @@ async function channelsAfterMove(subject: Subject): Promise<unknown> {
 }
 
 for (const server of everyServer()) {
-  describe(`beside ${server.name}`, needs(server), () => compareWith(server.path));
+  describe(`a built-in node compared with ${server.name} on the cluster bus`, needs(server), () =>
+    compareWith(server.path),
+  );
 }
 
 function compareWith(path: string): void {
@@ -101,12 +107,12 @@ function compareWith(path: string): void {
     return { seen: theirs as T, version };
   }
 
-  it("Redis takes the epoch in a replica's message for that of the master which it was", async () => {
+  it("Redis, unlike Valkey, applies the epoch in a demoted master's message to that node's old slots", async () => {
     const { seen, version } = await both(borrowedEpoch);
     expect(seen).toBe(inValkey(version) ? '5' : '9');
   });
 
-  it('newer replicas end the subscriptions of the shard that they leave', async () => {
+  it('in newer releases, a replica that changes its master ends its shard subscriptions', async () => {
     const { seen, version } = await both(channelsAfterMove);
     expect(seen).toEqual(['7.0', '7.2'].includes(version) ? [keyForSlot(7)] : []);
   });

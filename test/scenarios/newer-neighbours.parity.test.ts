@@ -36,7 +36,7 @@ async function expectReplicaOf(replica: Member, master: Member): Promise<void> {
   });
 }
 
-/** With a field that expires, which only these releases have. */
+/** The data includes a hash field with a TTL, which only these releases support. */
 async function write(master: Member, slot: number): Promise<string> {
   const key = keyForSlot(slot);
   await master.command('HSET', key, 'f', 'v', 'g', 'w');
@@ -98,7 +98,8 @@ describe.each<[name: string, version: RedisVersion]>([
     await expectThere(theirReplica, onOurs);
     await expectThere(ourReplica, onTheirs);
 
-    // By hand, both ways, one after the other, as a master votes once in an epoch; what was a master follows.
+    // Manual failovers in both directions run in turn, because a master votes once per epoch. Each old master becomes a
+    // replica.
     for (const [replica, master] of [
       [ourReplica, theirs],
       [theirReplica, ours],

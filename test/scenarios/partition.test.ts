@@ -47,7 +47,7 @@ async function writeUntilRefused(
 
 describe('a master that is cut off from the majority ("Write safety")', () => {
   it.each([1000, NODE_TIMEOUT_MS])(
-    'refuses writes one and a half node timeouts of %i ms later at the latest',
+    'refuses writes within one and a half node timeouts of %i ms',
     async (nodeTimeout) => {
       const cluster = await startScenario({ nodeTimeout });
       const [minority] = masters(cluster);
@@ -90,7 +90,7 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
     expect(agreeOnSlots(cluster.nodes)).toBe(true);
   });
 
-  it('answers reads, and only these, with cluster-allow-reads-when-down', async () => {
+  it('serves reads but not writes with cluster-allow-reads-when-down', async () => {
     const cluster = await startScenario({ config: { 'cluster-allow-reads-when-down': true } });
     const [minority] = masters(cluster);
     const key = keyForNode(minority);
@@ -143,7 +143,7 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
 });
 
 describe('failover during a partition ("Availability")', () => {
-  it('does not happen if the replica is with its master, and nothing is lost', SLOW, async () => {
+  it("does not happen if the replica is on its master's side, and no write is lost", SLOW, async () => {
     const cluster = await startScenario();
     const [master, b] = masters(cluster);
     const replica = replicaOf(master);
@@ -219,7 +219,7 @@ describe('partitions between single nodes', () => {
     await cluster.waitFor(() => !viewOf(a, b).isPossiblyFailing && !viewOf(b, a).isPossiblyFailing);
   });
 
-  it('keep blocking a link until the last one that covers it heals', async () => {
+  it('keep a link blocked until the last partition that covers it heals', async () => {
     const cluster = await startScenario();
     const [a] = masters(cluster);
     const whole = cluster.partition([a]);

@@ -41,7 +41,8 @@ describeParity('PUBLISH with a real redis-server in our cluster', () => {
       }
     });
 
-    // Valkey says nothing of itself in a message: a node takes none before it was pinged over that connection.
+    // Valkey's published messages do not identify their sender, so a node ignores them until that link has carried a
+    // ping.
     const early = [node, other].map((each) => new Listener(cluster, each).send('SUBSCRIBE', 'early'));
     for (const listener of early) listener.take();
     await eventually(async () => {

@@ -30,7 +30,7 @@ describe.each(['memory', 'tcp'] as const)('PUBLISH with the bus over %s', (bus) 
     }
   });
 
-  it('stays in the shard when it is SPUBLISH', async () => {
+  it("reaches only the channel's shard when it is sent as SPUBLISH", async () => {
     const cluster = await startScenario({ bus });
     const [node] = masters(cluster);
     const [channel] = keysForNode(node, 1) as [string];
@@ -43,7 +43,7 @@ describe.each(['memory', 'tcp'] as const)('PUBLISH with the bus over %s', (bus) 
 });
 
 describe('PUBLISH', () => {
-  it('reaches patterns elsewhere, and leaves shard channels of the same name alone', async () => {
+  it('reaches pattern subscribers on other nodes, but not shard channels of the same name', async () => {
     const cluster = await startScenario();
     const [node, other] = masters(cluster);
     const [channel] = keysForNode(node, 1) as [string];
@@ -57,7 +57,7 @@ describe('PUBLISH', () => {
     expect(shard.take()).toEqual([]);
   });
 
-  it('does not reach a node that is cut off, and does not come later', async () => {
+  it('does not reach a partitioned node, even after the partition heals', async () => {
     const cluster = await startScenario();
     const [first, second] = masters(cluster);
     const listeners = listenEverywhere(cluster, 'SUBSCRIBE', 'news');
@@ -90,7 +90,7 @@ describe('SPUBLISH', () => {
     await expect(other.command('SPUBLISH', channel, 'x')).rejects.toThrow(/^MOVED /);
   });
 
-  it('goes on while the slot is being moved, and ends with the slot', async () => {
+  it('keeps delivering while the slot migrates, and its subscriptions end when the slot has moved', async () => {
     const cluster = await startScenario();
     const [source, target] = masters(cluster);
     const slot = source.slots[0]![0];
@@ -122,7 +122,7 @@ describe('SPUBLISH', () => {
 });
 
 describe('a failover', () => {
-  it('ends the shard subscriptions of the shard, as its slots change hands, and no other', async () => {
+  it('ends the shard subscriptions in the affected shard only', async () => {
     const cluster = await startScenario();
     const [master, other] = masters(cluster);
     const replica = replicaOf(master);
@@ -148,7 +148,7 @@ describe('a failover', () => {
     ]);
   });
 
-  it('leaves the channels of an old master that becomes a replica', async () => {
+  it('keeps the SUBSCRIBE subscriptions on an old master that becomes a replica', async () => {
     const cluster = await startScenario();
     const [master] = masters(cluster);
     const replica = replicaOf(master);
@@ -165,7 +165,7 @@ describe('a failover', () => {
 });
 
 describe('keyspace events', () => {
-  it('stay at the node where they happen; its replica has events of its own', async () => {
+  it('are published only on the node where they happen, and a replica publishes its own', async () => {
     const cluster = await startScenario({ config: { 'notify-keyspace-events': 'KEA' } });
     const [node, other] = masters(cluster);
     const [key] = keysForNode(node, 1) as [string];
@@ -181,7 +181,7 @@ describe('keyspace events', () => {
     expect(listeners.get(other)?.take()).toEqual([]);
   });
 
-  it('tell on the virtual clock that a key expired; for the replica it is a deletion', async () => {
+  it('report an expiry in virtual time as expired on the master, and as del on the replica', async () => {
     const cluster = await startScenario({ config: { 'notify-keyspace-events': 'Exg' } });
     const [node] = masters(cluster);
     const [key] = keysForNode(node, 1) as [string];

@@ -60,7 +60,7 @@ describe('a killed master that starts again ("Rejoining the cluster")', () => {
     }
   });
 
-  it('takes no write with its old slots before it learns who has them now', async () => {
+  it('accepts no write for its old slots before it learns their new owner', async () => {
     const cluster = await startScenario();
     const [old] = masters(cluster);
     const key = keyForNode(old);
@@ -74,7 +74,7 @@ describe('a killed master that starts again ("Rejoining the cluster")', () => {
     expect(new Set(replies.slice(0, -1))).toEqual(new Set(['CLUSTERDOWN The cluster is down']));
   });
 
-  it('finds the right master even after two changes', async () => {
+  it('finds the current master even after two failovers', async () => {
     // No replica of another shard may come along and win the second election.
     const cluster = await startScenario({ replicas: 2, config: { 'cluster-allow-replica-migration': 'no' } });
     const [first] = masters(cluster);
@@ -107,7 +107,7 @@ describe('a killed master that starts again ("Rejoining the cluster")', () => {
     expect(await replica.command('DBSIZE')).toBe(0);
   });
 
-  it('takes the role back when its successor dies in turn', async () => {
+  it('becomes master again when its successor dies', async () => {
     const cluster = await startScenario();
     const [old] = masters(cluster);
     const key = keyForNode(old);
@@ -157,7 +157,7 @@ describe('a killed replica that starts again ("Rejoining the cluster")', () => {
     expect(away.master).toBe(successor);
   });
 
-  it('does not save a shard whose master is dead, since it has no data; the master does', async () => {
+  it('cannot replace its dead master because it has no data, so the shard is down until the master returns', async () => {
     const cluster = await startScenario();
     const [master, b] = masters(cluster);
     const replica = replicaOf(master);
@@ -196,7 +196,7 @@ describe('a whole cluster that was down', () => {
     }
   });
 
-  it('serves again, and fails over again', async () => {
+  it('serves clients and can fail over after the restart', async () => {
     const cluster = await startScenario();
     for (const node of cluster.nodes) await node.restart();
     await cluster.waitFor('ok');
@@ -205,7 +205,7 @@ describe('a whole cluster that was down', () => {
     await failOver(cluster, a);
   });
 
-  it('keeps what each node voted: lastVoteEpoch survives', async () => {
+  it("keeps each node's lastVoteEpoch", async () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     await failOver(cluster, a);
@@ -233,7 +233,7 @@ describe('a whole cluster that was down', () => {
   });
 });
 
-/** What has to survive: of each node its own line of CLUSTER NODES, and the current epoch. */
+/** Returns what must survive a restart: each node's own line of CLUSTER NODES, and the current epoch. */
 async function summary(cluster: Cluster): Promise<unknown[]> {
   const summaries: unknown[] = [];
   for (const node of cluster.nodes) {

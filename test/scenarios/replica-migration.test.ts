@@ -39,7 +39,7 @@ async function makeOrphan({ cluster, lostReplica }: Shards): Promise<void> {
 }
 
 describe('an orphaned master ("Replica migration")', () => {
-  it('gets a replica of the master that has most, after 5 s', async () => {
+  it('gets a replica from the master with the most replicas after 5 s', async () => {
     const shards = await withOrphan();
     const { cluster, rich, orphan, spare } = shards;
     await makeOrphan(shards);
@@ -64,7 +64,7 @@ describe('an orphaned master ("Replica migration")', () => {
     expect(await mover.command('GET', key)).toBe('value');
   });
 
-  it('is saved by the replica that came to it', async () => {
+  it('can fail over to the replica that migrated to it', async () => {
     const shards = await withOrphan();
     const { cluster, orphan } = shards;
     const key = keyForNode(orphan);
@@ -79,7 +79,7 @@ describe('an orphaned master ("Replica migration")', () => {
     expect(await guest.command('GET', key)).toBe('value');
   });
 
-  it('keeps both replicas when its own comes back later', async () => {
+  it('keeps both replicas when its original replica returns later', async () => {
     const shards = await withOrphan();
     const { cluster, orphan, lostReplica } = shards;
     await makeOrphan(shards);
@@ -91,7 +91,7 @@ describe('an orphaned master ("Replica migration")', () => {
     expect(eventsOf(cluster, 'replica-migration')).toHaveLength(1);
   });
 
-  it('gets none when its replica comes back within 5 s', async () => {
+  it('gets no other replica if its own returns within 5 s', async () => {
     const shards = await withOrphan();
     const { cluster, orphan, lostReplica } = shards;
     await makeOrphan(shards);
@@ -104,7 +104,7 @@ describe('an orphaned master ("Replica migration")', () => {
   });
 });
 
-describe('when no replica moves ("Replica migration")', () => {
+describe('replica migration does not happen when', () => {
   it.each([
     ['cluster-migration-barrier is more than would be left', { 'cluster-migration-barrier': 2 }],
     ['cluster-allow-replica-migration is no', { 'cluster-allow-replica-migration': false }],

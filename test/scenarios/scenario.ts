@@ -1,4 +1,7 @@
-/** What the scenarios share: clusters on frozen virtual time with a fixed seed, short ways to look at them, and a client without sockets. */
+/**
+ * Helpers of the scenarios: clusters with a manual clock and a fixed seed, shortcuts to inspect them, and a client
+ * without sockets.
+ */
 import { expect, onTestFinished } from 'vitest';
 import {
   type Cluster,
@@ -17,7 +20,7 @@ import { SEED } from '../support/seed.js';
 
 /** Virtual time at which a scenario begins. */
 export const START_TIME = Date.UTC(2030, 0, 1);
-/** Period of the cluster cron: what a node finds out, it finds out at the next one. */
+/** The period of the cluster cron. A node notices a change at its next cron run. */
 export const CRON_MS = 100;
 /** The default of cluster-node-timeout. */
 export const NODE_TIMEOUT_MS = 15_000;
@@ -49,7 +52,7 @@ export function story(cluster: Cluster): string {
   return `seed ${cluster.seed}, virtual time ${new Date(cluster.now()).toISOString()}; last events:\n${cluster.timeline({ last: SHOWN_EVENTS })}`;
 }
 
-/** The masters, which there have to be that many of. */
+/** Returns the first three masters, and throws if there are fewer. */
 export function masters(cluster: Cluster): [TestNode, TestNode, TestNode] {
   const [a, b, c] = cluster.masters;
   if (a === undefined || b === undefined || c === undefined)
@@ -64,7 +67,7 @@ export function replicaOf(master: TestNode): TestNode {
   return replica;
 }
 
-/** What a node holds about the cluster. */
+/** Returns a node's internal view of the cluster. */
 export function stateOf(node: TestNode): ClusterState {
   const { cluster } = node.process.node;
   if (cluster === null) throw new Error(`${node.name} is not in cluster mode`);
@@ -167,7 +170,9 @@ export function eventsOf<Kind extends NodeEvent['kind']>(
   return found as unknown as Entry<Kind>[];
 }
 
-/** When each viewer reported it of a node for the first time, ms after `since`; in the order of the viewers. */
+/**
+ * Returns, for each viewer in order, when it first reported this kind of event about the subject, in ms after `since`.
+ */
 export function reportTimes(
   cluster: Cluster,
   kind: 'pfail' | 'fail' | 'pfail-cleared' | 'fail-cleared',

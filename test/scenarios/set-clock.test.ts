@@ -4,7 +4,7 @@ import { keyForNode } from '../../src/index.js';
 import { clusterStateOf, connectionTo, eventsOf, masters, replicaOf, startScenario } from './scenario.js';
 
 describe('a node whose clock jumps', () => {
-  it('lets keys expire, and clients time out, by its new time', async () => {
+  it('expires keys and times out clients by its new time', async () => {
     const cluster = await startScenario();
     const [node, other] = masters(cluster);
     const key = keyForNode(node);
@@ -19,7 +19,7 @@ describe('a node whose clock jumps', () => {
     expect(cluster.timeline()).toContain('its clock jumps by 120000 ms');
   });
 
-  it('lets clients wait for longer when it is set back', async () => {
+  it('delays the timeouts of clients when the clock is set back', async () => {
     const cluster = await startScenario();
     const [node] = masters(cluster);
     let hasEnded = false;
@@ -35,7 +35,7 @@ describe('a node whose clock jumps', () => {
   });
 
   it('does not suspect healthy nodes, and keeps its role', async () => {
-    // It asks first: PFAIL counts from the ping (clusterCron of cluster.c).
+    // A node pings before it suspects, because PFAIL counts from the ping (clusterCron of cluster.c).
     const cluster = await startScenario({ nodeTimeout: '2s' });
     await cluster.advance('5s');
     const [node] = masters(cluster);
@@ -49,7 +49,7 @@ describe('a node whose clock jumps', () => {
     expect(replicaOf(node).process.node.replication.isMasterLinkUp()).toBe(true);
   });
 
-  it('keeps its time through a restart, and has that of the cluster after reset()', async () => {
+  it('keeps its clock offset through a restart, and loses it at reset()', async () => {
     const cluster = await startScenario();
     const [node] = masters(cluster);
     const aheadS = async (): Promise<number> =>

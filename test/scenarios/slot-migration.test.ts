@@ -64,7 +64,7 @@ function ownersOf(cluster: Cluster): Set<string | undefined> {
 }
 
 describe('a migrating slot ("ASK redirection")', () => {
-  it('is served by the source as far as it has the key, and by the target for the rest', async () => {
+  it('is served by the source for keys that are still there, and by the target for the rest', async () => {
     const { source, target, keys } = await openMigration();
     const [here, moved] = keys as [string, string];
     await moveKey({ source, target }, moved);
@@ -88,7 +88,7 @@ describe('a migrating slot ("ASK redirection")', () => {
     expect(await refusal(target.command('GET', key))).toBe(`MOVED ${SLOT} ${source.name}`);
   });
 
-  it('takes new keys at the target only, so that the source runs empty', async () => {
+  it('creates new keys only on the target, so that the source drains', async () => {
     const migration = await openMigration();
     const { cluster, source, target, keys } = migration;
     const added = keysForSlot(SLOT, 20).slice(10);
@@ -98,7 +98,7 @@ describe('a migrating slot ("ASK redirection")', () => {
     expect(await target.command('CLUSTER', 'COUNTKEYSINSLOT', SLOT)).toBe(20);
   });
 
-  it('shows in CLUSTER NODES of the two, and only there', async () => {
+  it('is marked in CLUSTER NODES only on the source and the target', async () => {
     const { cluster, source, target } = await openMigration();
     const [, , other] = masters(cluster);
     await cluster.advance(NODE_TIMEOUT_MS);
@@ -107,7 +107,7 @@ describe('a migrating slot ("ASK redirection")', () => {
     expect((await lineOf(other, source)).slots).toEqual(['0-5460']);
   });
 
-  it('is still migrating after a restart of the two', async () => {
+  it('is still migrating after the source and the target restart', async () => {
     const { cluster, source, target } = await openMigration();
     await source.restart();
     await target.restart();
@@ -116,7 +116,7 @@ describe('a migrating slot ("ASK redirection")', () => {
     expect((await lineOf(target, target)).slots).toContain(`[${SLOT}-<-${source.id}]`);
   });
 
-  it('is as before after SETSLOT STABLE', async () => {
+  it('is served normally again after SETSLOT STABLE', async () => {
     const { source, target, keys } = await openMigration();
     await source.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE');
     await target.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE');
@@ -128,7 +128,7 @@ describe('a migrating slot ("ASK redirection")', () => {
 });
 
 describe('commands with several keys in a migrating slot ("Multi-key operations")', () => {
-  it('are served where all of the keys are, asked for where none is, and tried again in between', async () => {
+  it('run on a node that has all the keys, get ASK if the source has none, and get TRYAGAIN if the keys are split', async () => {
     const migration = await openMigration();
     const { source, target, keys } = migration;
     const [a, b] = keys as [string, string];
@@ -271,7 +271,7 @@ describe('the end of a migration ("Cluster live reconfiguration")', () => {
 });
 
 describe('a failover in the middle of a migration ("Cluster live reconfiguration")', () => {
-  it("the source's successor knows nothing of it, and the migration can be started again", async () => {
+  it("the source's successor does not know of the migration, which can be started again", async () => {
     const { cluster, source, target, keys } = await openMigration();
     const successor = replicaOf(source);
     const moved = keys.slice(0, 5);
@@ -283,8 +283,8 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     // For the successor the moved keys do not exist.
     expect(await successor.command('GET', moved[0]!)).toBeNull();
     expect(await successor.command('GET', left[0]!)).toBe(`value of ${left[0]}`);
-    // Nobody but the operator changes a slot that is being imported: the target holds the dead source for its owner,
-    // and for that reason the cluster for down.
+    // Only the operator changes the owner of an importing slot. The target still sees the dead source as the owner, and
+    // therefore considers the cluster down.
     await cluster.advance('1m');
     expect(stateOf(target).slots.ownerOf(SLOT)?.id).toBe(source.id);
     expect(await clusterStateOf(target)).toBe('fail');
@@ -301,7 +301,7 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
     await source.restart();
     await cluster.waitFor('ok');
-    // It follows whoever took the last slot that it knew of as its own.
+    // The old source replicates from whichever node took the last slot that it believed it owned.
     expect([successor, target]).toContain(source.master);
     expect(agreeOnSlots(cluster.nodes)).toBe(true);
   });
@@ -328,7 +328,7 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
   });
 
-  it('the source fails after the target took the slot, and before it was told', async () => {
+  it('the slot stays with the target if the source fails between SETSLOT NODE on the target and on itself', async () => {
     const { cluster, source, target, keys } = await openMigration();
     const successor = replicaOf(source);
     await moveAll({ cluster, source, target, keys }, keys);

@@ -1,4 +1,5 @@
-// What happens around a node that stands still, and when it goes on: a stopped process, and one that loads its data at its start.
+// What happens while a node is unresponsive, and when it continues: a paused process, and one that loads its data at
+// startup.
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, type TestNode } from '../../src/index.js';
 import { connectionTo, eventsOf, masters, replicaOf, startScenario } from './scenario.js';
@@ -48,7 +49,7 @@ describe('a master that was paused while its replica took over', () => {
 });
 
 describe('a master that loads its data for longer than the node timeout', () => {
-  it('accepts no links of the bus meanwhile, and is replaced', async () => {
+  it('accepts no bus connections while it loads, and is replaced by its replica', async () => {
     // clusterAcceptHandler of cluster.c
     const cluster = await startScenario({ nodeTimeout: NODE_TIMEOUT });
     await cluster.advance('5s');
@@ -62,7 +63,7 @@ describe('a master that loads its data for longer than the node timeout', () => 
     expect(eventsOf(cluster, 'fail-cleared').length).toBeGreaterThan(0);
   });
 
-  it('is not missed when it is back in time', async () => {
+  it('is not flagged PFAIL if it finishes loading within the node timeout', async () => {
     const cluster = await startScenario({ nodeTimeout: '5s' });
     await cluster.advance('5s');
     const [master] = masters(cluster);
@@ -75,7 +76,7 @@ describe('a master that loads its data for longer than the node timeout', () => 
 
 describe('a master that has loaded its data', () => {
   it.each(['7.2', 'valkey-9.1'] as const)(
-    'waits two seconds for news before it serves: %s',
+    'waits two seconds for cluster updates before it serves clients: %s',
     async (version) => {
       const cluster = await startScenario({ replicas: 0, nodeTimeout: NODE_TIMEOUT, version });
       const [master] = masters(cluster);
@@ -90,8 +91,8 @@ describe('a master that has loaded its data', () => {
   );
 });
 
-describe('a stopped node takes what its sockets hold, and no more', () => {
-  it('so links to it exceed cluster-link-sendbuf-limit and are freed', async () => {
+describe('a paused node, whose socket buffers fill up', () => {
+  it('makes the bus links to it exceed cluster-link-sendbuf-limit, so that they are freed', async () => {
     const cluster = await startScenario({
       nodeTimeout: '60s',
       config: { 'cluster-link-sendbuf-limit': 32_768 },
@@ -115,7 +116,7 @@ describe('a stopped node takes what its sockets hold, and no more', () => {
     expect(Number(await freed())).toBeGreaterThan(0);
   });
 
-  it('so a replica exceeds its client-output-buffer-limit and is disconnected', async () => {
+  it('exceeds client-output-buffer-limit as a replica, and is disconnected', async () => {
     const cluster = await startScenario({
       nodeTimeout: '60s',
       config: { 'client-output-buffer-limit': 'replica 1mb 0 0' },
@@ -134,7 +135,7 @@ describe('a stopped node takes what its sockets hold, and no more', () => {
 });
 
 describe('a replica whose clients are paused', () => {
-  it.each(['WRITE', 'ALL'])('does nothing of what its master sends meanwhile: %s', async (mode) => {
+  it.each(['WRITE', 'ALL'])("applies none of its master's writes during CLIENT PAUSE %s", async (mode) => {
     // processCommand of server.c: only replicas are never paused.
     const cluster = await startScenario();
     const [master] = masters(cluster);

@@ -28,7 +28,7 @@ describe('SHUTDOWN FAILOVER (clusterAutoFailoverOnShutdown)', () => {
     expect(await cluster.nodeForKey(key).command('GET', key)).toBe('last');
   });
 
-  it('leaves it to the node timeout where a replica is of an older release', async () => {
+  it('falls back to a failover after the node timeout if a replica runs an older release', async () => {
     const cluster = await startScenario({ version: 'valkey-9.1' });
     const [master] = masters(cluster);
     await cluster.addNode({ replicaOf: master, version: 'valkey-8.1' });
@@ -44,7 +44,7 @@ it.each([
   ['7.2', true],
   ['valkey-8.1', false],
 ] as const)(
-  'a master without slots counts itself for a FAIL in %s: %s (markNodeAsFailingIfNeeded)',
+  'on %s, a master without slots counts itself towards the FAIL quorum: %s (markNodeAsFailingIfNeeded)',
   async (version, counts) => {
     const cluster = await startScenario({ version, replicas: 0 });
     const [one, two] = masters(cluster);
@@ -69,7 +69,7 @@ it('logs "primary" instead of "master", and redacts the client', async () => {
   expect(lines.filter((line) => /\bmaster\b/i.test(line))).toEqual([]);
 });
 
-it('counts the messages of the bus anew after CONFIG RESETSTAT (resetClusterStats)', async () => {
+it('resets the counters of bus messages at CONFIG RESETSTAT (resetClusterStats)', async () => {
   const cluster = await startScenario({ version: 'valkey-9.1' });
   const [node] = masters(cluster);
   await cluster.advance('5s');
@@ -78,7 +78,7 @@ it('counts the messages of the bus anew after CONFIG RESETSTAT (resetClusterStat
   expect(await fieldsOf(node, 'CLUSTER', 'INFO')).toMatchObject(counts);
 });
 
-it('looks for the keys of an open slot in the selected database (getNodeByQuery)', async () => {
+it('looks up the keys of a migrating slot in the selected database (getNodeByQuery)', async () => {
   const cluster = await startScenario({ version: 'valkey-9.1', config: { 'cluster-databases': '4' } });
   const [source, target] = masters(cluster);
   const key = keyForSlot(7);

@@ -21,7 +21,7 @@ describe('the demonstration', () => {
   });
 });
 
-/** Runs Node; the time limit is there for a program that does not end by itself. */
+/** Runs Node.js. The time limit ends a program that does not exit by itself. */
 function runNode(...args: string[]) {
   const cwd = resolve(import.meta.dirname, '../..');
   return spawnSync(process.execPath, args, { cwd, encoding: 'utf8', timeout: 30_000 });

@@ -55,7 +55,7 @@ it('npm test installs the dependencies once and says so, even with NODE_ENV=prod
   expect(second.output).not.toContain(INSTALLING);
 });
 
-it('npm start installs them too, and leaves a workspace around the clone alone', () => {
+it('npm start installs the dependencies, and leaves a workspace around the clone alone', () => {
   write(join(project, 'package.json'), { workspaces: ['clone'] });
   write(join(project, 'node_modules/vitest/package.json'), { name: 'vitest' });
   write(join(clone, 'scripts/build/run.js'), 'console.log("the demonstration ran");');

@@ -15,7 +15,7 @@ it('the table of commands is up to date (npm run support:generate)', () => {
 it.each([
   ['the server command', /^kit/, IDLE_DIRECTIVES],
   ['built-in nodes', /^server.redis-server/, [...IDLE_DIRECTIVES, ...SERVER_COMMAND_DIRECTIVES]],
-])('lists every directive that the code of %s does not read', (_, otherCode, groups) => {
+])('the support table lists every directive that the code of %s does not read', (_, otherCode, groups) => {
   // Declaring a directive, printing it in INFO or passing it to a real server is no effect.
   const withoutEffect = /^server.config.directives|server.info.|^kit.backends.(?!built-in|tls)/;
   const code = readdirSync('src', { recursive: true, encoding: 'utf8' })
@@ -25,7 +25,7 @@ it.each([
   const words = new Set(code.match(/[\w-]+/g));
   const patterns = groups.flatMap(([, names]) => names.replaceAll('*', '.*').split(' '));
   const listed = new RegExp(`^(${patterns.join('|')})$`);
-  // Its effect is a section of INFO.
+  // This directive only affects a section of INFO, which is its whole purpose.
   words.add('latency-tracking-info-percentiles');
   expect(DIRECTIVE_NAMES.filter((name) => !words.has(name) && !listed.test(name))).toEqual([]);
 });

@@ -54,7 +54,7 @@ it('gives the Sentinels only the users that their variables name', async () => {
   await expect(sentinel.auth('app', 'three')).rejects.toThrow('WRONGPASS');
 });
 
-it('names the option for a client of another topology', async () => {
+it('names the option to set when a client expects another topology than the setup entry has started', async () => {
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warning.mockRestore());
   const installation = new Installation({ virtualTime: false });
@@ -108,7 +108,7 @@ for (const virtualTime of [true, false])
       return installation;
     }
 
-    it('leads any host at 6379 to the server, and refuses 26379 and unreachable addresses', async () => {
+    it('redirects port 6379 of any host to the server, and refuses 26379 and unreachable addresses', async () => {
       await install({ unreachable: ['wrong.test:6379'] });
       for (const url of ['redis://localhost', 'redis://[::1]', 'redis://cache.test', 'rediss://cache.test'])
         expect(await portAt(url)).toBe(currentDeployment('server').port);
@@ -223,7 +223,7 @@ for (const virtualTime of [true, false])
       socket.destroy();
     });
 
-    it('forgets the unlisted address of a socket that connects again', async () => {
+    it("does not warn of a socket's earlier, unlisted address after the socket has connected elsewhere", async () => {
       await install({ passThrough: [`localhost:${outside.port}`] });
       const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
       onTestFinished(() => warning.mockRestore());
@@ -247,7 +247,7 @@ for (const virtualTime of [true, false])
       expect(await source.exists('key')).toBe(0);
     });
 
-    it('does not find a host that is a URL, or has a port, white space, quotes, brackets or a number out of range', async () => {
+    it('fails the lookup of a host that is a URL, or has a port, white space, quotes, brackets or a number out of range', async () => {
       await install();
       for (const host of [
         'redis://localhost',
@@ -411,7 +411,7 @@ for (const virtualTime of [true, false])
       expect(error.code).toBe('ERR_TLS_CERT_ALTNAME_INVALID');
     });
 
-    it('accepts two users at one address, and a password of its own that it does not require', async () => {
+    it('accepts two users at one address, and REDIS_PASSWORD without requiring it', async () => {
       await install();
       vi.stubEnv('READER', 'redis://reader:one@cache.test');
       vi.stubEnv('WRITER', 'redis://writer:two@cache.test');
@@ -539,7 +539,7 @@ for (const virtualTime of [true, false])
       }
     });
 
-    it('does not take a server that listens just after its client has connected for a real one', async () => {
+    it("does not mistake the test's own server for a real Redis if it listens just after its client has connected", async () => {
       const own = net.createServer((socket) => socket.resume().end('+OK\r\n'));
       const port = await freePort();
       await install();
@@ -586,7 +586,7 @@ for (const virtualTime of [true, false])
     });
 
     it('reaches a real server at an address of passThrough', async () => {
-      // A server from before the first entry is not known as the test's own.
+      // A server that was started before the setup entry is not known as the test's own.
       await install({ addresses: [`*:${outside.port}`], passThrough: [`localhost:${outside.port}`] });
       expect(await portAt(outside.url)).toBe(outside.port);
       expect(await portAt(`redis://cache.test:${outside.port}`)).toBe(currentDeployment('server').port);
@@ -599,7 +599,7 @@ for (const virtualTime of [true, false])
       expect(await portAt(own.url)).toBe(own.port);
     });
 
-    it('leaves the other ports of a redirected host to the real world', async () => {
+    it('does not redirect the other ports of a redirected host', async () => {
       await install({ addresses: ['both.test:7000'] });
       const port = await listening(net.createServer((socket) => socket.end('real')));
       const { address } = await dns.promises.lookup('both.test');
@@ -653,7 +653,7 @@ for (const virtualTime of [true, false])
       expect(currentDeployment().counters.redirects.moved).toBe(0);
     });
 
-    it('leads 26379 to the Sentinels, and 6379 to their primary', SLOW, async () => {
+    it('redirects port 26379 to the Sentinels, and 6379 to their primary', SLOW, async () => {
       await install({ sentinel: {} });
       const group = currentDeployment('sentinel');
       const sentinels = [{ host: 'sentinel.test', port: 26_379 }];
@@ -737,15 +737,18 @@ for (const virtualTime of [true, false])
         expect(text.split(part), text).toHaveLength(2);
     });
 
-    it.each(['flush', 'reset'] as const)('runs %s before each test but the first', async (betweenTests) => {
-      const installation = await install({ betweenTests });
-      const { primary } = currentDeployment('server');
-      await primary.command('SET', 'key', 'value');
-      for (const expected of ['value', null]) {
-        const test = new RunningTest();
-        await installation.beginTest(test, true);
-        expect(await primary.command('GET', 'key')).toBe(expected);
-        await test.end();
-      }
-    });
+    it.each(['flush', 'reset'] as const)(
+      'applies betweenTests: %s before each test but the first',
+      async (betweenTests) => {
+        const installation = await install({ betweenTests });
+        const { primary } = currentDeployment('server');
+        await primary.command('SET', 'key', 'value');
+        for (const expected of ['value', null]) {
+          const test = new RunningTest();
+          await installation.beginTest(test, true);
+          expect(await primary.command('GET', 'key')).toBe(expected);
+          await test.end();
+        }
+      },
+    );
   });

@@ -49,16 +49,19 @@ it('lets a node reach every name and made-up address of another deployment', asy
   expect([await migrate(source, address), await migrate(source, address, 1234)]).toEqual(['OK', 'IOERR']);
 });
 
-it.for(['own.test', 'listed.test'])('keeps a node from %s until the name has moved', async (name) => {
-  const [source, target] = await twoServers();
-  target.pointHostname('own.test', target.primary);
-  await target.reschedule(target.primary, { delay: '1m' });
-  expect(await migrate(source, name)).toBe('IOERR');
-  await source.advance('1m');
-  expect(await migrate(source, name)).toBe('OK');
-});
+it.for(['own.test', 'listed.test'])(
+  'a MIGRATE to %s fails after reschedule() until the hostname points to the new address',
+  async (name) => {
+    const [source, target] = await twoServers();
+    target.pointHostname('own.test', target.primary);
+    await target.reschedule(target.primary, { delay: '1m' });
+    expect(await migrate(source, name)).toBe('IOERR');
+    await source.advance('1m');
+    expect(await migrate(source, name)).toBe('OK');
+  },
+);
 
-it("follows a socket's stale lookup to the deployment that a name has left", async () => {
+it('connects a socket with a cached DNS result to the deployment that the hostname pointed to before', async () => {
   const [blue, green] = await twoServers();
   blue.pointHostname('app.test', blue.primary);
   const cached = await lookup('app.test', { all: true });
@@ -74,7 +77,7 @@ it("follows a socket's stale lookup to the deployment that a name has left", asy
   expect(String(reply)).toContain(String(blue.primary.port));
 });
 
-it('keeps the former address of a redirected name silent after its node has been removed', async () => {
+it('the former address of a redirected hostname stays unresponsive after its node has been removed', async () => {
   await install({ cluster: { ownAddresses: true, replicas: 0, addresses: ['seed.test:6379'] } });
   const cluster = currentDeployment('cluster');
   const node = cluster.nodes[0]!;
@@ -89,7 +92,7 @@ it('keeps the former address of a redirected name silent after its node has been
   expect([before, after]).not.toContainEqual(await lookup('seed.test'));
 });
 
-it('keeps the IPv4-mapped form of a former address silent', async () => {
+it("the IPv4-mapped form of a node's former address stays unresponsive", async () => {
   const [, server] = await twoServers();
   const { address } = await lookup('listed.test', { family: 6, hints: V4MAPPED });
   await server.reschedule(server.primary);
@@ -99,7 +102,7 @@ it('keeps the IPv4-mapped form of a former address silent', async () => {
   });
 });
 
-it("waits once for a hanging lookup that a redirected socket's own function makes", async () => {
+it('waits only once for a hanging DNS lookup of a redirected socket with its own lookup function', async () => {
   const [, server] = await twoServers();
   server.failHostname('listed.test', { how: 'hang' });
   await server.inVirtualTime(async () => {
@@ -110,7 +113,7 @@ it("waits once for a hanging lookup that a redirected socket's own function make
   });
 });
 
-it('fails a name for clients and nodes, whichever deployment has the fault', async () => {
+it('failHostname() affects clients and nodes, whichever deployment has the fault', async () => {
   const [first, second] = await twoServers();
   for (const [owner, other] of [
     [first, second],
@@ -124,7 +127,7 @@ it('fails a name for clients and nodes, whichever deployment has the fault', asy
   }
 });
 
-it('keeps a replica from the redirected name of its rescheduled master until the name has moved', async () => {
+it('a replica cannot reach its rescheduled master by a redirected hostname until the hostname points to the new address', async () => {
   await install({ server: { replicas: 1, addresses: ['cache.test:6379'] } });
   const server = currentDeployment('server');
   const [replica] = server.replicas as [TestNode];
@@ -168,7 +171,7 @@ it("holds back the stream of another server's master from a blackholed replica",
   await expect.poll(() => follower.primary.command('GET', 'key')).toBe('new');
 });
 
-it('moves a name from one deployment to another, and back after a delay', async () => {
+it('moves a hostname from one deployment to another, and back after a delay', async () => {
   const [blue, green] = await twoServers();
   blue.pointHostname('db.test', blue.primary);
   expect(await portAt('db.test')).toBe(blue.port);
@@ -180,7 +183,7 @@ it('moves a name from one deployment to another, and back after a delay', async 
   expect(await portAt('db.test')).toBe(blue.port);
 });
 
-it('uses the names of a server that a test has started, until it stops', async () => {
+it('resolves the hostnames of a server that a test has started, until the server stops', async () => {
   const [first] = await twoServers();
   const own = await startServer();
   onTestFinished(() => own.stop());
@@ -190,7 +193,7 @@ it('uses the names of a server that a test has started, until it stops', async (
   expect(await portAt('own.test')).toBe(first.port);
 });
 
-it('cancels the waiting moves of a name in another deployment', async () => {
+it('pointHostname() cancels the pending changes of that hostname in another deployment', async () => {
   await install({ servers: [{}, { replicas: 1 }] });
   const [blue, green] = [currentDeployment('server', 0), currentDeployment('server', 1)];
   green.pointHostname('late.test', green.primary, { delay: '5s' });
@@ -228,7 +231,7 @@ describe('a replica of another deployment', () => {
   );
 
   it.for(['reschedule', 'kill behind a blackhole'])(
-    'stays listed after %s, until repl-timeout',
+    "stays in its master's list of replicas after %s, until repl-timeout",
     async (fault) => {
       const [master, standby] = await replicating();
       await master.primary.command('CONFIG', 'SET', 'min-replicas-to-write', 1);
@@ -245,13 +248,13 @@ describe('a replica of another deployment', () => {
     },
   );
 
-  it('is unlisted at once after kill()', async () => {
+  it("leaves its master's list of replicas at once after kill()", async () => {
     const [master, standby] = await replicating();
     await standby.primary.kill();
     expect(await master.primary.command('INFO')).toContain('connected_slaves:0');
   });
 
-  it('reconnects when its master is no longer dead, dark or refusing', async () => {
+  it('reconnects when its master is no longer killed, blackholed or refusing connections', async () => {
     const [master, standby] = await replicating();
     await master.primary.kill();
     const refusal = master.primary.refuseConnections();
@@ -283,7 +286,7 @@ describe('a replica of another deployment', () => {
   });
 });
 
-it('leaves a redirected name with its node until its delayed move', async () => {
+it('a redirected hostname points to its node until the delay of its move has passed', async () => {
   const [green, blue] = await twoServers();
   green.pointHostname('listed.test', green.primary, { delay: '1h' });
   expect(await portAt('listed.test')).toBe(blue.port);
@@ -303,7 +306,7 @@ it('lets CLUSTER MEET reach the IP address of a redirected name', async () => {
   expect(await first.command('CLUSTER', 'NODES')).toMatch(new RegExp(`${second.id} .* connected`));
 });
 
-describe('servers whose clients do not return', () => {
+describe('several servers whose clients do not reconnect', () => {
   let installation: Installation;
   beforeAll(() => {
     installation = new Installation({ servers: 3 });
@@ -312,7 +315,7 @@ describe('servers whose clients do not return', () => {
   beforeEach(() => installation.session.beginTests());
   afterAll(() => installation.close());
 
-  it('share one wait after the test', async () => {
+  it('wait for those clients only once after the test, not once for each server', async () => {
     const servers = [0, 1, 2].map((index) => currentDeployment('server', index));
     for (const { port } of servers) {
       const socket = connect(port, '127.0.0.1').on('error', () => undefined);

@@ -106,7 +106,7 @@ const endedCalls = project(
 );
 
 const narrowOverrun = project(
-  'a narrow overrun after a slow import and a restart',
+  'a test that slightly exceeds its timeout after a slow import and a restart',
   `const { primary } = require('redis-test-cluster').currentDeployment();
   require('node:crypto').pbkdf2Sync('a', 'b', 100_000, 32, 'sha256');
   it('restarts', () => primary.restart().then(() => sleep(30_001)));`,
@@ -131,7 +131,7 @@ const withoutGlobals = {
 };
 
 const slowTurns = project(
-  'a sleep beside a loop with slow turns',
+  'a sleep beside a slow loop around setImmediate()',
   `it('ends', async () => {
     let turns = 0, next;
     const render = () => {
@@ -307,7 +307,7 @@ const transformed = project(
   `it('skips a sleep', () => sleep(60_000));`,
   1,
 );
-/** It calls its worker as esbuild's transformSync() does. */
+/** The transformer calls its worker as esbuild's transformSync() does. */
 const TRANSFORMER = `
   const code = "require('node:worker_threads').parentPort.on('message', (flag) => { Atomics.store(flag, 0, 1); Atomics.notify(flag, 0); })";
   exports.process = (source) => {
@@ -370,7 +370,10 @@ const expectedTimeout = project(
   1,
 );
 
-/** The client of a file that has failed to load starts the server this late, and the server needs Date. */
+/**
+ * Uses Date after Jest's teardown. The client of a file that has failed to load starts the server this late, and the
+ * server needs Date.
+ */
 const lateDate = project('Date after teardown', `it('passes', () => {});`, 1);
 const USES_DATE_LATE = `
   const besideJest = require('node:module').createRequire(require.resolve('jest'));
@@ -606,7 +609,7 @@ const legacyTimers = project(
   1,
 );
 
-/** It needs jsdom. */
+/** This project needs jsdom. */
 export const timeoutsInJsdom: Runner = vitest(
   viaFile(project('real timeouts in jsdom', SLEEPS, 2)),
   '--pool=vmThreads',
@@ -676,12 +679,12 @@ export const clockOfEntryInOtherModes: readonly Runner[] = [
     '(?![^]*longer timeout" passed)[^]*restarts its timeout" passed after 40000 ms',
   ),
   printing(
-    nodeTest(project('an accepted flag', SLEEPS, 2), LIMIT),
+    nodeTest(project('a timeout flag that tests may exceed in virtual time', SLEEPS, 2), LIMIT),
     '[^]*passed after .* timeout of 60000 ms',
   ),
 ];
 
-/** It needs jest-environment-jsdom. */
+/** This project needs jest-environment-jsdom. */
 export const clockInJsdom: Runner = jest(
   project(
     "the file's clock in jsdom",

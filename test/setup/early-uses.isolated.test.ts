@@ -38,7 +38,7 @@ function folderWith(files: Record<string, string>): string {
 }
 
 it.skipIf(process.platform === 'win32')(
-  'closes an early client when the suite starts a server at its address',
+  'disconnects an already redirected client when the suite starts a server at its address',
   async () => {
     const installation = new Installation({ virtualTime: false, addresses: [`localhost:${port}`] });
     await installation.start();
@@ -59,22 +59,25 @@ it.skipIf(process.platform === 'win32')(
 it.each([
   ['vitest.config.js', 'setupFiles', /^vitest/],
   ['.mocharc.json', 'require', undefined],
-])('warns of a client behind an alias in an earlier file of %s', (config, setting, configFiles) => {
-  const folder = folderWith({
-    'package.json': '{}',
-    [config]: JSON.stringify({ [setting]: ['./early.mjs', 'redis-test-cluster/setup'] }),
-    'early.mjs': "import '@/client.mjs';",
-    'client.mjs': "import 'ioredis';",
-  });
-  const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folder);
-  process.argv.push('mocha');
-  onTestFinished(() => {
-    cwd.mockRestore();
-    process.argv.pop();
-  });
-  warnOfGlobalSetup({ folders: [folder], configFiles } as unknown as Runner, installationWith());
-  expect(lastWarning()).toMatch(new RegExp(`^early.mjs imports a Redis client.*${setting}`));
-});
+])(
+  'warns of a client that a setup file before the entry imports through an alias, in %s',
+  (config, setting, configFiles) => {
+    const folder = folderWith({
+      'package.json': '{}',
+      [config]: JSON.stringify({ [setting]: ['./early.mjs', 'redis-test-cluster/setup'] }),
+      'early.mjs': "import '@/client.mjs';",
+      'client.mjs': "import 'ioredis';",
+    });
+    const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folder);
+    process.argv.push('mocha');
+    onTestFinished(() => {
+      cwd.mockRestore();
+      process.argv.pop();
+    });
+    warnOfGlobalSetup({ folders: [folder], configFiles } as unknown as Runner, installationWith());
+    expect(lastWarning()).toMatch(new RegExp(`^early.mjs imports a Redis client.*${setting}`));
+  },
+);
 
 function warningFor(
   folder: string,
@@ -88,7 +91,7 @@ function warningFor(
   return lastWarning();
 }
 
-it("finds an earlier file through Jest's rootDir", () => {
+it("finds a setup file before the entry through Jest's rootDir", () => {
   const rootDir = folderWith({ 'rooted.js': "require('redis')" });
   const setupFiles = ['<rootDir>/rooted.js', 'redis-test-cluster/setup/jest'];
   const folder = folderWith({ 'package.json': JSON.stringify({ jest: { rootDir, setupFiles } }) });
@@ -98,7 +101,7 @@ it("finds an earlier file through Jest's rootDir", () => {
 it.each([
   ['project', "projects: [{ setupFiles: [ENTRY] }, { setupFiles: ['./project.js', ENTRY] }]"],
   ['preset', "preset: './', setupFiles: [ENTRY]"],
-])('finds an earlier file in a %s of Jest', (name, config) => {
+])('finds a setup file before the entry in a %s of Jest', (name, config) => {
   const folder = folderWith({
     'package.json': '{}',
     'jest.config.js': config.replaceAll('ENTRY', "'redis-test-cluster/setup/jest'"),
@@ -108,7 +111,7 @@ it.each([
   expect(warningFor(folder, { configFiles: /^jest\.config/ })).toContain(`${name}.js imports a Redis client`);
 });
 
-it("takes the setup files that vitest tells, and nothing from Jest's configuration", () => {
+it("uses the setup files that vitest reports, and nothing from Jest's configuration", () => {
   const folder = folderWith({
     'package.json': '{}',
     'jest.config.js':
@@ -137,7 +140,7 @@ it.each([
   ['absolute.js', String, true],
   ['url.js', pathToFileURL, true],
   ['.pnp.cjs', String, false],
-])('searches the preload %s, unless it belongs to a tool', (name, form, warns) => {
+])('searches the preloaded file %s for Redis clients, unless it belongs to a tool', (name, form, warns) => {
   const folder = folderWith({ [name]: "require('redis')" });
   vi.stubEnv('NODE_OPTIONS', `--import "${form(join(folder, name))}"`);
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -158,7 +161,7 @@ it.each([
   [false, "import Redis from 'ioredis';\nawait setUpTests();\nnew Redis();\nawait import('./seed.js');"],
   [false, "import type { A } from './seed.js';\nvi.mock('./seed.js');\nawait setUpTests();"],
   [false, "import './package.json';\nawait setUpTests();"],
-])('warns (%s) of the own setup file %j', (warns, code) => {
+])("warns (%s) of a client that loads before the entry in the user's setup file %j", (warns, code) => {
   const name = `own${cases++}.js`;
   const folder = folderWith({
     [name]: code,
@@ -178,7 +181,7 @@ it.each([
   [true, 'other:6380', "import 'ioredis'; new Redis('redis://other:6380'); new Redis()"],
   [true, 'localhost:6379', "execSync('redis-cli -p 6380 flushall')"],
   [false, '*:6380', "execSync('redis-cli -h other -p 6380 flushall')"],
-])('warns (%s) with passThrough %s of %j', (warns, address, code) => {
+])('warns (%s), with passThrough %s, of the early setup file %j', (warns, address, code) => {
   const name = `./early${cases++}.js`;
   const jest = { globalSetup: name, setupFiles: [name, 'redis-test-cluster/setup/jest'] };
   const folder = folderWith({ [name]: code, 'package.json': JSON.stringify({ jest }) });
@@ -186,7 +189,7 @@ it.each([
   expect(process.emitWarning).toHaveBeenCalledTimes(warns ? 2 : 0);
 });
 
-it('names the option for the name of a Sentinel group', () => {
+it('names the option sentinel.name when a client asks for an unknown master name', () => {
   warnOfWrongTopology('sentinel|sentinels', 'ERR No such master with that name');
   expect(lastWarning()).toContain('sentinel.name');
 });
@@ -197,7 +200,7 @@ it('names the options for Cluster and Sentinel clients at an unlisted address', 
   expect(lastWarning()).toMatch(/"server": \{\}.*cluster\.addresses/);
 });
 
-it('names the entry for other runners when a file has no nodes', () => {
+it('names the setup entry for runners other than Jest when a file has no nodes', () => {
   const boundary = new Boundary({ env: {} });
   boundary.close();
   boundary.route('localhost', 6379, false);

@@ -58,7 +58,7 @@ testOnServer('includes a client that is still connecting', async () => {
   assert.deepEqual([commands, await fresh.get('fresh').finally(() => fresh.disconnect())], [1, null]);
 });
 
-testOnServer('gives a scenario that asks for a cluster one', async () => {
+testOnServer('starts a cluster for a scenario that asks for one', async () => {
   await explore(
     { faults: ['lost-reply'], virtualTime: true, requireComplete: true },
     async ({ cluster, withFaults, defer }) => {
@@ -90,7 +90,7 @@ testOnServer('says that a fault needs replicas, unless the scenario uses the clu
   );
 });
 
-testOnServer('reports a client that a fault has ended for good', async () => {
+testOnServer('reports a client that a fault has closed permanently', async () => {
   const fragile = new Redis({ retryStrategy: (attempt) => (attempt > 3 ? null : 100) }).on(
     'error',
     () => undefined,

@@ -51,7 +51,7 @@ describe("the setup entry's server", () => {
     expect(await ask('INFO', 'server')).toContain('redis_version:7.4');
   });
 
-  it('is not needed for a server of the test to follow the jumps', async () => {
+  it("need not have started for a test's own server to follow the clock's jumps", async () => {
     await (await install()).session.beginTests();
     await sleep(HOUR_MS);
     const own = await startServer();
@@ -84,13 +84,13 @@ describe("the setup entry's server", () => {
     expect(await ask('PING')).toBe('PONG');
   });
 
-  it('starts when a child is told where the nodes are', async () => {
+  it('starts when a child process is given the addresses of the nodes', async () => {
     const { boundary } = await install();
     const { nodes } = boundary.handOver({}, false);
     expect(nodes.deployments[0]?.ports).toContain(setUpDeployments[0]?.nodes[0]?.port);
   });
 
-  it('is repaired after the test that has started it, which owns its calls', async () => {
+  it('is repaired after the test that has started it, and attributes its calls to that test', async () => {
     const installation = await install();
     await installation.session.beginTests();
     const test = new RunningTest();
@@ -102,7 +102,7 @@ describe("the setup entry's server", () => {
     expect(await ask('PING')).toBe('PONG');
   });
 
-  it('gives the random values that its seed repeats', async () => {
+  it('gives the same random values again with the same seed', async () => {
     const run = async (options: SetupOptions) => {
       const installation = await install(options);
       const atImport = Math.random();
@@ -119,7 +119,7 @@ describe("the setup entry's server", () => {
     expect(await run({ server: { seed: first.seed } })).toEqual(first);
   });
 
-  it('starts at once with options that could be wrong', async () => {
+  it('starts at once if it has options that only a start can validate', async () => {
     await expect(install({ server: { version: '1.0' } })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     await install({ server: { config: { maxmemory: '1mb' } } });
     expect(setUpDeployments).toHaveLength(1);

@@ -21,7 +21,7 @@ async function errorOf(port: number, host: string): Promise<Error> {
 }
 
 describe('the name table inside inVirtualTime()', () => {
-  it('leads a name to its node, and answers both lookups', async () => {
+  it('resolves a hostname to its node, with both kinds of DNS lookup', async () => {
     const handle = await server();
     const address = named(handle, 'cache.test');
     await handle.inVirtualTime(async () => {
@@ -39,7 +39,7 @@ describe('the name table inside inVirtualTime()', () => {
     expect(await handle.primary.command('GET', 'key')).toBe('value');
   });
 
-  it('fails, refuses and hangs as a network does', async () => {
+  it('gives ENOTFOUND, ECONNREFUSED and hanging connections as a network does', async () => {
     const handle = await server();
     const address = named(handle, 'cache.test');
     handle.parts.nameTable.setRecord('gone.test', () => ({ error: 'ENOTFOUND' }));

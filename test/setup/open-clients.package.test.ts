@@ -249,7 +249,7 @@ describe.each([true, false])('after the runner has finished, with virtualTime: %
     expect(output).toContain('all done');
   }
 
-  it('each write keeps the process alive until its reply, whatever delays that', () =>
+  it('each command keeps the process alive until its reply, whatever delays the reply', () =>
     expectAllDone(
       BOTH_CLIENTS +
         atLast(`
@@ -285,7 +285,7 @@ describe.each([true, false])('after the runner has finished, with virtualTime: %
       2,
     ));
 
-  it('clients with TLS are released too', () =>
+  it('idle clients with TLS do not keep the process alive', () =>
     expectAllDone(
       `const [io, node] = [new Redis({ tls: {} }), createClient({ url: 'rediss://localhost' })];
       it('connects', () => Promise.all([io.ping(), node.connect()]));
@@ -294,7 +294,7 @@ describe.each([true, false])('after the runner has finished, with virtualTime: %
       { server: { tls: true } },
     ));
 
-  it('the clients of a cluster are released too', () =>
+  it('idle clients of a cluster do not keep the process alive', () =>
     expectAllDone(
       `const [io, node] = [new Cluster([6379]), createCluster({ rootNodes: [{}] })];
       const useAll = async (client) => { for (const key of 'abc') await client.get(key); };
@@ -305,19 +305,22 @@ describe.each([true, false])('after the runner has finished, with virtualTime: %
     ));
 });
 
-it.each(['hold', 'stall'])('only warns of a client whose reply is kept back by a %s', async (fault) => {
-  const held = `after(() => { currentDeployment().inject({ ${fault}: 'reply' }); void io.ping(); });`;
-  const { output } = await run(mocha(), { tests: [BOTH_CLIENTS + held] });
-  expect(namedIn(output), output).toEqual(['waiting for a reply on NODE']);
-});
+it.each(['hold', 'stall'])(
+  "warns instead of exiting if a client's reply is kept back by a %s",
+  async (fault) => {
+    const held = `after(() => { currentDeployment().inject({ ${fault}: 'reply' }); void io.ping(); });`;
+    const { output } = await run(mocha(), { tests: [BOTH_CLIENTS + held] });
+    expect(namedIn(output), output).toEqual(['waiting for a reply on NODE']);
+  },
+);
 
-it('also warns if a timer keeps the process alive', async () => {
+it('warns if a timer keeps the process alive', async () => {
   const tests = [`${BOTH_CLIENTS} setInterval(() => {}, 60_000);`];
   const { output, warnings } = await run(jest('--runInBand'), { tests, until: /would hang.*\n/ });
   expect(warnings, output).toEqual(leftOpen(2));
 });
 
-it('only warns of the clients of a real server', needs(redisServer()), async () => {
+it('warns instead of exiting if clients are connected to a real server', needs(redisServer()), async () => {
   const options = { server: { engine: 'redis-server' } };
   const { output } = await run(mocha(), { tests: [BOTH_CLIENTS], options });
   expect(namedIn(output), output).toEqual(Array(2).fill('connected to a real server on NODE'));
@@ -334,7 +337,7 @@ it.each([
   ["Jest's workers", jest('--maxWorkers=2')],
   ['Mocha with --exit', mocha('--exit')],
   ['vitest', [project.path('vitest/vitest.mjs'), 'run', '--globals', '--testTimeout=60000']],
-])('does not warn in %s', async (_name, command) => {
+])('does not warn of open clients in %s', async (_name, command) => {
   const files = { 'vitest.config.mjs': `export default { test: { setupFiles: ['${ENTRY}'] } };` };
   const { code, output, warnings } = await run(command, { tests: [BOTH_CLIENTS, BOTH_CLIENTS], files });
   expect({ code, warnings }, output).toEqual({ code: 0, warnings: [] });
@@ -344,7 +347,7 @@ it.each([
   ['Jest', jest('--runInBand', '--watchAll')],
   ['Mocha', mocha('--watch')],
   ['node:test', ['--watch', ...nodeTest()]],
-])('does not warn in the watch mode of %s', async (_name, command) => {
+])('does not warn of open clients in the watch mode of %s', async (_name, command) => {
   const subscribes = `it('subscribes', () => io.subscribe('news'));
     after(() => void setTimeout(() => print('still watching'), 3000));`;
   const suite = {
@@ -357,7 +360,7 @@ it.each([
   expect(warnings).toEqual([]);
 });
 
-describe('a Jest suite that comes from a mock, with fake timers', () => {
+describe('a Jest suite with fake timers that was written for a Redis mock', () => {
   const expires = (fakes: string): string => `
     beforeEach(() => void jest.useFakeTimers(${fakes}));
     afterEach(() => void jest.useRealTimers());
@@ -368,7 +371,7 @@ describe('a Jest suite that comes from a mock, with fake timers', () => {
       assert.equal(await redis.get('session'), null);
     }`;
 
-  it.each([true, false])('is told of doNotFake, with virtualTime: %s', async (virtualTime) => {
+  it.each([true, false])('is advised to set doNotFake, with virtualTime: %s', async (virtualTime) => {
     const suite = { tests: [`${expires('')}, 500);`], options: { virtualTime } };
     const { code, output } = await run(jest('--runInBand', '--forceExit'), suite);
     expect(code, output).toBe(1);

@@ -80,7 +80,7 @@ describe('a file as the layout in package.json', () => {
     expect(readOptions({}, [withFile(content)])).toEqual({ cluster: { ...cluster, layout } });
   });
 
-  it('keeps its name in the setting that run prints', () => {
+  it('keeps its file name in the setting that run prints', () => {
     expect(writtenOptions(withFile(TABLE))).toEqual({ cluster });
   });
 

@@ -12,7 +12,7 @@ interface Project {
   readonly tests: readonly string[];
   readonly passes: number;
   readonly env?: Readonly<Record<string, string>>;
-  /** In place of the entry. */
+  /** A setup file to load in place of the setup entry. */
   readonly setup?: string;
   readonly jestConfig?: object;
 }
@@ -121,7 +121,7 @@ export const defaults: Project = {
   files: filesOf('entry.scenario.cjs', 'child.cjs', 'dialer.cjs'),
   tests: ['entry.scenario.cjs'],
   passes: 9,
-  // A worker thread refuses it in an explicit environment.
+  // A worker thread refuses this flag in an explicit environment.
   env: { NODE_OPTIONS: '--use-openssl-ca' },
 };
 

@@ -1,6 +1,6 @@
 /**
- * Counts what parity tests ask a real redis-server in order to compare, by command; for `npm run parity`, which names a
- * directory for the counts in PARITY_COUNTS. Without it nothing is counted.
+ * Counts, for `npm run parity`, how often the parity tests compare each command with a real redis-server.
+ * PARITY_COUNTS names the directory for the counts. Without it nothing is counted.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,19 +9,19 @@ import { afterAll, afterEach } from 'vitest';
 
 export interface Count {
   calls: number;
-  /** Of these, those that the real server answered with an error. */
+  /** How many of the compared calls the real server answered with an error. */
   errors: number;
 }
 
 /** What tests of one suite have compared. */
 export interface KeptCounts {
-  /** None of them has failed. */
+  /** Whether none of these tests has failed. */
   readonly isAlike: boolean;
   readonly commands: Readonly<Record<string, Count>>;
 }
 
 const DIRECTORY = process.env['PARITY_COUNTS'];
-/** Their subcommands count by themselves. */
+/** The subcommands of these commands are counted separately. */
 const CONTAINERS = new Set(
   'acl client cluster command commandlog config function hotkeys latency memory module object pubsub script slowlog xgroup xinfo'.split(
     ' ',
@@ -31,7 +31,7 @@ const ERROR = '-'.charCodeAt(0);
 
 const counts = new Map<string, Count>();
 
-/** @param reply of the real server; null where it is compared as part of something else. */
+/** @param reply the real server's reply, or null if it is compared as part of something else. */
 export function countComparison(argv: readonly (string | number | Uint8Array)[], reply: Buffer | null): void {
   if (DIRECTORY === undefined) return;
   const [word = '', subcommand] = argv;
@@ -43,7 +43,10 @@ export function countComparison(argv: readonly (string | number | Uint8Array)[],
   counts.set(name, count);
 }
 
-/** To be called in each suite that compares: after it the counts are written down, apart for the tests where all was alike. */
+/**
+ * Call this in each suite that compares. It writes the counts after the suite, separately for the tests that found no
+ * difference.
+ */
 export function keepCounts(): void {
   if (DIRECTORY === undefined) return;
   const alike = new Map<string, Count>();

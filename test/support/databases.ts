@@ -11,7 +11,7 @@ import { freePort } from './ports.js';
 
 export interface Database {
   readonly port: number;
-  /** With a user who may do everything and needs no password. TLS is offered, with a self-signed certificate. */
+  /** The URL has a user who may do everything and needs no password. TLS is offered, with a self-signed certificate. */
   readonly url: string;
   stop(): Promise<void>;
 }

@@ -14,24 +14,30 @@ it('runs a test whose program is on the PATH', () => {
   expect(needs(node)).not.toHaveProperty('skip');
 });
 
-it.each(['', 'chromium', 'all,-no-such-program'])('skips, also in CI, when %j is required', (required) => {
-  vi.stubEnv('CI', 'true');
-  vi.stubEnv('REDIS_TEST_CLUSTER_REQUIRE', required);
-  expect(needs(absent)).toMatchObject({ skip: true, meta: { missing: [absent] } });
-});
+it.each(['', 'chromium', 'all,-no-such-program'])(
+  'needs() skips a test whose program is missing, even in CI, if REDIS_TEST_CLUSTER_REQUIRE is %j',
+  (required) => {
+    vi.stubEnv('CI', 'true');
+    vi.stubEnv('REDIS_TEST_CLUSTER_REQUIRE', required);
+    expect(needs(absent)).toMatchObject({ skip: true, meta: { missing: [absent] } });
+  },
+);
 
-it.each(['all', 'chromium,no-such-program'])('fails when %j is required', (required) => {
-  vi.stubEnv('REDIS_TEST_CLUSTER_REQUIRE', required);
-  expect(() => needs(absent)).toThrow('no-such-program is missing');
-});
+it.each(['all', 'chromium,no-such-program'])(
+  'needs() throws for a missing program if REDIS_TEST_CLUSTER_REQUIRE is %j',
+  (required) => {
+    vi.stubEnv('REDIS_TEST_CLUSTER_REQUIRE', required);
+    expect(() => needs(absent)).toThrow('no-such-program is missing');
+  },
+);
 
-it('counts every skipped test in one line', () => {
+it('the reporter counts every skipped test in one line', () => {
   expect(skippedLine({ missing: [[absent], [absent]], slow: 3, other: 1 }, ['test:slow'])).toBe(
     'Skipped 6: 3 slow; 2 without no-such-program (install what is missing); 1 filtered out or not applicable here. "npm run test:all" also runs test:slow.',
   );
 });
 
-it('explains the expected failures, if there are any', () => {
+it('the reporter explains the expected failures, if there are any', () => {
   expect([0, 1, 40].map(expectedFailures)).toEqual([
     '',
     ' The expected failure provokes an error on purpose, to check what a failing test gets.',

@@ -19,7 +19,7 @@ import { envForRegistry } from './registry.js';
 export interface Need {
   readonly name: string;
   readonly isMet: boolean;
-  /** How to meet it, for the last line of the run. */
+  /** How to meet the need. It is printed in the last line of the run. */
   readonly remedy: string;
   /** A real server or a browser, whose timing depends on the machine's load. CI retries only tests that need one. */
   readonly dependsOnLoad?: boolean;
@@ -36,7 +36,10 @@ declare module 'vitest' {
   }
 }
 
-/** Needs that fail when missing: `all`, or names. `all,-redis-server-8.8` makes an exception. */
+/**
+ * This variable lists the needs that fail a test instead of skipping it: `all`, or names. `all,-redis-server-8.8`
+ * makes an exception.
+ */
 const REQUIRE = 'REDIS_TEST_CLUSTER_REQUIRE';
 
 /** Set by `.ci/run`, which lists every retried test in its summary. */

@@ -27,8 +27,9 @@ const ANSWER_TIMEOUT_MS = 15_000;
 const PUSH = '>'.charCodeAt(0);
 
 /**
- * Runs redis-server and ends with it, unless a file says after how many seconds it begins again. When its standard input closes, which the end of this process or of a worker
- * thread does in every case, it kills redis-server; so not even an aborted test run leaves one behind.
+ * Runs redis-server and exits with it, unless a file gives the seconds after which to restart it. It kills
+ * redis-server when its standard input closes, which always happens when this process or a worker thread ends. So not
+ * even an aborted test run leaves a server behind.
  */
 const GUARD = `
   trap '' PIPE
@@ -58,7 +59,7 @@ export type Reply = string | number | null | Reply[];
 export interface RealRedisOptions {
   /** More arguments for redis-server, such as `['--cluster-enabled', 'yes']`. */
   readonly args?: readonly string[];
-  /** Another program than `findRedisServer` finds. */
+  /** The program to run in place of the one that `findRedisServer` finds. */
   readonly path?: string;
   /** The path of a configuration file, which CONFIG REWRITE needs. */
   readonly file?: string | undefined;
@@ -82,7 +83,7 @@ export class RealConnection {
     socket.on('close', () => this.fail(new Error('redis-server closed the connection')));
   }
 
-  /** @param isOfRealServer what is asked with `raw` counts as compared (see compared-calls.ts). */
+  /** @param isOfRealServer whether commands that are sent with `raw` count as compared (see compared-calls.ts). */
   static open(port: number, isOfRealServer = false): Promise<RealConnection> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: '127.0.0.1', port, noDelay: true });
@@ -187,9 +188,9 @@ export class RealConnection {
 /** A running redis-server. */
 export interface RealRedis {
   readonly port: number;
-  /** As the server tells it, such as `7.0.15`. */
+  /** The version that the server reports, such as `7.0.15`. */
   readonly version: string;
-  /** The version of ours that behaves as this server does. */
+  /** The `version` of built-in nodes that behaves as this server does. */
   readonly ours: RedisVersion;
   /** Its working directory; gone after `stop`. */
   readonly directory: string;
@@ -199,7 +200,7 @@ export interface RealRedis {
   raw(...args: readonly Argument[]): Promise<Buffer>;
   /** One more connection, closed by `stop` at the latest. */
   connect(): Promise<RealConnection>;
-  /** Kills the process; it is there again after that time, on the same port, with what is on its disk. */
+  /** Kills the process, and restarts it after that time on the same port, with the data on its disk. */
   crash(awayMs: number): Promise<void>;
   /** Ends the process and removes its directory. */
   stop(): Promise<void>;
@@ -262,7 +263,7 @@ export async function startRealNode({ args = [] }: RealRedisOptions = {}): Promi
   return server;
 }
 
-/** Asks again and again until the answer contains that text. In between, others get the processor. */
+/** Repeats the command until the reply contains that text, and lets other work run in between. */
 export function untilAnswer(
   server: Pick<RealRedis, 'command'>,
   text: string,
@@ -315,7 +316,7 @@ function releaseIn(info: string): Pick<RealRedis, 'version' | 'ours'> {
   return { version, ours: versionLike(version, valkey === undefined ? 'redis' : 'valkey') };
 }
 
-/** The version of ours for that number; where there is none, the last one before it. */
+/** The `version` of built-in nodes for that release number, or else the latest one before it. */
 export function versionLike(number: string, family: ReleaseFamily): RedisVersion {
   const known = REDIS_VERSIONS.filter((each) => releaseOf(each).family === family);
   const isReached = (each: RedisVersion): boolean => minorOf(number) >= minorOf(releaseOf(each).number);

@@ -7,7 +7,7 @@ interface Skipped {
   /** For each test, the needs that are not met. */
   readonly missing: readonly Need[][];
   readonly slow: number;
-  /** By a filter, or because they do not apply to this platform or release. */
+  /** The number of tests that a filter has skipped, or that do not apply to this platform or release. */
   readonly other: number;
 }
 

@@ -20,7 +20,7 @@ export function describeWithBrowser(name: string, tests: () => void): void {
   describe(name, needs(installed), () => {
     beforeAll(async () => {
       await writePart('pages');
-      // The import takes a second, which skipped tests save.
+      // The import takes a second, so it is dynamic and skipped tests do not pay for it.
       const { chromium } = await import('playwright-core');
       browser = await chromium.launch({ executablePath: installed.path, args: ARGUMENTS });
     }, 90_000);
@@ -31,7 +31,7 @@ export function describeWithBrowser(name: string, tests: () => void): void {
   });
 }
 
-/** A page that makes no mistakes until the test ends. */
+/** Opens a page, and fails the test at its end if the page has thrown an error. */
 export async function openPage(address: string, options: { readonly offline?: boolean } = {}): Promise<Page> {
   const page = await (browser as Browser).newPage({ viewport: { width: 1400, height: 900 } });
   const mistakes: string[] = [];

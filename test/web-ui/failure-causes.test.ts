@@ -22,7 +22,7 @@ async function openReport(handle: Parameters<typeof writeReport>[0], failure: st
   return { page, causes: await causes.textContent() };
 }
 
-describeWithBrowser('a report shows', () => {
+describeWithBrowser('the first screen of a failure report', () => {
   it('shows an error reply', async () => {
     await using server = await startServer();
     const redis = new Redis(server.url);

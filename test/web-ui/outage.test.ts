@@ -79,42 +79,45 @@ describeWithBrowser('an outage', () => {
     await expect.poll(() => page.locator('.claim.unserved').count(), PATIENT).toBe(250);
   });
 
-  it.each(['kill', 'pause'] as const)('moves no node and changes no colour after %s()', async (fault) => {
-    const { cluster, masters } = await startWithKeys();
-    const [old, ...others] = masters;
-    const [heir] = old.replicas as [TestNode];
-    const page = await open(cluster);
-    const before = await placesOn(page);
-    const middle = () => page.locator('.middle text').allTextContents();
-    const down = fault === 'kill' ? '1 stopped' : '1 paused';
+  it.each(['kill', 'pause'] as const)(
+    'keeps the position and colour of each node after %s()',
+    async (fault) => {
+      const { cluster, masters } = await startWithKeys();
+      const [old, ...others] = masters;
+      const [heir] = old.replicas as [TestNode];
+      const page = await open(cluster);
+      const before = await placesOn(page);
+      const middle = () => page.locator('.middle text').allTextContents();
+      const down = fault === 'kill' ? '1 stopped' : '1 paused';
 
-    await old[fault]();
-    await expect.poll(arcsOn(page), PATIENT).toEqual(arcs(others, [old]));
-    expect(await placesOn(page)).toEqual(before);
-    expect(await middle()).toEqual([
-      '2 masters, 3 replicas',
-      down,
-      fault === 'kill' ? 'at least 2 keys' : '3 keys',
-    ]);
-    expect(await accessibilityViolations(page)).toEqual([]);
+      await old[fault]();
+      await expect.poll(arcsOn(page), PATIENT).toEqual(arcs(others, [old]));
+      expect(await placesOn(page)).toEqual(before);
+      expect(await middle()).toEqual([
+        '2 masters, 3 replicas',
+        down,
+        fault === 'kill' ? 'at least 2 keys' : '3 keys',
+      ]);
+      expect(await accessibilityViolations(page)).toEqual([]);
 
-    await cluster.waitFor('ok');
-    await expect.poll(arcsOn(page), PATIENT).toEqual(arcs([heir, ...others]));
-    expect(await placesOn(page)).toEqual(before);
-    expect(await middle()).toEqual(['3 masters, 2 replicas', down, '3 keys']);
-    expect(await factsOf(page, old)).toMatchObject({
-      'Replaced by': `${heir.port}`,
-      Slots: fault === 'kill' ? 'none' : '0–5460 (stale)',
-    });
-    expect(await page.getByRole('button', { name: 'Fail over' }).count()).toBe(fault === 'kill' ? 0 : 1);
+      await cluster.waitFor('ok');
+      await expect.poll(arcsOn(page), PATIENT).toEqual(arcs([heir, ...others]));
+      expect(await placesOn(page)).toEqual(before);
+      expect(await middle()).toEqual(['3 masters, 2 replicas', down, '3 keys']);
+      expect(await factsOf(page, old)).toMatchObject({
+        'Replaced by': `${heir.port}`,
+        Slots: fault === 'kill' ? 'none' : '0–5460 (stale)',
+      });
+      expect(await page.getByRole('button', { name: 'Fail over' }).count()).toBe(fault === 'kill' ? 0 : 1);
 
-    await old[fault === 'kill' ? 'restart' : 'resume']();
-    await cluster.waitFor(() => old.role === 'replica');
-    await markOf(page, old, 'replica').waitFor();
-    expect(await placesOn(page)).toEqual(before);
-  });
+      await old[fault === 'kill' ? 'restart' : 'resume']();
+      await cluster.waitFor(() => old.role === 'replica');
+      await markOf(page, old, 'replica').waitFor();
+      expect(await placesOn(page)).toEqual(before);
+    },
+  );
 
-  it('keeps the last column of the nodes in sight after a crash', async () => {
+  it('keeps the last column of the node table visible after a crash', async () => {
     const cluster = await startStill();
     const page = await open(cluster);
     await page.setViewportSize({ width: 1300, height: 850 });
@@ -129,7 +132,7 @@ describeWithBrowser('an outage', () => {
     expect(hiddenPixels).toBe(0);
   });
 
-  it('shows both claims of a split brain', async () => {
+  it('shows both masters that claim the slots in a split brain', async () => {
     const { cluster, masters } = await startWithKeys();
     const [heir] = masters[0].replicas as [TestNode];
     const page = await open(cluster);
@@ -185,7 +188,7 @@ describeWithBrowser('an outage', () => {
   it.each([
     ['a Sentinel group', () => startSentinel({ clock: 'manual', downAfter: '2s' })],
     ['a standalone server', () => startServer({ clock: 'manual', replicas: 2 })],
-  ])('moves no node and changes no colour in %s', async (_, start) => {
+  ])('keeps the position and colour of each node in %s', async (_, start) => {
     await using group = await start();
     const page = await open(group);
     const before = await placesOn(page);

@@ -29,7 +29,7 @@ describeWithBrowser('the page', () => {
   });
 
   it.each([1400, 1000, 400])(
-    'keeps Advance in its place during a failover, at a width of %i',
+    'keeps the Advance button in its place during a failover, at a width of %i',
     async (width) => {
       const { cluster, page } = await open();
       await page.setViewportSize({ width, height: 900 });
@@ -62,7 +62,7 @@ describeWithBrowser('the page', () => {
     await page.locator('.badge.bad', { hasText: 'disconnected' }).waitFor();
   });
 
-  it('explains the circles, and that a click offers Kill', async () => {
+  it('has a caption that explains the node circles, and that a click on one offers Kill', async () => {
     const { page } = await open();
     expect(await page.locator('figcaption').textContent()).toMatch(
       /hollow circles are replicas.*offers Kill/,
@@ -91,7 +91,7 @@ describeWithBrowser('the page', () => {
   });
 
   it.each(['master', 'replica'])(
-    'fails a standalone server over from the card of its %s, and shows no slots or epochs',
+    "triggers a standalone server's failover from the card of its %s, and shows no slots or epochs",
     async (role) => {
       await using server = await startServer({ replicas: 2, clock: 'manual' });
       const chosen = server.nodes[role === 'master' ? 0 : 2]!;
@@ -107,7 +107,7 @@ describeWithBrowser('the page', () => {
     },
   );
 
-  it('a line drawn from node to node is a partition in the cluster, and ends by a button', async () => {
+  it('creates a partition from a line drawn between two nodes, and ends it with a button', async () => {
     const { cluster, page } = await open();
     const [a, b] = cluster.masters as [Cluster['nodes'][0], Cluster['nodes'][0]];
     const middleOf = async (name: string): Promise<{ x: number; y: number }> => {
@@ -131,7 +131,7 @@ describeWithBrowser('the page', () => {
     expect(cluster.faults).toEqual([]);
   });
 
-  it('moves time, kills by the keyboard, and runs commands whose replies stay text', async () => {
+  it('advances time, kills a node by keyboard, and shows the replies of commands as plain text', async () => {
     const { cluster, page } = await open();
     const before = cluster.now();
     await page.getByLabel('How far to advance').fill('7s');

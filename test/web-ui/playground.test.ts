@@ -55,7 +55,7 @@ describeWithBrowser('the playground', () => {
     await page.getByText('1 of 3 faults have been').waitFor();
     await page.getByRole('button', { name: 'Run to the failure' }).click();
     expect(await page.getByRole('alert').textContent()).toBe(message.split('\n')[0]);
-    // The cluster is left to whoever looks.
+    // After the replay, the user can go on controlling the cluster.
     await page.getByRole('button', { name: 'Advance' }).waitFor();
   });
 });

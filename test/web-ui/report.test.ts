@@ -26,7 +26,7 @@ async function reportOf(failing: Promise<unknown>): Promise<string> {
 }
 
 describeWithBrowser('a report', () => {
-  it('opens offline with the seed, timeline and last commands of a wait, and shows text as text', async () => {
+  it('opens offline with the seed, timeline and last commands of a wait, and shows markup as plain text', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_REPORT', folder);
     onTestFinished(() => void vi.unstubAllEnvs());
     const cluster = await startStill({ seed: 42 });
@@ -57,21 +57,21 @@ describeWithBrowser('a report', () => {
 
   const ofTest = join(folder, 'of-a-test');
   test.fails('(this test fails as a user’s would)', async ({ task, onTestFinished: whenFinished }) => {
-    // What follows sees a test that is not meant to fail.
+    // The code under test must see a test that is not expected to fail.
     Object.assign(task, { fails: false });
     whenFinished(() => void Object.assign(task, { fails: true }));
     const cluster = await startCluster({ masters: 1, replicas: 0, report: ofTest });
     expect(cluster.masters[0]).not.toBeMaster();
   });
 
-  it('is left by every failed test of redis-test-cluster/vitest, of whatever assertion', async () => {
+  it('is written for every failed test of redis-test-cluster/vitest, whichever assertion fails', async () => {
     const [file = 'none'] = readdirSync(ofTest);
     const page = await openPage(pathToFileURL(join(ofTest, file)).href, { offline: true });
     await page.getByText('(this test fails as a user’s would)').waitFor();
     await page.getByText(/not to be a master, but it is a master/).waitFor();
   });
 
-  it('says how to repeat a failed seed, and why the playground cannot', async () => {
+  it('says how to repeat a failed seed, and why the playground cannot replay it', async () => {
     const options = { seeds: [3], steps: 0, report: join(folder, 'of-a-seed') };
     const page = await openPage(
       await reportOf(simulate(options, (sim) => sim.report('mine', '<b>not</b> so'))),

@@ -1,4 +1,7 @@
-/** The least that a server in Node.js can do: it answers +OK to every request, and looks at none. What it takes are the sockets. */
+/**
+ * A minimal Node.js server that answers +OK to every request without parsing it. It measures the cost of the sockets
+ * alone.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { cpuMs } from '../measure.js';

@@ -26,7 +26,7 @@ export interface DumpCosts {
 export async function useDump([entry = '', folder = '']: readonly string[]): Promise<DumpCosts> {
   const { readSnapshot, startCluster } = await importLibrary(entry);
   const loads: Usage[] = [];
-  // A real load precedes each step, so that both meet the same load on the machine.
+  // A real server loads the dump before each step, so that both are measured under the same machine load.
   const cpuMsOf = async (step: () => Promise<unknown>): Promise<number> => {
     loads.push(await usageAfterStart(folder));
     return (await costOf(step)).cpuMs;

@@ -5,7 +5,7 @@ import { type Cost, costOf } from '../measure.js';
 
 export interface Failovers {
   readonly costs: readonly Cost[];
-  /** Virtual time each took, ms. */
+  /** The virtual time that each failover took, in ms. */
   readonly virtualMs: readonly number[];
 }
 

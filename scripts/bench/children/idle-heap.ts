@@ -1,4 +1,4 @@
-/** What an idle node of a cluster of six takes. Needs --expose-gc. */
+/** Measures the memory of an idle node in a cluster of six. Needs --expose-gc. */
 import { type Cluster, startCluster } from '../../../src/index.js';
 import { memoryInUse } from '../measure.js';
 
@@ -9,12 +9,12 @@ export interface IdleHeap {
   readonly bufferBytes: number;
 }
 
-/** Clusters that are started: the noise of one cluster is too great. */
+/** Several clusters are started, because the measurement of a single one is too noisy. */
 const CLUSTERS = 8;
 const NODES_IN_CLUSTER = 6;
 
 export async function idleHeap(): Promise<IdleHeap> {
-  // Code and shared tables come to be with the first cluster: they are not a node's.
+  // The first cluster loads code and creates shared tables, which must not count as the memory of a node.
   await (await startCluster(3, 1)).stop();
   const before = await memoryInUse();
   const clusters: Cluster[] = [];

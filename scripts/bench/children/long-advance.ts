@@ -1,4 +1,4 @@
-/** Suspended advances beside an idle BullMQ worker on a cluster. advanceLong() needs --expose-gc. */
+/** Measures advance() with `suspend: true` beside an idle BullMQ worker on a cluster. advanceLong() needs --expose-gc. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Queue, Worker } from 'bullmq';
@@ -10,9 +10,9 @@ const DAY_MS = 86_400_000;
 const SUSPEND = { suspend: true };
 
 export interface LongAdvances {
-  /** The CPU times of a suspended month, and of ten plain minutes. */
+  /** The CPU times of advancing a month with `suspend`, and ten minutes without it. */
   readonly pairs: { readonly monthMs: number; readonly plainMs: number }[];
-  /** What the heap has gained in each. */
+  /** The growth of the heap during each kind of advance. */
   readonly monthBytes: number;
   readonly decadeBytes: number;
 }
@@ -39,7 +39,7 @@ export async function advanceLong([entry = '', count]: readonly string[]): Promi
       pairs.push({ monthMs: month.cpuMs, plainMs: plain.cpuMs });
       assert.equal(jobs, pairs.length, 'each delayed job has run once');
     }
-    // The first collections also drop the code of the start.
+    // The first garbage collections also free the code that only the start has used.
     await growthIn(30);
     const growth = { monthBytes: await growthIn(30), decadeBytes: await growthIn(3650) };
     await worker.close();

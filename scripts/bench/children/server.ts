@@ -1,4 +1,7 @@
-/** A cluster, by default of one node, that serves until the parent hangs up. Says its port first, then its CPU time when asked. */
+/**
+ * Runs a cluster, by default of one node, until the parent disconnects. It sends its port first, and then its CPU
+ * time on request.
+ */
 import { startCluster } from '../../../src/index.js';
 import { cpuMs } from '../measure.js';
 

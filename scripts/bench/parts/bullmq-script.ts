@@ -4,7 +4,10 @@ import { createRequire } from 'node:module';
 const KEY_NAMES = ['wait', 'paused', 'meta', 'id', 'completed', 'delayed', 'active', 'events', 'marker'];
 const PREFIX = '{bull}:bench:';
 
-/** redis-benchmark takes no bytes that are not text, so what BullMQ packs comes as JSON and is packed first. */
+/**
+ * redis-benchmark takes only text, so the arguments that BullMQ packs are passed as JSON, and the script packs them
+ * first.
+ */
 const PACK_ARGUMENTS =
   'local ARGV = {cmsgpack.pack(cjson.decode(ARGV[1])), ARGV[2], cmsgpack.pack(cjson.decode(ARGV[3]))}\n';
 

@@ -33,7 +33,7 @@ export async function benchCalls(settings: Settings): Promise<Row[]> {
       if (mock !== null) rounds.mock.push(await usEach(mock, key));
     }
     mock?.disconnect();
-    // The first round compiles.
+    // The first round only warms up the compiler, and is left out.
     const [value, mocked] = [median(rounds.ours.slice(1)), median(rounds.mock.slice(1))];
     const what = 'SET and GET by ioredis, without sockets';
     if (mock === null) return [{ what, ours: `cpu ${value.toFixed(1)} us`, value }];
@@ -62,7 +62,10 @@ async function usEach(client: Client, key: string): Promise<number> {
   return (cpuMs * 1000) / (2 * CALLS);
 }
 
-/** It is no dependency of this repository; without a registry there is nothing to compare with. */
+/**
+ * Installs ioredis-mock, which is no dependency of this repository. Without a registry there is nothing to compare
+ * with.
+ */
 function mockIn(folder: string): Client | null {
   try {
     const options = ['--no-audit', '--no-fund', '--silent', '--prefix', folder];

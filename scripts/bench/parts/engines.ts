@@ -1,4 +1,4 @@
-/** The same handle on processes of real servers: how long they take to be ready, to fail over and to end. */
+/** Measures how long real servers (the option `engine`) take to start, to fail over and to stop. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -43,7 +43,7 @@ async function measure(engine: string, runs: number): Promise<number[]> {
   return STEPS.map((_, index) => median(found.map((times) => times[index] ?? Number.NaN)));
 }
 
-/** On the PATH, and what the variable NEWER_SERVERS has. */
+/** The servers on the PATH, and those from the variable NEWER_SERVERS. */
 function installedEngines(): { readonly path: string; readonly version: string }[] {
   const folder = join(process.env['NEWER_SERVERS'] ?? '', 'bin');
   const newer = process.env['NEWER_SERVERS'] !== undefined && existsSync(folder) ? readdirSync(folder) : [];

@@ -1,4 +1,7 @@
-/** A master dies at the default node timeout: until its replica serves a write, on virtual time and on real time. */
+/**
+ * Measures the time from a master's crash until its replica serves a write, with the default node timeout, in virtual
+ * and in real time.
+ */
 
 import { runChild } from '../child-process.js';
 import type { Failovers } from '../children/failover.js';

@@ -163,6 +163,6 @@ function writesUnder(begin: (server: Server, replica: TestNode) => Disposable): 
 
 async function publish(cluster: Cluster, size: number): Promise<void> {
   const node = cluster.nodeForSlot(0);
-  // Each goes to the two other nodes.
+  // Each message goes to the two other nodes, so half as many are sent.
   for (let count = 0; count < size / 2; count++) await node.command('PUBLISH', 'news', count);
 }

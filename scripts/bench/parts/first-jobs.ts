@@ -1,4 +1,7 @@
-/** `redis-test-cluster run`: how long the first BullMQ jobs of a suite take, and when its command starts. A suite's own races depend on the former. */
+/**
+ * Measures how long the first BullMQ jobs of a suite take under `redis-test-cluster run`, and when its command
+ * starts. The time of those jobs decides the suite's own races.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

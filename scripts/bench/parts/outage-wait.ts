@@ -11,7 +11,10 @@ import type { Settings } from '../settings.js';
 
 type Shape = readonly [masters: number, replicas: number, ...outages: Outage[]];
 
-/** With two replicas, the wait also lasts until every node has heard that the other one has a new master. */
+/**
+ * With two replicas, the wait also lasts until every node knows that the replica which was not promoted has a new
+ * master.
+ */
 const SHAPES: readonly Shape[] = [
   [40, 1, 'isolate', 'pause'],
   [30, 2, 'isolate', 'pause'],

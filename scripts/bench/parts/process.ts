@@ -63,7 +63,7 @@ async function benchSize(built: string, nodes: number): Promise<Row[]> {
 }
 
 const PONG_LIMIT_MS = 10_000;
-/** A client in sh would need a tool that not every machine has; this one is as small as Node.js gets. */
+/** The client is a minimal Node.js program, because a shell script would need a tool that not every machine has. */
 const PING = `
   const { spawn } = require('node:child_process');
   const { connect, createServer } = require('node:net');

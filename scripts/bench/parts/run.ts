@@ -23,7 +23,7 @@ const PROGRAMS = {
   });`,
   'starts.cjs': `for (let count = Number(process.argv[2]); count > 0; count--)
     require('node:child_process').execFileSync(process.execPath, ['-r', './cpu.cjs', '-e', ''], { stdio: 'inherit' });`,
-  // With its three children, it makes four members.
+  // With its three children, this program makes four processes that share the clock.
   'jumps.cjs': `if (process.send) process.on('message', () => {}).send('ready');
   else (async () => {
     const children = [1, 2, 3].map(() => require('node:child_process').fork(__filename));

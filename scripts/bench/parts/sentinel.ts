@@ -11,7 +11,7 @@ type Round<Of> = Readonly<Record<'sentinel' | 'cluster', Of>>;
 
 const START = 'startSentinel()';
 const FAILOVER = "kill() of the primary and waitFor('ok')";
-/** Until V8 has optimized what a failover runs. */
+/** These rounds let V8 optimize the code of a failover. */
 const WARM_UP_ROUNDS = 15;
 
 const DAYS: readonly [what: string, SentinelOptions, victims: (group: SentinelGroup) => TestNode[]][] = [

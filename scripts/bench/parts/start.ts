@@ -49,7 +49,7 @@ export async function benchStart(settings: Settings): Promise<Row[]> {
   ];
 }
 
-/** From the start of the processes until all six say ok and the links of the replicas are up. */
+/** The time from the start of the processes until all six report cluster_state:ok and the replication links are up. */
 async function realStartMs(): Promise<number> {
   const started: RealServers[] = [];
   try {

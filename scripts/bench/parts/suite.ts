@@ -31,7 +31,7 @@ const TESTS = `
     expect(await redis.ttl('short')).toBeGreaterThan(50);
   });`;
 
-/** How each file comes to its client. */
+/** The ways in which a test file gets its client. */
 const WAYS = {
   server: `
     import { Redis } from 'ioredis';
@@ -85,7 +85,7 @@ export function benchSuite(settings: Settings): Promise<Row[]> {
     const cluster = run(folder, 'cluster', FILES);
     const shared = run(folder, 'cluster', FILES, ['--no-isolate']);
     const mock = installMock(folder) ? run(folder, 'mock', FILES) : null;
-    // A real cluster takes some seconds: in a quick run two files stand for all.
+    // A real cluster takes seconds to start, so a quick run measures only two files and extrapolates.
     const realFiles = settings.quick ? 2 : FILES;
     const realMs = settings.hasRedis ? (run(folder, 'real', realFiles).wallMs * FILES) / realFiles : null;
     const what = `${FILES} vitest files of 5 tests`;

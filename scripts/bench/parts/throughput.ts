@@ -11,7 +11,7 @@ import type { Settings } from '../settings.js';
 const run = promisify(execFile);
 
 const CONNECTIONS = 50;
-/** Different keys of each command: the data of a test, which fit into the processor's caches. */
+/** The number of distinct keys per command. Like the data of a typical test, they fit into the processor's caches. */
 const KEYS = 1000;
 /** Keys of one MSET are in one slot. */
 const MSET_PAIRS = Array.from({ length: 10 }, (_, index) => [`{mset}${index}:__rand_int__`, 'xxx']).flat();
@@ -30,7 +30,7 @@ const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'MSET (10 keys)': ['MSET', ...MSET_PAIRS],
 };
 
-/** A quick run takes the first of them. */
+/** A quick run measures only this many of the commands. */
 const QUICK_COMMANDS = 2;
 
 interface Depth {
@@ -64,7 +64,7 @@ export async function benchThroughput(settings: Settings): Promise<Row[]> {
   ];
 }
 
-/** One command without pipelining, and how often. */
+/** A command that is measured without pipelining, and its number of requests. */
 export interface MeasuredCommand {
   readonly name: string;
   readonly command: readonly string[];
@@ -124,7 +124,7 @@ async function compare(
   rounds: number,
   share: number,
 ): Promise<Row[]> {
-  // Compiles what is measured below: the compiler works beside the server, and its time would count.
+  // Warms up the code that is measured below. Otherwise the CPU time of V8's background compiler would be counted.
   for (const pipeline of [100, 16, 100]) {
     for (const [, command] of commands) {
       await load(targets.ours, command, pipeline, isLong(command) ? 20_000 : 100_000);
@@ -141,7 +141,7 @@ async function compare(
   return rows;
 }
 
-/** What of the above is Node.js itself: nobody who serves by its sockets gets below that. */
+/** Compares with a bare Node.js server, whose cost is the minimum for any server that uses the sockets of Node.js. */
 async function compareBare(targets: Targets, rounds: number, share: number): Promise<Row[]> {
   const command = COMMANDS.SET ?? [];
   await load(targets.ours, command, 1, 50_000);

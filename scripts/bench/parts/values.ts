@@ -1,4 +1,4 @@
-/** Great values: a SET of 64 MB and the GET of it, against redis-server. */
+/** Measures large values against redis-server: a SET of 64 MB, and the GET of that key. */
 import { connect, type Socket } from 'node:net';
 import { ServerChild } from '../child-process.js';
 import type { ServerAnswer } from '../children/server.js';

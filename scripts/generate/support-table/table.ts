@@ -12,7 +12,7 @@ import {
 } from '../../../src/server/releases/releases.js';
 import { IDLE_DIRECTIVES, SERVER_COMMAND_DIRECTIVES } from './idle-directives.js';
 
-/** By release of the real server (`7.0.15`, `valkey 9.1.2`), as `npm run parity` wrote it. */
+/** The compared commands by release of the real server (`7.0.15`, `valkey 9.1.2`), as `npm run parity` wrote them. */
 export type Compared = Readonly<Record<string, readonly string[]>>;
 
 export const SUPPORT_PATH = 'docs/support.md';
@@ -104,7 +104,7 @@ function directiveList(groups: typeof IDLE_DIRECTIVES): string[] {
   return groups.map(([why, names]) => `- ${why}: \`${names.replaceAll(' ', '`, `')}\`.`);
 }
 
-/** As compared.json names the server that a release is measured by. */
+/** The name in compared.json of the real server that a release is compared with. */
 function serverOf(version: RedisVersion): string {
   const { family, number } = releaseOf(version);
   return family === 'redis' ? number : `${family} ${number}`;

@@ -17,7 +17,7 @@ export class Connection {
       returnError: (error: Error) => this.#waiting.shift()?.(plain(error)),
     });
     stream.on('data', (chunk: Buffer) => parser.execute(chunk));
-    // 'close' follows.
+    // An error needs no handling here, because 'close' follows it.
     stream.on('error', () => undefined);
     stream.on('close', () => {
       this.#isClosed = true;

@@ -24,7 +24,7 @@ export class Host extends RedisProcess {
     this.address = address;
   }
 
-  /** `host port`, as commands and directives take it. */
+  /** The address as `host port`, the form that commands and directives take. */
   get words(): string {
     return `${this.address.host} ${this.address.port}`;
   }

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 
-/** Runs a command in new user, network and PID namespaces. With the last, its servers end when it does. */
+/** Runs a command in new user, network and PID namespaces. The PID namespace ends the command's servers when it exits. */
 export const IN_NAMESPACE = [
   'unshare',
   '--map-root-user',

@@ -1,4 +1,4 @@
-/** One real server or Sentinel, from start to start, with all that it has logged. */
+/** One real server or Sentinel across its restarts, with all that it has logged. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 

@@ -1,4 +1,4 @@
-/** Waits on the timers of the caller, which are virtual beside built-in nodes. */
+/** Polls with the caller's timers, which are virtual when the caller runs beside built-in nodes. */
 
 /** Long enough for Sentinels to repeat a split vote, and for TCP to retransmit after a long partition. */
 const PATIENCE_MS = 90_000;

@@ -42,7 +42,8 @@ async function realOutcomeOf(scenario: Scenario, number: number, delayMs: number
   return { outcome, hasStalled: lab.events().includes('+tilt') && !scenario.title.includes('hangs') };
 }
 
-// The real ones mostly wait, so they run together. The built-in ones would keep the DNS server from answering meanwhile.
+// The scenarios on real servers mostly wait, so they run together. Running the built-in ones meanwhile would keep the
+// DNS server from answering.
 const first = await Promise.all(
   scenarios.map((one, index) => realOutcomeOf(one, index, index * START_GAP_MS)),
 );

@@ -15,10 +15,10 @@ export const NODE_TIMEOUT_MS = 10_000;
 export interface Setup {
   /** Default: a Sentinel group. */
   readonly topology?: keyof typeof MEMBERS;
-  /** As the option `domain`: each member announces its own name. */
+  /** Whether each member announces its own hostname, as with the option `domain`. */
   readonly hasNames?: boolean;
   readonly ownAddresses?: boolean;
-  /** For the data nodes. */
+  /** Directives for the data nodes. */
   readonly config?: Readonly<Record<string, string>>;
   /** More `sentinel` directives. */
   readonly sentinel?: readonly string[];
@@ -26,7 +26,7 @@ export interface Setup {
 
 export interface Scenario extends Setup {
   readonly title: string;
-  /** It takes a quarter of an hour, and runs only if the filter is its whole title. */
+  /** Whether the scenario takes a quarter of an hour. It then runs only if the filter is its whole title. */
   readonly isLong?: boolean;
   /** @returns what an operator or a client would see. Its waits leave margins, so that real timing does not change that. */
   run(lab: Lab): Promise<unknown>;
@@ -40,18 +40,18 @@ export interface Lab {
   readonly domain: string;
   /** Runs a scenario whose sockets and timers have to be on the clock of the members. */
   play(scenario: Scenario): Promise<unknown>;
-  /** Its present address, with `ownAddresses`. */
+  /** The member's present address, with `ownAddresses`. */
   addressOf(member: Member): { readonly host: string; readonly port: number; readonly busPort: number };
   /** An error reply resolves to its text. */
   command(member: Member, ...args: (string | number)[]): Promise<unknown>;
   pass(ms: number): Promise<void>;
   kill(member: Member): Promise<void>;
   pause(member: Member): void;
-  /** @returns what lets the packets pass again. */
+  /** @returns a function that lets the packets pass again. */
   blackhole(member: Member): () => void;
   reschedule(member: Member, options: { delay: number; data: 'kept' | 'lost' }): Promise<void>;
   pointHostname(name: string, member: Member): void;
-  /** @returns what ends the failure. */
+  /** @returns a function that ends the failure. */
   failHostname(name: string, how: 'ENOTFOUND' | 'hang'): () => void;
   /** The names of the events that the Sentinels have logged. */
   events(): string[];

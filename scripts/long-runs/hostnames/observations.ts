@@ -1,4 +1,4 @@
-/** What an operator sees of a Sentinel group, in words that are the same in every lab. */
+/** What an operator sees of a Sentinel group, described in the same way for built-in nodes and real servers. */
 import { type Lab, MEMBERS, type Member } from './lab.js';
 
 export const SENTINELS = MEMBERS.sentinel.slice(3);

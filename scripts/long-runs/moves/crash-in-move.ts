@@ -1,4 +1,7 @@
-/** A crash of the source or the target at a random turn of the event loop, during a long move that nobody watches. */
+/**
+ * Crashes the source or the target at a random turn of the event loop, during a long move of slots that no call or
+ * timer observes.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { Cluster as IoRedis } from 'ioredis';
 import { type Cluster, keysForSlot, startCluster, type TestNode } from '../../../src/index.js';
@@ -6,7 +9,10 @@ import { stateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
 import { Random } from '../../../src/server/time/random.js';
 
 const FILLED_SLOTS = 360;
-/** The crash comes after this many filled slots have moved. The move has then been unwatched for more than 100 steps. */
+/**
+ * The crash comes after this many slots with keys have moved. By then nothing has observed the move for more than 100
+ * steps.
+ */
 const EARLIEST = 60;
 const LATEST = 180;
 /** The crash is delayed by up to this many turns, which is more than a group of slots takes. */
@@ -69,7 +75,7 @@ export async function runCrashInMove(seed: number): Promise<Crash> {
   const move = Promise.allSettled([reshard]).then(() => {
     isMoving = false;
   });
-  // Polling is no pending call, so the move stays unwatched.
+  // Polling does not count as a pending call, so the move still counts as unobserved.
   while (isMoving && (from.slots[0]?.[0] ?? 0) < crashSlot) await setImmediate();
   for (let turn = 0; turn < turns; turn++) await setImmediate();
   if (!isMoving) throw failure('the move ended before the crash');

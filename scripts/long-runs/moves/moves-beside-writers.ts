@@ -46,7 +46,7 @@ const CHANGES: Record<string, (cluster: Cluster, random: Random) => Promise<unkn
   },
 };
 
-/** They run on the nodes' clock and need no sockets, so they also write while the process stalls. */
+/** The writers run on the nodes' clock and need no sockets, so they also write while the process stalls. */
 class Writers {
   readonly acknowledged: string[] = [];
   isStopped = false;

@@ -1,4 +1,4 @@
-/** Moves of every kind, restarts and faults, one right after the other and without a wait between them, drawn from a seed. */
+/** Draws slot moves of every kind, restarts and faults from a seed, and runs them without a wait between them. */
 import { type Cluster, keyForSlot, type TestNode } from '../../../src/index.js';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -14,7 +14,7 @@ interface Choice {
   readonly masters: readonly TestNode[];
 }
 
-/** @returns what it did, in words; null when there is nothing to do it to. */
+/** @returns a description of the step, or null if no node is suitable for it. */
 type Step = (choice: Choice) => Promise<string | null>;
 
 const STEPS: readonly Step[] = [

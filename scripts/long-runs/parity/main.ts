@@ -1,8 +1,8 @@
 /**
- * `npm run parity [server]`: all parity tests and a long random run against that server, by its own word of whatever release
- * (default: REDIS_SERVER, or the redis-server on the PATH), and how often each of its commands was compared. Exits with 1 when
- * a reply differs or a command was not compared. What was compared in tests without a difference is written to
- * compared.json, from which the support table is made.
+ * `npm run parity [server]` runs all parity tests and a long random run against that server, at the release that the
+ * server reports (default: REDIS_SERVER, or the redis-server on the PATH). It prints how often each command was
+ * compared, and exits with 1 if a reply differs or a command was not compared. The commands that were compared in
+ * tests without a difference are written to compared.json, from which the support table is made.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { askRealServer } from './real-commands.js';
 const ROUNDS = '24';
 const COMPARED = 'test/parity/compared.json';
 
-/** Why these have no comparison of their own. */
+/** The commands that have no comparison of their own, each with the reason. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
   failover: 'needs a replica; test/server/replication has it',
   psync: 'replies with a stream; test/server/replication compares that with real servers',

@@ -1,4 +1,4 @@
-/** Which commands and subcommands a redis-server has, by its own word. */
+/** Asks a redis-server which commands and subcommands it has. */
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { Redis } from 'ioredis';
@@ -14,7 +14,7 @@ export async function askRealServer(): Promise<{ release: string; names: string[
       stdio: 'ignore',
     },
   );
-  // Somebody else may have taken the port meanwhile: then there is an error, and no waiting without end.
+  // Another process may have taken the port meanwhile. The client then fails instead of waiting for ever.
   const client = new Redis(port, '127.0.0.1', {
     retryStrategy: () => 50,
     maxRetriesPerRequest: 200,

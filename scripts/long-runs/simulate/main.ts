@@ -24,7 +24,7 @@ import type { Share, ThreadMessage } from './thread-message.js';
 
 const PROGRESS_EVERY_MS = 5000;
 const DIGEST_LENGTH = 16;
-/** Room for a whole run to die young, without being copied by the collector. */
+/** The young generation is large enough for all objects of a run, so the garbage collector need not copy them. */
 const HEAP = { maxYoungGenerationSizeMb: 192 };
 
 function say(line: string): void {
@@ -35,7 +35,7 @@ function faultsOf(names: string): readonly FaultKind[] {
   return names === 'all' ? FAULT_KINDS : (names.split(',') as FaultKind[]);
 }
 
-/** Every thread takes its turn in the row of seeds. */
+/** Divides the seeds among the threads in turn. */
 function sharesOf(args: readonly string[]): Share[] {
   const number = { type: 'string' } as const;
   const { values } = parseArgs({
@@ -54,7 +54,7 @@ function sharesOf(args: readonly string[]): Share[] {
   });
   const first = Number(values.from ?? 1);
   const seeds = Array.from({ length: Number(values.seeds ?? 100) }, (_, index) => first + index);
-  // That variable asks for one seed only.
+  // REDIS_SIM_SEED selects a single seed.
   const most = process.env.REDIS_SIM_SEED ? 1 : Number(values.jobs ?? availableParallelism());
   const jobs = Math.max(1, Math.min(most, seeds.length));
   const options: SimulateOptions = {
@@ -70,7 +70,7 @@ function sharesOf(args: readonly string[]): Share[] {
   }));
 }
 
-/** @returns what kept the threads from their end; null when all of them came there. */
+/** @returns the reason why a thread has failed, or null if all have finished. */
 async function runAll(shares: readonly Share[], tally: Tally): Promise<string | null> {
   const workers = shares.map(
     (share) => new Worker(new URL(import.meta.url), { workerData: share, resourceLimits: HEAP }),
@@ -110,7 +110,7 @@ async function runShare({ seeds, options }: Share): Promise<void> {
   }
 }
 
-/** Of what happened in all runs, in the order of their seeds. */
+/** A digest of what happened in all runs, in the order of their seeds. */
 async function digestOf(shares: readonly Share[]): Promise<string> {
   const hash = createHash('sha256');
   for (const { options, seeds } of shares) {

@@ -1,4 +1,4 @@
-/** What the runs of `npm run simulate` come to. */
+/** The totals of the runs of `npm run simulate`. */
 import type { SimulationRun } from '../../../src/index.js';
 
 const MS_OF_HOUR = 3_600_000;

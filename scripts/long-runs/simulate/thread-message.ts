@@ -1,4 +1,4 @@
-/** What the threads of `npm run simulate` are given, and what they tell. */
+/** The input of the threads of `npm run simulate`, and the messages that they send back. */
 import type { SimulateOptions, SimulationRun } from '../../../src/index.js';
 
 export interface Share {

@@ -12,7 +12,7 @@ export interface Servers {
   busPortOf(node: number): number;
   /** Starts the node from what its disk holds. */
   start(node: number): Promise<void>;
-  /** As SIGKILL. */
+  /** Kills the node as SIGKILL does. */
   kill(node: number): Promise<void>;
   connect(node: number): Duplex;
   /** Lets this much time pass. */

@@ -1,4 +1,4 @@
-/** The state of a cluster as far as the choice of the next step depends on it. Each running node speaks for itself. */
+/** The state of a cluster as far as the choice of the next step depends on it. Each running node reports its own view. */
 import { WATCHED_SLOTS } from './data.js';
 import type { Side } from './side.js';
 

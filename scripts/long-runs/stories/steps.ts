@@ -13,7 +13,7 @@ export type Action =
   | { readonly kind: 'start' | 'kill'; readonly node: number }
   /** Kills a node for the rest of the story. */
   | { readonly kind: 'retire'; readonly node: number }
-  /** An election follows: waits until an earlier one of the replica, or about the master, no longer delays it. */
+  /** Comes before an election, and waits until no earlier election of the replica, or about the master, delays it. */
   | { readonly kind: 'election'; readonly node: number; readonly master: number }
   /** Lets both clusters settle, and compares them. Every step ends with it. */
   | { readonly kind: 'compare' };
@@ -49,7 +49,10 @@ function meet(node: number, other: number): Action {
   return send(node, `CLUSTER MEET 127.0.0.1 <port${other}> <bus${other}>`);
 }
 
-/** With an epoch of its own, as redis-cli gives it: the result of a collision depends on the order of messages. */
+/**
+ * Starts a node with its own config epoch, as redis-cli does, because the result of a collision depends on the order
+ * of messages.
+ */
 function startNew(node: number): Action[] {
   return [{ kind: 'start', node }, send(node, `CLUSTER SET-CONFIG-EPOCH ${node + 1}`)];
 }
@@ -75,7 +78,7 @@ export const CREATE: Step = {
   ],
 };
 
-/** Those that are part of the cluster: a node that was reset knows nobody. */
+/** The members that are part of the cluster. A node that was reset knows no other node. */
 function joined({ members }: Situation): Member[] {
   return members.filter(({ known }) => known.length > 0);
 }
@@ -210,7 +213,7 @@ const writeKeys: StepKind = (situation) => {
   return [{ title: 'write the keys', actions }];
 };
 
-/** A new node, or one that was reset. */
+/** Adds a new node, or one that was reset. */
 const add: StepKind = (situation) => {
   const contact = pick(situation, joined(situation));
   const [spare] = situation.spare;

@@ -112,7 +112,10 @@ class Story {
     return this.#compare();
   }
 
-  /** The real cluster may only have passed through the state that the built-in one stays in. */
+  /**
+   * Compares again later, because the real cluster may only have passed through the state that the built-in one stays
+   * in.
+   */
   async compareLater(): Promise<string[]> {
     await this.#real.servers.wait(2 * this.#timeoutMs);
     return this.#compare();
@@ -165,7 +168,8 @@ class Story {
     for (let polls = settleMs / POLL_MS; ; polls--) {
       await this.#real.servers.wait(POLL_MS);
       let differences = differencesOf(topology, await topologyOf(this.#real));
-      // Failure reports expire if gossip happens not to repeat them, so the built-in cluster gets a new draw too.
+      // Failure reports expire if gossip happens not to repeat them, so the built-in cluster is read again a little
+      // later too.
       if (differences.length > 0 && differences.every(isAboutFailureReports)) {
         await this.#builtIn.servers.wait(POLL_MS);
         topology = await topologyOf(this.#builtIn);

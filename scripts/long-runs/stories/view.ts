@@ -99,7 +99,10 @@ function comparable(command: string, reply: Reply): Reply {
 
 type Fact = readonly [name: string, value: string];
 
-/** Without the ping and pong times. The link to a stopped node comes and goes with each attempt to connect. */
+/**
+ * The facts of CLUSTER NODES, without the ping and pong times. The link to a stopped node comes and goes with each
+ * attempt to connect.
+ */
 function nodesFacts(side: Side, text: string): Fact[] {
   return side
     .withNames(text)
@@ -112,7 +115,10 @@ function nodesFacts(side: Side, text: string): Fact[] {
     });
 }
 
-/** Only about failed masters that kept their slot ranges: gossip mentions other failed nodes by chance. */
+/**
+ * The failure reports, only for failed masters that kept their slot ranges: gossip mentions other failed nodes by
+ * chance.
+ */
 async function reportFacts(side: Side, node: number, nodes: string): Promise<Fact[]> {
   const ids = nodes
     .split('\n')
@@ -125,7 +131,7 @@ async function reportFacts(side: Side, node: number, nodes: string): Promise<Fac
   return ids.map((id, at) => [`COUNT-FAILURE-REPORTS ${side.nameOf(id)}`, String(counts[at])]);
 }
 
-/** Without the message counters. */
+/** The facts of CLUSTER INFO, without the message counters. */
 function infoFacts(text: string): Fact[] {
   return [...text.matchAll(/^(?!cluster_stats_)(\w+):(.*)\r$/gm)].map(([, name, value = '']) => [
     `INFO ${name}`,

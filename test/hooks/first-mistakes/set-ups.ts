@@ -169,7 +169,7 @@ export const SET_UPS: readonly SetUp[] = [
   },
   {
     file: 'set-again',
-    what: 'leaves out what beforeEach sets up again',
+    what: 'does not warn of what beforeEach sets up again',
     code: `${hook()}
       const setHostname = () => { cluster.pointHostname('redis.test', cluster.nodes[0]); };
       describe('a hostname', () => {

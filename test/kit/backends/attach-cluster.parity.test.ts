@@ -1,4 +1,4 @@
-/** The handle on clusters that run already: six processes of a real redis-server. */
+/** These tests attach to a cluster that is already running: six processes of a real redis-server. */
 import { Cluster as IoRedis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
@@ -51,7 +51,7 @@ describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000
     cluster.inject({ error: 'LOADING' }, { command: 'GETDEL', times: 1 });
     await expect(redis.call('GETDEL', key)).rejects.toThrow('LOADING');
 
-    // Nothing that changes more than keys.
+    // Every operation that changes more than keys is refused.
     const [other] = cluster.masters.filter((node) => node !== master);
     for (const refused of [
       () => cluster.flush(),
@@ -72,7 +72,7 @@ describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000
     expect(() => cluster.partition([master])).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
     expect(await redis.get(key)).toBe('value');
 
-    // The cluster goes on without the handle.
+    // The cluster keeps running after the handle has stopped.
     await cluster.stop();
     const again = await attach({ host: '127.0.0.1', port: servers.ports[1]! });
     expect(await again.nodeForSlot(0).command('GET', key)).toBe('value');

@@ -9,7 +9,10 @@ import { startSixServers } from './six-servers.js';
 
 const library = (name: string) =>
   `#!lua name=${name}\nredis.register_function('${name}', function() return 1 end)`;
-/** Each command is sent with each of these. Together they are valid arguments for the commands that do harm. 3300 is the slot of `b`. */
+/**
+ * Each command is sent with each of these argument lists, which include valid ones for the harmful commands. 3300 is
+ * the slot of `b`.
+ */
 const ARGUMENTS = [
   '',
   '{b}named',
@@ -87,7 +90,7 @@ for (const release of [server('redis-server-8.6'), server('valkey-server-9.1')])
   });
 
 describe('a managed cluster', needs(redisServer()), () => {
-  it('may have a certificate for its name only', async () => {
+  it('may have a certificate that covers only its hostname', async () => {
     const { ports, identity } = await startSixServers({ tls: true, names: ['localhost'] });
     const tls = { ca: identity!.cert };
     const cluster = await attach(`localhost:${ports[0]}`, { tls });
@@ -97,7 +100,7 @@ describe('a managed cluster', needs(redisServer()), () => {
     );
   });
 
-  it("keeps scripts in check with the manual's ACL user", async () => {
+  it("keeps scripts from FLUSHALL and from other keys with the manual's ACL user", async () => {
     const manual = readFileSync('docs/real-servers.md', 'utf8');
     const rules = /ACL SETUSER (tester [^`]*)/.exec(manual)?.[1]?.trim().split(/\s+/) ?? [];
     const theirs = await startFor({ engine: redisServer().path, masters: 1, replicas: 0 });

@@ -5,7 +5,7 @@ import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import { failure, startFor } from '../testkit/testkit.js';
 import { attach, exchange, inline } from './relay.js';
 
-it('works with host names, without CONFIG, DEBUG and COMMAND, and with a password beyond ASCII', async () => {
+it('works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASCII password', async () => {
   const config = {
     'cluster-announce-hostname': 'localhost',
     'cluster-preferred-endpoint-type': 'hostname',
@@ -51,7 +51,7 @@ it('aborts a transaction with a refused command', async () => {
   expect(replies).toMatch(/QUEUED\r\n-NOTALLOWED .*\r\n-EXECABORT .*\r\n\$1\r\n1\r\n$/);
 });
 
-it('refuses a failover before its first effect', async () => {
+it('refuses an unsupported or forbidden failover before it stops any node', async () => {
   const theirs = await startFor();
   const cluster = await attach(theirs.seeds, { allow: ['failover', 'kill'] });
   const master = cluster.nodeForKey('b');
@@ -72,7 +72,7 @@ it('redirects to the relay of a node that has only just joined', async () => {
   expect(await exchange(first, inline('GET b'))).toBe(`-MOVED 3300 ${cluster.nodes[1]?.name}\r\n`);
 });
 
-it('ages only the keys that its user may write', async () => {
+it('advances the TTLs of only those keys that its ACL user may write', async () => {
   const theirs = await startFor({ masters: 1, replicas: 0, config: { user: 'app on >secret ~app:* +@all' } });
   const real = theirs.nodeForSlot(0);
   for (const key of ['other', 'app:key']) await real.command('SET', key, 1, 'EX', 600);

@@ -37,7 +37,7 @@ class GenericContainer {
   }
 }
 
-/** From now on `import('testcontainers')` gives this module. */
+/** From now on, `import('testcontainers')` returns the module with this source. */
 function standIn(module = 'export const { GenericContainer, Wait } = globalThis.testcontainers;'): void {
   (globalThis as Record<string, unknown>)['testcontainers'] = {
     GenericContainer,

@@ -72,20 +72,23 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     ['Redis server v=8.10.0', {}, ''],
     ['Redis server v=255.255.255', {}, ''],
     ['Valkey server v=9.2.0', {}, ''],
-  ])('gives "%s" with %j the cluster-bus-port-protected-mode %j', async (version, options, values) => {
-    const script = `echo "modes: [$(grep -i ^cluster-bus-port-protected-mode "$1" | cut -d' ' -f2 | xargs)]"; exit 3`;
-    await expect(startFor({ ...options, engine: wrapper(script, `echo ${version}`) })).rejects.toThrow(
-      `modes: [${values}]`,
-    );
-  });
+  ])(
+    'starts "%s" with the options %j with cluster-bus-port-protected-mode set to %j',
+    async (version, options, values) => {
+      const script = `echo "modes: [$(grep -i ^cluster-bus-port-protected-mode "$1" | cut -d' ' -f2 | xargs)]"; exit 3`;
+      await expect(startFor({ ...options, engine: wrapper(script, `echo ${version}`) })).rejects.toThrow(
+        `modes: [${values}]`,
+      );
+    },
+  );
 
-  it('refuses an old release by name', async () => {
+  it('refuses a release that is too old, and names it', async () => {
     await expect(startFor({ engine: wrapper('', 'echo Redis server v=6.2.14') })).rejects.toMatchObject(
       failure('START_FAILED', /Redis 6.2.14 .* Redis 7.0/),
     );
   });
 
-  it('keeps control after CLIENT KILL and a new password', async () => {
+  it('still controls the server after CLIENT KILL and a change of the password', async () => {
     await using handle = await startServer({ engine });
     await exchange(
       handle.primary,
@@ -120,7 +123,7 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
   });
 
   it('migrates keys without a password when the command of the engine names an ACL file', async () => {
-    // The configuration file is passed last, and the server wants it first.
+    // The engine passes the configuration file last, but the server needs it as its first argument.
     const script = `[ "$3" = --version ] && exec ${engine} --version\nexec ${engine} "$3" "$1" "$2"`;
     const command = [wrapper(script), '--aclfile', 'users.acl'];
     const files = { 'users.acl': 'user default on nopass ~* &* +@all' };

@@ -66,7 +66,7 @@ for (const program of [redisServer(), server('redis-server-8.6'), server('valkey
       ]);
     });
 
-    it('sends only the events that passing time causes, also on a replica', async () => {
+    it('sends only the keyspace notifications that passing time causes, also on a replica', async () => {
       await using handle = await startServer({
         engine,
         replicas: 1,
@@ -89,7 +89,7 @@ for (const program of [redisServer(), server('redis-server-8.6'), server('valkey
       ]);
     });
 
-    it('waits or refuses where a client would notice', async () => {
+    it('refuses a long advance() after WATCH or a script that has read TIME, and waits out a short one', async () => {
       await using handle = await startServer({ engine });
       const redis = connect(handle);
       await redis.set('key', 1, 'EX', 3600);

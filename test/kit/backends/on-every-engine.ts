@@ -1,4 +1,4 @@
-/** What real servers do, as processes of this machine and in a container alike. */
+/** These tests run on real servers, both as local processes and in a container. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { connect as connectTls } from 'node:tls';
@@ -76,7 +76,7 @@ export function behavesAsCluster(engine: Engine): void {
     expect(await first?.command('DBSIZE')).toBe(0);
   });
 
-  it('never takes the master of another shard for the successor of a source', async () => {
+  it("never takes the master of another shard for the replacement of a migration's source", async () => {
     const cluster = await start({ replicas: 0 });
     // CLUSTER NODES has no shard ids, so those in the views of real servers are made up, and can be equal.
     vi.spyOn(Random.prototype, 'hex').mockImplementation((length) => 'a'.repeat(length));
@@ -98,7 +98,7 @@ export function behavesAsCluster(engine: Engine): void {
     expect([await promoted.command('DBSIZE'), await to.command('DBSIZE')]).toEqual([1, 0]);
   });
 
-  it('lets no wait run out in a crash failover to a replica that is in sync', async () => {
+  it('reaches no internal timeout in a crash failover to a replica that is in sync', async () => {
     const cluster = await start();
     using waits = vi.spyOn(Time.prototype, 'runUntil');
     const { promoted } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
@@ -226,7 +226,7 @@ export function behavesAsCluster(engine: Engine): void {
     await expect(stale.command('GET', key)).rejects.toThrow(`MOVED 0 ${to.name}`);
   });
 
-  it('leaves no process, no port and no directory', async () => {
+  it('leaves no process, port or directory behind when it stops', async () => {
     const cluster = await start({ masters: 1, replicas: 1 });
     const [first] = cluster.nodes as [TestNode];
     const { path } = first.instance.disk as ServerDisk;
@@ -237,7 +237,7 @@ export function behavesAsCluster(engine: Engine): void {
   });
 }
 
-/** These need no cluster mode, and a server without it starts at once. */
+/** These tests need no cluster mode, and a server without it starts at once. */
 export function controlsServer(engine: Engine): void {
   const start = (replicas = 0) => serverFor({ engine, replicas, clock: 'flowing' });
 
@@ -314,7 +314,7 @@ export function controlsServer(engine: Engine): void {
     expect(await job).toEqual(['jobs', 'one']);
   });
 
-  it('serves connections without sockets, and ages data up to a date', async () => {
+  it('serves in-memory connections, and advances TTLs to a date', async () => {
     const server = await start();
     await server.primary.command('SET', 'a', 1, 'EX', 3600);
     server.resume();

@@ -1,4 +1,4 @@
-/** Neither the death of a server nor its MIGRATE passes a partition. */
+/** A partition also blocks the MIGRATE of a server, and hides its death from its peers. */
 import { describe, it } from 'vitest';
 import { startCluster, startServer, type TestNode } from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';
@@ -14,7 +14,7 @@ describe.for([
     it.for([
       { dead: 0, line: 'master_link_status:up' },
       { dead: 1, line: 'connected_slaves:1' },
-    ])('leaves its peer at $line until the heal', async ({ dead, line }, { expect }) => {
+    ])('leaves its peer reporting $line until the fault is healed', async ({ dead, line }, { expect }) => {
       await using server = await startServer({ ...options, replicas: 1 });
       const [node, peer] = [server.nodes[dead], server.nodes[1 - dead]] as [TestNode, TestNode];
       const hasNoticed = async () => !String(await peer.command('INFO', 'replication')).includes(line);

@@ -1,4 +1,4 @@
-/** What attachCluster() lets nobody send without permission. */
+/** These tests check which commands need a permission on a cluster from attachCluster(). */
 
 import { describe, expect, it } from 'vitest';
 import type { AttachPermission } from '../../../src/api/capabilities.js';
@@ -35,7 +35,7 @@ const catalog = catalogOfTable(commandTableOf('valkey-9.1'));
 const nothing = new Set<never>();
 
 describe('a command to an attached cluster', () => {
-  it.each(COMMANDS)('%s needs %s', (text, permission) => {
+  it.each(COMMANDS)('%s needs the permission %s', (text, permission) => {
     const argv = text.split(' ');
     expect(refusalOf(argv, catalog, nothing)?.text).toMatch(`allow: ['${permission}']`);
     expect(refusalOf(argv, catalog, new Set([permission]))).toBeNull();
@@ -53,7 +53,7 @@ describe('a command to an attached cluster', () => {
     'CONFIG GET *',
     'CLIENT SETNAME me',
     'FUNCTION LIST',
-  ])('%s needs nothing', (text) => {
+  ])('%s needs no permission', (text) => {
     expect(refusalOf(text.split(' '), catalog, nothing)).toBeNull();
   });
 });

@@ -19,7 +19,7 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
 
 describe('one redis-server', needs(program('redis-server')), () => controlsServer('redis-server'));
 
-it('a start with the option port gets a port that another cluster only keeps open for a removed node', {
+it('the option port can take a port that another cluster keeps open only for a removed node', {
   ...needs(program('redis-server')),
   timeout: 60_000,
 }, async () => {
@@ -93,13 +93,13 @@ async function processIdOf(seed: { host: string; port: number }): Promise<number
   return Number(/process_id:(\d+)/.exec(info)?.[1]);
 }
 
-/** What has ended stays in the list of processes until somebody asks how. */
+/** Whether the process is running. A zombie, which stays listed until its parent reaps it, does not count. */
 function runs(pid: number): boolean {
   const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' });
   return stdout.trim() !== '' && !stdout.startsWith('Z');
 }
 
-/** Where a server listens itself, behind its proxy. */
+/** Returns the port on which the server itself listens, behind its proxy. */
 function portOf(folder: string): number {
   return Number(/^port (\d+)$/m.exec(readFileSync(join(folder, 'server.conf'), 'utf8'))?.[1]);
 }

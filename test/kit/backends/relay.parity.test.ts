@@ -30,7 +30,7 @@ const CONNECTION_COMMANDS = [
   'CLIENT REPLY SKIP; PING',
   'CLIENT REPLY OFF; PING; CLIENT REPLY ON',
 ];
-/** Their results depend on the clock. */
+/** The results of these commands depend on the clock. */
 const TIMED = /^(?:X|OBJECT|DEBUG|.*(?:EXPIRE|TTL))/i;
 
 function pipelineOf(seed: number) {
@@ -75,7 +75,8 @@ for (const program of [redisServer(), server('redis-server-8.6'), server('valkey
     const cluster = await attach(`127.0.0.1:${real.port}`, {
       allow: ['flush', 'config', 'kill', 'unclassified'],
     });
-    // The relay answers LOLWUT itself with the server's error. That lands in the right place only if it has matched every reply.
+    // The relay answers LOLWUT itself, with the server's error. That reply is in the right position only if the relay
+    // has matched every earlier reply to its command.
     cluster.inject(
       { error: await real.command('LOLWUT').catch(({ message }) => message) },
       { command: 'LOLWUT' },

@@ -31,16 +31,19 @@ it.each([
   [{ close: 'reply' }, 'GET'],
   [{ truncate: 7 }, 'EXEC'],
   [{ closeAfterReplies: 1 }, 'SUBSCRIBE'],
-] as const)('replies and runs commands as a built-in node does with %o on %s', async (fault, command) => {
-  const { real, node } = await start();
-  const run = async (target: typeof node, pipeline: string) => {
-    await real.command('FLUSHALL');
-    using _fault = target.inject(fault, { command });
-    return [withoutIds(await exchange(target, inline(pipeline))), await real.command('GET', 'b')];
-  };
-  for (const pipeline of PIPELINES)
-    expect(await run(node, pipeline), pipeline).toEqual(await run(real, pipeline));
-});
+] as const)(
+  'gives the same replies and data as a built-in node under the fault %o on %s',
+  async (fault, command) => {
+    const { real, node } = await start();
+    const run = async (target: typeof node, pipeline: string) => {
+      await real.command('FLUSHALL');
+      using _fault = target.inject(fault, { command });
+      return [withoutIds(await exchange(target, inline(pipeline))), await real.command('GET', 'b')];
+    };
+    for (const pipeline of PIPELINES)
+      expect(await run(node, pipeline), pipeline).toEqual(await run(real, pipeline));
+  },
+);
 
 it('sends a whole pipeline before the first reply, also if the client is gone by then', async () => {
   const { theirs, real, node } = await start();
@@ -65,8 +68,8 @@ it('keeps the order when a reply and a later command are held', async () => {
   expect(await read(socket, 11)).toBe(':0\r\n$1\r\n0\r\n');
 });
 
-describe('addresses', () => {
-  it.each([2, 3])('never reveals those of the servers in RESP%i', async (protocol) => {
+describe('the addresses in replies through the relay', () => {
+  it.each([2, 3])('never include those of the real servers in RESP%i', async (protocol) => {
     const config = {
       'cluster-announce-hostname': 'localhost',
       'cluster-preferred-endpoint-type': 'hostname',
@@ -88,7 +91,7 @@ describe('addresses', () => {
     for (const { port } of theirs.nodes) expect(replies).not.toMatch(new RegExp(`:${port}\\b`));
   });
 
-  it("uses the client's own in CLIENT INFO, LIST and KILL", async () => {
+  it("are the client's own address in CLIENT INFO, CLIENT LIST and CLIENT KILL", async () => {
     const { node } = await start({}, { allow: ['kill'] });
     let own = '';
     const replies = await exchange(node, ({ localPort }) => {

@@ -1,4 +1,4 @@
-/** A cluster of six real servers that the library did not start: what attachCluster() is tried on. */
+/** Starts a cluster of six real servers without the library, for the tests of attachCluster(). */
 
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -14,26 +14,26 @@ import { isListening } from '../testkit/testkit.js';
 export interface SixServers {
   readonly ports: readonly number[];
   readonly identity: Identity | null;
-  /** Starts one more, which knows nobody. @returns its port. */
+  /** Starts one more server, which knows no other node. @returns its port. */
   add(): Promise<number>;
   /** Ends a server at once. */
   kill(port: number): void;
-  /** Starts it again. */
+  /** Starts a killed server again. */
   start(port: number): void;
 }
 
 export interface SixServersOptions {
   readonly tls?: boolean;
-  /** What the certificate is for. */
+  /** The names for which the certificate is valid. */
   readonly names?: readonly string[];
-  /** More lines of every configuration file. */
+  /** These lines are added to every configuration file. */
   readonly lines?: readonly string[];
 }
 
 const SERVER = 'redis-server';
 const host = '127.0.0.1';
 
-/** Three masters with a replica each; they end with the test. */
+/** Starts three masters with one replica each. They are stopped when the test ends. */
 export async function startSixServers({
   tls = false,
   names = [host, 'localhost'],

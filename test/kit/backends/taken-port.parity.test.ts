@@ -38,30 +38,36 @@ function heldEngine() {
 }
 
 describe('when another server answers on the port of an engine', needs(real, program('sh')), () => {
-  it.each([{}, { requirepass: 'theirs' }])('the start uses other ports (its config: %o)', async (config) => {
-    const { engine, port, release } = heldEngine();
-    const starting = startServer({ engine });
-    await using other = await startServer({ engine: 'built-in', port: await port(), config });
-    await other.primary.command('SET', 'theirs', 1);
-    await other.when(() => other.counters.byCommand['PING'] !== undefined);
-    release();
-    await using mine = await starting;
-    await mine.flush();
-    expect(await other.primary.command('DBSIZE')).toBe(1);
-  });
+  it.each([{}, { requirepass: 'theirs' }])(
+    'the start moves to other ports when that server has the config %o',
+    async (config) => {
+      const { engine, port, release } = heldEngine();
+      const starting = startServer({ engine });
+      await using other = await startServer({ engine: 'built-in', port: await port(), config });
+      await other.primary.command('SET', 'theirs', 1);
+      await other.when(() => other.counters.byCommand['PING'] !== undefined);
+      release();
+      await using mine = await starting;
+      await mine.flush();
+      expect(await other.primary.command('DBSIZE')).toBe(1);
+    },
+  );
 
-  it.each(['+PONG\r\n', ''])('the start uses other ports if it replies %j to everything', async (reply) => {
-    const { engine, port, release } = heldEngine();
-    const starting = startServer({ engine });
-    const answer = (socket: Socket) => (bytes: Buffer) =>
-      socket.write(reply.repeat(String(bytes).match(/^\*/gm)?.length ?? 0));
-    const other = createServer((socket) => socket.on('error', () => undefined).on('data', answer(socket)));
-    onTestFinished(() => void other.close());
-    await once(other.listen(await port(), '127.0.0.1'), 'connection');
-    release();
-    await using mine = await starting;
-    expect(await mine.primary.command('SET', 'mine', 1)).toBe('OK');
-  });
+  it.each(['+PONG\r\n', ''])(
+    'the start moves to other ports when that server replies %j to everything',
+    async (reply) => {
+      const { engine, port, release } = heldEngine();
+      const starting = startServer({ engine });
+      const answer = (socket: Socket) => (bytes: Buffer) =>
+        socket.write(reply.repeat(String(bytes).match(/^\*/gm)?.length ?? 0));
+      const other = createServer((socket) => socket.on('error', () => undefined).on('data', answer(socket)));
+      onTestFinished(() => void other.close());
+      await once(other.listen(await port(), '127.0.0.1'), 'connection');
+      release();
+      await using mine = await starting;
+      expect(await mine.primary.command('SET', 'mine', 1)).toBe('OK');
+    },
+  );
 
   it('restart() fails and leaves the other server alone', async () => {
     const { engine, port, release, hold } = heldEngine();

@@ -45,7 +45,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'inject a stall': injected({ stall: 'reply' }),
   'inject a truncated reply': injected({ truncate: 2 }),
 };
-/** These do not count hits here. */
+/** These faults count no hits in this test. */
 const NEVER_HIT = ['offerMaintenanceNotices', 'disputeSlot'];
 
 /** Causes traffic from a client, to a replica and on the bus. */

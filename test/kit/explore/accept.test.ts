@@ -12,7 +12,7 @@ import { captureSummaries, failureOf, scenarioOf, virtual } from './support.js';
 
 captureSummaries();
 
-describe('a new entry', () => {
+describe('a newly printed accept entry', () => {
   it('does not cover a transaction with a further key', SLOW, async () => {
     const counts = (key: string) =>
       scenarioOf(
@@ -75,7 +75,7 @@ describe('a new entry', () => {
   });
 });
 
-describe('the id of a failure', () => {
+describe('the failure id in an accept entry', () => {
   const idOf = (fields: object) =>
     failureIdOf({ source: 'scenario', error: { name: 'AssertionError', code: 'ERR_ASSERTION', ...fields } });
 
@@ -125,8 +125,8 @@ describe('the id of a failure', () => {
 });
 
 /** Release 0.3.0 printed these entries. Never record them again. */
-describe('an entry of release 0.3', SLOW, () => {
-  it('still matches the repeat that was blamed by mistake', async () => {
+describe('an accept entry of release 0.3', SLOW, () => {
+  it('still matches a repeated command that was blamed by mistake', async () => {
     const scenario = scenarioOf(
       (redis) => Promise.all([redis.incr('stats'), redis.set('lock', 'mine', 'NX')]),
       (_, [, reply]) => (reply === 'OK' ? undefined : Promise.reject('the lock was refused')),

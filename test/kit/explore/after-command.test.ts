@@ -31,14 +31,14 @@ it.each<[string, string, Parameters<typeof mails>[0]]>([
         .then(send)
         .then(() => redis.get('a')),
   ],
-])('app-crash strikes between %s and the work that follows it', async (_, cause, work) => {
+])('app-crash hits between %s and the work that follows it', async (_, cause, work) => {
   const { findings } = await failureOf(explore(virtual('app-crash'), mails(work)));
   expect(findings).toMatchObject([{ cause, proof: expect.any(String) }]);
   expect(findings[0]?.story.join()).not.toContain('never sent');
   await failureOf(explore({ ...virtual('app-crash'), replay: findings[0]?.replay }, mails(work)));
 });
 
-it('app-crash does not blame code that works first', async () => {
+it('app-crash does not blame code that removes an item only after it has done the work', async () => {
   await explore(
     { ...virtual('app-crash'), requireComplete: true },
     mails((redis, send) =>
@@ -50,7 +50,7 @@ it('app-crash does not blame code that works first', async () => {
   );
 });
 
-it('empty-restart strikes after the last command', async () => {
+it('empty-restart also hits after the last command', async () => {
   const scenario = scenarioOf(
     (redis) => redis.set('order', 'paid'),
     async (redis) => assert.ok(await redis.get('order')),

@@ -31,19 +31,23 @@ it('closes the connection inside a transaction that is sent step by step', SLOW,
   );
 });
 
-it('knows that a node that dies inside a pipeline loses the earlier replies', SLOW, async () => {
-  const scenario = scenarioOf(
-    (redis) => Promise.all([redis.incr('a'), redis.get('a')]),
-    (_, [count]) => assert.equal(count, 1),
-    { retryStrategy: () => 5000 },
-  );
-  const { findings } = await failureOf(explore(virtual('rolling-restart'), scenario));
-  expect(findings).toMatchObject([{ title: 'INCR a ran twice', proof: expect.any(String) }]);
-  // Release 0.3 named no cause.
-  await explore({ ...virtual('rolling-restart'), accept: ['unknown'] }, scenario);
-});
+it(
+  'finds a repeated write when a node dies within a pipeline and the earlier replies are lost',
+  SLOW,
+  async () => {
+    const scenario = scenarioOf(
+      (redis) => Promise.all([redis.incr('a'), redis.get('a')]),
+      (_, [count]) => assert.equal(count, 1),
+      { retryStrategy: () => 5000 },
+    );
+    const { findings } = await failureOf(explore(virtual('rolling-restart'), scenario));
+    expect(findings).toMatchObject([{ title: 'INCR a ran twice', proof: expect.any(String) }]);
+    // Release 0.3 named no cause.
+    await explore({ ...virtual('rolling-restart'), accept: ['unknown'] }, scenario);
+  },
+);
 
-it('finds the repeat behind many refused retries', SLOW, async () => {
+it('finds a write that ran twice after many refused retries', SLOW, async () => {
   const options = { masters: 3, replicas: 1, virtualTime: true, faults: ['node-down'] } as const;
   const exploration = explore(options, async (context) => {
     const redis = ioredis(context, {

@@ -18,7 +18,7 @@ function limitRealTime(limitOf: (schedule: Parameters<Runner['run']>[0]) => numb
   onTestFinished(() => spy.mockRestore());
 }
 
-it('cleans up a few passes after the limit in real time, beside a loop that blocks the thread', async () => {
+it('runs the cleanup soon after the real-time limit, even while a loop keeps blocking the thread', async () => {
   limitRealTime(() => 20);
   const passes: number[] = [];
   const exploring = explore({ standalone: true, virtualTime: true }, async ({ defer }) => {

@@ -12,7 +12,7 @@ function clientOf({ server, defer }: ExploreServerContext) {
 }
 
 describe('connections that are opened before withFaults()', () => {
-  it('waits for a subscriber whose node has crashed at the command of another client', async () => {
+  it("waits for a subscriber to reconnect after its node has crashed at another client's command", async () => {
     const receivers: number[] = [];
     await explore({ standalone: true, virtualTime: true, faults: ['crash'] }, async (context) => {
       const [subscriber, writer] = [clientOf(context), clientOf(context)];
@@ -44,7 +44,7 @@ describe('connections that are opened before withFaults()', () => {
   });
 
   it(
-    'loses a message with the connection of its subscriber, which is back before the assertions',
+    "loses a Pub/Sub message with the subscriber's connection, and lets it reconnect before the assertions",
     SLOW,
     async () => {
       const scenario = (needsAll: boolean) => async (context: ExploreServerContext) => {

@@ -113,7 +113,7 @@ it('names a NOSCRIPT among the replies to EXEC', async () => {
   ]);
 });
 
-it('names the reply that a command from the setup did not get as the first difference', async () => {
+it('reports the missing reply to a command from before withFaults() as the first difference', async () => {
   const { message } = await failureOf(
     explore(virtual('lost-reply'), async ({ server, withFaults, defer }) => {
       const reader = new Redis(server.url).on('error', () => undefined);

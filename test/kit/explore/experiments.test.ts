@@ -51,7 +51,7 @@ it('blames the error reply of a command that was blocked before the failover', S
   expect(findings).toMatchObject([{ cause: 'error-reply', title: 'BLPOP jobs 60 failed with UNBLOCKED' }]);
 });
 
-describe('a repeat', () => {
+describe('a repeated command', () => {
   it.each(['SADD', 'RPUSH'])('of %s is not blamed for a race that its reconnect has exposed', async (add) => {
     const findings = await findingsOf(['lost-reply'], async (context) => {
       const [writer, reader] = [await connect(context), await connect(context)];
@@ -67,7 +67,7 @@ describe('a repeat', () => {
     expect(findings).toMatchObject([{ cause: 'race', proof: expect.any(String) }]);
   });
 
-  it('is not blamed if the failure stays without it, and its entry hides nothing', async () => {
+  it('is not blamed if the scenario also fails without it, and its accept entry hides no other finding', async () => {
     const accept = [{ cause: 'ran-twice', command: 'INCR' }] as const;
     const { findings } = await failureOf(explore({ ...virtual('lost-reply'), accept }, countsAndLocks));
     expect(findings).toMatchObject([
@@ -79,19 +79,23 @@ describe('a repeat', () => {
     ]);
   });
 
-  it('is blamed if another one breaks the same assertion in the same run', SLOW, async () => {
-    const both = scenarioOf(
-      (redis) => Promise.all([redis.incr('a'), redis.incr('b')]).then(() => redis.mget('a', 'b')),
-      (_, counts) => assert.ok(counts.join() === '1,1'),
-    );
-    const first = await failureOf(explore({ ...virtual('lost-reply') }, both));
-    expect(first.findings).toMatchObject([
-      { title: 'INCR a ran twice', proof: expect.stringContaining('once the other differences') },
-      { title: 'INCR b ran twice' },
-    ]);
-  });
+  it(
+    'is blamed although another repeated command breaks the same assertion in the same run',
+    SLOW,
+    async () => {
+      const both = scenarioOf(
+        (redis) => Promise.all([redis.incr('a'), redis.incr('b')]).then(() => redis.mget('a', 'b')),
+        (_, counts) => assert.ok(counts.join() === '1,1'),
+      );
+      const first = await failureOf(explore({ ...virtual('lost-reply') }, both));
+      expect(first.findings).toMatchObject([
+        { title: 'INCR a ran twice', proof: expect.stringContaining('once the other differences') },
+        { title: 'INCR b ran twice' },
+      ]);
+    },
+  );
 
-  it('is removed from a transaction', SLOW, async () => {
+  it('is not blamed inside a transaction either, if the scenario also fails without it', SLOW, async () => {
     const findings = await findingsOf(
       ['lost-reply'],
       sweeps((redis) => retrying(() => redis.multi().incr('n').exec())),
@@ -100,8 +104,8 @@ describe('a repeat', () => {
   });
 });
 
-describe('a failure that no difference explains', () => {
-  it('is one finding wherever the fault hit, and half a reply is not blamed', SLOW, async () => {
+describe('a failure that no difference from the fault-free run explains', () => {
+  it('is one finding wherever the fault hit, and is not blamed on a cut reply', SLOW, async () => {
     const findings = await findingsOf(
       ['lost-reply', 'cut-reply'],
       sweeps((redis) =>
@@ -174,7 +178,7 @@ describe('a missing key', () => {
     ]);
   });
 
-  it('is not singled out from keys that differ only in a number', async () => {
+  it('is reported together with the keys whose names differ only in a number', async () => {
     const findings = await findingsOf(['stall'], async (context) => {
       const redis = await connect(context);
       await redis.multi().set('user:1', 1, 'EX', 30).set('user:2', 1, 'EX', 30).exec();
@@ -185,7 +189,7 @@ describe('a missing key', () => {
     ]);
   });
 
-  it('is told from the other keys that expired with it', async () => {
+  it('is singled out from the other keys that expired with it', async () => {
     const findings = await findingsOf(['stall'], async (context) => {
       const redis = await connect(context);
       await redis.multi().set('banner', 1, 'EX', 30).set('session', 1, 'EX', 30).exec();
@@ -198,7 +202,7 @@ describe('a missing key', () => {
   });
 });
 
-describe('an order', () => {
+describe('a changed order of commands', () => {
   const like = async (redis: Redis) => {
     await redis.incr('stats');
     await redis.set('likes', Number(await redis.get('likes')) + 1);
@@ -206,7 +210,7 @@ describe('an order', () => {
   };
 
   it.each(['reorder', 'slow-task', 'lost-request'] as const)(
-    'is blamed only on the key that decides, under a %s',
+    'is blamed only for the key that causes the failure, under the fault %s',
     SLOW,
     async (fault) => {
       const findings = await findingsOf([fault], async (context) => {
@@ -242,7 +246,7 @@ describe('an order', () => {
     expect(findings).toMatchObject([{ cause: 'unknown' }]);
   });
 
-  it('is proven where a retry comes after a later write', SLOW, async () => {
+  it('is proven to be the cause when a retry arrives after a later write', SLOW, async () => {
     const findings = await findingsOf(['lost-request'], async (context) => {
       const [one, other] = [await connect(context), await connect(context)];
       await context.withFaults(() =>
@@ -285,36 +289,44 @@ describe('an order', () => {
   );
 });
 
-it('calls a script that is never loaded again one finding, wherever the restart happens', SLOW, async () => {
-  const findings = await findingsOf(['crash', 'script-flush'], async (context) => {
-    const redis = await connect(context, { maxRetriesPerRequest: 0 });
-    const sha = String(await redis.script('LOAD', `return redis.call('SADD', KEYS[1], ARGV[1])`));
-    const add = (job: string) => redis.evalsha(sha, 1, 'jobs', job);
-    await context.withFaults(() => add('a').then(() => redis.get('settings'))).catch(() => undefined);
-    await sleep(5000);
-    await add('b').catch(() => undefined);
-    assert.equal(await redis.sismember('jobs', 'b'), 1);
-  });
-  expect(findings).toMatchObject([{ cause: 'missing-script', schedules: 3 }]);
-});
+it(
+  'reports a script that is never loaded again as one finding, wherever the restart happens',
+  SLOW,
+  async () => {
+    const findings = await findingsOf(['crash', 'script-flush'], async (context) => {
+      const redis = await connect(context, { maxRetriesPerRequest: 0 });
+      const sha = String(await redis.script('LOAD', `return redis.call('SADD', KEYS[1], ARGV[1])`));
+      const add = (job: string) => redis.evalsha(sha, 1, 'jobs', job);
+      await context.withFaults(() => add('a').then(() => redis.get('settings'))).catch(() => undefined);
+      await sleep(5000);
+      await add('b').catch(() => undefined);
+      assert.equal(await redis.sismember('jobs', 'b'), 1);
+    });
+    expect(findings).toMatchObject([{ cause: 'missing-script', schedules: 3 }]);
+  },
+);
 
 it.each([
   ['partial-update', async (redis: Redis) => (await redis.ttl('lock')) !== -1],
   ['lost-result', async (redis: Redis) => (await redis.exists('jobs', 'done')) === 1],
-])('tells a %s from the other things that a crash has interrupted', SLOW, async (cause, isSound) => {
-  const findings = await findingsOf(['app-crash'], async (context) => {
-    const redis = await connect(context);
-    await redis.rpush('jobs', 'report');
-    await context.withFaults(async () => {
-      await redis.lpop('jobs');
-      await redis.setnx('lock', 'me');
-      await redis.expire('lock', 60);
-      await redis.set('done', 1);
+])(
+  'proves the cause %s among the several steps that an app-crash has interrupted',
+  SLOW,
+  async (cause, isSound) => {
+    const findings = await findingsOf(['app-crash'], async (context) => {
+      const redis = await connect(context);
+      await redis.rpush('jobs', 'report');
+      await context.withFaults(async () => {
+        await redis.lpop('jobs');
+        await redis.setnx('lock', 'me');
+        await redis.expire('lock', 60);
+        await redis.set('done', 1);
+      });
+      assert.ok(await isSound(redis));
     });
-    assert.ok(await isSound(redis));
-  });
-  expect(findings).toMatchObject([{ cause, proof: expect.any(String) }]);
-});
+    expect(findings).toMatchObject([{ cause, proof: expect.any(String) }]);
+  },
+);
 
 it.each([
   ['timeout', 'late-reply', { commandTimeout: 5000 }],
@@ -340,13 +352,13 @@ describe('the number of runs', () => {
     (_, [a, b]) => assert.ok(a === b),
   );
 
-  it('leaves experiments out of maxRuns', SLOW, async () => {
+  it('does not count the experiments that prove a cause towards maxRuns', SLOW, async () => {
     const { coverage, findings } = await failureOf(explore({ ...virtual('lost-reply'), maxRuns: 4 }, counts));
     expect(coverage).toMatchObject({ covered: 2, complete: true });
     expect(findings).toMatchObject([{ proof: expect.any(String) }, { proof: expect.any(String) }]);
   });
 
-  it('is one in a replay, which proves nothing', async () => {
+  it('is one for a replay, which gives no proof of the cause', async () => {
     const failure = await failureOf(
       explore(
         { ...virtual('lost-reply'), replay: 'lost-reply@INCR.j12f1t.1:1' },

@@ -23,7 +23,7 @@ const fourWrites = async (redis: Redis) => {
 };
 
 describe('findings', () => {
-  it('tells the story once for all faults with the same cause', SLOW, async () => {
+  it('reports one finding for all faults with the same cause', SLOW, async () => {
     const failure = await failureOf(
       explore({ standalone: true, replicas: 1, faults: ['lost-request', 'lost-reply', 'crash'] }, counter),
     );
@@ -122,7 +122,7 @@ describe('no false blame', () => {
     ['shares state', (run: number) => run > 1, 'shares state'],
     ['starts failing later', (run: number) => run > 2, 'shares state'],
     ['is flaky', (run: number) => run % 3 === 0, 'flaky'],
-  ])('reports a scenario that %s as that', SLOW, async (_, fails, text) => {
+  ])('reports fails-without-faults for a scenario that %s', SLOW, async (_, fails, text) => {
     let run = 0;
     const failure = await failureOf(
       explore(
@@ -140,7 +140,7 @@ describe('no false blame', () => {
     });
   });
 
-  it('reports a scenario without commands as that', async () => {
+  it('reports no-commands for a scenario that sends no data command within withFaults()', async () => {
     const failure = await failureOf(
       explore(
         ON_SERVER,

@@ -55,7 +55,7 @@ describe('no false pass', () => {
     expect(findings).toMatchObject([{ error: { message: 'too early' } }, { error: { message: 'too late' } }]);
   });
 
-  it('holds a command for as long as its rival takes', SLOW, async () => {
+  it('delays a command until the competing client has finished, however long that takes', SLOW, async () => {
     const { findings } = await failureOf(explore(virtual('reorder'), twoLikes(5000)));
     expect(findings).toMatchObject([{ cause: 'race' }]);
   });
@@ -72,7 +72,7 @@ describe('no false pass', () => {
     expect(printed).toEqual([`explore: ${summary}\n`]);
   });
 
-  it('tries each number of commands that can run first', SLOW, async () => {
+  it('tries every number of competing commands that can overtake a command', SLOW, async () => {
     const { findings } = await failureOf(
       explore(virtual('reorder'), async (context) => {
         const [reader, writer] = [await connect(context), await connect(context)];
@@ -86,15 +86,19 @@ describe('no false pass', () => {
     expect(findings).toMatchObject([{ replay: expect.stringMatching(/^reorder\.5x/) }]);
   });
 
-  it('is not complete if a command has more rivals than are tried', SLOW, async () => {
-    const { coverage } = await explore({ ...virtual('reorder'), maxRuns: 3 }, async (context) => {
-      const [reader, writer] = [await connect(context), await connect(context)];
-      const count = () => Promise.all(Array.from({ length: 70 }, () => writer.incr('n')));
-      await context.withFaults(() => Promise.all([reader.get('n'), sleep(1).then(count)]));
-    });
-    expect(coverage).toMatchObject({ schedules: 65, complete: false });
-    expect(printed).toEqual([expect.stringContaining('some orders were left out')]);
-  });
+  it(
+    'reports incomplete coverage if a command has more competing commands than are tried',
+    SLOW,
+    async () => {
+      const { coverage } = await explore({ ...virtual('reorder'), maxRuns: 3 }, async (context) => {
+        const [reader, writer] = [await connect(context), await connect(context)];
+        const count = () => Promise.all(Array.from({ length: 70 }, () => writer.incr('n')));
+        await context.withFaults(() => Promise.all([reader.get('n'), sleep(1).then(count)]));
+      });
+      expect(coverage).toMatchObject({ schedules: 65, complete: false });
+      expect(printed).toEqual([expect.stringContaining('some orders were left out')]);
+    },
+  );
 
   it('says when it could try no race', SLOW, async () => {
     const { summary } = await explore({ ...virtual('reorder'), requireComplete: false }, twoLikes(20, true));
@@ -190,7 +194,7 @@ describe('the remedy for an item that a crash loses', () => {
     [['XREADGROUP GROUP g c NOACK STREAMS s >'], 'without NOACK'],
     [['XREADGROUP GROUP g c STREAMS s >', 'XACK s g 1'], 'only after the work'],
     [['RPOPLPUSH jobs active', 'LREM active 1 a'], 'only after the work'],
-  ])('after %j says "%s"', SLOW, async (commands, advice) => {
+  ])('after the commands %j contains "%s"', SLOW, async (commands, advice) => {
     const { findings } = await failureOf(
       explore(virtual('app-crash'), async (context) => {
         const redis = await connect(context);

@@ -11,7 +11,7 @@ type Task = (redis: Redis) => Promise<unknown>;
 
 captureSummaries();
 
-it('reports the repeat behind an accepted one in its pipeline', SLOW, async () => {
+it('reports a second repeated write in a pipeline after the first one has been accepted', SLOW, async () => {
   const scenario = scenarioOf(
     (redis) => redis.pipeline().incr('views').incr('money').exec(),
     async (redis) => {
@@ -53,7 +53,7 @@ it.each<[string, string, string, Task]>([
   expect(findings).toMatchObject([{ cause, remedy: expect.stringContaining(remedy) }]);
 });
 
-it('counts unanswered commands that break one assertion once', SLOW, async () => {
+it('gives one finding for several unanswered commands that break the same assertion', SLOW, async () => {
   const scenario = scenarioOf(
     (redis) =>
       redis

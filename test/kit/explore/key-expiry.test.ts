@@ -76,19 +76,27 @@ describe('which keys expire', () => {
     await failureOf(explore({ ...virtual('key-expiry'), replay: finding?.replay }, scenario));
   });
 
-  it('takes earlier keys and fields with it on every master and its replica', SLOW, async () => {
-    const seen: unknown[] = [];
-    await explore({ virtualTime: true, faults: ['key-expiry'], version: '7.4' }, async (context) => {
-      const redis = ioredis(context);
-      await Promise.all([redis.set('a', 1, 'EX', 60), redis.set('b', 1, 'EX', 600), redis.hset('c', 'f', 1)]);
-      await redis.call('HEXPIRE', 'c', 60, 'FIELDS', 1, 'f');
-      await context.withFaults(() => redis.get('b'));
-      await context.cluster.waitFor('in-sync');
-      const sizes = await Promise.all(context.cluster.nodes.map((node) => node.command('DBSIZE')));
-      seen.push(sizes.join(''));
-    });
-    expect(seen).toEqual(['111111', '111111', '000000']);
-  });
+  it(
+    'also expires the keys and hash fields with earlier deadlines, on every master and replica',
+    SLOW,
+    async () => {
+      const seen: unknown[] = [];
+      await explore({ virtualTime: true, faults: ['key-expiry'], version: '7.4' }, async (context) => {
+        const redis = ioredis(context);
+        await Promise.all([
+          redis.set('a', 1, 'EX', 60),
+          redis.set('b', 1, 'EX', 600),
+          redis.hset('c', 'f', 1),
+        ]);
+        await redis.call('HEXPIRE', 'c', 60, 'FIELDS', 1, 'f');
+        await context.withFaults(() => redis.get('b'));
+        await context.cluster.waitFor('in-sync');
+        const sizes = await Promise.all(context.cluster.nodes.map((node) => node.command('DBSIZE')));
+        seen.push(sizes.join(''));
+      });
+      expect(seen).toEqual(['111111', '111111', '000000']);
+    },
+  );
 
   it('lets no key expire between a command and its retry', SLOW, async () => {
     const once = `if redis.call('SET', KEYS[2], 1, 'NX', 'EX', 86400) then redis.call('INCR', KEYS[1]) end`;
@@ -126,7 +134,7 @@ describe('remedies', () => {
     ]);
   });
 
-  it('does not ask for one step where a transaction reads both keys', SLOW, async () => {
+  it('does not advise an atomic step if a transaction already reads both keys', SLOW, async () => {
     const scenario = scenarioOf(
       (redis) => fill(redis).then(() => redis.multi().get('a').get('c').exec()),
       (_, replies) => assert.equal(replies?.[0]?.[1], '1'),

@@ -14,7 +14,7 @@ import { failureOf, ioredis, retrying, scenarioOf, virtual } from './support.js'
 describe('sets of faults', () => {
   const kindsOf = (faults?: unknown) => planOf({ sentinel: true, virtualTime: true, faults }).kinds;
 
-  it("leaves 'all' as it was released, and adds five to it in 'latest'", () => {
+  it("keeps the released faults in 'all', and adds five more in 'latest'", () => {
     expect(kindsOf('all').join(' ')).toBe(
       'reorder lost-request lost-reply script-flush stale-read failover crash lost-write stall cut-reply late-reply outage node-down silent-connection sentinel-down',
     );
@@ -78,7 +78,7 @@ describe('slow-task', () => {
     ]);
   });
 
-  it('does so with node-redis', SLOW, async () => {
+  it('also delays the code that awaits one reply of node-redis', SLOW, async () => {
     const scenario = overtakes(async ({ server, defer }) => {
       const redis = await createClient({ url: server.url })
         .on('error', () => undefined)
@@ -90,7 +90,7 @@ describe('slow-task', () => {
     expect(findings).toMatchObject([{ faults: [{ command: 'GET', keys: ['a'] }] }]);
   });
 
-  it('costs no run where nothing overlaps', SLOW, async () => {
+  it('adds no run if no two tasks overlap', SLOW, async () => {
     const scenario = scenarioOf(async (redis) =>
       redis
         .get('a')
@@ -124,7 +124,7 @@ describe('app-crash', () => {
   });
 
   it.each([true, false])(
-    'lets nothing more of the action reach Redis; virtualTime: %s',
+    'lets no later command of the crashed action reach Redis; virtualTime: %s',
     SLOW,
     async (virtualTime) => {
       const left: unknown[] = [];
@@ -232,7 +232,7 @@ describe('faults of nodes', SLOW, () => {
     expect((await reads(true)).coverage.complete).toBe(true);
   });
 
-  it('accepts and closes connections in a false recovery', async () => {
+  it('false-recovery accepts connections and closes them again', async () => {
     const connects: number[] = [];
     await explore(virtual('false-recovery'), async (context) => {
       const redis = await connect(context, { retryStrategy: () => 6000 });

@@ -26,11 +26,15 @@ async function listensTooLate(context: ExploreServerContext): Promise<void> {
   assert.ok(hasResult, 'the result was missed');
 }
 
-it.each(['reorder', 'stall'] as const)('finds with %s what late-reply finds alone', SLOW, async (added) => {
-  const alone = await failureOf(explore({ ...virtual('late-reply'), seed: 1 }, listensTooLate));
-  const both = await failureOf(explore({ ...virtual('late-reply', added), seed: 1 }, listensTooLate));
-  expect(both.findings.map(({ replay }) => replay)).toEqual(alone.findings.map(({ replay }) => replay));
-});
+it.each(['reorder', 'stall'] as const)(
+  'still finds what late-reply finds alone when the fault %s is added',
+  SLOW,
+  async (added) => {
+    const alone = await failureOf(explore({ ...virtual('late-reply'), seed: 1 }, listensTooLate));
+    const both = await failureOf(explore({ ...virtual('late-reply', added), seed: 1 }, listensTooLate));
+    expect(both.findings.map(({ replay }) => replay)).toEqual(alone.findings.map(({ replay }) => replay));
+  },
+);
 
 it('reports a failure that needs only the order of arrival, if no fault exposes it', async () => {
   const scenario = async (context: ExploreServerContext) => {

@@ -29,7 +29,7 @@ describe('reorder with three or more clients', () => {
       'a script that derives the key',
       (redis, index) => redis.eval("redis.call('SETNX', 'lock', ARGV[1])", 0, index),
     ],
-  ])('lets each one win with %s', SLOW, async (_, task) => {
+  ])('lets each client win a lock that is taken with %s', SLOW, async (_, task) => {
     const winners = new Set();
     await explore(
       { ...virtual('reorder'), requireComplete: true },
@@ -38,7 +38,7 @@ describe('reorder with three or more clients', () => {
     expect(winners.size).toBe(4);
   });
 
-  it('reports and replays the win of the last one', async () => {
+  it('reports and replays a failure that needs the last client to win', async () => {
     const scenario = race(3, claim, (replies) => assert.equal(replies[2], null));
     const { findings } = await failureOf(explore(virtual('reorder'), scenario));
     expect(findings).toMatchObject([{ cause: 'race', proof: expect.any(String) }]);

@@ -9,7 +9,7 @@ import { failureOf, retrying, scenarioOf, virtual } from './support.js';
 const IMPATIENT = { maxRetriesPerRequest: 0 };
 const isRunning = async (redis: Redis) => (await redis.get('cancelled')) === null;
 
-it('gives each of several equal reads its faults, if different code calls the function that sends them', async () => {
+it('injects faults into each of several equal reads, if different code calls the function that sends them', async () => {
   const scenario = scenarioOf(
     async (redis) => {
       for (let step = 0; step < 5; step++) await retrying(() => isRunning(redis));
@@ -44,16 +44,20 @@ it('tells equal reads apart by their neighbours, if the client has no call sites
   expect(coverage).toMatchObject({ covered: 10, equivalent: 0 });
 });
 
-it('covers a long poll with its first rounds', SLOW, async () => {
-  const poll = async (redis: Redis, rounds: number): Promise<void> => {
-    await isRunning(redis);
-    await sleep(100);
-    if (rounds > 1) await poll(redis, rounds - 1);
-  };
-  const { coverage } = await explore(
-    virtual('lost-reply'),
-    scenarioOf((redis) => poll(redis, 30)),
-  );
-  expect(coverage.complete).toBe(true);
-  expect(coverage.equivalent).toBeGreaterThanOrEqual(25);
-});
+it(
+  'tries only the first rounds of a long polling loop, and counts the others as equivalent',
+  SLOW,
+  async () => {
+    const poll = async (redis: Redis, rounds: number): Promise<void> => {
+      await isRunning(redis);
+      await sleep(100);
+      if (rounds > 1) await poll(redis, rounds - 1);
+    };
+    const { coverage } = await explore(
+      virtual('lost-reply'),
+      scenarioOf((redis) => poll(redis, 30)),
+    );
+    expect(coverage.complete).toBe(true);
+    expect(coverage.equivalent).toBeGreaterThanOrEqual(25);
+  },
+);

@@ -3,7 +3,7 @@ import { type ExplorationFailure, explore, type Finding } from '../../../src/ind
 import { PROGRAMS } from './programs/index.js';
 import { failureOf } from './support.js';
 
-/** All of them take too long for CI. */
+/** Running all programs takes too long for CI. */
 const isAllWanted = process.env['EXPLORE_PROGRAMS'] === 'all';
 const LATEST = { standalone: true, virtualTime: true, faults: 'latest', timeout: '10m' } as const;
 /** Without `reorder` and `stall`, commands run in another order. */

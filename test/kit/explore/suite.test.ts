@@ -74,7 +74,7 @@ const charge: Suite = async (redis) => {
 it.each([
   ['ioredis', true],
   ['bullmq', false],
-])('tells whether %s under an alias is a client', (name, isClient) => {
+])('tells whether the package %s is a Redis client when it is installed under an alias', (name, isClient) => {
   const project = mkdtempSync(join(tmpdir(), 'alias-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
   const folder = join(project, 'node_modules', 'old');
@@ -100,7 +100,7 @@ it('gives the EVAL after NOSCRIPT the line of the call, and not that of its awai
   expect(new Senders(join(folder, 'notes')).of({ ...refused, replyAt: 50, refused })?.frame.line).toBe(3);
 });
 
-it('does not take a call that waits in another client library for the sender of a write', () => {
+it('does not attribute a write to a call that is waiting in another client library', () => {
   const folder = mkdtempSync(join(tmpdir(), 'senders-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const stack = (id: string, ...files: string[]) => ({
@@ -137,12 +137,12 @@ it('tries a write that bluebird has deferred, and names no line of bluebird', as
 });
 
 describe('a lost reply', SLOW, () => {
-  it('shows the failed assertion of a run that the failure has made slow', async () => {
+  it('shows the failed assertion even if the failure makes the run slow', async () => {
     const { text } = await exploreSuite(charge, { failsAfterMs: 30_000 });
     expect(text).toMatch(/exited with 1.*charged twice/s);
   });
 
-  it('is not repeated by the next equal call of a client without retries', async () => {
+  it('is harmless for a client without retries, whose next equal call does not count as a repeat', async () => {
     const { results } = await exploreSuite(async (_, url) => {
       const client = createClient({ url, socket: { reconnectStrategy: 0 } }).on('error', () => undefined);
       await client.connect();
@@ -152,7 +152,7 @@ describe('a lost reply', SLOW, () => {
     expect(results).toEqual(['harmless']);
   });
 
-  it('is not decided if the first of two clients does not retry', async () => {
+  it('is reported as not-resent if the first of two clients does not retry', async () => {
     const { results } = await exploreSuite(async (redis, url) => {
       const client = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => undefined);
       await client.connect();
@@ -163,7 +163,7 @@ describe('a lost reply', SLOW, () => {
     expect(results).toEqual(['not-resent']);
   });
 
-  it('is a finding if the repeat fails the command, with story, output, proof, remedy, replay and accept entry', async () => {
+  it('is a finding if the repeated write fails the test command, with story, output, proof, remedy, replay and accept entry', async () => {
     const { text, runs } = await exploreSuite(charge);
     expect(runs).toBe(5);
     for (const part of [
@@ -234,7 +234,7 @@ describe('a lost reply', SLOW, () => {
         assert.deepEqual(await popped, ['jobs', 'a']);
       },
     ],
-  ])('of %s is named %s', async (_, cause, suite) => {
+  ])('to %s gets the cause %s', async (_, cause, suite) => {
     expect((await exploreSuite(suite)).causes).toEqual([cause]);
   });
 
@@ -255,7 +255,7 @@ describe('a lost reply', SLOW, () => {
     expect((await exploreSuite(charge, {}, true)).causes).toEqual(['ran-twice']);
   });
 
-  it('hits a later write of the place too', async () => {
+  it('is also tried on a later write from the same source line', async () => {
     const { causes } = await exploreSuite(async (redis) => {
       for (const id of [1, 2, 3, 4, 5, 6]) await redis.incr(`views:${id}`);
       assert.equal(await redis.get('views:6'), '1');
@@ -280,7 +280,7 @@ describe('a lost reply', SLOW, () => {
     expect(findings).toEqual([]);
   });
 
-  it('is tried alone if the command stops at its first failure, and a later reconnect would fail it too', async () => {
+  it('is tried on a single write if the test command stops at its first failure, and a later reconnect would fail it too', async () => {
     const { causes } = await exploreSuite(async (redis) => {
       assert.equal(await redis.incr('n:1'), 1);
       let closes = 0;
@@ -290,7 +290,7 @@ describe('a lost reply', SLOW, () => {
     expect(causes).toEqual(['ran-twice']);
   });
 
-  it('is tried alone if several reconnects fail the command by themselves', async () => {
+  it('is tried on a single write if several reconnects alone fail the test command', async () => {
     const { findings } = await exploreSuite(async (redis) => {
       let closes = 0;
       redis.on('close', () => closes++);
@@ -301,7 +301,7 @@ describe('a lost reply', SLOW, () => {
   });
 });
 
-describe('repeats of one place that cancel each other', SLOW, () => {
+describe('repeated writes from one source line that cancel each other out', SLOW, () => {
   const TOGGLE = "if redis.call('SREM', KEYS[1], 'u') == 0 then redis.call('SADD', KEYS[1], 'u') end";
 
   it.each<[string, Suite]>([
@@ -396,7 +396,7 @@ describe('a retry that writes again', () => {
       'unnoticed',
       (redis) => redis.zunionstore('to', 2, 'to', 'from'),
     ],
-  ])('is, for %s, %s', async (_, result, write) => {
+  ])('for %s is judged as %s', async (_, result, write) => {
     const { results } = await exploreSuite((redis, url) =>
       redis.sadd('from', 1, 2).then(() => write(redis, url)),
     );
@@ -455,7 +455,7 @@ describe('an item that the client has missed', () => {
     ['read and deleted', false, (redis) => redis.lrange('batch', 0, -1).then(() => redis.del('batch'))],
     ['renamed', false, (redis) => redis.multi().rename('batch', 'old').del('batch').exec()],
     ['flushed', false, (redis) => redis.flushall()],
-  ])('in a list that is then %s is lost: %s', async (_, isLost, finish) => {
+  ])('in a list that is then %s is reported as lost: %s', async (_, isLost, finish) => {
     const { causes, results } = await exploreSuite(async (redis, url) => {
       await fill(redis);
       const item = await redis.rpoplpush('jobs', 'batch');
@@ -510,12 +510,12 @@ describe('a key that gets its TTL from a second write', () => {
       'a script that counts',
       (redis) => redis.eval("redis.call('INCR', 'a') redis.call('EXPIRE', 'a', 60)", 0),
     ],
-  ])('is a finding if that write is %s', async (_, second) => {
+  ])('is a finding if the second write is %s', async (_, second) => {
     const { causes } = await exploreSuite((redis, url) => redis.set('a', 1).then(() => second(redis, url)));
     expect(causes).toEqual(['partial-update']);
   });
 
-  it('is none if a script finishes a job', async () => {
+  it('is no finding if a script sets the TTL as it finishes a job', async () => {
     const script =
       "redis.call('SET', 'job', 'done') redis.call('SADD', 'done', 1) redis.call('EXPIRE', 'job', 9)";
     const { causes } = await exploreSuite((redis) =>
@@ -529,13 +529,13 @@ describe('a key that gets its TTL from a second write', () => {
     ['a pipeline', (redis) => redis.pipeline().set('a', 1).expire('a', 60).exec()],
     ['a renewal', (redis) => redis.set('a', 1, 'EX', 9).then(() => redis.expire('a', 60))],
     ['a new value', (redis) => redis.set('a', 1).then(() => redis.set('a', 2, 'EX', 60))],
-  ])('is none in %s', async (_, suite) => {
+  ])('is no finding in %s', async (_, suite) => {
     expect(await exploreSuite(suite)).toMatchObject({ findings: [], runs: 1 });
   });
 });
 
 describe('the search', () => {
-  it('lists a repeat that no test notices, and tries mild writes in one run', async () => {
+  it('lists a repeated write that no test notices, and tries low-risk writes together in one run', async () => {
     const { text, runs } = await exploreSuite(async (redis) => {
       await redis.incr('views');
       for (const key of ['a', 'b', 'c']) await redis.sadd(key, 1);
@@ -597,7 +597,7 @@ describe('the search', () => {
     );
   });
 
-  it('names the places for which the time was too short, and fails if that is all of them', async () => {
+  it('lists the writes that were not tried before the timeout, and fails if none was tried', async () => {
     const withoutTtl: Suite = (redis) => redis.incr('n').then(() => redis.expire('n', 9));
     expect((await exploreSuite(withoutTtl, { timeoutMs: 0 })).text).toContain(
       'the time was up (--timeout):\n  INCR n',
@@ -605,7 +605,7 @@ describe('the search', () => {
     await expect(exploreSuite(charge, { timeoutMs: 0 })).rejects.toThrow('no place was tried');
   });
 
-  it('refuses a command that fails without faults or writes nothing, and wrong options', async () => {
+  it('refuses a test command that fails without faults or writes nothing, and invalid options', async () => {
     await expect(exploreSuite(async () => assert.fail('broken'))).rejects.toThrow(
       /fails without faults.*broken/s,
     );
@@ -615,7 +615,7 @@ describe('the search', () => {
       expect(() => acceptedIn(options)).toThrow('redisTestCluster.explore');
   });
 
-  it('tells test files by their paths', () => {
+  it('recognizes test files by their paths', () => {
     const tests = [
       'test/a.js',
       'a/__tests__/b.js',

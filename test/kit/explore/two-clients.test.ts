@@ -78,12 +78,15 @@ it.each<[ExploreFaultKind, string, string, unknown, Action]>([
     '1',
     counts("redis.call('SET', KEYS[1], n) return 1"),
   ],
-])('a %s at %s is found as %s, and replayed', async (fault, _, cause, expected, action) => {
-  const scenario = returns(expected, action);
-  const { findings } = await failureOf(explore(virtual(fault), scenario));
-  expect(findings).toMatchObject([{ cause }]);
-  await failureOf(explore({ ...virtual(fault), replay: findings[0]?.replay }, scenario));
-});
+])(
+  'the fault %s at %s gives a finding with the cause %s, which can be replayed',
+  async (fault, _, cause, expected, action) => {
+    const scenario = returns(expected, action);
+    const { findings } = await failureOf(explore(virtual(fault), scenario));
+    expect(findings).toMatchObject([{ cause }]);
+    await failureOf(explore({ ...virtual(fault), replay: findings[0]?.replay }, scenario));
+  },
+);
 
 it('covers a read that waits for a whole pipeline', async () => {
   const scenario = returns('1', (one, other) =>
@@ -97,7 +100,7 @@ it('covers a read that waits for a whole pipeline', async () => {
   expect((await explore(virtual('reorder', 'late-reply'), scenario)).coverage.complete).toBe(true);
 });
 
-it('names the claim that lost a race, and not the release of the winner', async () => {
+it("blames the command that lost the race for a lock, and not the winner's release of it", async () => {
   const work = async (redis: Redis) => {
     while ((await redis.ttl('lock')) > 0) await sleep(1000);
     if ((await redis.set('lock', 1, 'EX', 30, 'NX')) === null) return 0;

@@ -101,21 +101,25 @@ it('does not recommend socketTimeout for a write that runs after its timeout', S
   ]);
 });
 
-it('does not show a command as sent again after a redirect that is left out', SLOW, async () => {
-  const { findings } = await failureOf(
-    explore({ virtualTime: true, faults: ['lost-request'] }, async (context) => {
-      const redis = ioredis(context);
-      await redis.set('state', 'user');
-      const take = async () => {
-        const user = await redis.get('state');
-        if (user !== null) await redis.del('state');
-        return user;
-      };
-      const users = await context.withFaults(() => Promise.all([take(), sleep(50).then(take)]));
-      assert.ok(users.includes(null));
-    }),
-  );
-  expect(findings[0]?.story.filter((line) => line.includes('again'))).toEqual([
-    'connection 2: the client sends DEL state again -> 1',
-  ]);
-});
+it(
+  'does not show a command as sent again if it only followed a redirect that the story omits',
+  SLOW,
+  async () => {
+    const { findings } = await failureOf(
+      explore({ virtualTime: true, faults: ['lost-request'] }, async (context) => {
+        const redis = ioredis(context);
+        await redis.set('state', 'user');
+        const take = async () => {
+          const user = await redis.get('state');
+          if (user !== null) await redis.del('state');
+          return user;
+        };
+        const users = await context.withFaults(() => Promise.all([take(), sleep(50).then(take)]));
+        assert.ok(users.includes(null));
+      }),
+    );
+    expect(findings[0]?.story.filter((line) => line.includes('again'))).toEqual([
+      'connection 2: the client sends DEL state again -> 1',
+    ]);
+  },
+);

@@ -111,7 +111,7 @@ describe('a watched key', () => {
   };
   const aborted = { proof: expect.any(String), remedy: expect.stringContaining('EXEC returns nil') };
 
-  it('is changed by a rival before EXEC', async () => {
+  it('is changed by another client before EXEC', async () => {
     const { findings } = await failureOf(
       explore(
         virtual('reorder'),

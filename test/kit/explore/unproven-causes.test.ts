@@ -122,7 +122,7 @@ it.each([
   ['pipeline', 'the same', 'late-reply'],
   ['multi', 'the same', 'late-reply'],
 ] as const)(
-  'blames a %s that gets ahead on %s client in a %s only if the order matters',
+  'blames a %s that overtakes on %s client under the fault %s only if the order matters',
   SLOW,
   async (batch, client, fault) => {
     const asserting = (what: 'order' | 'time') =>

@@ -70,7 +70,7 @@ it('blames a key that expired in an outage, and not the retries that ran out bes
   expect(findings).toMatchObject([{ cause: 'stalled' }]);
 });
 
-describe('a primary that the Sentinels replace', SLOW, () => {
+describe('a client without Sentinels, whose primary the Sentinels replace', SLOW, () => {
   async function findingsOf(
     fault: 'node-frozen' | 'node-down',
     open: (context: ExploreSentinelContext) => Promise<Redis>,
@@ -97,19 +97,19 @@ describe('a primary that the Sentinels replace', SLOW, () => {
     ['returns to', 'node-frozen', direct({ socketTimeout: 500 })],
     ['asks once and returns to', 'node-frozen', direct({ socketTimeout: 500 }, true)],
     ['keeps trying', 'node-down', direct({ maxRetriesPerRequest: 3 })],
-  ] as const)('has a client that %s its address after %s', async (_, fault, open) => {
+  ] as const)('is blamed if it %s the old address after the fault %s', async (_, fault, open) => {
     expect(await findingsOf(fault, open)).toMatchObject([
       { cause: 'no-reconnect', remedy: expect.stringContaining('Give the client the Sentinels') },
     ]);
   });
 
-  it('gives no proof that longer retries help a client which asks only once', async () => {
+  it('gets no proof that longer retries would help if it sends its command only once', async () => {
     expect(await findingsOf('node-down', direct({ maxRetriesPerRequest: 3 }, true))).toMatchObject([
       { proof: null },
     ]);
   });
 
-  it('is not blamed for its silence if the command times out before any election', async () => {
+  it('is not blamed for a silent primary if the command times out before any election', async () => {
     const findings = await findingsOf('node-frozen', (context) =>
       ioredisOf(context, { commandTimeout: 500 }),
     );
@@ -117,18 +117,22 @@ describe('a primary that the Sentinels replace', SLOW, () => {
   });
 });
 
-it('sees a client that is back before the crash of its node is recorded', SLOW, async () => {
-  const { findings } = await failureOf(
-    explore(virtual('crash'), async ({ server, withFaults, defer }) => {
-      const redis = await createClient({ url: server.url }).on('error', ignore).connect();
-      defer(() => redis.destroy());
-      await withFaults(async () => {
-        while (!(await redis.set('lock', 'me', { NX: true }).catch(ignore))) await sleep(10_000);
-      });
-    }),
-  );
-  expect(findings).toMatchObject([{ cause: 'retry-saw-own-write' }]);
-});
+it(
+  'blames the retry if the client has reconnected before the crash of its node is recorded',
+  SLOW,
+  async () => {
+    const { findings } = await failureOf(
+      explore(virtual('crash'), async ({ server, withFaults, defer }) => {
+        const redis = await createClient({ url: server.url }).on('error', ignore).connect();
+        defer(() => redis.destroy());
+        await withFaults(async () => {
+          while (!(await redis.set('lock', 'me', { NX: true }).catch(ignore))) await sleep(10_000);
+        });
+      }),
+    );
+    expect(findings).toMatchObject([{ cause: 'retry-saw-own-write' }]);
+  },
+);
 
 /** Sends GET a, and a GET of `next` after a reconnect. It keeps the bytes of the old connection. */
 function getWithOneBuffer({ server, defer }: ExploreServerContext, next: string) {

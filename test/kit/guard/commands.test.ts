@@ -47,13 +47,13 @@ const PATH = [join(folder, 'tools'), dirname(process.execPath)].join(delimiter);
 const envPairs = [`PATH=${PATH}`, 'PORT=32', 'CLI=/usr/bin/redis-cli'];
 const inShell = (...args: string[]) =>
   planOf({ file: '/bin/sh', args: ['/bin/sh', '-c', ...args], envPairs, cwd: folder });
-/** Those that stop being redirected. */
+/** Returns the addresses at which the command starts servers, and which are therefore no longer redirected. */
 const serversStartedBy = ({ servers }: SpawnPlan) =>
   servers.flatMap(({ addresses, how }) =>
     addresses.filter((one) => new AddressBook(() => []).own.expect(one, how)),
   );
 
-describe('the command of a child', () => {
+describe('the shell command of a child process', () => {
   it.each([
     [true, 'node app.js "redis://a;b" 2>&1'],
     [true, 'DEBUG=1 ./tool | node other.js'],
@@ -65,7 +65,7 @@ describe('the command of a child', () => {
     [false, 'node app.js $(redis-cli -u redis://cache get key)'],
     [false, 'node app.js "$(redis-cli -u redis://cache get key)"'],
     [false, 'missing-program'],
-  ])('runs only Node.js: %s for %s', (expected, script) => {
+  ])('is recognized as running only Node.js (%s): %s', (expected, script) => {
     expect(inShell(script).runsOnlyNode).toBe(expected);
   });
 
@@ -85,7 +85,7 @@ describe('the command of a child', () => {
     ['$PWD/clears', './clears'],
     ['eval "$(cat replaces.env)"; node app.js', 'replaces.env'],
     ['make -f keeps.mk', undefined],
-  ])('loses the guard in %s through the file %s', (script, file) => {
+  ])('%s drops the preload in NODE_OPTIONS through the file %s', (script, file) => {
     expect(stepThatDropsPreload(inShell(script).steps)?.file).toBe(file);
   });
 
@@ -94,7 +94,7 @@ describe('the command of a child', () => {
     ['/opt/bin/node tool; ./clears', undefined],
     ['. ./replaces.env; /opt/bin/node tool', './replaces.env'],
     ['PATH=/usr/bin ./clears', './clears'],
-  ])('loses the guard despite the wrapper of node in %s through the file %s', (script, file) => {
+  ])('%s drops the preload in spite of the wrapper for node, through the file %s', (script, file) => {
     expect(stepThatDropsPreload(inShell(script).steps, PATH)?.file).toBe(file);
   });
 
@@ -131,7 +131,7 @@ describe('the command of a child', () => {
     ['which redis-server'],
     ['node worker.js --port 29'],
     ['redis-cli -p 30 ping'],
-  ] as [string, ...number[]][])('starts servers in %s at %j', (script, ...ports) => {
+  ] as [string, ...number[]][])('%s is recognized as starting servers at %j', (script, ...ports) => {
     expect(serversStartedBy(inShell(script)).map(({ port }) => port)).toEqual(ports);
   });
 
@@ -142,10 +142,13 @@ describe('the command of a child', () => {
     expect(serversStartedBy(inShell(`redis-server --port 0 ${flags}`))).toEqual([socketAt(path, folder)]);
   });
 
-  it.each(['redis-server --port "$2"', 'exec redis-server "$@"'])('has the parameters of %s', (script) => {
-    const command = inShell(script, 'sh', '--port', '16');
-    expect(serversStartedBy(command)).toEqual([{ host: 'localhost', port: 16 }]);
-  });
+  it.each(['redis-server --port "$2"', 'exec redis-server "$@"'])(
+    'has its positional parameters expanded in %s',
+    (script) => {
+      const command = inShell(script, 'sh', '--port', '16');
+      expect(serversStartedBy(command)).toEqual([{ host: 'localhost', port: 16 }]);
+    },
+  );
 
   it.each([
     'redis-server --port ${constructor:-16}',
@@ -169,7 +172,7 @@ describe('the command of a child', () => {
     ['REDIS_HOST=cache; ./script'],
     ['echo "; REDIS_HOST=cache a" REDIS_HOST=cache b'],
     ['cat <<END\nexport REDIS_HOST=cache\nEND'],
-  ])('gets the address of the nodes only at an @ in %j', (script) => {
+  ])('gets the address of the nodes inserted only where @ marks it in %j', (script) => {
     const given = script.replace('@', '');
     const edits = addressEdits(inShell(given).steps, { PATH }, ({ port }) =>
       port === 6379 ? { host: '127.0.0.1', port: 14, isSecure: false } : undefined,
@@ -207,6 +210,6 @@ it.each([
   [true, 'sh written-url'],
   [false, 'sh given-url'],
   [false, 'PATH=/usr/bin ls'],
-])('knows whether redis-cli misses its wrapper (%s): %s', (expected, script) => {
+])('is recognized as bypassing the wrapper for redis-cli (%s): %s', (expected, script) => {
   expect(missesCliWrapper(inShell(script).steps, PATH)).toBe(expected);
 });

@@ -172,7 +172,7 @@ describe('addresses in the environment', () => {
     { port: 7000, user: 'app', auth_pass: 'one' },
     { nodes: [{ port: 7000 }], redisOptions: { username: 'app', password: 'one' } },
     { sentinels: [{ port: 5000 }], sentinelUsername: 'app', sentinelPassword: 'one' },
-  ])('include the login in the options %j', (options) => {
+  ])('finds the login in a variable that holds the client options %j', (options) => {
     const text = JSON.stringify(options);
     expect(separateLoginsIn({ REDIS_CONFIG: text })).toEqual([{ username: 'app', password: 'one' }]);
     expect(separateLoginsIn({ DATABASE: text })).toEqual([]);

@@ -5,7 +5,7 @@ import { IN_NAMESPACE } from '../../../scripts/long-runs/comparison/namespace.js
 import { JEST, type Runner, VITEST } from '../../package/runners.js';
 import { SEED } from '../../support/seed.js';
 
-/** Hosts are on loopback, where a real server that listens on all addresses can be reached. */
+/** All hosts are loopback addresses, at which a real server that listens on all addresses can be reached. */
 const ADDRESSES = [
   { host: 'localhost', port: 6379 },
   { host: '127.9.9.9', port: 6379 },
@@ -59,7 +59,7 @@ function inNamespace(name: string, command: string[], server: string, seed: numb
       PATH: `${process.env['PATH']}:/usr/sbin`,
       SERVER: server,
       SEED: String(seed),
-      // Without Sentinels, their port refuses.
+      // No Sentinels are started, so connections to the Sentinel port are refused.
       ANSWERING: String(ADDRESSES.length - 1),
     },
     success,

@@ -11,7 +11,7 @@ it.each([
   ['redis://cache.invalid:6380', 'cache.invalid', 6380, false],
   ['cache.invalid', 'cache.invalid', 443, false],
   ['', 'localhost', 80, false],
-])('whether the REST URL %j leads to %s:%i is %s', (url, host, port, isMatch) => {
+])('the REST URL %j matches the address %s:%i: %s', (url, host, port, isMatch) => {
   const found = restVariableIn([{}, { KV_REST_API_URL: url }], { host, port });
   expect(found).toBe(isMatch ? 'KV_REST_API_URL' : undefined);
 });

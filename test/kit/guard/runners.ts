@@ -1,4 +1,7 @@
-/** Projects that show how the guard of the setup entry treats children, other servers, and what it comes too late for. */
+/**
+ * These projects show how the guard of the setup entry treats child processes, other servers, and code that runs
+ * before it.
+ */
 import { JEST, type Runner, VITEST } from '../../package/runners.js';
 import { failing } from '../../setup/runners.js';
 import { freePort } from '../../support/ports.js';
@@ -66,7 +69,7 @@ const PERMISSION = process.allowedNodeEnvironmentFlags.has('--permission')
   ? '--permission'
   : '--experimental-permission';
 
-/** They need redis-cli and redis-benchmark on the PATH. */
+/** These projects need redis-cli and redis-benchmark on the PATH. */
 export const cliProjects: readonly Runner[] = [
   nodeTest(
     'redis-cli in the children of a test',
@@ -493,7 +496,7 @@ export const guardedProjects: readonly Runner[] = [
         console.log('kept', require('node:net').files.map((file) => file.deref() !== undefined).join());
       };`,
     },
-    // Jest itself may still hold the last one.
+    // Jest itself may still hold a reference to the last file.
     /kept false,false/,
     ['--expose-gc'],
   ),

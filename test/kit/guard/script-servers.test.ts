@@ -53,7 +53,7 @@ describe.skipIf(process.platform === 'win32')('the servers of a script file', ()
     'if [ -n "$CI" ]; then redis-server --port 31 & fi; npm test',
     'if [ -n "$CI" ]; then ./bin/inner.sh 31; else echo skipped; fi; npm test',
     'case $MODE in\n  35) redis-server --port 31 ;;\nesac\nnpm test',
-  ])('count as possible in %j', (script) => {
+  ])('count as possibly started if they depend on a condition in %j', (script) => {
     expect(portsOf(script, undefined, 'possible')).toEqual([31]);
   });
 

@@ -31,7 +31,7 @@ it.for([
   'f() { NODE_OPTIONS="" SHOW; }; f',
   'echo a | xargs -I% env NODE_OPTIONS= SHOW',
   'eval "NODE_OPTIONS= SHOW"',
-])('keeps a preload whose path has a space in: %s', withTools, (script) => {
+])('keeps a preload with a space in its path in the script %s', withTools, (script) => {
   expect(guarded('sh', '-c', script.replace('SHOW', 'printenv NODE_OPTIONS'))).toBe(FLAG);
 });
 
@@ -42,7 +42,7 @@ it('keeps the preload behind the program env', withTools, () => {
 });
 
 it.for(['echo NODE_OPTIONS=a', 'cat <<END\nNODE_OPTIONS=a\nEND', 'A="NODE_OPTIONS=a"; echo $A'])(
-  'leaves text that is only data: %j',
+  'does not rewrite NODE_OPTIONS where it is only data: %j',
   needs(program('sh')),
   (script) => expect(guarded('sh', '-c', script)).toBe('NODE_OPTIONS=a'),
 );

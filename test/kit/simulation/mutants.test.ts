@@ -1,4 +1,4 @@
-// The checkers bite: each deliberate error in the cluster state machine is caught by some seed, under the name of its invariant.
+// Each deliberate bug in the cluster state machine must be caught by some seed, under the name of its invariant.
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { keyForSlot, slotForKey } from '../../../fixtures/keys.js';
@@ -30,10 +30,10 @@ import { PrimarySide } from '../../../src/server/replication/primary-side.js';
 import { Replication } from '../../../src/server/replication/replication.js';
 import { OK, type Reply } from '../../../src/server/resp/reply.js';
 
-/** How a mutant's function is made of the right one. */
+/** Turns the correct function into the mutant's function. */
 type Change<F> = (right: F) => F;
 
-/** Puts another function in the place of one that a module exports. */
+/** Replaces a function that a module exports. */
 function mutate<M extends object, K extends keyof M>(module: M, name: K, change: Change<M[K]>): void {
   const right = module[name];
   const wrong = change(right) as never;
@@ -42,7 +42,7 @@ function mutate<M extends object, K extends keyof M>(module: M, name: K, change:
   ).mockImplementation(wrong);
 }
 
-/** What a function gives when the cluster seems to be ok. */
+/** Returns the result of `call` while the cluster state is forced to ok. */
 function asIfOk<T>(state: ClusterState, call: () => T): T {
   const { ok } = state;
   state.ok = true;
@@ -53,11 +53,11 @@ function asIfOk<T>(state: ClusterState, call: () => T): T {
 
 interface Mutant {
   readonly error: string;
-  /** Which of these catches it first. */
+  /** The invariants, one of which must catch the bug first. */
   readonly caughtBy: readonly string[];
   readonly seeds: SimulateOptions['seeds'];
   readonly options?: SimulateOptions;
-  /** For errors that random faults bring to light too seldom. */
+  /** A special workload, for bugs that random faults expose too seldom. */
   readonly workload?: Workload;
   readonly apply: () => void;
 }
@@ -143,7 +143,7 @@ const MUTANTS: readonly Mutant[] = [
       }),
   },
   {
-    error: 'is ok at once after its start',
+    error: 'reports the state ok at once after its start',
     caughtBy: ['S11'],
     seeds: 20,
     options: { faults: ['crash'] },
@@ -186,7 +186,7 @@ const MUTANTS: readonly Mutant[] = [
     error: 'wins with data that are too old',
     caughtBy: ['S15'],
     seeds: 3,
-    // It comes back empty, when nobody is left to copy from.
+    // The node restarts empty, when no other node is left to copy the data from.
     workload: async (sim) => {
       const [master] = sim.cluster.masters;
       const [replica] = master?.replicas ?? [];
@@ -237,7 +237,7 @@ const MUTANTS: readonly Mutant[] = [
     apply: () => mutate(failureDetection, 'clearFailureIfNeeded', () => () => undefined),
   },
   {
-    error: 'hands over without holding back writes',
+    error: 'does not pause writes in a manual failover',
     caughtBy: ['S14'],
     seeds: [3],
     options: { faults: ['failover'] },
@@ -248,7 +248,7 @@ const MUTANTS: readonly Mutant[] = [
       }),
   },
   {
-    error: 'starts the handover before the replica has everything',
+    error: 'starts a manual failover before the replica has caught up',
     caughtBy: ['S14'],
     seeds: 2,
     workload: async (sim) => {
@@ -324,14 +324,15 @@ const MUTANTS: readonly Mutant[] = [
     seeds: 10,
     options: { faults: ['failover'], bound: '30s', replicas: 2 },
     workload: async (sim) => {
-      // The heir of a master that dies for good has no replica then; one of the four of the first ought to come.
+      // The successor of a master that dies for good then has no replica, so one of the first master's four replicas
+      // should migrate to it.
       const [first, ...others] = sim.cluster.masters;
       for (const { replicas } of others) await replicas[0]?.command('CLUSTER', 'REPLICATE', first?.id ?? '');
     },
     apply: () => mutate(replicaMigration, 'considerReplicaMigration', () => () => undefined),
   },
   {
-    error: 'counts replicas for WAIT that are not so far',
+    error: 'counts replicas for WAIT that have not reached the offset',
     caughtBy: ['S13'],
     seeds: 10,
     apply: () =>
@@ -367,7 +368,7 @@ const MUTANTS: readonly Mutant[] = [
     apply: () => vi.spyOn(KeyspaceSlotKeys.prototype, 'deleteKeysInSlot').mockReturnValue(0),
   },
   {
-    error: 'leaves the keys that MIGRATE takes where they are',
+    error: 'keeps the keys that MIGRATE has moved',
     caughtBy: ['S16', 'S17', 'L7'],
     seeds: 5,
     options: { faults: ['migrate'] },
@@ -380,7 +381,7 @@ const MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    error: 'sends clients on to itself',
+    error: 'redirects clients to itself',
     caughtBy: ['S17'],
     seeds: 1,
     apply: () =>
@@ -390,7 +391,7 @@ const MUTANTS: readonly Mutant[] = [
       }),
   },
   {
-    error: 'sends clients to ask for keys that it has',
+    error: 'replies ASK for keys that it has',
     caughtBy: ['S17'],
     seeds: 20,
     options: { faults: ['migrate'] },
@@ -403,7 +404,7 @@ const MUTANTS: readonly Mutant[] = [
       }),
   },
   {
-    error: 'serves reads of replicas to anybody',
+    error: 'serves reads on a replica without READONLY',
     caughtBy: ['S18'],
     seeds: 5,
     apply: () =>
@@ -441,7 +442,7 @@ const MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    error: 'answers in another order',
+    error: 'sends replies out of order',
     caughtBy: ['S20'],
     seeds: 1,
     apply: () => {
@@ -497,7 +498,7 @@ const MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    error: 'believes a time of the future for when a node answered',
+    error: 'accepts a time in the future as the last pong of a node',
     caughtBy: ['S23'],
     seeds: 5,
     options: { faults: ['clock'] },
@@ -512,14 +513,14 @@ const MUTANTS: readonly Mutant[] = [
       }),
   },
   {
-    error: 'takes a node without its nodes.conf for who it was',
+    error: 'takes a node that has lost its nodes.conf for its former identity',
     caughtBy: ['L10'],
     seeds: 5,
     options: { faults: ['identity'], bound: '30s' },
     apply: () => mutate(nodeAddress, 'loseAddress', () => () => undefined),
   },
   {
-    error: 'tells clients to try again when there is nothing to wait for',
+    error: 'replies TRYAGAIN when there is nothing to wait for',
     caughtBy: ['S17'],
     seeds: 5,
     apply: () =>

@@ -39,7 +39,7 @@ describe('simulate()', () => {
     });
   });
 
-  it('holds when a write follows ASK to a target that has become a replica', async () => {
+  it('keeps the invariants when a write follows ASK to a target that has become a replica', async () => {
     // Random faults seldom reach this state, so the test holds back the bus messages that would tell the source of the failover.
     await simulate({ seeds: [1], cluster: VALKEY }, async (sim) => {
       const { cluster } = sim;
@@ -65,7 +65,7 @@ describe('simulate()', () => {
     });
   });
 
-  it('holds when a demoted master keeps a client blocked on a slot that it was importing', async () => {
+  it('keeps the invariants when a demoted master keeps a client blocked on a slot that it was importing', async () => {
     await simulate(
       { seeds: [15], replicas: 2, faults: ['migrate', 'failover'], cluster: VALKEY },
       async (sim) => {
@@ -78,7 +78,7 @@ describe('simulate()', () => {
     );
   });
 
-  it('holds when two replicas of one master both win', async () => {
+  it('keeps the invariants when two replicas of one master both win an election', async () => {
     const faults = ['migrate', 'failover', 'partition', 'pause'] as const;
     await simulate({ seeds: [4], replicas: 2, faults, cluster: VALKEY }, async (sim) => {
       for (let step = 0; step < 14; step++) await sim.step();

@@ -1,4 +1,5 @@
-// simulate() and checkDeterminism(): runs that hold, runs that fail and say how to have the failure again.
+// These tests cover simulate() and checkDeterminism(): runs that pass, and runs that fail and say how to repeat the
+// failure.
 
 import { describe, expect, it } from 'vitest';
 import { checkDeterminism, keyForSlot, type SimulationFailure, simulate } from '../../../src/index.js';
@@ -28,20 +29,17 @@ describe('simulate()', () => {
     }
   });
 
-  it.each(['valkey-9.1', '8.6'] as const)(
-    'moves slots in one piece where the release can: %s',
-    async (version) => {
-      const run = { seeds: [4], masters: 3, replicas: 0, steps: 2, cluster: { version } };
-      let moves = '';
-      await simulate(run, async (sim) => {
-        for (let step = 0; step < 2; step++) await sim.step();
-        moves = sim.cluster.timeline({ kind: 'slot-migration' });
-      });
-      expect(moves).toMatch(/import of slots 13653-13653: (success|completed)/);
-    },
-  );
+  it.each(['valkey-9.1', '8.6'] as const)('uses atomic slot migration on %s', async (version) => {
+    const run = { seeds: [4], masters: 3, replicas: 0, steps: 2, cluster: { version } };
+    let moves = '';
+    await simulate(run, async (sim) => {
+      for (let step = 0; step < 2; step++) await sim.step();
+      moves = sim.cluster.timeline({ kind: 'slot-migration' });
+    });
+    expect(moves).toMatch(/import of slots 13653-13653: (success|completed)/);
+  });
 
-  it('hands the run to a workload, whose client lets time pass while it waits', async () => {
+  it('runs a custom workload, and advances the clock while its client is blocked', async () => {
     const seen: unknown[] = [];
     await simulate({ seeds: [7] }, async (sim) => {
       const startedAtMs = sim.cluster.now();
@@ -54,7 +52,7 @@ describe('simulate()', () => {
     expect(seen).toEqual(['OK', 'value', null]);
   });
 
-  it('has clients that wait for each other', async () => {
+  it('lets one client of a workload wake another one that is blocked', async () => {
     await simulate({ seeds: 3 }, async (sim) => {
       const worker = sim.newClient({ timeout: '1m' });
       const job = worker.command('BLPOP', 'jobs', 30);
@@ -64,7 +62,7 @@ describe('simulate()', () => {
     });
   });
 
-  it('has clients that try again until they are served', { ...SLOW, timeout: 60_000 }, async () => {
+  it('lets a client with retryFor retry until it is served', { ...SLOW, timeout: 60_000 }, async () => {
     await simulate({ seeds: { from: 6, count: 6 } }, async (sim) => {
       await sim.step();
       await sim.heal();
@@ -94,7 +92,7 @@ describe('simulate()', () => {
     );
   });
 
-  it('has clients that give up on an answer, and go on', async () => {
+  it('lets a client time out on a command, and then send the next one', async () => {
     await simulate({ seeds: [1] }, async (sim) => {
       const client = sim.newClient({ timeout: 500 });
       await expect(client.command('BLPOP', 'jobs', 30)).rejects.toMatchObject({ code: 'TIMEOUT' });
@@ -173,7 +171,7 @@ describe('checkDeterminism()', () => {
     expect(failure.message).toMatch(/then the first run has\n.*config-epoch-changed.*\nand the second\n/);
   });
 
-  it('knows what clients wrote and read', async () => {
+  it('also compares the commands and replies of clients', async () => {
     let runs = 0;
     const failure = await failureOf(
       checkDeterminism({ seeds: [11] }, async (sim) => {

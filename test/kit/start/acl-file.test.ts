@@ -35,7 +35,7 @@ it('gives the same users to a real server', needs(real), async () => {
   expect(await usersOf(server.primary)).toEqual(['default', 'reports']);
 });
 
-it("is a copy, which ACL SAVE, ACL LOAD, a restart and a reset use in place of the user's file", async () => {
+it("is copied, so that ACL SAVE, ACL LOAD, a restart and a reset use the copy and not the user's file", async () => {
   const aclfile = savedAclFile();
   await using server = await startServer({ clock: 'manual', config: { aclfile } });
   const { primary } = server;
@@ -52,7 +52,7 @@ it("is a copy, which ACL SAVE, ACL LOAD, a restart and a reset use in place of t
   expect(await usersOf(primary)).toEqual(['default', 'reports']);
 });
 
-it('gives way to an entry of files with that path', needs(posix()), async () => {
+it('is overridden by an entry with the same path in the option files', needs(posix()), async () => {
   const aclfile = savedAclFile();
   for (const name of [aclfile, basename(aclfile)]) {
     const config = { aclfile, dir: dirname(aclfile) };

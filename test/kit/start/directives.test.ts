@@ -1,4 +1,4 @@
-/** Directives in `config` that need more than a value in the node: they work, or the start fails with their name. */
+/** Some directives in `config` need more than a stored value. They either work, or the start fails and names them. */
 import { once } from 'node:events';
 import { existsSync, linkSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';

@@ -49,7 +49,7 @@ describe('a start that fails', () => {
       "version: '7.2', modules: ['search']",
       { version: '7.0', ...withConfig('search-timeout 5') },
     ],
-  ])('with %s names %s', async (reason, remedy, options) => {
+  ])('with %s names %s in its error', async (reason, remedy, options) => {
     const message = await messageOf(options);
     expect(message).toContain(reason);
     expect(message.split('\n').at(-1)).toBe(`The node starts with { ${remedy} }.`);

@@ -8,7 +8,7 @@ import { failure, START_TIME, startFor, startStill } from '../testkit/testkit.js
 
 const ids = (cluster: Cluster): string[] => cluster.nodes.map(({ id }) => id);
 
-/** Resolves after so much real time, measured by the runtime's own clock while its event loop turns. */
+/** Resolves after `ms` of real time, measured by the runtime's own clock while its event loop runs. */
 async function realTime(ms: number): Promise<void> {
   const until = performance.now() + ms;
   while (performance.now() < until) await new Promise((resolve) => setImmediate(resolve));
@@ -32,7 +32,7 @@ describe('formed: false', () => {
     expect(() => cluster.nodeForSlot(0)).toThrow(expect.objectContaining({ code: 'NO_SUCH_NODE' }));
   });
 
-  it('leaves it to CLUSTER MEET and ADDSLOTS to make a cluster of them', async () => {
+  it('lets CLUSTER MEET and CLUSTER ADDSLOTSRANGE form the cluster', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0, formed: false });
     const [first, second, third] = cluster.nodes;
     for (const node of [second!, third!])
@@ -89,7 +89,7 @@ describe('config', () => {
     expect(await node!.command('CONFIG', 'GET', 'hz')).toEqual(['hz', '20']);
   });
 
-  it('may name the file of the cluster configuration', async () => {
+  it('can set cluster-config-file', async () => {
     const cluster = await startStill({ config: { 'cluster-config-file': 'other.conf' } });
     const before = ids(cluster);
     await cluster.nodes[0]!.restart();
@@ -200,7 +200,7 @@ describe('startTime', () => {
     expect(Math.abs(cluster.now() - Date.now())).toBeLessThan(1000);
   });
 
-  it('does not depend on how long the forming takes', async () => {
+  it('does not depend on how long the cluster takes to form', async () => {
     const cluster = await startStill({ nodeTimeout: '20s', formed: true });
     expect(cluster.now()).toBe(START_TIME);
   });
@@ -221,7 +221,7 @@ describe('clock', () => {
     expect(cluster.now()).toBe(START_TIME + 5);
   });
 
-  it("'flowing' goes with real time", async () => {
+  it("'flowing' follows real time", async () => {
     const cluster = await startFor({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('SET', 'key', 'value', 'PX', 20);
@@ -238,7 +238,7 @@ describe('clock', () => {
   it("'flowing' fires timers by itself", async () => {
     const cluster = await startFor({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
-    // WAIT for more replicas than there are ends by its timeout, and nothing but real time brings that about here.
+    // WAIT for more replicas than exist ends at its timeout, and only real time can reach that timeout here.
     expect(await node!.command('WAIT', 1, 20)).toBe(0);
   });
 
@@ -255,7 +255,7 @@ describe('clock', () => {
 });
 
 describe('bus: tcp', () => {
-  it('fails over as the bus in memory does', SLOW, async () => {
+  it('fails over like the in-memory bus', SLOW, async () => {
     const cluster = await startStill({ bus: 'tcp' });
     const victim = cluster.nodeForSlot(0);
     await victim.kill();

@@ -1,4 +1,4 @@
-/** The ports of a cluster: free ones or fixed ones, taken ones, and those of the bus. */
+/** These tests cover the ports of a cluster: free, fixed and taken ports, and the bus ports. */
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../../src/index.js';
@@ -26,7 +26,7 @@ function addressesOf(nodes: unknown): string[] {
 }
 
 describe('the ports of a cluster', () => {
-  it('are free ones, each with a bus port that is 10000 above where that is free', async () => {
+  it('are free ports, each with the bus port at port + 10000 if that is free', async () => {
     const cluster = await startStill({ masters: 3, replicas: 1 });
     const ports = cluster.nodes.flatMap(({ port, busPort }) => [port, busPort]);
     expect(new Set(ports).size).toBe(12);
@@ -65,7 +65,7 @@ describe('the ports of a cluster', () => {
     expect(await read(socket, 7)).toBe('+PONG\r\n');
   });
 
-  it('are not changed by CONFIG SET, which is told so', async () => {
+  it('cannot be changed by CONFIG SET, which replies with an error', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await expect(
@@ -75,7 +75,7 @@ describe('the ports of a cluster', () => {
     expect(await node!.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '0']);
   });
 
-  it('are not shared: a taken one is refused, and what was opened before is closed again', async () => {
+  it('are refused if one is taken, and those that were already opened are closed again', async () => {
     const first = await freePorts(6);
     await takePort(first + 4);
     await expect(startCluster({ port: first })).rejects.toMatchObject(
@@ -105,7 +105,7 @@ describe('the ports of a cluster', () => {
 });
 
 describe('the bus port', () => {
-  it('is another one where port + 10000 is taken, and announced as such', async () => {
+  it('is another free port if port + 10000 is taken, and that port is announced', async () => {
     const first = await freePorts(3);
     await takePort(first + 1 + 10_000);
     const cluster = await startStill({ masters: 3, replicas: 0, port: first });
@@ -120,14 +120,14 @@ describe('the bus port', () => {
     }
   });
 
-  it('is another one where port + 10000 does not exist', async () => {
+  it('is another free port if port + 10000 is above 65535', async () => {
     const port = 65_000 + Math.floor(Math.random() * 500);
     const cluster = await startStill({ masters: 1, replicas: 0, port });
     expect(cluster.nodes[0]!.busPort).toBeGreaterThan(0);
     expect(await isListening(cluster.nodes[0]!.busPort)).toBe(true);
   });
 
-  it('carries the failover of nodes whose bus ports are unusual', async () => {
+  it('carries a failover even if it is not port + 10000', async () => {
     const first = await freePorts(6);
     for (const index of [0, 2, 4]) await takePort(first + index + 10_000);
     const cluster = await startStill({ port: first });

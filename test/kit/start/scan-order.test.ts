@@ -31,17 +31,20 @@ describe.each([
   it.each([
     [true, 1],
     ['latest', 3],
-  ] as const)('with strict: %s has %i order(s) across a failover and a restart', async (strict, count) => {
-    const nodes = await server({ ...LATEST, strict, replicas: 1 });
-    await store(nodes.primary);
-    const pages = [await page(nodes.primary, line)];
-    await nodes.failover();
-    pages.push(await page(nodes.primary, line));
-    await nodes.primary.restart({ data: 'kept' });
-    await nodes.waitFor('ok');
-    pages.push(await page(nodes.primary, line));
-    expect(new Set(pages.map(String)).size).toBe(count);
-  });
+  ] as const)(
+    'with strict: %s, has %i scan order(s) across a failover and a restart',
+    async (strict, count) => {
+      const nodes = await server({ ...LATEST, strict, replicas: 1 });
+      await store(nodes.primary);
+      const pages = [await page(nodes.primary, line)];
+      await nodes.failover();
+      pages.push(await page(nodes.primary, line));
+      await nodes.primary.restart({ data: 'kept' });
+      await nodes.waitFor('ok');
+      pages.push(await page(nodes.primary, line));
+      expect(new Set(pages.map(String)).size).toBe(count);
+    },
+  );
 
   it.each([server, cluster])('takes its order from the seed, also after reset() (%#)', async (start) => {
     const firstPage = async (seed: number, past?: (node: TestNode) => unknown) => {
@@ -83,7 +86,7 @@ describe.each([
 describe('explore()', () => {
   captureSummaries();
 
-  it('keeps the common order, on which stored replay strings depend', async () => {
+  it('keeps one scan order for all nodes, on which stored replay strings depend', async () => {
     const firstKeys = new Set<string | undefined>();
     for (const strict of [false, 'latest'] as const) {
       await explore(

@@ -1,4 +1,4 @@
-/** The arguments of startCluster and the words in which it refuses wrong ones. */
+/** These tests cover the arguments of startCluster(), and its messages for invalid ones. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type Cluster,
@@ -39,7 +39,7 @@ describe('startCluster()', () => {
     await cluster.waitFor('ok');
   });
 
-  it('takes options behind the numbers, and refuses to choose between two', async () => {
+  it('takes options after the numbers, and refuses a setting that is given twice', async () => {
     const cluster = await started(1, 0, { seed: 7 });
     expect(cluster.seed).toBe(7);
     expect(sizeOf(cluster)).toEqual([1, 0]);
@@ -49,7 +49,7 @@ describe('startCluster()', () => {
     expect(sizeOf(await started(undefined, undefined, { masters: 1, replicas: 0 }))).toEqual([1, 0]);
   });
 
-  it('takes one object with everything', async () => {
+  it('takes a single options object', async () => {
     const cluster = await started({ masters: 1, replicas: 1, clock: 'manual', startTime: 1_900_000_000_000 });
     expect(sizeOf(cluster)).toEqual([1, 1]);
     expect(cluster.now()).toBe(1_900_000_000_000);
@@ -62,7 +62,7 @@ describe('startCluster()', () => {
     ['a function', [() => 3], 'give a number of masters or an options object, got a function'],
     ['options in the second place', [3, { seed: 1 }], 'the options come third, after masters and replicas'],
     [
-      'options in the third place that are none',
+      'a third argument that is not an options object',
       [3, 1, 'tcp'],
       "the third argument must be an options object, got 'tcp'",
     ],
@@ -153,7 +153,7 @@ describe('startCluster()', () => {
     [{ appendonly: 'perhaps' }, "argument must be 'yes' or 'no'"],
     [{ 'cluster-node-timeout': 'x' }, "argument couldn't be parsed into an integer"],
     [{ 'cluster-node-timeout': -1 }, 'argument must be between 0 and'],
-  ])('hands on what Redis says about the directive %j', async (config, reason) => {
+  ])("passes on Redis's error for the directive %j", async (config, reason) => {
     const start = startCluster({ config } as ClusterOptions);
     await expect(start).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     await expect(start).rejects.toThrow(`startCluster(): config: ${reason}`);
@@ -174,7 +174,7 @@ describe('startCluster()', () => {
     await expect(start).rejects.toThrow(/one of the following.*\(in 'appendfsync "?never"?'\)$/);
   });
 
-  it('has the time of the day, to the millisecond', async () => {
+  it('starts its clock at the current time, to the millisecond', async () => {
     const cluster = await started({ masters: 1, replicas: 0 });
     for (let times = 0; times < 100; times++) {
       const before = Date.now();

@@ -7,7 +7,7 @@ import { STRICT_PAGE, withStrictTable } from '../../../scripts/generate/catalogu
 import { type ServerOptions, startServer } from '../../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
 
-it('has the effects of strict in the manual', () => {
+it('lists the effects of strict in the manual', () => {
   const page = readFileSync(join(import.meta.dirname, '../../..', STRICT_PAGE), 'utf8');
   expect(page).toBe(withStrictTable(page));
 });
@@ -96,7 +96,7 @@ describe('short durations in virtual time', () => {
     expect(new Set(await readings(false)).size).toBe(1);
   });
 
-  it('measures a whole sleep, and takes the date along in a busy wait', async () => {
+  it('performance.now() measures a whole sleep, and Date advances with it in a busy wait', async () => {
     await using server = await startServer({ strict: true });
     await server.inVirtualTime(async () => {
       const [startMs, dateMs] = [performance.now(), Date.now()];

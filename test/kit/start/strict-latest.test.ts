@@ -129,7 +129,7 @@ describe('expired keys', () => {
     expect(await nodes.primary.command('DBSIZE')).toBe(800);
   });
 
-  it('are removed alike by one advance() and by many', async () => {
+  it('are removed at the same rate by one long advance() and by many short ones', async () => {
     const [one, many] = [await filled(4000, 200), await filled(4000, 200)];
     await one.advance(15_000);
     for (const _ of range(20)) await many.advance(750);

@@ -20,7 +20,7 @@ describe('the option strict', () => {
     ['1', {}, true],
     ['1', { strict: false }, false],
   ])(
-    'with the variable "%s" and %j is %s, also in the line that repeats the run',
+    'with REDIS_TEST_CLUSTER_STRICT="%s" and the options %j is %s, also in the line that repeats the run',
     async (text, options, isOn) => {
       vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
       await using server = await startServer(options);
@@ -33,14 +33,17 @@ describe('the option strict', () => {
     ['latest', {}, 'latest'],
     ['1', { strict: 'latest' }, 'latest'],
     ['latest', { strict: true }, true],
-  ] as const)('with the variable "%s" and %j has the value %s', async (text, options, value) => {
-    vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
-    await using server = await startServer(options);
-    expect(server.parts.foundation.strict).toBe(value);
-    expect(server.parts.events.repeatLine.includes("strict: 'latest'")).toBe(value === 'latest');
-  });
+  ] as const)(
+    'with REDIS_TEST_CLUSTER_STRICT="%s" and the options %j has the value %s',
+    async (text, options, value) => {
+      vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
+      await using server = await startServer(options);
+      expect(server.parts.foundation.strict).toBe(value);
+      expect(server.parts.events.repeatLine.includes("strict: 'latest'")).toBe(value === 'latest');
+    },
+  );
 
-  it('refuses another word', async () => {
+  it("refuses any string other than 'latest'", async () => {
     await expect(startServer({ strict: 'newest' as never })).rejects.toThrow(
       /strict.*true or false, or 'latest'/,
     );
@@ -52,7 +55,7 @@ describe('the option strict', () => {
     ['--no-strict', false],
     ['--strict=latest', 'latest'],
     ['--strict=Latest', 'latest'],
-  ])('reads %s as %s in start and run', (line, strict) => {
+  ])('reads the flag %s as %s in the commands start and run', (line, strict) => {
     expect(parseStartArguments([...line.split(' '), '3']).cluster).toEqual({ strict, masters: 3 });
     expect(parseRunArguments([...line.split(' '), '--', 'node']).strict).toBe(strict);
   });
@@ -66,7 +69,7 @@ describe('the option strict', () => {
     expect(resolveClusterOptions({ strict: true, engine: 'redis-server' }, () => 1).strict).toBe(true);
   });
 
-  it('is a flag of start', () => {
+  it('is a flag of the command start', () => {
     expect(parseStartArguments(['--strict', '3']).cluster).toEqual({ strict: true, masters: 3 });
   });
 });

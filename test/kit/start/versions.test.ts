@@ -2,7 +2,7 @@ import { Redis } from 'ioredis';
 import { describe, expect, it, vi } from 'vitest';
 import { REDIS_VERSIONS, type RedisVersion, startCluster, startServer } from '../../../src/index.js';
 
-/** What HELLO and INFO of the real servers say. */
+/** These are the values that HELLO and INFO report on the real servers. */
 const IDENTITIES: Readonly<Record<RedisVersion, readonly [server: string, version: string, redis: string]>> =
   {
     '6.2': ['redis', '6.2.6', '6.2.6'],
@@ -78,15 +78,18 @@ it.each([
   ['redis:8.2', 'albums: no such index', 'Index already exists'],
   ['redis:8.6', 'albums: no such index', 'Index already exists'],
   ['redis:8.8', 'SEARCH_INDEX_NOT_FOUND Index not found: albums', 'SEARCH_INDEX_EXISTS Index already exists'],
-])('%s words the errors that libraries match when they create an index', async (version, missing, exists) => {
-  await using server = await startServer({ version, clock: 'manual' });
-  const client = new Redis(server.url);
-  const create = () => client.call('FT.CREATE', 'albums', 'SCHEMA', 'title', 'TEXT');
-  await expect(client.call('FT.DROPINDEX', 'albums')).rejects.toMatchObject({ message: missing });
-  await create();
-  await expect(create()).rejects.toMatchObject({ message: exists });
-  client.disconnect();
-});
+])(
+  '%s replies with the error texts that libraries match when they create a search index',
+  async (version, missing, exists) => {
+    await using server = await startServer({ version, clock: 'manual' });
+    const client = new Redis(server.url);
+    const create = () => client.call('FT.CREATE', 'albums', 'SCHEMA', 'title', 'TEXT');
+    await expect(client.call('FT.DROPINDEX', 'albums')).rejects.toMatchObject({ message: missing });
+    await create();
+    await expect(create()).rejects.toMatchObject({ message: exists });
+    client.disconnect();
+  },
+);
 
 it.each(['FT.SEARCH', 'FT.AGGREGATE'])(
   '%s of Redis 8.6 has its own error for a missing index',
@@ -96,7 +99,7 @@ it.each(['FT.SEARCH', 'FT.AGGREGATE'])(
   },
 );
 
-it('serves a newer release by the newest built-in one, and says so once', async () => {
+it('uses the newest built-in release in place of a newer one, and warns once', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   await using cluster = await startCluster(1, 0, { version: 'redis:8.98', clock: 'manual' });
   const same = await cluster.addNode({ version: 'redis:8.98' });
@@ -110,7 +113,7 @@ it('serves a newer release by the newest built-in one, and says so once', async 
 });
 
 it.each(['7.0', 'valkey-9.1'])(
-  'adds a node of %s without the modules that an image tag brought',
+  'adds a node of %s without the modules that the cluster has from its image tag',
   async (version) => {
     await using cluster = await startCluster(1, 0, { version: 'redis:8', clock: 'manual' });
     const added = await cluster.addNode({ version });

@@ -101,14 +101,14 @@ describe('a client that is blocked without a timeout causes the warning', () => 
     expect(warnings).toEqual(OUTAGE);
   });
 
-  it('although another one has failed at once', async () => {
+  it('although another client has failed at once', async () => {
     const cluster = await startFor();
     const direct = await blockWithoutRetries(cluster);
     await crash(cluster, await block(cluster));
     expect([direct.status, warnings]).toEqual(['end', OUTAGE]);
   });
 
-  it('although another one has failed in an earlier outage', async () => {
+  it('although another client has failed in an earlier outage', async () => {
     const cluster = await startFor({ replicas: 2 });
     await blockWithoutRetries(cluster);
     await crash(cluster);
@@ -194,7 +194,7 @@ describe('a blocked client causes no warning', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('if it has given up, after another one was blocked during a restart', async () => {
+  it('if it has given up, after another client was blocked during a restart', async () => {
     await using server = await startServer();
     for (const [retryMs, end] of [
       [HOUR_MS, 'restart'],
@@ -252,17 +252,20 @@ describe('a blocked client causes no warning', () => {
     expect(warnings).toEqual([]);
   });
 
-  it.each(['kill', 'pause'] as const)('in a later %s(), if it has left since a restart', async (fault) => {
-    const cluster = await startFor();
-    const master = cluster.nodeForKey('jobs');
-    const socket = await openSocket(master.port);
-    socket.on('error', ignore).write('BLPOP jobs 0\r\n');
-    await cluster.whenBlocked('jobs');
-    await master.restart();
-    await master[fault]();
-    await cluster.advance('10s');
-    expect(warnings).toEqual([]);
-  });
+  it.each(['kill', 'pause'] as const)(
+    'in a later %s(), if a restart has already disconnected it',
+    async (fault) => {
+      const cluster = await startFor();
+      const master = cluster.nodeForKey('jobs');
+      const socket = await openSocket(master.port);
+      socket.on('error', ignore).write('BLPOP jobs 0\r\n');
+      await cluster.whenBlocked('jobs');
+      await master.restart();
+      await master[fault]();
+      await cluster.advance('10s');
+      expect(warnings).toEqual([]);
+    },
+  );
 
   it.each(['reset', 'repair'])('in the waits of a %s', async (kind) => {
     const cluster = await startFor();

@@ -34,7 +34,7 @@ describe('reset()', () => {
     );
   });
 
-  it('does not add the rest of a cancelled advance to the next one', async () => {
+  it('does not add the remaining time of a cancelled advance() to the next advance()', async () => {
     await using server = await start(1);
     const advancing = server.advance('1000d', { skipIdle: false });
     while (server.now() === START_TIME) await turn();
@@ -44,7 +44,7 @@ describe('reset()', () => {
     await expect(advancing).rejects.toMatchObject(CANCELLED);
   });
 
-  it('spares the call of inVirtualTime() that it is made in', async () => {
+  it('does not cancel the inVirtualTime() call in which it runs', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       const waiting = server.waitFor(never, LONG);
@@ -66,7 +66,7 @@ describe('reset()', () => {
 });
 
 describe('the end of a test', () => {
-  it("ends its armed failover, and leaves that of the file, whose steps run during the test's", async () => {
+  it("cancels the test's pending failover, but not one that the file has started", async () => {
     const cluster = await startStill({ masters: 3, replicas: 1 });
     const [ofFile, ofTest] = [cluster.nodeForKey('a'), cluster.nodeForKey('b')];
     const options = { mode: 'crash', after: { commands: 1 } } as const;
@@ -96,7 +96,7 @@ describe('the end of a test', () => {
     expect([server.primary, await primary.command('INCR', 'key')]).toEqual([primary, 2]);
   });
 
-  it('ends only its own calls among concurrent tests, and a call of unknown origin with the last', async () => {
+  it('cancels only its own calls among concurrent tests, and a call of unknown origin ends with the last test', async () => {
     await using server = await start();
     const [one, other] = [await testOn(server), await testOn(server)];
     const ended: string[] = [];
@@ -112,7 +112,7 @@ describe('the end of a test', () => {
     expect(ended).toEqual(['one', 'other', 'unknown']);
   });
 
-  it('refuses later calls of a failed test, but lets it look and end its faults', async () => {
+  it('refuses later calls of a failed test, but lets it read state and end its faults', async () => {
     await using server = await start();
     const [failed, passed] = [await testOn(server), await testOn(server)];
     const fault = failed.run(() => server.primary.blackhole());
@@ -147,7 +147,7 @@ describe('the end of a test', () => {
     expect(await server.primary.command('PING')).toBe('PONG');
   });
 
-  it('keeps the timers of its abandoned action out of the next virtual time', async () => {
+  it('keeps the timers of an abandoned inVirtualTime() action out of the next call', async () => {
     await using server = await start();
     const test = await testOn(server);
     let polls = 0;
@@ -178,7 +178,7 @@ describe('the end of a test', () => {
   });
 });
 
-describe('a connection to a peer outside', () => {
+describe('a connection to an outside service', () => {
   async function echoClient(): Promise<Socket> {
     const echo = createServer((socket) => socket.pipe(socket)).listen(0, '127.0.0.1');
     await once(echo, 'listening');
@@ -193,7 +193,7 @@ describe('a connection to a peer outside', () => {
   const pendingIn = (server: Server) => server.inVirtualTime(() => server.parts.calls.describe());
 
   it.each(['a reset', 'the end of the test'])(
-    'no longer slows the clock after %s, until it is used again',
+    'no longer keeps the clock from jumping after %s, until it is used again',
     async (end) => {
       await using server = await start();
       const socket = await echoClient();
@@ -208,7 +208,7 @@ describe('a connection to a peer outside', () => {
     },
   );
 
-  it("still counts if the file's hook has used it", async () => {
+  it('still keeps the clock from jumping if a suite hook has used it', async () => {
     await using server = await start();
     await server.inVirtualTime(query(await echoClient()));
     await (await testOn(server)).end();

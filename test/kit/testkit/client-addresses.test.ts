@@ -1,4 +1,7 @@
-/** Addresses that only clients are told, as behind a NAT: clients translate, and nodes reach each other where they are. */
+/**
+ * Only clients are told these addresses, as behind a NAT. Clients translate them, and the nodes use their real
+ * addresses.
+ */
 import { Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -23,7 +26,7 @@ async function nodeRedis(cluster: Cluster) {
   return client;
 }
 
-/** What the node tells of the first slot: host and port of its master and replicas. */
+/** Returns the hosts and ports that the node reports for the master and the replicas of the first slot. */
 async function placesOf(node: TestNode): Promise<string[]> {
   const ranges = (await node.command('CLUSTER', 'SLOTS')) as [number, number, ...[string, number][]][];
   const [, , ...nodes] = ranges.find(([first]) => first === 0)!;
@@ -78,7 +81,7 @@ describe('mapped addresses', () => {
     expect((await placesOf(demoted))[0]).toBe('10.0.0.4:6379');
   });
 
-  it('begin and end with the method, and reset() brings back those of the start', async () => {
+  it('are set and removed by mapAddresses(), and reset() restores those of the start', async () => {
     const cluster = await startStill({ masters: 1, replicas: 1 });
     const [node, replica] = cluster.nodes as [TestNode, TestNode];
     expect(cluster.natMap).toEqual({});

@@ -1,4 +1,7 @@
-/** Faults on the connections of clients, over plain sockets: what is executed, what arrives, and what the handles tell. */
+/**
+ * These tests inject client faults on plain sockets, and check what runs, what the client receives and what the
+ * handles report.
+ */
 import type { Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startCluster, type TestNode } from '../../../src/index.js';
@@ -22,14 +25,14 @@ async function connect(to: TestNode = node): Promise<Socket> {
   return await openSocket(to.port);
 }
 
-/** Sends inline commands and reads so many characters of answers. */
+/** Sends inline commands, and reads `length` characters of the replies. */
 async function ask(socket: Socket, commands: string, length: number): Promise<string> {
   const answer = read(socket, length);
   socket.write(commands);
   return await answer;
 }
 
-describe('an error', () => {
+describe('an injected error', () => {
   it.each([
     ['LOADING', '-LOADING Redis is loading the dataset in memory\r\n'],
     ['TRYAGAIN', '-TRYAGAIN Multiple keys request during rehashing of slot\r\n'],
@@ -40,7 +43,7 @@ describe('an error', () => {
     ['OOM', "-OOM command not allowed when used memory > 'maxmemory'.\r\n"],
     ['NOAUTH', '-NOAUTH Authentication required.\r\n'],
     ['ERR anything', '-ERR anything\r\n'],
-  ])('%s is answered instead of the command', async (error, text) => {
+  ])('%s is the reply, and the command does not run', async (error, text) => {
     const socket = await connect();
     const fault = node.inject({ error }, { command: 'set', times: 1 });
     expect(await ask(socket, `SET ${key} 1\r\nGET ${key}\r\n`, text.length + 5)).toBe(`${text}$-1\r\n`);
@@ -50,7 +53,7 @@ describe('an error', () => {
     ]);
   });
 
-  it('is for one key, one slot, one client', async () => {
+  it('can be limited to a key, to slots or to a client', async () => {
     const [socket, other] = [await connect(), await connect()];
     const other0 = keyForSlot(0, { prefix: 'x' });
     node.inject({ error: 'ERR key' }, { key });
@@ -71,7 +74,7 @@ describe('an error', () => {
     );
   });
 
-  it('spoils a transaction as an error of Redis does', async () => {
+  it('aborts a transaction, as a real error of Redis does', async () => {
     const socket = await connect();
     node.inject({ error: 'OOM' }, { command: 'SET', times: 1 });
     const answer = await ask(socket, `MULTI\r\nSET ${key} 1\r\nEXEC\r\n`, 5 + 54 + 66);
@@ -84,7 +87,7 @@ describe('an error', () => {
     );
   });
 
-  it('MOVED and ASK lead to any place, and are counted', async () => {
+  it('can be a MOVED or ASK redirect to any address, and is counted', async () => {
     const socket = await connect();
     const [other] = cluster.nodes.filter((candidate) => candidate !== node);
     const before = node.counters.redirects;
@@ -98,7 +101,7 @@ describe('an error', () => {
   });
 });
 
-describe('a delay', () => {
+describe('an injected delay', () => {
   it('holds a reply and those behind it in virtual time, while the command runs at once', async () => {
     const socket = await connect();
     node.inject({ delay: '2s' }, { command: 'INCR' });
@@ -140,7 +143,7 @@ describe('a delay', () => {
   });
 });
 
-describe('a hold', () => {
+describe('an injected hold', () => {
   it('releases replies one by one, in the order of the connection', async () => {
     const socket = await connect();
     const fault = node.inject({ hold: 'reply' }, { command: 'INCR' });
@@ -180,37 +183,46 @@ describe('a hold', () => {
   });
 });
 
-describe('the end of a connection', () => {
-  it.each(['reset', 'close'] as const)('%s at the command: not executed', async (how) => {
-    const socket = await connect();
-    node.inject(how === 'reset' ? { reset: 'command' } : { close: 'command' }, { command: 'INCR' });
-    const errors: string[] = [];
-    socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code ?? ''));
-    socket.write(`INCR ${key}\r\n`);
-    await closed(socket);
-    expect(errors).toEqual(how === 'reset' ? ['ECONNRESET'] : []);
-    expect(await node.command('GET', key)).toBeNull();
-  });
+describe('a fault that ends or stalls a connection', () => {
+  it.each(['reset', 'close'] as const)(
+    'with %s at the command keeps the command from running',
+    async (how) => {
+      const socket = await connect();
+      node.inject(how === 'reset' ? { reset: 'command' } : { close: 'command' }, { command: 'INCR' });
+      const errors: string[] = [];
+      socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code ?? ''));
+      socket.write(`INCR ${key}\r\n`);
+      await closed(socket);
+      expect(errors).toEqual(how === 'reset' ? ['ECONNRESET'] : []);
+      expect(await node.command('GET', key)).toBeNull();
+    },
+  );
 
-  it.each(['reset', 'close'] as const)('%s at the reply: executed, and nobody learns', async (how) => {
-    const socket = await connect();
-    node.inject(how === 'reset' ? { reset: 'reply' } : { close: 'reply' }, { command: 'INCR' });
-    socket.write(`INCR ${key}\r\n`);
-    await closed(socket);
-    expect(socket.bytesRead).toBe(0);
-    expect(await node.command('GET', key)).toBe('1');
-  });
+  it.each(['reset', 'close'] as const)(
+    'with %s at the reply runs the command, but the client gets no reply',
+    async (how) => {
+      const socket = await connect();
+      node.inject(how === 'reset' ? { reset: 'reply' } : { close: 'reply' }, { command: 'INCR' });
+      socket.write(`INCR ${key}\r\n`);
+      await closed(socket);
+      expect(socket.bytesRead).toBe(0);
+      expect(await node.command('GET', key)).toBe('1');
+    },
+  );
 
-  it.each(['command', 'reply'] as const)('stall at the %s: open, and silent from there on', async (at) => {
-    const socket = await connect();
-    const fault = node.inject({ stall: at }, { command: 'INCR' });
-    socket.write(`INCR ${key}\r\nPING\r\n`);
-    await fault.whenHit();
-    await cluster.advance('1m');
-    expect(socket.bytesRead).toBe(0);
-    expect(socket.readyState).toBe('open');
-    expect(await node.command('GET', key)).toBe(at === 'command' ? null : '1');
-  });
+  it.each(['command', 'reply'] as const)(
+    'with stall at the %s leaves the connection open and silent',
+    async (at) => {
+      const socket = await connect();
+      const fault = node.inject({ stall: at }, { command: 'INCR' });
+      socket.write(`INCR ${key}\r\nPING\r\n`);
+      await fault.whenHit();
+      await cluster.advance('1m');
+      expect(socket.bytesRead).toBe(0);
+      expect(socket.readyState).toBe('open');
+      expect(await node.command('GET', key)).toBe(at === 'command' ? null : '1');
+    },
+  );
 
   it('can cut a reply in the middle', async () => {
     const socket = await connect();
@@ -222,7 +234,7 @@ describe('the end of a connection', () => {
     await closed(socket);
   });
 
-  it('comes after a given number of replies, on each connection', async () => {
+  it('closes each connection after closeAfterReplies replies', async () => {
     const fault = node.inject({ closeAfterReplies: 2 });
     for (const socket of [await connect(), await connect()]) {
       socket.write('PING\r\n'.repeat(5));
@@ -234,8 +246,8 @@ describe('the end of a connection', () => {
   });
 });
 
-describe('a handler', () => {
-  it('answers, or lets pass', async () => {
+describe('an injected handler', () => {
+  it('replies in place of the node, or lets the command pass', async () => {
     const socket = await connect();
     node.inject(
       {
@@ -254,7 +266,7 @@ describe('a handler', () => {
     expect(await ask(socket, 'ECHO error\r\nPING\r\n', 14 + 5)).toBe('-ERR by hand\r\n$-1\r\n');
   });
 
-  it('answers a status beyond ASCII', async () => {
+  it('can reply with a non-ASCII status', async () => {
     const fault = node.inject({ handler: () => ({ status: 'größe' }) }, { command: 'PING' });
     expect(Buffer.from(await ask(await connect(), 'PING\r\n', 10), 'latin1').toString()).toBe('+größe\r\n');
     fault.dispose();
@@ -319,15 +331,15 @@ describe('connections', () => {
   });
 });
 
-describe('what clients do', () => {
-  it('is counted by subcommand, also for a command that runs without one', async () => {
+describe('the commands of clients', () => {
+  it('are counted by subcommand, also for a command that runs without one', async () => {
     const own = await startStill({ masters: 1, replicas: 0 });
     const socket = await connect(own.nodes[0]);
     await ask(socket, 'COMMAND INFO nothing\r\ncommand info nothing\r\nCOMMAND COUNT\r\n', 20);
     expect(own.counters.byCommand).toEqual({ 'COMMAND INFO': 2, 'COMMAND COUNT': 1 });
   });
 
-  it('is counted by node and command; what the test kit does itself is not', async () => {
+  it('are counted by node and command, without those of the library itself', async () => {
     const socket = await connect();
     const { connections } = node.counters;
     const gets = node.counters.commands('GET');
@@ -374,7 +386,7 @@ describe('what clients do', () => {
     expect(cluster.timeline({ kind: 'process' })).toContain('process resumed');
   });
 
-  it('goes into the event log on request, as do messages', async () => {
+  it('are recorded in the event log on request, as are messages between nodes', async () => {
     const socket = await connect();
     const since = cluster.now();
     {

@@ -116,13 +116,13 @@ describe('command()', () => {
     await expect(replica!.command('GET', key)).rejects.toThrow(`MOVED 0 ${node.name}`);
   });
 
-  it('answers many commands that do not wait for each other in their order', async () => {
+  it('answers concurrent commands in the order of the calls', async () => {
     await node.command('DEL', key);
     const counts = await Promise.all(Array.from({ length: 50 }, () => node.command('INCR', key)));
     expect(counts).toEqual(Array.from({ length: 50 }, (_, index) => index + 1));
   });
 
-  it('puts an error inside of an array as an error', async () => {
+  it('returns an error inside an array reply as an Error object', async () => {
     await node.command('SET', key, 'text');
     await node.command('MULTI');
     await node.command('INCR', key);
@@ -140,7 +140,7 @@ describe('command()', () => {
     expect(Number(await node.command('CLIENT', 'ID'))).toBeGreaterThan(id);
   });
 
-  it('says so when the node closes the connection instead of answering', async () => {
+  it('rejects if the node closes the connection instead of answering', async () => {
     const id = await node.command('CLIENT', 'ID');
     const waiting = node.command('WAIT', 5, 0);
     await expect(
@@ -176,7 +176,7 @@ describe('command()', () => {
     [['PSYNC', '?', -1], 'PSYNC sends more than one reply'],
     [['CLIENT', 'REPLY', 'OFF'], 'command() waits for the reply'],
     [['Client', 'Reply', 'Skip'], 'command() waits for the reply'],
-  ])('leaves %j to clients', async (call, reason) => {
+  ])('refuses %j, and advises a client', async (call, reason) => {
     await expect(node.command(...call)).rejects.toMatchObject(
       failure('INVALID_ARGUMENT', `${reason}; connect a client for that`),
     );

@@ -12,7 +12,7 @@ it.each([
   await expect(startServer(options as never)).rejects.toThrow(fix);
 });
 
-it('lets Jest warn only once that its timers are not faked', async () => {
+it("calls Jest's unfaked timers only once in advance(), so that Jest warns only once", async () => {
   const cluster = await startStill({ masters: 1, replicas: 0 });
   const jest = { isolateModules: vi.fn(), advanceTimersByTimeAsync: vi.fn() };
   const before = cluster.now();

@@ -84,7 +84,7 @@ it('a reset beside a connected client is cheap', async () => {
   await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, () => cluster.reset({ waitForClients: true }));
 });
 
-it("a hook's reset that keeps the date for a connected client is cheap", async () => {
+it("a hook's reset is cheap when it does not rewind the clock because a client is connected", async () => {
   const cluster = await start();
   await connect(cluster);
   await cluster.advance('1h');
@@ -125,7 +125,7 @@ it.each(['a new cluster', 'a cluster that has dropped a client'])(
   },
 );
 
-it('an outage beside node-redis costs stacks for the first requests and for each sleep, until the reset', async () => {
+it('during an outage, node-redis costs stack traces only for its first requests and for each sleep, until the reset', async () => {
   const cluster = await start();
   const redis = await createCluster({ rootNodes: cluster.rootNodes })
     .on('error', () => undefined)

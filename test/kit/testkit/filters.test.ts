@@ -1,4 +1,4 @@
-/** Filters of faults and events that could never let anything through are refused, with what was meant. */
+/** A filter for faults or events that can never match is refused, with a hint at what was probably meant. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, shareCluster, startCluster } from '../../../src/index.js';
 import { failure } from './testkit.js';
@@ -37,13 +37,13 @@ describe('a filter that can never match is refused', () => {
       (c) => c.inject({ error: 'OOM' }, { key: 'foo', slot: 42 }),
       "the key 'foo' is in slot 12182",
     ],
-    ['slots backwards', (c) => c.inject({ error: 'OOM' }, { slot: [9, 5] }), 'write [5, 9]'],
+    ['a reversed range of slots', (c) => c.inject({ error: 'OOM' }, { slot: [9, 5] }), 'write [5, 9]'],
     [
       'a port as the address of a client',
       (c) => c.inject({ error: 'OOM' }, { client: { address: '7000' } }),
       'client.address must be an address',
     ],
-    ['a client 0', (c) => c.inject({ error: 'OOM' }, { client: { id: 0 } }), 'client.id must be'],
+    ['the client id 0', (c) => c.inject({ error: 'OOM' }, { client: { id: 0 } }), 'client.id must be'],
     [
       'a misspelt message',
       (c) => c.dropMessages({ type: 'PNOG' as 'PONG' }),
@@ -55,7 +55,11 @@ describe('a filter that can never match is refused', () => {
       (c) => c.holdMessages({ from: c.nodes[0]!, to: c.nodes[0]! }),
       'sends nothing to itself',
     ],
-    ['one node with itself', (c) => c.holdMessages({ between: [c.nodes[0]!] }), 'needs two nodes'],
+    [
+      'a fault between a node and itself',
+      (c) => c.holdMessages({ between: [c.nodes[0]!] }),
+      'needs two nodes',
+    ],
     ['a connection that gets lost', (c) => c.dropMessages({ type: 'CONNECT' }), 'cannot be dropped'],
     [
       'a misspelt event',
@@ -63,7 +67,7 @@ describe('a filter that can never match is refused', () => {
       "got 'promotd'; did you mean promoted?",
     ],
     [
-      'times backwards',
+      'a reversed range of times',
       (c) => c.eventsWith({ since: 5, until: 4 }),
       'until (4) must not be before since (5)',
     ],
@@ -80,8 +84,8 @@ describe('a filter that can never match is refused', () => {
   });
 });
 
-describe('a filter takes', () => {
-  it('commands of modules, and any name for which the test answers itself', async () => {
+describe('a filter accepts', () => {
+  it("module commands, and any command name that the test's own handler answers", async () => {
     using json = cluster.inject({ error: 'ERR no' }, { command: 'JSON.GET' });
     using fault = cluster.inject({ handler: () => 'hello' }, { command: 'GREET' });
     const socket = cluster.connect();
@@ -94,7 +98,7 @@ describe('a filter takes', () => {
     socket.destroy();
   });
 
-  it('patterns that would go on behind their last match', async () => {
+  it('a regular expression with the flag g, which matches every time', async () => {
     using fault = cluster.inject({ handler: () => 1 }, { command: 'ECHO', client: { name: /a/g } });
     const socket = cluster.connect();
     const answers = new Promise<string>((resolve) => {
@@ -112,7 +116,7 @@ describe('a filter takes', () => {
 });
 
 describe('synchronous callbacks', () => {
-  // As in JavaScript, where no type says that a promise is no answer.
+  // This is what JavaScript allows, where no type rejects a callback that returns a promise.
   const late = (async () => false) as never;
   const promise = (() => Promise.reject(new Error('nobody hears this'))) as never;
   const words = 'must return synchronously';
@@ -129,7 +133,7 @@ describe('synchronous callbacks', () => {
     expect(cluster.faults).toEqual([]);
   });
 
-  it('cannot give a promise either', async () => {
+  it('cannot return a promise', async () => {
     expect(() => cluster.eventsWith({ match: promise })).toThrow(words);
     const socket = cluster.connect();
     using fault = cluster.inject({ error: 'OOM' }, { command: 'PING', match: promise });
@@ -160,7 +164,7 @@ describe('waits', () => {
     );
   });
 
-  it('take the same conditions', async () => {
+  it('accept the same conditions in runUntil() and waitFor()', async () => {
     const [node] = cluster.masters;
     expect(await cluster.runUntil('ok')).toBe(true);
     expect(await cluster.runUntil({ role: 'master', node: node! })).toBe(true);
@@ -204,7 +208,7 @@ describe('a node', () => {
     expect(() => cluster.node(`example.com:${port}`)).toThrow('this cluster has no node');
   });
 
-  it('gives bytes as they are', async () => {
+  it('returns binary replies unchanged from commandBuffer()', async () => {
     const node = cluster.nodeForSlot(42);
     const key = keyForSlot(42);
     const value = Buffer.from([255, 0, 128, 13, 10]);

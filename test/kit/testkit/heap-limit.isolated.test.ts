@@ -47,19 +47,23 @@ it('reads up to 32 MB whatever the heap can hold', async () => {
 it.each([
   ['an RDB file', async () => dumpOf(MB)],
   ['a JSON file', async () => Buffer.from(JSON.stringify(await readSnapshot(dumpOf(MB))))],
-])('warns of %s below 32 MB that may not fit, until either remedy is followed', SLOW, async (_, make) => {
-  const file = await make();
-  warnings = [];
-  expect((await readSnapshot(file)).keys).toHaveLength(2);
-  const [warning, ...others] = warnings.splice(0);
-  expect(warning).toMatch(/^readSnapshot\(\): .*argument 1 may be too large/);
-  expect(warning).toMatch(TOO_LARGE);
-  expect((await readSnapshot(file, { match: 'small' })).keys).toHaveLength(1);
-  const [, flag, oldMb] = /NODE_OPTIONS=(.*=(\d+))\.$/.exec(String(warning)) ?? [];
-  setHeap(Number(oldMb) + 192, flag);
-  expect((await readSnapshot(file)).keys).toHaveLength(2);
-  expect([...others, ...warnings]).toEqual([]);
-});
+])(
+  'warns of %s below 32 MB that may not fit the heap, unless keys are selected or the heap is enlarged',
+  SLOW,
+  async (_, make) => {
+    const file = await make();
+    warnings = [];
+    expect((await readSnapshot(file)).keys).toHaveLength(2);
+    const [warning, ...others] = warnings.splice(0);
+    expect(warning).toMatch(/^readSnapshot\(\): .*argument 1 may be too large/);
+    expect(warning).toMatch(TOO_LARGE);
+    expect((await readSnapshot(file, { match: 'small' })).keys).toHaveLength(1);
+    const [, flag, oldMb] = /NODE_OPTIONS=(.*=(\d+))\.$/.exec(String(warning)) ?? [];
+    setHeap(Number(oldMb) + 192, flag);
+    expect((await readSnapshot(file)).keys).toHaveLength(2);
+    expect([...others, ...warnings]).toEqual([]);
+  },
+);
 
 it('counts at most 48 MB of the young generation', async () => {
   setHeap(16 + 192, '--max-old-space-size=4096 --max_old_space_size=16');

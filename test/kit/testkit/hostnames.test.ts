@@ -26,7 +26,7 @@ function connect(options: object = {}): Redis & Disposable {
 }
 
 describe('pointHostname()', () => {
-  it('moves a name after the delay, unless a later call overrides that', async () => {
+  it('points a hostname at the node after the delay, unless a later call overrides that', async () => {
     await using server = await start();
     const [first, second] = server.nodes as [TestNode, TestNode];
     await server.inVirtualTime(async () => {
@@ -112,7 +112,7 @@ describe('pointHostname()', () => {
 });
 
 describe('followPrimary()', () => {
-  it('keeps the delay of each reschedule() that comes while its move is pending', async () => {
+  it('applies the DNS delay of each reschedule() that is called while the hostname has yet to move', async () => {
     await using server = await start();
     server.followPrimary(host, { delay: '5s' });
     await server.inVirtualTime(async () => {

@@ -31,7 +31,7 @@ async function pingsIn(cluster: Cluster, duration: string, skipIdle: boolean): P
 }
 
 it(
-  'a day after a crash in 30 nodes takes fewer pings than 90 seconds, and leaves every failure report',
+  'a skipped day after a crash among 30 nodes takes fewer pings than 90 simulated seconds, and keeps every failure report',
   SLOW,
   async () => {
     const { cluster, running, reports } = await afterCrash(15);

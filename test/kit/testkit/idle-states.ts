@@ -11,7 +11,7 @@ export async function fieldsOf(node: TestNode, ...command: string[]): Promise<Ma
   );
 }
 
-/** What counts heartbeats; the replies of many pings at once also fill buffers. */
+/** These fields count heartbeats. The replies to many simultaneous pings also fill the reply buffers. */
 const COUNTS = /messages|eventloop|total_(commands|reads|writes|net)|reply_buffer/;
 
 export async function stateOf(node: TestNode): Promise<object> {
@@ -20,12 +20,12 @@ export async function stateOf(node: TestNode): Promise<object> {
   const nodes = String(await node.command('CLUSTER', 'NODES'))
     .trimEnd()
     .split('\n')
-    // When pings were sent and answered.
+    // This removes the times at which pings were sent and answered.
     .map((line) => line.replace(/ \d+ \d+ (?=\d+ connected)/, ' '));
   return { fields, nodes };
 }
 
-/** What may have happened before, or goes on. */
+/** These are the events and lasting faults after which, or during which, a cluster is left idle. */
 export const DISTURBANCES: readonly (readonly [string, (cluster: Cluster) => unknown])[] = [
   ['after a failover', (cluster) => cluster.failover(cluster.masters[0]!)],
   ['after a crash', (cluster) => cluster.failover(cluster.masters[0]!, { mode: 'crash' })],
@@ -37,10 +37,10 @@ export const DISTURBANCES: readonly (readonly [string, (cluster: Cluster) => unk
   ['while most masters are gone', killMajority],
   ['after a node left', (cluster) => cluster.removeNode(cluster.replicas[0]!)],
   ['under faults that touch no heartbeat', addUnrelatedFaults],
-  ['while clients only wait', addWaitingClients],
-  ['after faults that hit as often as they may', addSpentFaults],
+  ['while clients are only waiting', addWaitingClients],
+  ['after faults that have used up their hits', addSpentFaults],
   ['while a replica lags', (cluster) => cluster.replicas[0]?.lag('2s')],
-  ['while messages take their time', (cluster) => cluster.delayMessages(5)],
+  ['while messages between nodes are delayed', (cluster) => cluster.delayMessages(5)],
   ['while key after key expires', addExpiringKeys],
 ];
 

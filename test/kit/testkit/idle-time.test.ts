@@ -1,4 +1,7 @@
-/** advance() over long stretches in which nothing happens: what is left out, what is not, and that nobody can tell. */
+/**
+ * These tests advance over long idle stretches. They check what is skipped and what is not, and that the results are
+ * the same.
+ */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   type Cluster,
@@ -23,7 +26,7 @@ async function pings(cluster: Cluster): Promise<number> {
   return infos.reduce((sum, info) => sum + Number(info.get('cluster_stats_messages_ping_sent')), 0);
 }
 
-/** Fake timers as sinon and vitest have them: they tell when the next one is due. */
+/** These fake timers report when the next timer is due, as those of sinon and vitest do. */
 class FakeClock {
   now = 0;
   readonly timers = new Map<number, { readonly callAt: number; run(): void }>();
@@ -93,8 +96,8 @@ describe('an idle cluster', () => {
   });
 });
 
-describe('what happens in between', () => {
-  it('keys expire at their moment, one after the other', async () => {
+describe('during a long advance() that skips idle time', () => {
+  it('keys expire on time, one after the other', async () => {
     const cluster = await startStill();
     const master = cluster.nodeForSlot(0);
     await master.command('CONFIG', 'SET', 'notify-keyspace-events', 'Ex');
@@ -112,7 +115,7 @@ describe('what happens in between', () => {
     await cluster.advance('1d');
     client.destroy();
     expect(expired.map(([name]) => name)).toEqual([0, 1, 2, 3].map((index) => `{${key}}${index}`));
-    // The cron finds them, ten times a second.
+    // The server's cron, which runs ten times a second, finds the expired keys.
     for (const [index, hours] of [1, 5, 5, 23].entries()) {
       const lateMs = expired[index]![1] - (hours * 3_600_000 + index);
       expect(lateMs).toBeGreaterThanOrEqual(0);
@@ -123,7 +126,7 @@ describe('what happens in between', () => {
     expect(await master.replicas[0]?.command('DBSIZE')).toBe(0);
   });
 
-  it('a blocked client waits for its time', async () => {
+  it('a blocked client gets its reply after its timeout', async () => {
     const cluster = await startStill();
     const popped = cluster.nodeForSlot(0).command('BLPOP', key, 4 * 3600);
     let endedAtMs = 0;
@@ -134,7 +137,7 @@ describe('what happens in between', () => {
     await cluster.advance('1d');
     expect(await popped).toBeNull();
     expect(endedAtMs - startMs).toBeGreaterThanOrEqual(4 * 3_600_000);
-    // The event loop gets a turn now and then only.
+    // The client sees the reply late, because the event loop only runs now and then.
     expect(endedAtMs - startMs).toBeLessThan(5 * 3_600_000);
     expect(await pings(cluster)).toBeLessThan(5000);
   });
@@ -156,7 +159,7 @@ describe('what happens in between', () => {
     await cluster.advance('1d');
     expect((await closed) - startMs).toBeLessThan(3_700_000);
     const saved = Number(await node.command('LASTSAVE')) * 1000 - startMs;
-    expect(saved).toBeGreaterThan(7_150_000); // Redis counts from its start
+    expect(saved).toBeGreaterThan(7_150_000); // Redis counts the time to a save point from its own start.
     expect(saved).toBeLessThan(7_210_000);
   });
 });
@@ -183,7 +186,7 @@ describe('nearly all idle time is skipped', SLOW, () => {
     expect(await offset(master.replicas[0]!)).toBe(await offset(master));
     await cluster.advance(`${30 * 365}d`);
     expect((await offset(master)) - before).toBe((31 * 365 * 86_400 * pingBytes) / 10);
-    // What they sent last can still be sent again.
+    // The last pings that the masters have sent can still be sent to a replica again.
     await master.replicas[0]?.restart();
     await cluster.waitFor('in-sync');
     await master.command('SET', keyForNode(master), 'value');
@@ -191,7 +194,7 @@ describe('nearly all idle time is skipped', SLOW, () => {
   });
 });
 
-it('fake timers in step go off at their moments, and what is between them is left out', async () => {
+it('fake timers that advance with the nodes fire on time, and the idle time between them is skipped', async () => {
   const cluster = await startStill();
   const clock = new FakeClock();
   const fired: number[] = [];
@@ -204,7 +207,7 @@ it('fake timers in step go off at their moments, and what is between them is lef
   expect((await pings(cluster)) - before).toBeLessThan(3000);
 });
 
-it('time ends where Dates end, and says so', async () => {
+it('advance() refuses to go beyond the last valid Date, and says so', async () => {
   const cluster = await startStill();
   await expect(cluster.advance(1e20)).rejects.toMatchObject(
     failure('INVALID_ARGUMENT', /in the year 275760/),

@@ -75,7 +75,7 @@ it.each<[string, (server: Server, socket: Socket) => unknown]>([
   ['a paused socket', (_, socket) => socket.pause()],
   ['a frozen node', ({ primary }) => primary.pause()],
   ['a blackhole', ({ primary }) => primary.blackhole()],
-])('waits end beside %s', async (_, obstruct) => {
+])('advance() and reset() finish although %s holds back a large reply', async (_, obstruct) => {
   const server = await start();
   const socket = await socketOf(server);
   await server.primary.command('SET', 'large', 'x'.repeat(8_000_000));

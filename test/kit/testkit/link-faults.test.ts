@@ -1,10 +1,10 @@
-/** Faults between nodes: cuts of all kinds, delays, losses, held messages, and what their handles tell. */
+/** These tests cover faults between nodes: partitions, delayed, lost and held messages, and what their handles report. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, keyForSlot } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { failure, openSocket, read, startStill } from './testkit.js';
 
-/** Ids of the nodes that somebody marked as failing or possibly failing since then. */
+/** Returns the names of the nodes that another node has marked as failing or possibly failing. */
 function suspects(cluster: Cluster, kind: 'pfail' | 'fail' = 'pfail'): Set<string> {
   const names = new Set<string>();
   for (const { event } of cluster.eventsWith({ kind })) {
@@ -127,7 +127,7 @@ describe('a partition', () => {
     expect(await read(socket, 5)).toBe('+OK\r\n');
   });
 
-  it('one way, from a node to its clients: it executes and the answer does not come', async () => {
+  it('in one direction, from a node to its clients, lets commands run but blocks their replies', async () => {
     const cluster = await startStill();
     const master = cluster.nodeForSlot(0);
     const socket = await openSocket(master.port);
@@ -158,9 +158,9 @@ describe('a partition', () => {
   });
 });
 
-describe('what is seen of a stream', () => {
+describe('a held replication stream', () => {
   it.each([{ scope: 'replication' }, { type: 'STREAM' }] as const)(
-    'is the commands in it: %j',
+    'shows its commands, with the filter %j',
     async (filter) => {
       const cluster = await startStill();
       const master = cluster.nodeForSlot(0);
@@ -237,8 +237,8 @@ describe('options', () => {
   });
 });
 
-describe('a handle', () => {
-  it('ends with its block, and heal() ends all', async () => {
+describe('the handle of a fault', () => {
+  it('ends the fault at the end of its using block, and heal() ends all faults', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     {
       using _fault = cluster.dropMessages();
@@ -252,7 +252,7 @@ describe('a handle', () => {
     expect(suspects(cluster)).toEqual(new Set());
   });
 
-  it('counts about the share of a random loss, the same for the same seed', async () => {
+  it('counts hits in proportion to the probability of a random loss, and the same number for the same seed', async () => {
     const run = async (): Promise<readonly [hits: number, all: number]> => {
       const cluster = await startStill({ masters: 3, replicas: 0 });
       const some = cluster.dropMessages({ probability: 0.3 });

@@ -25,7 +25,7 @@ describe('onLog', () => {
     expect(new Set(lines.map(({ level }) => level))).not.toContain(undefined);
   });
 
-  it('is told what a node logs while its handler fails', async () => {
+  it('gets the line that DEBUG LOG writes', async () => {
     const lines: LogLine[] = [];
     const cluster = await startStill({
       masters: 1,
@@ -68,7 +68,7 @@ describe(LOG_VARIABLE, () => {
     return written;
   }
 
-  it('shows lines of that level and above on standard error', async () => {
+  it('shows lines of the given level and above on standard error', async () => {
     const marksOf = (lines: readonly string[]): Set<string | undefined> =>
       new Set(lines.map((line) => line.split(' ')[2]));
     const warnings = await shown('warning');
@@ -88,7 +88,7 @@ describe(LOG_VARIABLE, () => {
     expect((await shown('loud')).length).toBe((await shown('debug')).length);
   });
 
-  it('gives way to onLog', async () => {
+  it('is overridden by onLog', async () => {
     vi.stubEnv(LOG_VARIABLE, 'debug');
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     const lines: LogLine[] = [];

@@ -23,7 +23,7 @@ describe('a healthy cluster', () => {
     expect(cluster.replicas).toEqual(cluster.nodes.slice(3));
   });
 
-  it('gives the addresses that clients want to begin with', () => {
+  it('lists the startup nodes that clients need', () => {
     expect(cluster.seeds).toEqual(cluster.nodes.map(({ host, port }) => ({ host, port })));
     expect(cluster.rootNodes).toEqual(
       cluster.nodes.map(({ port }) => ({ url: `redis://127.0.0.1:${port}` })),
@@ -66,7 +66,7 @@ describe('a healthy cluster', () => {
     );
   });
 
-  it.each([-1, 16_384, 1.5, Number.NaN, '1' as unknown as number])('takes %s for no slot', (slot) => {
+  it.each([-1, 16_384, 1.5, Number.NaN, '1' as unknown as number])('refuses %s as a slot number', (slot) => {
     expect(() => cluster.nodeForSlot(slot)).toThrow(
       expect.objectContaining(failure('INVALID_SLOT', `slot must be an integer from 0 to 16383, got `)),
     );
@@ -120,7 +120,7 @@ describe('the handle of a node that is gone', () => {
     expect(victim!.isRunning).toBe(false);
     expect(idsOf(cluster.nodes)).toEqual(ids);
     expect(cluster.node(victim!.id)).toBe(victim);
-    // The others still take it for the master of its slots.
+    // The other nodes still regard it as the master of its slots.
     expect(victim!.role).toBe('master');
     expect(victim!.slots).toEqual([[0, 5460]]);
     expect(cluster.nodeForSlot(0)).toBe(victim);

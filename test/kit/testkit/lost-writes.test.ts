@@ -25,20 +25,23 @@ describe('lostWrites()', () => {
     expect(cluster.lostWrites()).toEqual([]);
   });
 
-  it.each([['RPOP'], ['BRPOP', 0]] as const)('lists %s only if its element is back', async (pop, ...rest) => {
-    await using server = await startServer();
-    const { primary } = server;
-    await primary.command('LPUSH', 'jobs', 'saved');
-    await primary.command('SAVE');
-    await primary.command('LPUSH', 'jobs', 'done');
-    await primary.command('LPUSH', 'jobs', 'waiting');
-    await primary.command(pop, 'jobs', ...rest);
-    await primary.command(pop, 'jobs', ...rest);
-    await primary.kill();
-    await primary.restart();
-    expect(await primary.command('LRANGE', 'jobs', 0, -1)).toEqual(['saved']);
-    expect(server.lostWrites().map(({ command }) => command.toUpperCase())).toEqual(['LPUSH', pop]);
-  });
+  it.each([['RPOP'], ['BRPOP', 0]] as const)(
+    'lists %s only if the popped element is back in the list',
+    async (pop, ...rest) => {
+      await using server = await startServer();
+      const { primary } = server;
+      await primary.command('LPUSH', 'jobs', 'saved');
+      await primary.command('SAVE');
+      await primary.command('LPUSH', 'jobs', 'done');
+      await primary.command('LPUSH', 'jobs', 'waiting');
+      await primary.command(pop, 'jobs', ...rest);
+      await primary.command(pop, 'jobs', ...rest);
+      await primary.kill();
+      await primary.restart();
+      expect(await primary.command('LRANGE', 'jobs', 0, -1)).toEqual(['saved']);
+      expect(server.lostWrites().map(({ command }) => command.toUpperCase())).toEqual(['LPUSH', pop]);
+    },
+  );
 
   it('forgets only the writes of the database that FLUSHDB empties', async () => {
     await using server = await startServer();
@@ -109,7 +112,7 @@ describe('lostWrites()', () => {
     expect(cluster.lostWrites().map(({ args }) => args[1])).toEqual(values);
   });
 
-  it('names what the replica had not received', async () => {
+  it('lists the writes that the promoted replica had not received', async () => {
     const { cluster, master, replica } = await start();
     await master.command('SET', KEYS[0]!, 1);
     await cluster.waitFor('in-sync');
@@ -137,7 +140,7 @@ describe('lostWrites()', () => {
     expect(await replica.command('GET', KEYS[1]!)).toBeNull();
   });
 
-  it('names what a replaced master accepted before it noticed', async () => {
+  it('lists the writes that a replaced master accepted before it noticed the failover', async () => {
     const { cluster, master, replica } = await start();
     master.pause();
     const writing = master.command('SET', KEYS[0]!, 1);
@@ -158,7 +161,7 @@ describe('lostWrites()', () => {
     expect(await replica.command('EXISTS', KEYS[0]!)).toBe(0);
   });
 
-  it('names what a restart lost before anybody took over', async () => {
+  it('lists the writes that a restart lost before any failover', async () => {
     const { cluster, master } = await start();
     await master.command('SET', KEYS[0]!, 1);
     await cluster.waitFor('in-sync');
@@ -168,7 +171,7 @@ describe('lostWrites()', () => {
     expect(await cluster.nodeForSlot(0).command('GET', KEYS[0]!)).toBeNull();
   });
 
-  it('knows that a key lives on where its slot moved', async () => {
+  it('follows a key to the node that its slot has moved to', async () => {
     const { cluster, master } = await start();
     const key = KEYS[0]!;
     await master.command('SET', key, 1);
@@ -255,7 +258,7 @@ describe('lostWrites()', () => {
     },
   );
 
-  it('omits a cached count and a hash field that has expired', async () => {
+  it('omits the cached count of PFCOUNT, and a hash field that has expired', async () => {
     await using server = await startServer({ version: '8.8', replicas: 1, clock: 'manual' });
     await server.primary.command('PFADD', 'visitors', 'a', 'b');
     await server.primary.command('HSET', 'session', 'user', 7);
@@ -295,7 +298,7 @@ describe('lostWrites()', () => {
     ]);
   });
 
-  it('forgets what was deleted on purpose', async () => {
+  it('omits the writes to keys that were deleted on purpose', async () => {
     const { cluster, master } = await start();
     await master.command('SET', KEYS[0]!, 1);
     await cluster.flush();
@@ -359,7 +362,7 @@ describe('lostWrites() after a restart from an older RDB file', () => {
       ['RPUSH q x', `EVAL ${RESERVE} 2 q r`],
     ],
     [["EVAL redis.call('SET','b',1)redis.call('DEL','b') 1 a", 'INCR a'], ['INCR a']],
-  ])('lists of %j exactly %j', async (after, lost) => {
+  ])('after the commands %j lists exactly %j', async (after, lost) => {
     await using server = await startServer({ clock: 'manual' });
     for (const line of ['SET a 0', 'INCR a', 'XADD log * f v', 'SAVE', ...after])
       await server.primary.command(...line.split(' '));
@@ -409,7 +412,7 @@ describe('lostWrites() after REPLICAOF', () => {
     expect(server.lostWrites()).toMatchObject([{ keys: ['cart'], reason: 'not-replicated' }]);
   });
 
-  it('lists what the data of another server have replaced', async () => {
+  it('lists the writes that a sync with another server has overwritten', async () => {
     const config = { 'repl-diskless-sync-delay': 0 };
     await using server = await startServer();
     await using other = await startServer({ config });

@@ -13,7 +13,7 @@ function connectIoRedis(cluster: Cluster): IoRedis {
   return redis;
 }
 
-describe('a stream', () => {
+describe('an in-memory connection', () => {
   it('carries commands and replies, and ends as a socket does', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const node = cluster.nodeForSlot(0);
@@ -38,7 +38,7 @@ describe('a stream', () => {
     expect(await Promise.all([redis.echo('a'), redis.echo('b')])).toEqual(['a', 'b']);
   });
 
-  it('breaks when its node dies, and is refused by one that does not run', async () => {
+  it('breaks when its node dies, and is refused by a stopped node', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const [node] = cluster.nodes;
     const stream = node!.createConnection();

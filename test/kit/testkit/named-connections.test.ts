@@ -33,7 +33,7 @@ describe('a name with several addresses', () => {
     expect(await server.inVirtualTime(() => attempt({ host: given }))).toBe('ENOTFOUND');
   });
 
-  it('leads a node that is among them to itself, as glibc sorts them', async () => {
+  it("resolves to the node's own address first if it is among them, as glibc sorts them", async () => {
     await using server = await startServer({ clock: 'manual', replicas: 2, ownAddresses: true });
     const [listed, other] = server.replicas as [TestNode, TestNode];
     server.pointHostname(host, [server.primary, listed]);
@@ -43,14 +43,14 @@ describe('a name with several addresses', () => {
     expect(await other.command('INFO', 'replication')).toContain('master_link_status:up');
   });
 
-  it('reports the errors of all attempts if every host is dark', async () => {
+  it('reports the errors of all attempts if every host drops packets', async () => {
     await using server = await start();
     server.pointHostname(host, server.nodes);
     for (const node of server.nodes) node.blackhole();
     expect(await server.inVirtualTime(() => attempt())).toBe('all ETIMEDOUT');
   });
 
-  it('lists them in order, and replaces only that of a rescheduled node', async () => {
+  it('resolves to the addresses in order, and replaces only that of a rescheduled node', async () => {
     await using server = await start();
     const [first, second] = server.nodes as [TestNode, TestNode];
     server.pointHostname(host, [first, second]);
@@ -87,7 +87,7 @@ describe('a name with several addresses', () => {
 });
 
 describe("a socket's own options", () => {
-  it('lead to the address that its lookup gives, whatever the table says now', async () => {
+  it('connect to the address that a custom lookup returns, even if the hostname has moved since', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -186,7 +186,7 @@ describe("a socket's own options", () => {
     });
   });
 
-  it('count a second answer of its lookup only while it is connecting', async () => {
+  it('count a second answer of a custom lookup only while the socket is connecting', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -206,7 +206,7 @@ describe("a socket's own options", () => {
     });
   });
 
-  it('end as a real socket does if its lookup gives an empty list', async () => {
+  it('end as on a real socket if a custom lookup returns an empty list', async () => {
     const outcome = async (): Promise<unknown> => {
       const socket = net.connect({
         host,
@@ -237,7 +237,7 @@ describe("a socket's own options", () => {
 });
 
 describe('IPv6 addresses', () => {
-  it('lead to the node if they are mapped, and are passed over otherwise', async () => {
+  it('reach the node if they are IPv4-mapped, and are skipped otherwise', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -270,7 +270,7 @@ describe('the events of a socket', () => {
 
   const lookup: LookupFunction = (...args) => process.nextTick(cached('127.0.0.1'), ...args);
   it.each([{}, { host: 'localhost' }, { host: 'other.test', lookup }])(
-    'are those of a real socket for a name outside the table: %j',
+    'are those of a real socket to a hostname that pointHostname() does not know: %j',
     async (options) => {
       await using server = await start({ replicas: 0 });
       const steps = () => stepsOf(net.connect({ port: server.port, family: 4, ...options }));
@@ -366,7 +366,7 @@ describe('setCertificateNames()', () => {
     });
   });
 
-  it('is refused without TLS, and for what is no name', async () => {
+  it('is refused without TLS, and for an invalid name', async () => {
     await using server = await start();
     expect(() => server.setCertificateNames(server.primary, [host])).toThrow('start with tls: true');
     expect(() => server.setCertificateNames(server.primary, ['a b'])).toThrow('a hostname or an IP address');

@@ -48,7 +48,7 @@ describe('the handle of a cluster', () => {
     expect(cluster.nodeForSlot(7)).toBe(target);
   });
 
-  it('does not take the place of a stopped node from the outdated view of a frozen one', async () => {
+  it('does not take the role and slots of a stopped node from the outdated view of a frozen node', async () => {
     const cluster = await start();
     const [frozen, old] = cluster.masters;
     frozen!.pause();
@@ -110,7 +110,7 @@ describe('the handle of a cluster', () => {
     );
   });
 
-  it('gives a removed node no place while the cluster is down', async () => {
+  it('reports no master for a removed replica while the cluster is down', async () => {
     const cluster = await start();
     const [removed] = cluster.replicas;
     await cluster.removeNode(removed!);
@@ -163,7 +163,7 @@ describe('the handle of a cluster', () => {
     ['dead', 'stopped'],
     ['partitioned', 'paused'],
     ['replica', 'paused'],
-  ] as const)('with oldMaster: %s, leaves a frozen master %s', async (oldMaster, state) => {
+  ] as const)('with oldMaster: %s, leaves a frozen master in the state %s', async (oldMaster, state) => {
     const cluster = await start();
     const old = cluster.nodeForSlot(0);
     old.pause();

@@ -34,7 +34,7 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
     return { cluster, old };
   }
 
-  it('keeps the place of stopped nodes while the cluster is down, and when all are stopped', async () => {
+  it('keeps the roles and slots of stopped nodes while the cluster is down, and when all are stopped', async () => {
     const cluster = await start();
     const before = pictureOf(cluster);
     const [master, witness] = cluster.masters;
@@ -57,7 +57,7 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
     }
   });
 
-  it('does not give the slots of a stopped master back to the frozen one that it has replaced', async () => {
+  it('does not give the slots of a stopped master back to the frozen master that it had replaced', async () => {
     const { cluster } = await withReplacedMaster();
     const promoted = cluster.nodeForSlot(0);
     await promoted.kill();
@@ -67,7 +67,7 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
     );
   });
 
-  it('leads `url` past a frozen master that has been replaced', async () => {
+  it('does not point `url` at a frozen master that has been replaced', async () => {
     const { cluster, old } = await withReplacedMaster();
     expect([old, cluster.url]).toEqual([cluster.nodes[0], cluster.nodes[1]!.url]);
   });
@@ -89,7 +89,7 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
     expect(cluster.nodes).toEqual(others);
   });
 
-  it('refuses the data of a frozen master that has not been replaced', async () => {
+  it('refuses getData() and flush() while a frozen master has not been replaced', async () => {
     const cluster = await start({ replicas: 0 });
     await cluster.nodeForSlot(0).pause();
     await expect(cluster.getData()).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'is paused'));
@@ -97,7 +97,7 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
   });
 
   it.each(['flush', 'restore'])(
-    'works beside a frozen, replaced master, which brings no key back after %s()',
+    'reads and saves data while a replaced master is frozen, and that master brings no key back after %s()',
     async (method) => {
       const { cluster, old } = await withReplacedMaster();
       expect(cluster.masters).toContain(old);

@@ -24,7 +24,7 @@ const FIRST_SIX = [1, 2, 3, 4, 5, 6].map((last) => `127.76.0.${last}`);
 describe('a cluster with ownAddresses', () => {
   // Real servers accept writes from 2 s to about 7 s after the start, because their first pings are the random ones.
   it.for(['7.2', 'valkey-9.0'] as const)(
-    'lets a master of %s without peers accept writes for a while',
+    'lets a rescheduled master of %s that reaches no peers accept writes for a few seconds',
     async (version) => {
       await using cluster = await startCluster({ ...OPTIONS, version, replicas: 0, nodeTimeout: 5000 });
       const master = cluster.nodeForKey('b');
@@ -94,24 +94,30 @@ describe('a cluster with ownAddresses', () => {
   });
 
   // https://github.com/redis/redis/issues/15136
-  it('does not find itself again when all nodes move at once, until CLUSTER MEET', SLOW, async () => {
-    await using cluster = await startCluster(OPTIONS);
-    const [first, ...others] = cluster.nodes as [TestNode, ...TestNode[]];
-    await Promise.all(cluster.nodes.map((node) => cluster.reschedule(node)));
-    await cluster.advance('2m');
-    expect(await first.command('CLUSTER', 'INFO')).toMatch(/cluster_state:fail.*cluster_slots_pfail:10923/s);
-    expect(await cluster.nodes[3]?.command('ROLE')).toEqual([
-      'slave',
-      '127.76.0.1',
-      first.port,
-      'connecting',
-      -1,
-    ]);
-    for (const node of others) await first.command('CLUSTER', 'MEET', ipOf(node), node.port, node.busPort);
-    await cluster.advance('40s');
-    expect(await first.command('CLUSTER', 'INFO')).toContain('cluster_state:ok');
-    expect(await listedBy(first)).toEqual(currentOf(cluster));
-  });
+  it(
+    'stays down after all nodes have changed their addresses at once, until CLUSTER MEET',
+    SLOW,
+    async () => {
+      await using cluster = await startCluster(OPTIONS);
+      const [first, ...others] = cluster.nodes as [TestNode, ...TestNode[]];
+      await Promise.all(cluster.nodes.map((node) => cluster.reschedule(node)));
+      await cluster.advance('2m');
+      expect(await first.command('CLUSTER', 'INFO')).toMatch(
+        /cluster_state:fail.*cluster_slots_pfail:10923/s,
+      );
+      expect(await cluster.nodes[3]?.command('ROLE')).toEqual([
+        'slave',
+        '127.76.0.1',
+        first.port,
+        'connecting',
+        -1,
+      ]);
+      for (const node of others) await first.command('CLUSTER', 'MEET', ipOf(node), node.port, node.busPort);
+      await cluster.advance('40s');
+      expect(await first.command('CLUSTER', 'INFO')).toContain('cluster_state:ok');
+      expect(await listedBy(first)).toEqual(currentOf(cluster));
+    },
+  );
 
   it('lets a node without cluster-announce-ip keep listing its old address', async () => {
     await using cluster = await startCluster({ ...OPTIONS, config: { 'cluster-announce-ip': '' } });
@@ -310,7 +316,7 @@ describe('a server with ownAddresses', () => {
     expect(await server.primary.command('FAILOVER', 'TO', '127.76.0.2', 6379, 'TIMEOUT', 500)).toBe('OK');
   });
 
-  it('leaves its replica at the old address of the primary, and its real address in place', async () => {
+  it('leaves a replica connecting to the old address of a rescheduled primary, while url keeps working', async () => {
     await using server = await startServer({ ...OPTIONS, replicas: 1 });
     const [replica] = server.replicas as [TestNode];
     expect(await server.primary.command('INFO', 'replication')).toContain('slave0:ip=127.76.0.2,');

@@ -165,7 +165,7 @@ it('refuses SENTINEL MONITOR for an unknown name in the domain of the group', as
 
 describe('lost SYNs of a node', () => {
   it.each([true, false])(
-    'delay its link after the heal only with ownAddresses (%s)',
+    'delay its replication link after the heal only with ownAddresses (%s)',
     async (ownAddresses) => {
       await using server = await startServer({ ...OPTIONS, ownAddresses, replicas: 1 });
       const [replica] = server.replicas as [TestNode];
@@ -188,7 +188,7 @@ describe('lost SYNs of a node', () => {
     expect(replica.process.network.retransmissions.size).toBe(0);
   });
 
-  it('do not follow it from a dead machine', async () => {
+  it('do not delay its links after reschedule() has moved it off a blackholed host', async () => {
     await using cluster = await startCluster(OPTIONS);
     const [master, other] = cluster.masters as [TestNode, TestNode];
     master.blackhole();
@@ -196,7 +196,7 @@ describe('lost SYNs of a node', () => {
     expect(await other.command('CLUSTER', 'NODES')).toContain(ipOf(master));
   });
 
-  it('let a failover and reset() follow an outage', async () => {
+  it('do not keep a failover or reset() from working right after an outage', async () => {
     for (const start of [startCluster, startSentinel, startServer]) {
       await using deployment = await start({ ...OPTIONS, replicas: 1 });
       const [replica] = deployment.replicas as [TestNode];

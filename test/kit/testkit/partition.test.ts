@@ -19,7 +19,7 @@ describe('partition()', () => {
     expect(String(await receiver.command('CLUSTER', 'INFO')).includes('publish_received:1')).toBe(arrives);
   });
 
-  it('is named when it keeps rollingReplace() from starting', async () => {
+  it('is named in the error when it keeps rollingReplace() from starting', async () => {
     const cluster = await startStill();
     const master = cluster.nodeForSlot(0);
     cluster.partition([master]);
@@ -32,7 +32,7 @@ describe('partition()', () => {
     const socket = await openSocket(victim.port);
     const cut = cluster.partition([victim]);
     await cluster.waitFor(() => cluster.nodeForSlot(0) !== victim);
-    // The one that is alone may be the last to notice it.
+    // The isolated master may be the last node to notice the failover.
     await cluster.advance('10s');
     socket.write(`GET ${keyForSlot(0)}\r\n`);
     expect(await read(socket, 10)).toMatch(/^-CLUSTERDOWN /);
@@ -71,14 +71,14 @@ describe('partition()', () => {
     const [a, b, c] = cluster.masters;
     cluster.partition([a!], [b!]);
     await cluster.advance('40s');
-    // Each of the two hears from the others that the other one lives, and c is no majority.
+    // Each of the two suspects the other, but c suspects neither, so no majority marks one of them as failed.
     expect(cluster.events.some(({ event }) => event.kind === 'fail')).toBe(false);
     const pfails = cluster.events.filter(({ event }) => event.kind === 'pfail').map(({ node }) => node);
     expect(new Set(pfails)).toEqual(new Set([a!.name, b!.name]));
     expect(pfails).not.toContain(c!.name);
   });
 
-  it('adds to another one, and each is healed by itself', async () => {
+  it('can overlap with another partition, and each is healed separately', async () => {
     const cluster = await startStill();
     const [a, b, c] = cluster.masters;
     const cuts = [cluster.partition([a!], [b!]), cluster.partition([a!], [b!, c!])];
@@ -94,7 +94,7 @@ describe('partition()', () => {
     await cluster.waitFor('ok');
   });
 
-  it('ends with the block that holds it', async () => {
+  it('ends at the end of its using block', async () => {
     const cluster = await startStill();
     const master = cluster.nodeForSlot(0);
     {
@@ -176,7 +176,7 @@ describe('flush()', () => {
     expect(await master!.command('DBSIZE')).toBe(0);
   });
 
-  it('names the master that prevents it', async () => {
+  it('fails with the reason if a master is paused or refuses writes', async () => {
     const cluster = await startStill();
     const [node] = cluster.masters;
     node!.pause();

@@ -1,4 +1,4 @@
-/** What the nodes of a cluster come back with after their processes ended. */
+/** These tests check which data the nodes of a cluster have after a restart. */
 import { describe, expect, it } from 'vitest';
 import { keyForNode } from '../../../src/index.js';
 import type { ConfigValue } from '../../../src/server/config/config.js';
@@ -8,10 +8,14 @@ type Config = Readonly<Record<string, ConfigValue>>;
 
 describe('after every node was killed and restarted', () => {
   it.each<[what: string, config: Config, survives: boolean]>([
-    ['nothing is left, by default', {}, false],
-    ['the AOF is left', { appendonly: true }, true],
-    ['the AOF of commands is left', { appendonly: true, 'aof-use-rdb-preamble': false }, true],
-    ['what save points saved is left', { save: '1 1' }, true],
+    ['no data is left, by default', {}, false],
+    ['the data of the AOF is left', { appendonly: true }, true],
+    [
+      'the data of an AOF without an RDB preamble is left',
+      { appendonly: true, 'aof-use-rdb-preamble': false },
+      true,
+    ],
+    ['the data that save points have saved is left', { save: '1 1' }, true],
   ])('%s', async (_what, config, survives) => {
     const cluster = await startStill({ masters: 3, replicas: 1, config });
     const keys = cluster.masters.map((node) => [node, keyForNode(node)] as const);
@@ -29,8 +33,8 @@ describe('after every node was killed and restarted', () => {
 
 describe('a replica that was restarted', () => {
   it.each<[what: string, config: Config, partial: boolean]>([
-    ['gets a whole copy, by default', {}, false],
-    ['goes on where its RDB file ends', { save: '1 1' }, true],
+    ['gets a full resync, by default', {}, false],
+    ['continues from its RDB file with a partial resync', { save: '1 1' }, true],
   ])('%s', async (_what, config, partial) => {
     const cluster = await startStill({ masters: 1, replicas: 1, config });
     const [master] = cluster.masters;

@@ -1,4 +1,7 @@
-/** Each thread and process takes its ports from a part of its own: others do not find those of a stopped node free. */
+/**
+ * Each thread and process takes its ports from its own part of the range, so that no other one takes the ports of a
+ * stopped node.
+ */
 import { createServer } from 'node:net';
 import { clearLockedPorts } from 'get-port';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -12,7 +15,7 @@ function guardOf(port: number): number {
 }
 
 describe('the ports that a thread takes', () => {
-  it('are of one part, which is guarded until its last cluster is stopped', async () => {
+  it("come from one part of the port range, which stays reserved until the thread's last cluster is stopped", async () => {
     const first = await startFor({ masters: 2, replicas: 0 });
     const second = await startFor({ masters: 2, replicas: 0 });
     const guards = new Set([...first.nodes, ...second.nodes].map(({ port }) => guardOf(port)));
@@ -24,7 +27,7 @@ describe('the ports that a thread takes', () => {
     expect(await isListening(guard!)).toBe(false);
   });
 
-  it('are of another part than those of other threads', async () => {
+  it('come from another part of the port range than those of other threads', async () => {
     const parts = new Set<number>();
     const back: (() => Promise<void>)[] = [];
     for (let thread = 0; thread < 3; thread++) {
@@ -42,7 +45,7 @@ describe('the ports that a thread takes', () => {
     for (const giveBack of back) await giveBack();
   });
 
-  it('are all of guarded parts when one part is not enough, and each part is released with its last port', async () => {
+  it('all come from reserved parts when one part is not enough, and each part is released with its last port', async () => {
     vi.resetModules();
     const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
     const ports = await Promise.all(Array.from({ length: 320 }, () => choosePort(1)));
@@ -67,7 +70,7 @@ describe('the ports that a thread takes', () => {
     expect(started).toEqual([]);
   });
 
-  it('are free even if all that get-port is offered at first are in use', async () => {
+  it('are free even if the first candidates that get-port checks are all in use', async () => {
     vi.resetModules();
     const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
     const kept = await choosePort(1);
@@ -79,7 +82,7 @@ describe('the ports that a thread takes', () => {
     for (const port of next) {
       const server = createServer((socket) => socket.destroy());
       onTestFinished(() => void server.close());
-      // One that another program has is in use just the same.
+      // An error is fine too, because a port that another program holds is also in use.
       await new Promise<unknown>((resolve) =>
         server.on('error', resolve).listen(port, '127.0.0.1', () => resolve(null)),
       );
@@ -90,11 +93,12 @@ describe('the ports that a thread takes', () => {
     await giveBackPort(kept);
   });
 
-  it('are used again as late as can be', async () => {
+  it('are reused as late as possible', async () => {
     vi.resetModules();
     const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
     const kept = await choosePort(1);
-    // An earlier test may have had the same part. get-port would skip its ports, so that the search came round sooner.
+    // An earlier test may have had the same part. get-port would skip its ports, and the search would wrap around
+    // sooner.
     clearLockedPorts();
     const seen = new Set<number>();
     for (let turn = 0; turn < PART_SIZE / 2; turn++) {

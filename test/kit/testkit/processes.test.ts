@@ -29,7 +29,7 @@ async function startOne(config: Record<string, string> = {}): Promise<{ cluster:
   return { cluster, node: cluster.nodes[0]! };
 }
 
-/** True once the promise is settled; asks after every turn of the event loop, for a while. */
+/** Whether the promise settles soon. It is checked after each of a limited number of turns of the event loop. */
 async function settles(promise: Promise<unknown>): Promise<boolean> {
   let settled = false;
   const done = (): void => {
@@ -126,7 +126,7 @@ describe('restart()', () => {
     expect(await node.command('INFO', 'commandstats')).not.toContain('cmdstat_ping');
   });
 
-  it('can be asked for twice at the same time', async () => {
+  it('can be called twice at the same time', async () => {
     const { node } = await startOne();
     await Promise.all([node.restart(), node.restart()]);
     expect(await node.command('PING')).toBe('PONG');
@@ -134,7 +134,7 @@ describe('restart()', () => {
   });
 
   it.each(['port', 'busPort'] as const)(
-    'says so when another process took its %s meanwhile',
+    'fails with an explanation when another process has taken its %s meanwhile',
     SLOW,
     async (which) => {
       const { node } = await startOne();
@@ -168,7 +168,7 @@ describe('pause() and resume()', () => {
     expect(node.state).toBe('running');
   });
 
-  it('accept connections meanwhile, as the system does for a stopped process', async () => {
+  it('let the node accept connections while it is frozen, as the kernel does for a stopped process', async () => {
     const { cluster, node } = await startOne();
     node.pause();
     const socket = await openSocket(node.port);
@@ -178,19 +178,19 @@ describe('pause() and resume()', () => {
     expect(await read(socket, 7)).toBe('+PONG\r\n');
   });
 
-  it('let a failover happen: the others take a paused master for failing', async () => {
+  it('let a failover happen, because the other nodes mark a paused master as failing', async () => {
     const cluster = await startStill();
     const victim = cluster.nodeForSlot(0);
     victim.pause();
     await cluster.waitFor(() => cluster.nodeForSlot(0) !== victim);
-    // It knows nothing of that, until it goes on.
+    // The paused master learns of the failover only when it resumes.
     expect(victim.role).toBe('master');
     victim.resume();
     await cluster.waitFor('ok');
     expect(victim.role).toBe('replica');
   });
 
-  it('do nothing when there is nothing to do', async () => {
+  it('do nothing if the node is stopped, or already in the requested state', async () => {
     const { node } = await startOne();
     node.resume();
     expect(node.state).toBe('running');
@@ -207,7 +207,7 @@ describe('pause() and resume()', () => {
     expect(node.state).toBe('stopped');
   });
 
-  it('hold back the timers of the node, not the time it reads', async () => {
+  it("stop the node's timers but not its clock, so that keys expire meanwhile", async () => {
     const { cluster, node } = await startOne();
     await node.command('SET', 'key', 'value', 'PX', 1000);
     node.pause();
@@ -294,7 +294,7 @@ describe('a node that ends by itself', () => {
     expect(await isListening(node.port)).toBe(false);
   });
 
-  it('runs on undisturbed if it is started before DEBUG RESTART would have done that', async () => {
+  it('is not restarted again if restart() is called during the delay of DEBUG RESTART', async () => {
     const { cluster, node } = await startOne();
     await node.command('DEBUG', 'RESTART', 2000).catch(() => undefined);
     await node.restart();
@@ -315,7 +315,7 @@ describe('a node that ends by itself', () => {
 });
 
 describe('DEBUG SLEEP', () => {
-  it('answers when the sleep is over, and so does everything behind it', async () => {
+  it('answers when the sleep is over, as do the commands that follow it', async () => {
     const { cluster, node } = await startOne();
     const socket = await openSocket(node.port);
     let text = '';

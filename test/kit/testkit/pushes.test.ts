@@ -1,4 +1,4 @@
-/** What a cluster tells its clients without being asked, and connections that it ends. */
+/** These tests cover push messages to clients, and connections that the cluster resets. */
 import type { Socket } from 'node:net';
 import { createClient } from 'redis';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -44,7 +44,7 @@ async function connect(name: string, to = node, asksForNotices = false): Promise
 }
 
 describe('push()', () => {
-  it('sends any message of RESP3 to the connections that are chosen', async () => {
+  it('sends any RESP3 push message to the selected connections', async () => {
     const [one, two] = [await connect('one'), await connect('two', other)];
     const text =
       '>8\r\n$4\r\nnews\r\n$3\r\n\u00c3\u00a9!\r\n:7\r\n,1.5\r\n#t\r\n_\r\n*1\r\n$1\r\nk\r\n%1\r\n+a\r\n(1\r\n';
@@ -62,7 +62,7 @@ describe('push()', () => {
     expect(await last).toBe('>1\r\n$2\r\ny!\r\n');
   });
 
-  it('has the maintenance notices in the form that clients read', async () => {
+  it('sends maintenance notices in the format that clients expect', async () => {
     cluster.offerMaintenanceNotices();
     const socket = await connect('one', node, true);
     const bulk = (item: string): string => `$${item.length}\r\n${item}\r\n`;
@@ -153,7 +153,7 @@ describe('push()', () => {
 });
 
 describe('resetConnections()', () => {
-  it('resets idle and blocked connections that are chosen, and lets them come again', async () => {
+  it('resets the selected idle and blocked connections, and lets the clients reconnect', async () => {
     const [idle, blocked, kept] = [await connect('a1'), await connect('a2'), await connect('b')];
     const waits = cluster.whenBlocked();
     blocked.write(`BLPOP ${keyForNode(node)} 0\r\n`);
@@ -174,7 +174,7 @@ describe('resetConnections()', () => {
 });
 
 describe('a shared cluster', () => {
-  it('pushes and resets as well', async () => {
+  it('supports push() and resetConnections() too', async () => {
     const { address } = await shareCluster(cluster);
     const shared = await connectCluster(address);
     onTestFinished(() => shared.close());

@@ -101,14 +101,17 @@ describe('readSnapshot()', () => {
     }
   }
 
-  it('takes the fromDb that a cluster advises when it refuses a second database', () => followFromDb({}));
+  it("accepts the fromDb that a cluster's error advises for a dump with a second database", () =>
+    followFromDb({}));
 
-  it('takes the fromDb that real servers advise for a second database', needs(redisServer()), () =>
-    followFromDb({ engine: redisServer().path }),
+  it(
+    'accepts the fromDb that the error on real servers advises for a dump with a second database',
+    needs(redisServer()),
+    () => followFromDb({ engine: redisServer().path }),
   );
 });
 
-describe('a packed file in a folder', () => {
+describe('a compressed file in a folder', () => {
   const [first, second] = [rdb(stringKey('a')), rdb(stringKey('b'))];
   const zstd = Buffer.from('28b52ffd0000', 'hex');
   const tarWith = (name: string) => Buffer.from(`${name.padEnd(257, '\0')}ustar`.padEnd(1024, '\0'));
@@ -154,7 +157,7 @@ describe('a packed file in a folder', () => {
   });
 });
 
-describe('a selection', () => {
+describe('a selection of keys', () => {
   const umlaut = Buffer.from('größe').toString('latin1');
   const dump = rdb(
     `${['user:1', 'page:1', umlaut].map(stringKey).join('')}\xfe\x01${['user:1', 'job:1'].map(stringKey).join('')}`,

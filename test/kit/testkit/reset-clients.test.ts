@@ -1,4 +1,4 @@
-/** Clients that outlive a reset with something that the last test gave them: the end of a stream, or the address of a node. */
+/** These clients outlive a reset with state from the last test: the last id of a stream, or the address of a node. */
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -47,23 +47,27 @@ describe('the port of a node that reset() has removed', () => {
     return redis;
   }
 
-  it('leads node-redis to the others, and is free for the next node with a fixed port', SLOW, async () => {
-    const port = await freePorts(3);
-    const cluster = await startStill({ masters: 2, replicas: 0, port });
-    const redis = await clientOf(cluster);
-    for (const key of ['a', 'b']) {
-      const added = await cluster.addNode();
-      expect(added.port).toBe(port + 2);
-      await cluster.migrateSlot({ key, to: added });
-      await redis.incr(key);
-      await cluster.reset({ rewind: true });
-      expect(await redis.incr(key)).toBe(1);
-    }
-    await cluster.stop();
-    expect(await isListening(port + 2)).toBe(false);
-  });
+  it(
+    'leads node-redis to the remaining nodes, and is free for the next node with a fixed port',
+    SLOW,
+    async () => {
+      const port = await freePorts(3);
+      const cluster = await startStill({ masters: 2, replicas: 0, port });
+      const redis = await clientOf(cluster);
+      for (const key of ['a', 'b']) {
+        const added = await cluster.addNode();
+        expect(added.port).toBe(port + 2);
+        await cluster.migrateSlot({ key, to: added });
+        await redis.incr(key);
+        await cluster.reset({ rewind: true });
+        expect(await redis.incr(key)).toBe(1);
+      }
+      await cluster.stop();
+      expect(await isListening(port + 2)).toBe(false);
+    },
+  );
 
-  it('does the same in virtual time', SLOW, async () => {
+  it('leads node-redis to the remaining nodes in virtual time too', SLOW, async () => {
     const cluster = await startStill({ masters: 2, replicas: 0 });
     await cluster.inVirtualTime(async () => {
       const redis = await clientOf(cluster);
@@ -337,7 +341,7 @@ describe("a hook's reset", () => {
     });
   });
 
-  it('keeps the date for an ioredis Cluster without a connection, and rewinds it once that has closed', async () => {
+  it('does not rewind the clock while an ioredis Cluster without a connection is open, and rewinds it once that has closed', async () => {
     await using cluster = await startCluster(3, 1);
     const redis = new Redis.Cluster(cluster.seeds).on('error', ignore);
     onTestFinished(() => redis.disconnect());
@@ -360,20 +364,23 @@ describe("a hook's reset", () => {
 it.each<[string, (server: Server) => Promise<void>]>([
   ['a flush', (server) => server.betweenTests(planOf('flush', 5000))],
   ['a repair', (server) => repairerOf(server)()],
-])("%s uses up none of a client's attempts while its node stays down", async (_name, betweenTests) => {
-  await using server = await startServer({ replicas: 1 });
-  await server.inVirtualTime(async () => {
-    const replica = server.replicas[0]!;
-    const retryStrategy = vi.fn(() => 60_000);
-    const redis = new Redis(replica.url, { retryStrategy }).on('error', ignore);
-    onTestFinished(() => redis.disconnect());
-    await redis.ping();
-    await replica.kill();
-    await betweenTests(server);
-    expect(await timed(() => betweenTests(server))).toBe(0);
-    expect(retryStrategy).toHaveBeenCalledOnce();
-    await replica.restart();
-    await betweenTests(server);
-    expect(redis.status).toBe('ready');
-  });
-});
+])(
+  "%s uses up none of a client's reconnect attempts while its node stays down",
+  async (_name, betweenTests) => {
+    await using server = await startServer({ replicas: 1 });
+    await server.inVirtualTime(async () => {
+      const replica = server.replicas[0]!;
+      const retryStrategy = vi.fn(() => 60_000);
+      const redis = new Redis(replica.url, { retryStrategy }).on('error', ignore);
+      onTestFinished(() => redis.disconnect());
+      await redis.ping();
+      await replica.kill();
+      await betweenTests(server);
+      expect(await timed(() => betweenTests(server))).toBe(0);
+      expect(retryStrategy).toHaveBeenCalledOnce();
+      await replica.restart();
+      await betweenTests(server);
+      expect(redis.status).toBe('ready');
+    });
+  },
+);

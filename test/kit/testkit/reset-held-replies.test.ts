@@ -14,7 +14,7 @@ describe.each([
 describe('resetConnections() on a connection without a socket', () =>
   resetsHeldReplies({ open: (server) => server.connect() }));
 
-it('resetConnections() loses a reply that a paused node holds back only when it resumes', async () => {
+it('resetConnections() on a paused node takes effect when it resumes, and loses the held reply', async () => {
   await using server = await startServer();
   const stream = server.connect();
   const events: unknown[] = [];

@@ -62,7 +62,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
       expect(await ended).toBe('ECONNRESET');
     }));
 
-  it('resets a connection that the node has closed behind the reply, and counts it once', () =>
+  it('resets a connection that the node has closed after the held reply, and counts it once', () =>
     run(async (server) => {
       const { ended } = await sendHeld(server, 'INCR visits\r\nQUIT\r\n');
       await server.when(() => server.counters.connections.closed === 1);

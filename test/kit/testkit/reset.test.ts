@@ -1,4 +1,4 @@
-/** reset(): a cluster that tests share is as it was at its start, whatever a test did to it. */
+/** reset() returns a shared cluster to its state at the start, whatever a test has done to it. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startCluster } from '../../../src/index.js';
 import { openSocket, read, startStill } from './testkit.js';
@@ -67,7 +67,7 @@ describe('reset()', () => {
     await cluster.waitFor(() => cluster.inFlight({ type: 'FAILOVER_AUTH_ACK' }).length > 0);
   });
 
-  it('wakes and starts nodes, and takes in those that were forgotten', async () => {
+  it('resumes and restarts nodes, and rejoins those that the cluster had forgotten', async () => {
     const [a, b, c] = cluster.masters;
     a!.pause();
     await b!.kill();
@@ -111,7 +111,7 @@ it('returns unformed nodes to their unformed state', async () => {
 });
 
 describe('restart()', () => {
-  it('brings back what the node had, when told so', async () => {
+  it("restores the node's data on request", async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const master = cluster.nodeForSlot(0);
     await master.command('SET', keyForSlot(0), 'value', 'EX', 100);

@@ -1,4 +1,7 @@
-/** When the data that a partition has lost arrive. Linux retransmits after 0.2, 0.6, 1.4, 3, 6.2 and 12.6 s. */
+/**
+ * These tests check when data that a partition has dropped arrive. Linux retransmits after 0.2, 0.6, 1.4, 3, 6.2 and
+ * 12.6 s.
+ */
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';

@@ -40,7 +40,7 @@ it('reset() without rewind keeps the time, unless an overlapping call asks for i
   expect(server.now()).toBe(startTime + 3_600_000);
 });
 
-it('a clock that follows the Date returns to startTime and follows from there', async () => {
+it('a clock that follows Date is rewound to startTime, and follows Date from there', async () => {
   vi.useFakeTimers({ toFake: ['Date'] });
   const server = await serverWith({ clock: 'follow', startTime });
   vi.setSystemTime(Date.now() + 60_000);
@@ -51,7 +51,7 @@ it('a clock that follows the Date returns to startTime and follows from there', 
 });
 
 it.each(['memory', 'tcp'] as const)(
-  'a seeded failover has the same dates alone and after a rewind (%s bus)',
+  'a seeded failover has the same timestamps on a new cluster and after a rewind (%s bus)',
   SLOW,
   async (bus) => {
     const cluster = await startStill({ startTime, bus, nodeTimeout: '1s' });
@@ -70,7 +70,7 @@ it.each(['memory', 'tcp'] as const)(
   },
 );
 
-it('keys of the start files are back after a rewind, although they had expired', async () => {
+it('keys from the option files are back after a rewind, although they had expired', async () => {
   const files = {
     'appendonly.aof': Buffer.from(
       `*5\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n$4\r\nPXAT\r\n$13\r\n${startTime + 60_000}\r\n`,

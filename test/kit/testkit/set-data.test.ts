@@ -99,7 +99,7 @@ describe('setData()', () => {
     expect(await cluster.keys()).toEqual([]);
   });
 
-  it('tells when memory runs out halfway', async () => {
+  it('reports that memory has run out halfway', async () => {
     const server = await stillServer({ config: { maxmemory: '3mb' } });
     const data = Object.fromEntries([1, 2, 3, 4, 5].map((key) => [key, 'x'.repeat(2 ** 20)]));
     await expect(server.setData(data)).rejects.toMatchObject(
@@ -167,7 +167,7 @@ describe('setData()', () => {
 
 describe.each(['7.2', 'valkey-9.1'])('during a migration on %s', (version) => {
   it.each(['importing', 'migrating', { keys: 1 }, 'node-dst', 'node-src'] as const)(
-    'all three work at %j',
+    'setData(), getData() and keys() work while it is paused at %j',
     async (pauseAt) => {
       const cluster = await startStill({ version, replicas: 0 });
       await cluster.mapAddresses((_node, index) => `node-${index}.invalid:6379`);
@@ -311,7 +311,7 @@ describe('getData() and keys()', () => {
   });
 });
 
-describe('all three work', () => {
+describe('setData(), getData() and keys() work', () => {
   it('with a password, TLS and renamed commands', async () => {
     const config = { requirepass: 'secret', 'rename-command': ['KEYS ""', 'SET PUT', 'MULTI ""'] };
     const cluster = await startStill({ tls: true, replicas: 0, config });

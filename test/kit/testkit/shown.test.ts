@@ -1,4 +1,7 @@
-/** How clusters and nodes look in failed assertions, console.log and JSON, and what assertions take for equal. */
+/**
+ * These tests check how clusters and nodes are printed in failed assertions, console.log and JSON, and when they are
+ * equal.
+ */
 import { deepStrictEqual, notDeepStrictEqual } from 'node:assert';
 import { inspect } from 'node:util';
 import { Cluster as IoRedis } from 'ioredis';
@@ -34,7 +37,7 @@ describe('a node', () => {
     notDeepStrictEqual(first, second);
   });
 
-  it.each(['cluster', 'shared'] as const)('tells what it is (%s)', async (handle) => {
+  it.each(['cluster', 'shared'] as const)('prints its address and role (%s)', async (handle) => {
     const started = (await startShared())[handle];
     const [first] = started.masters;
     const replica = first?.replicas[0];
@@ -53,7 +56,7 @@ describe('a node', () => {
     });
   });
 
-  it('tells when it does not run, and has no slots', async () => {
+  it('prints that it is stopped or paused, or has no slots', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const [first, second] = cluster.masters;
     await first?.kill();
@@ -71,14 +74,14 @@ describe('a node', () => {
     ]);
   });
 
-  it('is an address for ioredis as it is', async () => {
+  it('can be passed to ioredis as a startup node', async () => {
     const cluster = await startStill();
     const redis = new IoRedis([...cluster.masters]);
     onTestFinished(() => redis.disconnect());
     expect(await redis.set('key', 'value')).toBe('OK');
   });
 
-  it('has the address that it has now', async () => {
+  it('shows its current address after a change', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const before = node?.port;

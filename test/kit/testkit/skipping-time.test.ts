@@ -1,4 +1,4 @@
-/** `clock: 'skipping'`: nobody has to wait for time, and none passes while clients work. */
+/** With `clock: 'skipping'`, the clock skips every wait, and stands still while clients work. */
 import { expect, it } from 'vitest';
 import { keyForNode, keyForSlot } from '../../../src/index.js';
 import { failure, START_TIME, startFor } from './testkit.js';

@@ -96,7 +96,7 @@ describe('a reset that waits for clients', () => {
     expect(options).toStrictEqual(before);
   });
 
-  it('corrects the map that a plain reset has left stale', async () => {
+  it('corrects the slot map that a reset without waitForClients has left stale', async () => {
     const cluster = await start();
     const redis = await nodeRedis(cluster);
     const { promoted } = await failOver(cluster);
@@ -143,7 +143,7 @@ describe('a reset that waits for clients', () => {
     expect(onRefresh).not.toHaveBeenCalled();
   });
 
-  it('leaves a client alone that lacks an expected name', async () => {
+  it('leaves a client alone that lacks an expected method or property', async () => {
     const cluster = await start();
     const onRefresh = vi.fn();
     Object.assign((await afterFailover(cluster)).on('refresh', onRefresh), { nodes: undefined });

@@ -1,4 +1,4 @@
-/** snapshot() and restore(): data as they were, wherever their slots are by now. */
+/** snapshot() and restore() bring the data back, wherever their slots have moved since. */
 import { expect, it } from 'vitest';
 import { type Cluster, connectCluster, keyForSlot, shareCluster } from '../../../src/index.js';
 import { failure, startStill } from './testkit.js';
@@ -61,7 +61,7 @@ it('restores every type, remaining TTLs and functions, on replicas too', async (
   expect(await cluster.nodeForSlot(1).command('GET', keyForSlot(1))).toBeNull();
 });
 
-it('fits a cluster with other masters, by way of a file, and one of another process', async () => {
+it('restores a snapshot from JSON into a cluster with other masters, and into a shared cluster', async () => {
   const cluster = await startStill();
   await fill(cluster);
   const before = await contentOf(cluster);
@@ -84,7 +84,7 @@ it('explains invalid arguments', async () => {
   );
 });
 
-it('moves and data need no command that rename-command took away', async () => {
+it('snapshots, failovers and slot migrations work although rename-command has disabled their commands', async () => {
   const taken = ['FLUSHALL', 'KEYS', 'CONFIG', 'CLUSTER', 'DUMP', 'RESTORE', 'REPLICAOF'];
   const cluster = await startStill({
     config: { 'rename-command': [...taken.map((name) => `${name} ""`), 'SET put', 'GET SET'] },

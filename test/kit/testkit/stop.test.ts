@@ -4,7 +4,7 @@ import { type Cluster, startCluster, startServer, type TestNode } from '../../..
 import { failure, isListening, startFor, startStill } from './testkit.js';
 
 describe('stop()', () => {
-  it('makes a topology change that it overtakes fail with STOPPED', async () => {
+  it('makes a pending topology change fail with STOPPED', async () => {
     const [cluster, server] = [await startStill(), await startServer({ replicas: 1 })];
     const calls = Promise.allSettled([
       server.failover(),
@@ -53,7 +53,7 @@ describe('stop()', () => {
     expect(() => run(cluster, node!)).toThrow(expect.objectContaining(failure('STOPPED')));
   });
 
-  it('keeps what there was to read: ids, addresses, events, time', async () => {
+  it('leaves the ids, addresses, events and time readable', async () => {
     const cluster = await startStill();
     const ids = cluster.nodes.map(({ id }) => id);
     const roles = cluster.nodes.map(({ role }) => role);
@@ -70,7 +70,7 @@ describe('stop()', () => {
     expect(() => cluster.nodeForSlot(0)).toThrow(expect.objectContaining(failure('NO_SUCH_NODE')));
   });
 
-  it('comes by itself at the end of a block', async () => {
+  it('is called automatically at the end of a using block', async () => {
     let node: TestNode;
     {
       await using cluster = await startCluster(1, 0);

@@ -26,7 +26,7 @@ describe('lostWrites() after a failover in a paused migration', () => {
     expect(listed(cluster)).toEqual(['{a}order stranded']);
   });
 
-  it('drops them when the migration is opened again', async () => {
+  it('no longer lists the keys on the target once the migration is opened again', async () => {
     await using paused = await pausedMigration({ version: '8.8' });
     const { cluster, migration } = paused;
     const { promoted } = await cluster.failover(migration.source, { mode: 'crash' });
@@ -89,7 +89,7 @@ describe.each(['7.2', 'valkey-9.0'] as const)('lostWrites() in an interrupted mi
   });
 });
 
-describe('a key that has moved in a paused migration', () => {
+describe('lostWrites() for a key that has moved in a paused migration', () => {
   /** The source's replica and RDB file still have `a` and `{a}2`. */
   async function moved() {
     const cluster = await startCluster({ clock: 'manual', seed: 1 });
@@ -108,7 +108,7 @@ describe('a key that has moved in a paused migration', () => {
     return { cluster, migration, source, target, [Symbol.asyncDispose]: () => cluster.stop() };
   }
 
-  it('has its deletion listed if the target fails over without it', async () => {
+  it('lists its deletion if the target fails over before replicating it', async () => {
     await using paused = await moved();
     const { cluster, target } = paused;
     target.replicas[0]?.pauseReplication();
@@ -117,7 +117,7 @@ describe('a key that has moved in a paused migration', () => {
     expect(listed(cluster)).toContain('a not-replicated');
   });
 
-  it('keeps its deletion listed when an older copy is migrated', async () => {
+  it('keeps listing its deletion when the source tries to migrate an older copy', async () => {
     await using paused = await moved();
     const { cluster, migration, source, target } = paused;
     await target.command('DEL', 'a');
@@ -128,14 +128,14 @@ describe('a key that has moved in a paused migration', () => {
     expect(listed(cluster)).toEqual(['a stranded']);
   });
 
-  it('has a TTL listed that an older copy hides', async () => {
+  it('lists its EXPIRE if an older copy on the promoted source hides the TTL', async () => {
     await using paused = await moved();
     await paused.target.command('EXPIRE', 'a', 900);
     await paused.cluster.failover(paused.source, { mode: 'crash' });
     expect(listed(paused.cluster)).toEqual(['a stranded']);
   });
 
-  it('does not keep a key listed that abort() has returned beside it', async () => {
+  it('does not list another key of the slot that abort() has returned', async () => {
     await using paused = await moved();
     await paused.target.command('SET', '{a}new', '1');
     const { promoted } = await paused.cluster.failover(paused.source, { mode: 'crash' });
@@ -144,14 +144,14 @@ describe('a key that has moved in a paused migration', () => {
     expect(listed(paused.cluster)).toEqual([]);
   });
 
-  it('has a flush listed that an older copy undoes', async () => {
+  it('lists a FLUSHALL on the target that an older copy on the promoted source undoes', async () => {
     await using paused = await moved();
     await paused.target.command('FLUSHALL');
     await paused.cluster.failover(paused.source, { mode: 'crash' });
     expect(paused.cluster.lostWrites()).toMatchObject([{ command: 'FLUSHALL', reason: 'stranded' }]);
   });
 
-  it("has a deletion after 'node-dst' listed that abort() undoes", async () => {
+  it("lists its deletion after 'node-dst' if abort() undoes that", async () => {
     await using paused = await moved();
     const { cluster, migration, source, target } = paused;
     await migration.continueTo('node-dst');
@@ -163,7 +163,7 @@ describe('a key that has moved in a paused migration', () => {
     expect(cluster.lostWrites()).toMatchObject([{ command: 'DEL', keys: ['a'], reason: 'stranded' }]);
   });
 
-  it('is not listed after it has expired or was evicted', async () => {
+  it('does not list it after it has expired or was evicted', async () => {
     await using paused = await moved();
     const { cluster, migration, target } = paused;
     await target.command('PEXPIRE', 'a', 10);
@@ -175,7 +175,7 @@ describe('a key that has moved in a paused migration', () => {
     expect(listed(cluster)).toEqual([]);
   });
 
-  it('is not lost with a copy that the former source still has', async () => {
+  it('does not list it when the former source loses its outdated copy', async () => {
     await using paused = await moved();
     await paused.migration.continue();
     const { promoted } = await paused.cluster.failover(paused.source, { mode: 'crash' });
@@ -183,7 +183,7 @@ describe('a key that has moved in a paused migration', () => {
     expect(listed(paused.cluster)).toEqual([]);
   });
 
-  it('does not count against a flush on the source', async () => {
+  it('does not list a FLUSHALL on the source, although the key survives on the target', async () => {
     await using paused = await moved();
     await paused.source.command('SET', 'x', '1');
     await paused.source.command('FLUSHALL');
@@ -191,7 +191,7 @@ describe('a key that has moved in a paused migration', () => {
     expect(listed(paused.cluster)).toEqual([]);
   });
 
-  it('changes its owner while a third master is loading', async () => {
+  it('lets the migration finish while a third master is loading', async () => {
     await using paused = await moved();
     await paused.cluster.nodeForSlot(8000).restart({ data: 'kept', loadingFor: '5s' });
     await paused.migration.continue();
@@ -235,7 +235,7 @@ describe('lostWrites() after abort() has returned the keys', () => {
     expect(commands(cluster)).toEqual(['DEL stale-master']);
   });
 
-  it('omits a stranded value on which a client has built after a late ASK', async () => {
+  it('omits a stranded value that a client has appended to after a late ASK', async () => {
     await using paused = await pausedMigration({});
     const { cluster, migration } = paused;
     const { promoted } = await cluster.failover(migration.source, {
@@ -267,7 +267,7 @@ describe('lostWrites() with several copies of a key', () => {
   it.each([
     ['MIGRATE REPLACE', ['one stranded', 'two stranded']],
     ['abort()', []],
-  ])("knows what %s does to the source's copy", async (how, lost) => {
+  ])("lists the writes to the source's copy only if %s overwrites them", async (how, lost) => {
     await using paused = await pausedMigration({});
     const { cluster, migration } = paused;
     const { source, target, slot } = migration;
@@ -279,7 +279,7 @@ describe('lostWrites() with several copies of a key', () => {
     expect(values(cluster).filter((one) => !one.startsWith('paid'))).toEqual(lost);
   });
 
-  it('drops the writes that a promoted replica of the target serves', async () => {
+  it('omits the writes that a promoted replica of the target still serves', async () => {
     await using paused = await pausedMigration({ version: '7.2' });
     const { cluster, migration } = paused;
     const { source, target, slot } = migration;

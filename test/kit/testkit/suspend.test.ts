@@ -163,7 +163,7 @@ it('causes no failover if the nodes talk over sockets', SLOW, async () => {
 it.for([
   ['reset', 'CANCELLED'],
   ['stop', 'STOPPED'],
-] as const)('ends with %s() while every heartbeat runs', async ([method, code]) => {
+] as const)('ends a suspension at %s(), also with skipIdle: false', async ([method, code]) => {
   const nodes = await start('cluster');
   const polls = await startPoller(nodes);
   const redis = client(masterOf(nodes));
@@ -208,7 +208,7 @@ it.for([
   ['a poller', false, suspend, {}],
   ['a poller', false, {}, { clock: 'follow', startTime: undefined }],
 ] as const)(
-  'beside %s, naming suspend is %s for %o on nodes with %o',
+  'with %s, the timeout note advises suspend (%s) for advance() with %o on nodes with %o',
   async ([beside, isNamed, options, own]) => {
     const nodes = await start('sentinel', own);
     if (beside === 'a poller') await startPoller(nodes);

@@ -1,4 +1,4 @@
-/** What the tests of the testkit share. */
+/** These helpers are shared by the tests in this folder. */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { expect, onTestFinished } from 'vitest';
 import { type Cluster, type ClusterOptions, type ErrorCode, startCluster } from '../../../src/index.js';
@@ -6,19 +6,19 @@ import { type Cluster, type ClusterOptions, type ErrorCode, startCluster } from 
 /** Virtual time at which these clusters are ready. */
 export const START_TIME = Date.UTC(2030, 0, 1);
 
-/** A cluster whose time stands still until the test moves it; it ends with the test. */
+/** Starts a cluster with a manual clock, which is stopped when the test ends. */
 export async function startStill(options: ClusterOptions = {}): Promise<Cluster> {
   return await startFor({ clock: 'manual', seed: 1, startTime: START_TIME, ...options });
 }
 
-/** A cluster that ends with the test. */
+/** Starts a cluster that is stopped when the test ends. */
 export async function startFor(options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = await startCluster(options);
   onTestFinished(() => cluster.stop());
   return cluster;
 }
 
-/** What `rejects.toMatchObject` and the like take for an error of the library. */
+/** Returns a matcher for an error of the library, for `rejects.toMatchObject` and the like. */
 export function failure(code: ErrorCode, words?: string | RegExp): object {
   return {
     name: 'RedisTestClusterError',
@@ -48,7 +48,7 @@ function closeServer(server: Server): Promise<void> {
   });
 }
 
-/** True when somebody listens there. */
+/** Whether a server listens at that address. */
 export function isListening(port: number, host = '127.0.0.1'): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, host);
@@ -83,7 +83,7 @@ export function closed(socket: Socket): Promise<void> {
   });
 }
 
-/** The text that comes next, `length` chars of it. */
+/** Reads the next `length` characters from the socket. */
 export function read(socket: Socket, length: number): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';

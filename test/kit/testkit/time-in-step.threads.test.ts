@@ -1,4 +1,4 @@
-/** Ways of moving time beside advance(): to a moment, to the next timer, until something holds, in step with fake timers, or after them. */
+/** These tests move time to a date, to the next timer, until a condition holds, and together with or after fake timers. */
 import { mock } from 'node:test';
 import { Cluster as IoRedis } from 'ioredis';
 import { createClient } from 'redis';
@@ -11,11 +11,11 @@ afterEach(() => {
 });
 
 const ONE_NODE = { masters: 1, replicas: 0 } as const;
-/** What sockets need is left real. */
+/** Only these are faked. The functions that sockets need stay real. */
 const TIMERS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] as const;
 
 describe('time', () => {
-  it('moves to a moment', async () => {
+  it('advances to a given date', async () => {
     const cluster = await startStill(ONE_NODE);
     await cluster.advanceTo(new Date(START_TIME + 90_000));
     expect(cluster.now()).toBe(START_TIME + 90_000);
@@ -25,7 +25,7 @@ describe('time', () => {
     );
   });
 
-  it('moves to whatever is due next', async () => {
+  it('advances to the next timer that is due', async () => {
     const cluster = await startStill(ONE_NODE);
     const took = await cluster.next();
     expect(took).toBeGreaterThan(0);
@@ -33,7 +33,7 @@ describe('time', () => {
     expect(cluster.now()).toBe(START_TIME + took);
   });
 
-  it('moves until something holds, or says that it did not', async () => {
+  it('advances until a condition holds, or reports that it never did', async () => {
     const cluster = await startStill();
     const victim = cluster.nodeForSlot(0);
     const [replica] = victim.replicas;
@@ -51,7 +51,7 @@ describe('time', () => {
     await cluster.when(() => false, { timeoutMs: 20 }).catch(() => undefined);
     expect(cluster.now()).toBe(before);
     cluster.resume();
-    // Answered by a timer of the node when 20 ms are over.
+    // A timer of the node answers this after 20 ms.
     await cluster.masters[0]!.command('WAIT', 1, 20);
     expect(cluster.now()).toBeGreaterThanOrEqual(before + 20);
   });
@@ -98,7 +98,7 @@ describe('in step with fake timers', () => {
     ],
     ['tries longer gets through', 1000, 2],
   ])(
-    "a client's retries happen at their moments of a failover: one that %s",
+    "a client's retries happen on time during a failover, so that a client that %s",
     async (_what, tries, outcome) => {
       vi.useFakeTimers({ toFake: [...TIMERS] });
       const cluster = await startStill();
@@ -135,7 +135,7 @@ describe('in step with fake timers', () => {
     expect(await gone).toBeNull();
   });
 
-  it('those whose waiting timers are a Map go along too, as of fake-timers 15', async () => {
+  it('fake timers that keep their timers in a Map, as fake-timers 15 does, advance with the nodes', async () => {
     const cluster = await startStill(ONE_NODE);
     const moments: number[] = [];
     const clock = {
@@ -152,7 +152,7 @@ describe('in step with fake timers', () => {
     expect(clock.now).toBe(1000);
   });
 
-  it('those of node:test go along as well', async () => {
+  it('the mock timers of node:test advance with the nodes', async () => {
     const cluster = await startStill(ONE_NODE);
     mock.timers.enable({ apis: ['setTimeout'] });
     onTestFinished(() => mock.timers.reset());
@@ -164,7 +164,7 @@ describe('in step with fake timers', () => {
     expect(fired[0]).toBeLessThanOrEqual(505);
   });
 
-  it.each([undefined, null, {}, 'vi'])('%s are no timers', async (timers) => {
+  it.each([undefined, null, {}, 'vi'])('refuses timers: %s unless it is undefined', async (timers) => {
     const cluster = await startStill(ONE_NODE);
     const advancing = cluster.advance(1, { timers: timers as never });
     if (timers === undefined) await advancing;
@@ -174,7 +174,7 @@ describe('in step with fake timers', () => {
       );
   });
 
-  it('a client that sends nothing while setImmediate is faked is worth a warning', async () => {
+  it('warns of a client that sends nothing while setImmediate is faked', async () => {
     const cluster = await startStill(ONE_NODE);
     const warned = new Promise<Error>((resolve) => {
       const listen = (warning: Error): void => {
@@ -190,7 +190,7 @@ describe('in step with fake timers', () => {
     );
   });
 
-  it('nothing moves when process.nextTick is faked, and that is said', async () => {
+  it('refuses to advance while process.nextTick is faked, and says why', async () => {
     const cluster = await startStill(ONE_NODE);
     vi.useFakeTimers({ toFake: ['nextTick'] });
     await expect(cluster.advance('1s')).rejects.toMatchObject(
@@ -248,7 +248,7 @@ describe('following fake timers', () => {
     expect(cluster.now()).toBeGreaterThanOrEqual(real + 10);
   });
 
-  it('steps to the next timers work; running all of them never ends, which the fakes notice', async () => {
+  it('advancing to the next timer works, but runAllTimersAsync() aborts at its loop limit', async () => {
     vi.useFakeTimers({ toFake: [...TIMERS], now: START_TIME, loopLimit: 200 });
     const cluster = await startFor({ ...ONE_NODE, clock: 'follow' });
     const before = cluster.now();
@@ -261,7 +261,7 @@ describe('following fake timers', () => {
     await vi.advanceTimersToNextTimerAsync();
     await vi.advanceTimersToNextTimerAsync();
     expect(cluster.now() - before).toBeGreaterThan(700);
-    // Nodes always have something to do next, as an interval has.
+    // Like an interval, the nodes always have another timer pending.
     await expect(vi.runAllTimersAsync()).rejects.toThrow(
       'Aborting after running 200 timers, assuming an infinite loop!',
     );

@@ -78,7 +78,7 @@ describe('advance()', () => {
       expect(((await node.command('TIME')) as string[])[0]).toBe(String(START_TIME / 1000 + 15));
   });
 
-  it('expires keys on the way, in order, at their times', async () => {
+  it('expires keys in order and on time', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const expired: [key: string, atMs: number][] = [];
@@ -182,7 +182,7 @@ describe('waitFor()', () => {
     expect(cluster.now()).toBe(START_TIME);
   });
 
-  it('stops at the instant at which the condition holds, and says how long it took', async () => {
+  it('stops as soon as the condition holds, and returns the elapsed time', async () => {
     const cluster = await startStill();
     const victim = cluster.nodeForSlot(0);
     await victim.kill();
@@ -214,7 +214,7 @@ describe('waitFor()', () => {
     await expect(cluster.waitFor(() => Promise.reject(broken))).rejects.toBe(broken);
   });
 
-  it('gives up after two minutes of virtual time, or what is said, and leaves the clock there', async () => {
+  it('times out after two minutes of virtual time or the given timeout, and leaves the clock there', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     await expect(cluster.waitFor(() => false)).rejects.toMatchObject(
       failure('TIMEOUT', 'waited 120000 ms of virtual time for a condition'),
@@ -247,7 +247,7 @@ describe('waitFor()', () => {
     expect(lines.join('\n')).toBe(cluster.timeline({ last: 25 }));
   });
 
-  it('says which state, slots or replicas are missing for ok', async () => {
+  it("names the missing state, slots or replicas when 'ok' times out", async () => {
     const config = { 'cluster-require-full-coverage': 'no' };
     const alone = await startStill({ masters: 3, replicas: 0, config });
     await alone.masters[0]!.kill();

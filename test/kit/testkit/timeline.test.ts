@@ -1,4 +1,4 @@
-/** What a cluster tells about itself: events, and the timeline made of them. */
+/** These tests cover the events of a cluster, and the timeline that is made of them. */
 import { describe, expect, it } from 'vitest';
 import type { ClusterLogEntry, NodeEvent } from '../../../src/index.js';
 import { formatTimeline } from '../../../src/kit/testkit/events/timeline.js';
@@ -12,7 +12,7 @@ const NAMES = new Map([
   [B, '127.0.0.1:7002'],
 ]);
 
-/** One event of each kind, with the words for it. */
+/** This list has one event of each kind, with its text in the timeline. */
 const WORDS: readonly [event: NodeEvent, words: string][] = [
   [{ kind: 'started' }, 'process started'],
   [{ kind: 'stopped' }, 'process stopped'],
@@ -165,7 +165,7 @@ describe('the timeline', () => {
     expect(cluster.timeline({ since: 0 })).toContain('process started');
   });
 
-  it('can be cut to what happened since a time, which is its zero then, or to the last events', async () => {
+  it('can be limited to the last events, or to those since a time, from which it then counts', async () => {
     const cluster = await startStill();
     await cluster.advance('5s');
     const since = cluster.now();
@@ -196,7 +196,7 @@ describe('the timeline', () => {
     expect(times).toEqual([...times].sort((a, b) => a - b));
   });
 
-  it('makes one line of what a node does again and again', () => {
+  it('merges the repeated events of a node into one line', () => {
     const entry = (atMs: number, node: string, host: string): ClusterLogEntry => ({
       atMs,
       node,

@@ -63,7 +63,7 @@ describe('a fast-forward through an outage', () => {
     expect(warnings).toEqual(OUTAGE);
   });
 
-  it('is silent about requests that failed before it or began after it, and about idle clients', async () => {
+  it('gives no warning about requests that failed before it or began after it, or about idle clients', async () => {
     const warnings = collectWarnings();
     const cluster = await startFor();
     await nodeRedis(cluster);
@@ -104,22 +104,25 @@ describe('an absolute deadline after a fast-forward', () => {
     ['GETEX', (atMs) => ['lock', 'EXAT', Math.floor(atMs / 1000)]],
     ['EXPIREAT', (atMs) => ['lock', Math.floor(atMs / 1000)]],
     ['EVAL', (atMs) => ["return redis.call('PEXPIREAT', KEYS[1], ARGV[1])", 1, 'lock', atMs]],
-  ])('%s warns once, and only if the deadline lies between the two clocks', async (name, argumentsFor) => {
-    const warnings = collectWarnings();
-    const cluster = await startFor({ masters: 1, replicas: 0 });
-    const redis = ioredis(cluster);
-    const expireIn = async (minutes: number): Promise<void> => {
-      await redis.set('lock', 'mine');
-      await redis.call(name, ...argumentsFor(Date.now() + minutes * 60_000));
-    };
-    await cluster.advance('10m');
-    await expireIn(-1);
-    await expireIn(20);
-    expect(warnings).toEqual([]);
-    await expireIn(5);
-    await expireIn(5);
-    expect(warnings).toEqual(DEADLINE);
-  });
+  ])(
+    "%s warns once, and only if the deadline lies between real time and the nodes' time",
+    async (name, argumentsFor) => {
+      const warnings = collectWarnings();
+      const cluster = await startFor({ masters: 1, replicas: 0 });
+      const redis = ioredis(cluster);
+      const expireIn = async (minutes: number): Promise<void> => {
+        await redis.set('lock', 'mine');
+        await redis.call(name, ...argumentsFor(Date.now() + minutes * 60_000));
+      };
+      await cluster.advance('10m');
+      await expireIn(-1);
+      await expireIn(20);
+      expect(warnings).toEqual([]);
+      await expireIn(5);
+      await expireIn(5);
+      expect(warnings).toEqual(DEADLINE);
+    },
+  );
 
   it.each<[string, (atMs: number, dump: Buffer) => (string | number | Buffer)[]]>([
     ['INCREX', (atMs) => ['visits', 'PXAT', atMs]],

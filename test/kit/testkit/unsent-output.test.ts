@@ -46,29 +46,32 @@ it.each([
 it.each([
   [0, 7],
   [1_000_000, 73],
-])('after a message of %i bytes, a dropped subscriber gets %i blocked ones', async (before, expected) => {
-  const server = await startServer();
-  onTestFinished(() => server.stop());
-  let received = 0;
-  await server.inVirtualTime(async () => {
-    const redis = new Redis(server.url).on('error', () => {}).on('message', () => received++);
-    await redis.subscribe('news');
-    await server.primary.command('PUBLISH', 'news', 'x'.repeat(before));
-    await server.advance('1s');
-    received = 0;
-    server.primary.blackhole();
-    await server.primary.command(
-      'EVAL',
-      "for i = 1, 200 do redis.call('PUBLISH', 'news', ('x'):rep(10000)) end",
-      '0',
-    );
-    await server.primary.command('CLIENT', 'KILL', 'TYPE', 'pubsub');
-    server.heal();
-    await server.advance('1s');
-    redis.disconnect();
-  });
-  expect(received).toBe(expected);
-});
+])(
+  'after a first message of %i bytes, a killed subscriber still receives %i messages that a partition had blocked',
+  async (before, expected) => {
+    const server = await startServer();
+    onTestFinished(() => server.stop());
+    let received = 0;
+    await server.inVirtualTime(async () => {
+      const redis = new Redis(server.url).on('error', () => {}).on('message', () => received++);
+      await redis.subscribe('news');
+      await server.primary.command('PUBLISH', 'news', 'x'.repeat(before));
+      await server.advance('1s');
+      received = 0;
+      server.primary.blackhole();
+      await server.primary.command(
+        'EVAL',
+        "for i = 1, 200 do redis.call('PUBLISH', 'news', ('x'):rep(10000)) end",
+        '0',
+      );
+      await server.primary.command('CLIENT', 'KILL', 'TYPE', 'pubsub');
+      server.heal();
+      await server.advance('1s');
+      redis.disconnect();
+    });
+    expect(received).toBe(expected);
+  },
+);
 
 it.each([
   ['blackhole', true],

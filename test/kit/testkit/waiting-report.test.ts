@@ -82,7 +82,7 @@ it.for([
   ['1h', true, false],
   ['2m', false, false],
 ] as const)(
-  "in advance('%s', { suspend: %s }), naming suspend is %s",
+  "during advance('%s', { suspend: %s }), the note on a timeout advises suspend: %s",
   async ([duration, suspend, isNamed]) => {
     await using server = await startServer();
     await server.inVirtualTime(async () => {

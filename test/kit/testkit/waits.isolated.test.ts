@@ -1,16 +1,16 @@
-/** Waits in real time, and what awaiting something of a cluster means for the process and for errors. */
+/** These tests cover waits in real time: whether they keep the process alive, and where their errors point. */
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { keyForNode, type RedisTestClusterError, startCluster } from '../../../src/index.js';
 import { failure, startFor, startStill } from './testkit.js';
 
-/** Timers that keep this process alive. */
+/** Counts the timers that keep this process alive. */
 function holding(): number {
   return process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length;
 }
 
 describe('a pending wait keeps the process alive', () => {
-  it('when(), whenCommand(), whenBlocked(), whenHit(), and commands that wait; idle nodes hold nothing', async () => {
+  it('in when(), whenCommand(), whenBlocked(), whenHit() and blocking commands, while idle nodes do not', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const [node] = cluster.masters;
     const timeoutMs = 20;

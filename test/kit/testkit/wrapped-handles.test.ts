@@ -1,4 +1,7 @@
-/** A helper's wrapper around a handle or a node is no copy for a diff, so its getters stay live. */
+/**
+ * A helper's wrapper around a handle or a node must not be taken for a copy that a diff has made, so its getters stay
+ * live.
+ */
 import { expect, it } from 'vitest';
 import { handleProxy } from '../../../src/hooks/handle-proxy.js';
 import { Cluster } from '../../../src/index.js';

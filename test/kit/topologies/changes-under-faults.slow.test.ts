@@ -12,7 +12,7 @@ import {
 } from '../../../src/index.js';
 
 type Faults<Handle> = Record<string, (handle: Handle, replica: TestNode) => unknown>;
-/** `master` is that of the disturbed replica, and has a second one. */
+/** `master` is the master of the replica under the fault, and it has a second replica. */
 type Changes<Handle> = Record<
   string,
   (handle: Handle, master: TestNode, replica: TestNode) => Promise<unknown>
@@ -111,7 +111,7 @@ function everyPair<Handle extends Deployment>(
 
 describe('a change of a cluster', () =>
   everyPair(() => startCluster(OPTIONS), CLUSTER_FAULTS, CLUSTER_CHANGES));
-// It consists of the changes above, and takes as long as all of them together.
+// rollingReplace() consists of the changes above, and takes as long as all of them together.
 describe('rollingReplace()', () =>
   everyPair(
     () => startCluster(OPTIONS),

@@ -1,4 +1,4 @@
-/** failover() and the other topology changes neither wait a fault away nor reach through it. */
+/** failover() and the other topology changes neither wait until a fault ends nor bypass it. */
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Server, startCluster, startSentinel, startServer, type TestNode } from '../../../src/index.js';
@@ -136,7 +136,7 @@ describe('a graceful failover of a master that is cut off', () => {
     { options: { mode: 'graceful' }, command: 'GET', warnings: 0 },
     { options: {}, command: 'INCR', warnings: 1 },
   ] as const)(
-    'with $options after $command gives $warnings warnings',
+    'with the options $options after $command gives $warnings warning(s)',
     async ({ options, command, warnings }) => {
       const warning = spyOnWarnings();
       await using shard = await startShard();
@@ -166,7 +166,7 @@ describe('a graceful failover of a master that is cut off', () => {
 });
 
 describe('a failover that a Sentinel aborts', () => {
-  it('fails at the abort if the primary is healthy', async () => {
+  it('rejects as soon as the Sentinel aborts it, if the primary is healthy', async () => {
     await using group = await startSentinel({ ...STILL, replicas: 1, failoverTimeout: '5s' });
     await group.nodes[1]!.command('ACL', 'SETUSER', 'default', '-slaveof', '-replicaof');
     await expect(group.failover()).rejects.toMatchObject({
@@ -197,7 +197,7 @@ describe('a topology change', () => {
     expect(await cluster.nodeForKey('lock').command('GET', 'lock')).toBe('mine');
   });
 
-  it('replaces a master that is cut off and has a successor', SLOW, async () => {
+  it('replaces a master that is cut off and has already been failed over', SLOW, async () => {
     await using shard = await startShard();
     const { cluster, master } = shard;
     master.blackhole();
@@ -221,7 +221,7 @@ describe('a topology change', () => {
   });
 });
 
-describe('in sync', () => {
+describe('waiting for a lagging replica', () => {
   it.each(['in-sync', 'ok'] as const)("'%s' holds when the last write has arrived", async (condition) => {
     await using shard = await startShard();
     const { cluster, master, replica } = shard;
@@ -277,7 +277,7 @@ describe('a failover of a standalone server', () => {
     expect(server.lostWrites()).toMatchObject([{ keys: ['cart'], reason: 'stale-master' }]);
   });
 
-  it('leaves a replica on the side of the old primary with it', async () => {
+  it('leaves a replica with the old primary if a partition cuts both of them off', async () => {
     await using server = await startServer({ ...STILL, replicas: 2 });
     const [primary, near, far] = server.nodes as [TestNode, TestNode, TestNode];
     const partition = server.partition([primary, near]);
@@ -342,7 +342,7 @@ describe('the message of a timeout', () => {
 });
 
 it.for(['kill', 'blackhole', 'pause'] as const)(
-  'returns from a forced Sentinel failover in time for a lost write, after %s() of a replica',
+  'returns from a forced Sentinel failover while the old primary still accepts writes, after %s() of a replica',
   async (fault) => {
     await using group = await startSentinel({ replicas: 3, clock: 'manual', seed: 1 });
     await (group.replicas[0] as TestNode)[fault]();
@@ -354,7 +354,7 @@ it.for(['kill', 'blackhole', 'pause'] as const)(
 );
 
 it.for([1, 2, 3, 4])(
-  'returns from a forced Sentinel failover in time beside a lagging replica (seed %i)',
+  'returns from a forced Sentinel failover while the old primary still accepts writes, with a lagging replica (seed %i)',
   async (seed) => {
     await using group = await startSentinel({ clock: 'manual', seed });
     (group.replicas[0] as TestNode).lag('2s');
@@ -364,7 +364,7 @@ it.for([1, 2, 3, 4])(
   },
 );
 
-it('lets the seed decide whether a dark replica holds up the others in a Sentinel failover', async () => {
+it('lets the seed decide whether a blackholed replica delays the other replicas in a Sentinel failover', async () => {
   const outcomes = new Set<boolean>();
   for (let seed = 1; seed <= 8 && outcomes.size < 2; seed++) {
     await using group = await startSentinel({ replicas: 3, downAfter: '5s', clock: 'manual', seed });
@@ -419,7 +419,7 @@ it('ends a crash failover when a replica that has migrated from another shard wi
 
 describe.each(['graceful', 'crash'] as const)('beside a replica that has missed a %s failover', (mode) => {
   it.each([[['removeNode']], [['rollingReplace']], [['removeNode', 'rollingReplace']]])(
-    '%j leaves a healthy cluster',
+    'calling %j leaves a healthy cluster',
     async (calls) => {
       await using cluster = await startCluster({ ...STILL, replicas: 2 });
       const master = cluster.nodeForKey('lock');

@@ -1,4 +1,4 @@
-/** failover(): every mode, what becomes of the old master, and what clients had in flight. */
+/** These tests cover each mode of failover(), what happens to the old master, and the commands that are in flight. */
 import { describe, expect, it } from 'vitest';
 import { type FailoverOptions, keyForSlot } from '../../../src/index.js';
 import { failure, openSocket, read, startStill } from '../testkit/testkit.js';
@@ -18,7 +18,7 @@ describe.each<[FailoverOptions, { dead?: boolean; cut?: boolean }]>([
   [{ mode: 'crash', oldMaster: 'replica' }, {}],
   [{ mode: 'crash', oldMaster: 'partitioned' }, { cut: true }],
 ])('failover %j', (options, { dead = false, cut = false }) => {
-  it('makes the replica the master for all who can see it, and the old one what was asked for', async () => {
+  it('promotes the replica on all nodes that can reach it, and leaves the old master in the requested state', async () => {
     const cluster = await startStill({ nodeTimeout: '5s' });
     const old = cluster.nodeForSlot(0);
     const [replica] = old.replicas;
@@ -61,7 +61,7 @@ it('promotes the replica that was named, also by an election', async () => {
 });
 
 describe('in the middle of a pipeline', () => {
-  it('a crash after 37 commands: those were executed, and not one more', async () => {
+  it('a crash after 37 commands runs exactly those commands', async () => {
     const cluster = await startStill({ nodeTimeout: '5s' });
     const old = cluster.nodeForSlot(0);
     const [replica] = old.replicas;
@@ -78,7 +78,7 @@ describe('in the middle of a pipeline', () => {
     expect(replies.split('\r\n').length - 1).toBe(37);
   });
 
-  it('forced: what was sent behind waits and is sent on by MOVED; graceful: nothing is lost', async () => {
+  it('a forced or graceful failover answers the later commands with MOVED, and loses no write', async () => {
     const cluster = await startStill({ nodeTimeout: '5s' });
     for (const mode of ['force', 'graceful'] as const) {
       const old = cluster.nodeForSlot(0);

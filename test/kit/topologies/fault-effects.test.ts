@@ -34,7 +34,7 @@ describe.each(Object.entries(STARTS))('a %s', (kind, start) => {
     ['lag', true],
     ['pauseReplication', false],
   ] as const)(
-    'loses with its primary what %s() has held back; with a partition too: %s',
+    'loses the writes that %s() has held back when its primary is killed (with a partition too: %s)',
     async (name, isPartitioned) => {
       await using handle: Handle = await start();
       const primary = primaryOf(handle);
@@ -183,7 +183,7 @@ describe('a blackholed node', () => {
     await closed(socket);
   });
 
-  it('closes such connections when the server stops', async () => {
+  it('closes the open connections of clients when the server stops', async () => {
     const server = await startServer(STILL);
     const socket = await openSocket(server.primary.port);
     socket.write('PING\r\n');
@@ -250,7 +250,7 @@ describe('a blackholed node', () => {
   });
 });
 
-describe('a result', () => {
+describe('a list that the handle returns', () => {
   it('does not change after it was returned', async () => {
     const cluster = await startStill();
     const fault = cluster.dropMessages({ type: 'PONG', times: 1 });

@@ -1,4 +1,4 @@
-/** The shares of the slots and the nodes.conf files that a formed cluster begins with. */
+/** These tests check the slot ranges and the nodes.conf files with which a formed cluster starts. */
 import { describe, expect, it } from 'vitest';
 import { nodesConfsOf, planCluster, slotRanges } from '../../../src/kit/topologies/cluster/formation.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -71,7 +71,7 @@ describe('the plan of a cluster', () => {
     );
   });
 
-  it('is the same for the same seed, and another one for another', () => {
+  it('is the same for the same seed, and differs between seeds', () => {
     expect(planCluster(addresses(9), shards, new Random(1))).toEqual(plan);
     expect(planCluster(addresses(9), shards, new Random(2))).not.toEqual(plan);
   });

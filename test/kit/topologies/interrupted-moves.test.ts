@@ -180,7 +180,7 @@ describe('a replica that is cut off until just after a failover', () => {
     expect([late.role, late.slots]).toEqual([role, []]);
   });
 
-  it('strands the migrated keys, because the source sends clients to it', async () => {
+  it('strands the migrated keys, because the source redirects clients to this replica', async () => {
     const { cluster, move } = await failOverWithoutOneReplica('valkey-8.1', 'target');
     expect(cluster.lostWrites()).toMatchObject([{ keys: move.movedKeys, reason: 'stranded' }]);
   });

@@ -1,4 +1,4 @@
-/** A wait in a large cluster goes on beyond its usual limit while news is spreading, and only then. */
+/** A wait in a large cluster goes on beyond its usual limit while gossip is spreading a change, and only then. */
 import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
@@ -6,10 +6,10 @@ import { failure, startStill } from '../testkit/testkit.js';
 
 const USUAL_LIMIT_MS = 120_000;
 
-/** With this many masters, news takes longer than the usual limit to reach all nodes. */
+/** With this many masters, gossip takes longer than the usual limit to reach all nodes. */
 const MANY = 26;
 
-/** With this node timeout, nodes send only their random pings, so news is as slow as in a much larger cluster. */
+/** With this node timeout, nodes send only their random pings, so gossip is as slow as in a much larger cluster. */
 const start = (masters = 11, replicas = 2): Promise<Cluster> =>
   startStill({ masters, replicas, nodeTimeout: '1h' });
 
@@ -26,8 +26,8 @@ function dropHeartbeats(cluster: Cluster, one: TestNode, other: TestNode): void 
 const timeoutAfter = (ms: number, words = ''): object =>
   failure('TIMEOUT', new RegExp(`waited ${ms} ms .*${words}`));
 
-describe('a wait for news', () => {
-  it('goes on without a limit from the caller, and ends when it would with a long one', SLOW, async () => {
+describe('a wait while gossip spreads a change', () => {
+  it('outlasts the default timeout, and ends at the same time as with a long timeout', SLOW, async () => {
     const [plain, patient] = [await start(MANY), await start(MANY)];
     for (const cluster of [plain, patient]) await takeOver(cluster);
     const waitedMs = await plain.waitFor('ok');
@@ -35,7 +35,7 @@ describe('a wait for news', () => {
     expect(await patient.waitFor('ok', { timeout: '1h' })).toBe(waitedMs);
   });
 
-  it('goes on in runUntil() too', SLOW, async () => {
+  it('outlasts the default timeout in runUntil() too', SLOW, async () => {
     const cluster = await start(MANY);
     await takeOver(cluster);
     const startMs = cluster.now();
@@ -67,12 +67,16 @@ describe('a wait for news', () => {
   it.each([
     [8, 3, USUAL_LIMIT_MS],
     [11, 2, 330_000],
-  ])('with %i masters and %i replicas each ends after %i ms', SLOW, async (masters, replicas, limitMs) => {
-    const cluster = await start(masters, replicas);
-    dropHeartbeats(cluster, cluster.nodeForSlot(0), cluster.nodes.at(-1)!);
-    await takeOver(cluster);
-    await expect(cluster.waitFor('ok')).rejects.toMatchObject(timeoutAfter(limitMs, 'does not know'));
-  });
+  ])(
+    'times out with %i masters and %i replicas each after %i ms',
+    SLOW,
+    async (masters, replicas, limitMs) => {
+      const cluster = await start(masters, replicas);
+      dropHeartbeats(cluster, cluster.nodeForSlot(0), cluster.nodes.at(-1)!);
+      await takeOver(cluster);
+      await expect(cluster.waitFor('ok')).rejects.toMatchObject(timeoutAfter(limitMs, 'does not know'));
+    },
+  );
 });
 
 describe('a wait in a large cluster ends at the usual limit', SLOW, () => {
@@ -100,7 +104,7 @@ describe('a wait in a large cluster ends at the usual limit', SLOW, () => {
   });
 });
 
-describe('a topology change waits for news', SLOW, () => {
+describe('a topology change waits for gossip to spread', SLOW, () => {
   it.each<[string, (cluster: Cluster, master: TestNode) => Promise<unknown>]>([
     ['addNode()', (cluster, master) => cluster.addNode({ replicaOf: master })],
     ['announce()', (cluster, master) => cluster.announce(master, { hostname: 'redis.test' })],
@@ -112,7 +116,7 @@ describe('a topology change waits for news', SLOW, () => {
     expect(cluster.problem('ok')).toBeNull();
   });
 
-  it('of an earlier failover in rollingReplace()', async () => {
+  it('after an earlier failover in rollingReplace()', async () => {
     const cluster = await start(MANY);
     await takeOver(cluster);
     const onStep = (): never => {

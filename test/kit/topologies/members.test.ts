@@ -22,7 +22,7 @@ async function expectAllThere(cluster: Cluster, keys: readonly string[]): Promis
 }
 
 describe('a node that joins', () => {
-  it('is a master without slots that all know, and takes its share by a rebalance', async () => {
+  it('is a master without slots that all nodes know, and gets slots from rebalance()', async () => {
     const cluster = await startStill();
     const keys = await fill(cluster);
     const node = await cluster.addNode();
@@ -30,7 +30,7 @@ describe('a node that joins', () => {
     expect(node).toMatchObject({ role: 'master', slots: [], state: 'running' });
     expect(await isListening(node.port)).toBe(true);
     for (const viewer of cluster.nodes) expect(await viewer.command('CLUSTER', 'NODES')).toContain(node.id);
-    // A twelfth of what it would have by rights: the fewer slots move, the faster is this test.
+    // The node gets a twelfth of the usual weight, because this test is faster with fewer slots to move.
     expect(await cluster.rebalance({ weights: new Map([[node, 1 / 12]]) })).toEqual({ moved: 442 });
     expect(slotCounts(cluster)).toEqual([5314, 5314, 5314, 442]);
     await cluster.waitFor('ok');
@@ -101,7 +101,7 @@ describe('addNode({ functions: true })', () => {
 });
 
 describe('a node that leaves', () => {
-  it("a master's slots and replica go to the others, and all nodes forget it", async () => {
+  it('gives its slots and its replica to the other masters, and all nodes forget it', async () => {
     const cluster = await startStill();
     const keys = await fill(cluster);
     const leaving = await cluster.addNode();
@@ -120,7 +120,7 @@ describe('a node that leaves', () => {
     await expectAllThere(cluster, keys);
   });
 
-  it('a replica, and a dead master after its failover', async () => {
+  it('can be a replica, or a dead master after its failover', async () => {
     const cluster = await startStill();
     const [master] = cluster.masters;
     const { demoted } = await cluster.failover(master!, { mode: 'takeover', oldMaster: 'dead' });
@@ -138,27 +138,30 @@ describe.each([20, 3000])('a Valkey master with a replica, over a bus that takes
     { call: 'removeNode', value: null },
     { call: 'removeNode', value: 'book' },
     { call: 'migrateSlot', value: 'book' },
-  ])('gives up its last slot in $call, with the value $value', async ({ call, value }) => {
-    const cluster = await startStill({ masters: 2, replicas: 0, version: 'valkey-9.0' });
-    const node = await cluster.addNode();
-    await cluster.migrateSlot({ key: 'cart', to: node });
-    const replica = await cluster.addNode({ replicaOf: node });
-    if (value !== null) await node.command('SET', 'cart', value);
-    cluster.delayMessages(delayMs);
+  ])(
+    'gives up its last slot in $call(), where a key in that slot has the value $value',
+    async ({ call, value }) => {
+      const cluster = await startStill({ masters: 2, replicas: 0, version: 'valkey-9.0' });
+      const node = await cluster.addNode();
+      await cluster.migrateSlot({ key: 'cart', to: node });
+      const replica = await cluster.addNode({ replicaOf: node });
+      if (value !== null) await node.command('SET', 'cart', value);
+      cluster.delayMessages(delayMs);
 
-    await (call === 'removeNode'
-      ? cluster.removeNode(node)
-      : cluster.migrateSlot({ key: 'cart', to: cluster.masters[0]! }));
+      await (call === 'removeNode'
+        ? cluster.removeNode(node)
+        : cluster.migrateSlot({ key: 'cart', to: cluster.masters[0]! }));
 
-    await cluster.waitFor('ok');
-    expect(cluster.masters).not.toContain(node);
-    expect(cluster.masters).toContain(replica.master);
-    expect(await cluster.nodeForKey('cart').command('GET', 'cart')).toBe(value);
-  });
+      await cluster.waitFor('ok');
+      expect(cluster.masters).not.toContain(node);
+      expect(cluster.masters).toContain(replica.master);
+      expect(await cluster.nodeForKey('cart').command('GET', 'cart')).toBe(value);
+    },
+  );
 });
 
 describe('a reshard', () => {
-  it('takes from all in proportion, or from one', async () => {
+  it('takes slots from all masters in proportion, or from the given master', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const keys = await fill(cluster);
     const [first, second] = cluster.masters as [TestNode, TestNode];
@@ -171,7 +174,7 @@ describe('a reshard', () => {
   });
 });
 
-it('a rebalance goes by weights; 0 empties a master', async () => {
+it('by rebalance() follows the weights, and the weight 0 empties a master', async () => {
   const cluster = await startStill({ masters: 3, replicas: 0 });
   const [first] = cluster.masters as [TestNode];
   await cluster.rebalance({ weights: new Map([[first, 1.1]]) });

@@ -82,7 +82,7 @@ describe.each(Object.entries(MOVES))('%s', (_name, move) => {
 });
 
 describe.each(['7.2', 'valkey-9.0'] as const)('the handover of empty slots in %s', (version) => {
-  it('has no moment in which two masters serve a slot, or a heartbeat can take it back', async () => {
+  it('never lets two masters serve a slot at once, or a heartbeat take the slot back', async () => {
     const cluster = await startStill({ version, nodeTimeout: '2s' });
     const [to, from] = cluster.masters as [TestNode, TestNode];
     cluster.delayMessages(20, { scope: ['bus', 'replication'] });

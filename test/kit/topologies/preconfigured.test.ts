@@ -1,4 +1,4 @@
-/** A cluster that is formed when it begins to live is the one that MEET, heartbeats and some time would have made of empty nodes. */
+/** A cluster that starts preconfigured must equal one that CLUSTER MEET and heartbeats have formed from empty nodes. */
 import { describe, expect, it } from 'vitest';
 import type { Cluster, RedisVersion, TestNode } from '../../../src/index.js';
 import { slotRanges } from '../../../src/kit/topologies/cluster/formation.js';
@@ -7,7 +7,7 @@ import { startStill } from '../testkit/testkit.js';
 
 const MASTERS = 3;
 
-/** The way of redis-cli --cluster create. */
+/** Forms a cluster as `redis-cli --cluster create` does. */
 async function meet(version: RedisVersion): Promise<Cluster> {
   const cluster = await startStill({ masters: MASTERS, replicas: 1, version, formed: false });
   const { nodes } = cluster;
@@ -25,7 +25,7 @@ async function meet(version: RedisVersion): Promise<Cluster> {
   return cluster;
 }
 
-/** What a node says and knows, with the places of nodes for their names, and without what depends on when it was asked. */
+/** Returns what a node reports and stores, with indexes in place of the nodes' names, and without time-dependent values. */
 async function viewOf(cluster: Cluster, node: TestNode): Promise<unknown> {
   const ask = async (...argv: string[]): Promise<string> =>
     JSON.stringify(await node.command(...(argv as [string])));
@@ -33,7 +33,7 @@ async function viewOf(cluster: Cluster, node: TestNode): Promise<unknown> {
   const state = node.process.node.cluster?.state;
   let text = [
     ...lines((await node.command('CLUSTER', 'NODES')) as string),
-    // Links may be down at the moment at which it is written.
+    // Links may be down at the moment at which nodes.conf is written.
     ...lines(conf).map((line) => line.replace('disconnected', 'connected')),
     ...String(await node.command('CLUSTER', 'INFO'))
       .split('\r\n')
@@ -72,7 +72,7 @@ async function viewOf(cluster: Cluster, node: TestNode): Promise<unknown> {
   return text.split('\n').sort();
 }
 
-/** Of nodes, without the times of their heartbeats. */
+/** Returns the lines of a list of nodes, without the times of their heartbeats. */
 function lines(text: string): string[] {
   return text.split('\n').map((line) => line.replace(/ \d+ \d+ (\d+ (?:dis)?connected)/, ' $1'));
 }
@@ -83,9 +83,9 @@ async function views(cluster: Cluster): Promise<unknown[]> {
 }
 
 describe.each<RedisVersion>(['7.0', '7.2', '8.6', 'valkey-9.1'])(
-  'a cluster of %s that is born formed',
+  'a cluster of %s that starts preconfigured',
   (version) => {
-    it('a preconfigured cluster behaves and fails over like one formed by CLUSTER MEET', SLOW, async () => {
+    it('behaves and fails over like one formed by CLUSTER MEET', SLOW, async () => {
       const born = await startStill({ masters: MASTERS, replicas: 1, version });
       const met = await meet(version);
       expect(await views(born)).toEqual(await views(met));

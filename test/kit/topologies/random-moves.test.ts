@@ -1,4 +1,4 @@
-/** Each move can begin as soon as the one before it has resolved: `npm run moves` tries hundreds of seeds. */
+/** Each topology change can begin as soon as the previous one has resolved. `npm run moves` tries hundreds of seeds. */
 import { expect, it } from 'vitest';
 import { runCrashInMove } from '../../../scripts/long-runs/moves/crash-in-move.js';
 import { runMovesBesideWriters } from '../../../scripts/long-runs/moves/moves-beside-writers.js';

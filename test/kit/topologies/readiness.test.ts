@@ -7,7 +7,7 @@ import { seeds } from '../../support/seed.js';
 import { SLOW } from '../../support/slow.js';
 import { startStill } from '../testkit/testkit.js';
 
-it("checks 'ok' exactly while partitions and nodes change", async () => {
+it("the quick check of 'ok' agrees with the full check while partitions and nodes change", async () => {
   const cluster = await startStill({ masters: 5, replicas: 1, nodeTimeout: 1000 });
   const { topology } = cluster.parts;
   const isOk = (): boolean => {
@@ -43,7 +43,7 @@ it("checks 'ok' exactly while partitions and nodes change", async () => {
 });
 
 it.each(seeds(3))(
-  'checks every condition exactly through random faults and resets, seed %i',
+  'the quick check of every condition agrees with the full check through random faults and resets, seed %i',
   SLOW,
   async (seed) => {
     const cluster = await startStill({ masters: 3, replicas: 2, nodeTimeout: 1000, seed });
@@ -102,7 +102,7 @@ it.each(seeds(3))(
   },
 );
 
-it('drops the last obstacle when its node no longer counts', async () => {
+it('the quick check forgets its cached problem once that node is paused or has a stale view', async () => {
   const cluster = await startStill({ masters: 3, replicas: 2 });
   const { holds } = okApartFromLag(cluster.parts);
   const replica = cluster.nodeForSlot(0).replicas[0]!;

@@ -24,16 +24,19 @@ describe('a rescheduled node', () => {
     expect(await replica.command('GET', 'cart')).toBeNull();
   });
 
-  it.for([true, false])('takes a blocked write with it, with ownAddresses: %s', async (ownAddresses) => {
-    await using server = await startServer({ ...OPTIONS, ownAddresses, replicas: 1 });
-    const [primary, replica] = server.nodes as Pair;
-    server.partition([replica]);
-    await primary.command('SET', 'cart', 'book');
-    await server.reschedule(primary, { data: 'lost', loadingFor: '20s' });
-    server.heal();
-    await server.advance('3s');
-    expect(await replica.command('GET', 'cart')).toBeNull();
-  });
+  it.for([true, false])(
+    'loses a write that a partition had blocked, with ownAddresses: %s',
+    async (ownAddresses) => {
+      await using server = await startServer({ ...OPTIONS, ownAddresses, replicas: 1 });
+      const [primary, replica] = server.nodes as Pair;
+      server.partition([replica]);
+      await primary.command('SET', 'cart', 'book');
+      await server.reschedule(primary, { data: 'lost', loadingFor: '20s' });
+      server.heal();
+      await server.advance('3s');
+      expect(await replica.command('GET', 'cart')).toBeNull();
+    },
+  );
 
   it('is found by name at the same time in one long advance as in short ones', async () => {
     const foundAfter = async (stepS: number): Promise<number> => {
@@ -50,7 +53,7 @@ describe('a rescheduled node', () => {
     expect([await foundAfter(10), await foundAfter(400)]).toEqual([127, 127]);
   });
 
-  it('keeps a name whose move to another node is still delayed', async () => {
+  it('keeps its hostname while a delayed pointHostname() to another node is pending', async () => {
     await using server = await startServer({ ...OPTIONS, replicas: 1 });
     const [primary, replica] = server.nodes as Pair;
     server.pointHostname('redis.test', primary);
@@ -62,7 +65,7 @@ describe('a rescheduled node', () => {
     });
   });
 
-  it('leads a graceful failover as a Sentinel that has lost its file', async () => {
+  it('can lead a graceful failover if it is a Sentinel that has lost its configuration file', async () => {
     await using group = await startSentinel({ ...OPTIONS, version: 'valkey-9.1' });
     const { primary } = group;
     await group.reschedule(group.sentinels[0]!, { data: 'lost' });
@@ -77,7 +80,7 @@ describe('a rescheduled node', () => {
     await expect(group.waitFor('ok')).rejects.toThrow('No Sentinel has contact with a replica');
   });
 
-  it('lists a deletion that a replica undoes after the primary has come back empty', async () => {
+  it('has a deletion listed in lostWrites() that a replica undoes after the primary has come back empty', async () => {
     await using server = await startServer({ ...OPTIONS, replicas: 1 });
     const { primary } = server;
     await primary.command('SET', 'session', 'open');
@@ -91,7 +94,7 @@ describe('a rescheduled node', () => {
     expect(server.lostWrites()).toMatchObject([{ command: 'DEL', reason: 'not-replicated' }]);
   });
 
-  it('lists a lost write that an earlier restart had kept', async () => {
+  it('has a lost write listed in lostWrites() that had survived an earlier restart', async () => {
     await using server = await startServer(OPTIONS);
     const redis = new Redis(server.url);
     await redis.set('cart', 'book').finally(() => redis.disconnect());
@@ -101,7 +104,7 @@ describe('a rescheduled node', () => {
     expect(server.lostWrites()).toMatchObject([{ args: ['cart', 'book'], reason: 'restarted-empty' }]);
   });
 
-  it('does not answer on the connection that MIGRATE has kept', async () => {
+  it('does not answer on the cached connection of MIGRATE', async () => {
     await using server = await startServer({
       ...OPTIONS,
       replicas: 1,
@@ -125,13 +128,16 @@ describe('a rescheduled node', () => {
     });
   });
 
-  it.each([true, false])('leaves its blackhole behind only with ownAddresses (%s)', async (ownAddresses) => {
-    await using server = await startServer({ ...OPTIONS, ownAddresses });
-    const blackhole = server.primary.blackhole();
-    const partition = server.isolate(server.primary, { scope: 'clients' });
-    await server.reschedule(server.primary);
-    expect([blackhole.isActive, partition.isActive]).toEqual([!ownAddresses, true]);
-  });
+  it.each([true, false])(
+    'leaves a blackhole() behind at its old address only with ownAddresses (%s)',
+    async (ownAddresses) => {
+      await using server = await startServer({ ...OPTIONS, ownAddresses });
+      const blackhole = server.primary.blackhole();
+      const partition = server.isolate(server.primary, { scope: 'clients' });
+      await server.reschedule(server.primary);
+      expect([blackhole.isActive, partition.isActive]).toEqual([!ownAddresses, true]);
+    },
+  );
 });
 
 describe('a topology change', () => {
@@ -513,7 +519,7 @@ it.for([
   ['takeover', 'to'],
   ['takeover', 'from'],
 ] as const)(
-  'a failover by %s avoids a replica if the bus messages %s it are dropped',
+  'a failover in mode %s avoids a replica if the bus messages %s it are dropped',
   async ([mode, side]) => {
     await using cluster = await startCluster({ ...OPTIONS, replicas: 2 });
     const master = cluster.masters[0]!;

@@ -1,4 +1,4 @@
-/** migrateSlot(): every point of a move, what clients are told there, and the way back. */
+/** These tests cover each step of migrateSlot(), the replies that clients get at that step, and abort(). */
 import { describe, expect, it } from 'vitest';
 import {
   type Cluster,
@@ -106,7 +106,7 @@ describe('a paused slot migration', () => {
     expect(await refusal(target.command('MGET', gone, here))).toMatch(/^TRYAGAIN /);
   });
 
-  it('moves the named keys, and others too when there are fewer', async () => {
+  it('moves the keys that pauseAt names, and all remaining keys if a count exceeds their number', async () => {
     const { cluster, source, target } = await start();
     const move = await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: [second, first] } });
     expect(move.movedKeys).toEqual([second, first]);
@@ -131,7 +131,7 @@ describe('a paused slot migration', () => {
     expect(ownersOf(started)).toEqual(new Set([target.id]));
   });
 
-  it('step by step', async () => {
+  it('goes through each state in turn with step()', async () => {
     const { cluster, target } = await start();
     const move = await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: 'importing' });
     const steps: string[] = [];
@@ -166,7 +166,7 @@ describe('an aborted slot migration', () => {
     },
   );
 
-  it('aborts at the end of its block, unless it is done or the cluster has stopped', async () => {
+  it('is aborted at the end of its using block, unless it is done or the cluster has stopped', async () => {
     const { cluster, source, target } = await start();
     {
       await using move = await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: 5 } });

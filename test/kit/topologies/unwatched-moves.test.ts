@@ -30,11 +30,15 @@ async function groupSizes(cluster: Cluster, onStep = (): unknown => undefined): 
 }
 
 describe('a long move of scattered keys', () => {
-  it('opens one slot at a time for 100 steps, and then 16 if nobody watches', SLOW, async () => {
-    const sizes = await groupSizes(await startStill({ replicas: 0 }));
-    expect(Math.max(...sizes.slice(0, 101))).toBe(1);
-    expect(Math.max(...sizes)).toBe(16);
-  });
+  it(
+    'opens one slot at a time for 100 steps, and then 16 at a time if no client or call can observe it',
+    SLOW,
+    async () => {
+      const sizes = await groupSizes(await startStill({ replicas: 0 }));
+      expect(Math.max(...sizes.slice(0, 101))).toBe(1);
+      expect(Math.max(...sizes)).toBe(16);
+    },
+  );
 
   it(
     'pauses for an idle client in only one of its five large groups, where a crash would leave them open',
@@ -85,14 +89,14 @@ describe('a long move of scattered keys', () => {
 });
 
 describe.each(['6.2', '7.2', '8.8', 'valkey-8.0', 'valkey-9.1'] as const)(
-  'a large group of slots in %s',
+  'a batch of slots that migrate together in %s',
   SLOW,
   (version) => {
-    it('is closed when its call is cancelled', async () => {
+    it('leaves no slot open when the move is cancelled', async () => {
       await expectCancelledMoveToCloseItsSlots(await startStill({ version }));
     });
 
-    it('loses no write of a client that begins in its middle', async () => {
+    it('loses no write of a client that starts writing during the move', async () => {
       await expectLateWriterToLoseNothing(await startStill({ version }));
     });
 

@@ -21,7 +21,10 @@ export async function prepareMove(cluster: Cluster) {
   return { from, to, move: () => cluster.reshard({ from, to, slots: SLOT_COUNT }) };
 }
 
-/** Calls `onStep` after each step of a move, with the slots that the source is migrating. It is no pending call, so it is no watcher. */
+/**
+ * Calls `onStep` after each step of a move, with the slots that the source is migrating. This is not a pending call,
+ * so the move still counts as unwatched.
+ */
 export function afterEachStep(from: TestNode, onStep: (open: number[]) => unknown): void {
   const { afterStep } = Pace.prototype;
   vi.spyOn(Pace.prototype, 'afterStep').mockImplementation(async function (this: Pace, isMixed) {
@@ -70,7 +73,7 @@ export async function expectLateWriterToLoseNothing(cluster: Cluster): Promise<v
   afterEachStep(from, async (open) => {
     if (open.length < 2 || writing !== undefined) return;
     await writeAll();
-    // These race with the rest of the group.
+    // These writes race with the migration of the remaining slots of the group.
     writing = writeAll();
   });
   await move();

@@ -21,7 +21,7 @@ function refusal(promise: Promise<unknown>): Promise<string> {
   );
 }
 
-describe('odd endpoints', () => {
+describe('unusual announced endpoints', () => {
   it('announces a hostname, an empty one, and an unknown endpoint', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const [first, second] = cluster.masters as [TestNode, TestNode, TestNode];
@@ -47,7 +47,7 @@ describe('odd endpoints', () => {
 
 describe('a node that changes its address', () => {
   it.each(['master', 'replica'] as const)(
-    'a %s: the others find it, data and role are kept',
+    'keeps its data and its role as a %s, and the other nodes find it',
     async (role) => {
       const cluster = await startStill();
       const master = cluster.nodeForSlot(0);
@@ -73,7 +73,7 @@ describe('a node that changes its address', () => {
     },
   );
 
-  it('all of them: each is replaced by a new one, and nothing is lost', async () => {
+  it('in rollingReplace() is replaced by a new node, as are all others, and no data is lost', async () => {
     const cluster = await startStill();
     const keys = cluster.masters.map((master) => keyForNode(master));
     for (const key of keys) await cluster.nodeForKey(key).command('SET', key, 'value');
@@ -140,7 +140,7 @@ describe('a stale view', () => {
   });
 });
 
-it('a view that is kept twice is kept until both handles end', async () => {
+it('two staleView() calls on one node keep its view stale until both handles end', async () => {
   const cluster = await startStill({ masters: 3, replicas: 0 });
   const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];
   const one = cluster.staleView(third);
@@ -159,25 +159,28 @@ describe('a disputed slot', () => {
   it.each([
     [[20, 21], 1],
     [[31, 30], 0],
-  ] as const)('is served by both with epochs %j, and the greater epoch wins', async (epochs, winner) => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
-    const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];
-    const dispute = await cluster.disputeSlot(0, [first, second], { epochs });
-    expect(ownerBy(cluster, first, 0)).toBe(first);
-    expect(ownerBy(cluster, second, 0)).toBe(second);
-    await cluster.advance('30s');
-    const claimants = [first, second] as const;
-    expect(ownerBy(cluster, third, 0)).toBe(claimants[winner]);
-    expect(ownerBy(cluster, claimants[1 - winner]!, 0)).toBe(claimants[1 - winner]);
-    dispute.dispose();
-    expect(cluster.faults).toEqual([]);
-    await cluster.waitFor('converged');
-    for (const viewer of cluster.nodes) expect(ownerBy(cluster, viewer, 0)).toBe(claimants[winner]);
-  });
+  ] as const)(
+    'is served by both masters with the epochs %j, and the greater epoch wins',
+    async (epochs, winner) => {
+      const cluster = await startStill({ masters: 3, replicas: 0 });
+      const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];
+      const dispute = await cluster.disputeSlot(0, [first, second], { epochs });
+      expect(ownerBy(cluster, first, 0)).toBe(first);
+      expect(ownerBy(cluster, second, 0)).toBe(second);
+      await cluster.advance('30s');
+      const claimants = [first, second] as const;
+      expect(ownerBy(cluster, third, 0)).toBe(claimants[winner]);
+      expect(ownerBy(cluster, claimants[1 - winner]!, 0)).toBe(claimants[1 - winner]);
+      dispute.dispose();
+      expect(cluster.faults).toEqual([]);
+      await cluster.waitFor('converged');
+      for (const viewer of cluster.nodes) expect(ownerBy(cluster, viewer, 0)).toBe(claimants[winner]);
+    },
+  );
 });
 
 it.each<ClusterOptions>([{ version: '7.0' }, { tls: true }, { bus: 'tcp' }, { clock: 'flowing' }])(
-  'all moves work with %j too',
+  'all topology changes also work with the options %j',
   SLOW,
   async (options) => {
     const cluster = await startStill({ nodeTimeout: '5s', ...options });

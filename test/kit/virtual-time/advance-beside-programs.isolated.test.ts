@@ -24,7 +24,10 @@ async function connected(port: number) {
   return socket;
 }
 
-/** Load only makes it take longer, so this cannot fail falsely. The clock may make up for the time that `connecting` takes. */
+/**
+ * Checks that a wait takes real time. Load only makes it longer, so this cannot fail falsely. The clock may make up
+ * for the time that `connecting` takes.
+ */
 async function expectRealSpeed(
   wait: (ms: number) => Promise<unknown>,
   connecting?: Promise<unknown>,
@@ -101,7 +104,7 @@ describe('advance() after maxHold', () => {
     });
   });
 
-  it('follows an explicit outsidePeers', async () => {
+  it("takes real time with an explicit outsidePeers: 'real-time'", async () => {
     const port = await slowService();
     await inside(
       async (nodes) => {

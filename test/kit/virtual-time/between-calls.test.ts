@@ -30,7 +30,7 @@ describe('a client from an earlier call of inVirtualTime()', () => {
     expect(await redis.inVirtualTime(() => app.incr('visits'))).toBe(1);
   });
 
-  it('brings a timer that it has set in between into the next call', async () => {
+  it('has a timer that it set between two calls run on the virtual clock of the next call', async () => {
     const redis = await server();
     const app = await redis.inVirtualTime(async () => {
       const created = new Redis(redis.url, { retryStrategy: () => 600_000 }).on('error', () => undefined);
@@ -57,14 +57,14 @@ describe('a client from an earlier call of inVirtualTime()', () => {
     expect(await nodes.inVirtualTime(write)).toEqual(['OK', 'OK', 'OK']);
   });
 
-  it('finds the Date that it has saved', async () => {
+  it('finds the same Date class in the next call', async () => {
     const redis = await server();
     const saved = await redis.inVirtualTime(() => Date);
     expect(await redis.inVirtualTime(() => saved === Date)).toBe(true);
   });
 });
 
-it('takes in a client from before the call that has lazyConnect', async () => {
+it('runs a lazyConnect client in virtual time although it was created before the call', async () => {
   const redis = await server();
   const app = new Redis(redis.url, { lazyConnect: true });
   onTestFinished(() => app.disconnect());
@@ -164,7 +164,7 @@ it('lets time pass for each attempt of a client that reconnects without a pause'
     for (; Date.now() < endMs; count++) await once(connect(redis.port, '127.0.0.1'), 'error');
     return count;
   });
-  // The first ones are free, and each of the others takes 10 ms.
+  // The first attempts take no time, and each later one takes 10 ms.
   expect(attempts).toBeGreaterThan(500);
   expect(attempts).toBeLessThan(3000);
 });
@@ -177,7 +177,7 @@ it('slows down the clients whose retry delay is 0, and no other timer', SLOW, as
     const retryStrategy = () => attempts++ * 0;
     const clients = [1, 2, 3].map(() => new Redis(redis.url, { retryStrategy }).on('error', () => {}));
     await sleep(2000);
-    // Without that there would be 6,000.
+    // Without the slowdown there would be 6,000 attempts.
     expect(attempts).toBeGreaterThan(500);
     expect(attempts).toBeLessThan(1200);
     const startMs = Date.now();
@@ -187,17 +187,21 @@ it('slows down the clients whose retry delay is 0, and no other timer', SLOW, as
   });
 });
 
-it.each(['dead.test', 'unknown.test'])('lets time pass for each such attempt at %s', SLOW, async (host) => {
-  const redis = await server();
-  redis.pointHostname(host, redis.primary);
-  if (host === 'dead.test') await redis.primary.kill();
-  else redis.failHostname(host);
-  await redis.inVirtualTime(async () => {
-    const startMs = Date.now();
-    for (let count = 0; count < 4500; count++) await once(connect(redis.port, host), 'error');
-    expect(Date.now() - startMs).toBeGreaterThan(5000);
-  });
-});
+it.each(['dead.test', 'unknown.test'])(
+  'lets time pass for each failed connection attempt in a tight loop to %s',
+  SLOW,
+  async (host) => {
+    const redis = await server();
+    redis.pointHostname(host, redis.primary);
+    if (host === 'dead.test') await redis.primary.kill();
+    else redis.failHostname(host);
+    await redis.inVirtualTime(async () => {
+      const startMs = Date.now();
+      for (let count = 0; count < 4500; count++) await once(connect(redis.port, host), 'error');
+      expect(Date.now() - startMs).toBeGreaterThan(5000);
+    });
+  },
+);
 
 describe('random values without the option seed', () => {
   it('differ after reset(), and repeat with what a failure prints', async () => {
@@ -243,7 +247,7 @@ describe('roundTrip', () => {
     expect(await redis.inVirtualTime(measure, roundTrip === undefined ? {} : { roundTrip })).toBe(expectedMs);
   });
 
-  it('is paid once by a pipeline, by each connection for itself, and lets timers fire on the way', async () => {
+  it('is taken once for a whole pipeline and separately on each connection, and timers fire meanwhile', async () => {
     const redis = await server();
     await redis.inVirtualTime(
       async () => {
@@ -311,7 +315,7 @@ describe('roundTrip', () => {
     ['kill()', (nodes) => nodes.nodeForKey('b').kill()],
     ['failover()', (nodes) => nodes.failover(nodes.nodeForKey('b'))],
     ['addNode()', (nodes) => nodes.addNode()],
-  ])('takes its time during %s', async (_, wait) => {
+  ])('still delays each command during %s', async (_, wait) => {
     const nodes = await cluster({ strict: 'latest' });
     await nodes.inVirtualTime(async () => {
       const app = client(nodes.nodeForKey('a'));

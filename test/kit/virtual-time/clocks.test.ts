@@ -82,7 +82,7 @@ describe('the other clocks inside inVirtualTime()', () => {
 });
 
 describe('spies and fake timers', () => {
-  it('answer inside if they were set up before the call', async () => {
+  it('return their mocked values inside inVirtualTime() if they were set up before the call', async () => {
     const redis = await server(START);
     onTestFinished(() => void vi.restoreAllMocks());
     vi.spyOn(Math, 'random').mockReturnValue(0.5);
@@ -90,7 +90,7 @@ describe('spies and fake timers', () => {
     const now = vi.spyOn(Date, 'now').mockReturnValue(1000);
     const read = () => [Math.random(), crypto.randomUUID(), Date.now()];
     expect(await redis.inVirtualTime(read)).toEqual([0.5, '0-0-0-0-0', 1000]);
-    // It only watches now.
+    // From here on, the spy only records calls.
     now.mockReset();
     expect(await redis.inVirtualTime(() => Date.now())).toBe(START.startTime.getTime());
     expect(now).toHaveBeenCalled();
@@ -156,7 +156,7 @@ describe('an HTTP server of the same thread', () => {
     }, PATIENT);
   });
 
-  it('stays inside after it has read the body of an HTTP/2 request', async () => {
+  it('stays in virtual time after it has read the body of an HTTP/2 request', async () => {
     await (await server()).inVirtualTime(async () => {
       const listener = createHttp2Server((request, response) => {
         request.resume().on('end', () => setTimeout(() => response.end(), 600_000));

@@ -1,4 +1,4 @@
-/** Which commands the end of a wait completes. */
+/** These tests check which pending commands are completed when a wait ends. */
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import type { Server } from '../../../src/index.js';
@@ -19,17 +19,20 @@ async function importer(nodes: Server) {
 }
 
 describe("with strict: 'latest'", () => {
-  it.for(['waitFor', 'runUntil', 'when'] as const)('%s() stops an import halfway', async (wait) => {
-    const nodes = await server({ strict: 'latest' });
-    const scenario = async () => {
-      const job = await importer(nodes);
-      const done = job.write(6);
-      await nodes[wait](() => job.rows >= 2);
-      expect(job.rows).toBe(2);
-      await done;
-    };
-    await nodes.inVirtualTime(scenario, { roundTrip: 2 });
-  });
+  it.for(['waitFor', 'runUntil', 'when'] as const)(
+    '%s() returns while a series of writes is only half done',
+    async (wait) => {
+      const nodes = await server({ strict: 'latest' });
+      const scenario = async () => {
+        const job = await importer(nodes);
+        const done = job.write(6);
+        await nodes[wait](() => job.rows >= 2);
+        expect(job.rows).toBe(2);
+        await done;
+      };
+      await nodes.inVirtualTime(scenario, { roundTrip: 2 });
+    },
+  );
 
   it('runUntil() and advance(0) end on time beside a client that never rests', async () => {
     const nodes = await server({ strict: 'latest' });
@@ -73,7 +76,7 @@ it.for([
   expect(await nodes.inVirtualTime(scenario, { roundTrip: 10 })).toBe(outcome);
 });
 
-it('with strict: true, no wait speeds up a load loop', async () => {
+it('with strict: true, runUntil() and advance() do not speed up a loop of writes', async () => {
   const nodes = await server({ strict: true });
   await nodes.inVirtualTime(async () => {
     const job = await importer(nodes);

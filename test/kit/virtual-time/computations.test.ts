@@ -21,15 +21,15 @@ async function atRealSpeed(action: (redis: Server, app: Redis) => Promise<void>)
   );
 }
 
-describe('a computation at real speed', () => {
-  it('comes between the commands that were sent before and after it', () =>
+describe('a synchronous computation at real speed', () => {
+  it('takes its time between the commands that were sent before and after it', () =>
     atRealSpeed(async (_, app) => {
       void app.set('lock', 1, 'PX', 20);
       compute();
       expect(await app.get('lock')).toBeNull();
     }));
 
-  it('expires a key for node.command()', () =>
+  it('expires a key, as node.command() shows', () =>
     atRealSpeed(async (redis, app) => {
       await app.set('lock', 1, 'PX', 20);
       compute();
@@ -47,7 +47,7 @@ describe('a computation at real speed', () => {
     }),
   );
 
-  it('ends a timeout for blockedClients', () =>
+  it('lets a blocking command time out, as blockedClients shows', () =>
     atRealSpeed(async (redis, app) => {
       const [pong, popped] = [app.ping(), app.blpop('jobs', 0.02)];
       await pong;

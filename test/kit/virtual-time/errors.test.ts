@@ -8,8 +8,8 @@ import { glide, needs } from '../../support/needs.js';
 import { SLOW } from '../../support/slow.js';
 import { client, cluster, PATIENT, server, sleep, timed } from './helpers.js';
 
-describe('inVirtualTime() fails', () => {
-  it('lists timers with their lines, and blocked commands, at the timeout', async () => {
+describe('the failures of inVirtualTime()', () => {
+  it('a timeout lists the pending timers with their lines, and the blocked commands', async () => {
     const redis = await server();
     const waiting = redis.inVirtualTime(
       function pollForever() {
@@ -24,7 +24,7 @@ describe('inVirtualTime() fails', () => {
     );
   });
 
-  it('does not name a replaced function as the place of a timer', async () => {
+  it("a timeout does not name one of the library's wrappers as the origin of a timer", async () => {
     const http = createServer();
     onTestFinished(() => void http.close());
     const hangs = () => once(http.listen(0, '127.0.0.1'), 'never');

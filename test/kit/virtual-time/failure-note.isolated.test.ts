@@ -17,7 +17,7 @@ afterAll(async () => {
   await server.stop();
 });
 
-it("gives a failed test the gap to the database's clock, once it has written to a database", async () => {
+it("tells a failed test how far the database's clock is behind, once the test has written to that database", async () => {
   await sleep(3_600_000);
   expect(file.noteOnFailure()).toBe('');
   const port = await pausingDatabase();
@@ -48,15 +48,18 @@ it.each([
   ['update orders set format = 1, category = 2', false],
   ["set time zone 'UTC'", false],
   ['select 1 from orders join items on orders.id = items.id', false],
-])("decides by %j whether a test has used PostgreSQL's time: %s", async (statement, isBlamed) => {
-  file.beginTest(statement);
-  await sleep(60_000);
-  await session(await pausingDatabase(), 'insert into orders values (1)', statement);
-  expect(file.noteOnFailure().includes('The clock of PostgreSQL')).toBe(isBlamed);
-  file.beginTest('the next');
-});
+])(
+  "decides from the statement %j whether a test depends on PostgreSQL's clock: %s",
+  async (statement, isBlamed) => {
+    file.beginTest(statement);
+    await sleep(60_000);
+    await session(await pausingDatabase(), 'insert into orders values (1)', statement);
+    expect(file.noteOnFailure().includes('The clock of PostgreSQL')).toBe(isBlamed);
+    file.beginTest('the next');
+  },
+);
 
-it("gives a failed test the gap to a child's clock, if the child was connected in that test", async () => {
+it("tells a failed test how far a child's clock is behind, if the child was connected in that test", async () => {
   const runChild = (code: string) => once(spawn(process.execPath, ['-e', code], { stdio: 'ignore' }), 'exit');
   await sleep(10_000);
   await runChild('');

@@ -28,9 +28,9 @@ import { client, server, sleep, timed } from './helpers.js';
 const HOUR = 3_600_000;
 const RealDate = Date;
 const constructedMs = () => Date.parse(new Date().toISOString());
-/** Needs the clock to move by 20 ms, and then real time, which a jump would overtake. */
+/** Answers after 20 ms on the virtual clock and then 40 ms of real time, which a jump of the clock would overtake. */
 const slowly = (answer: () => void) => void sleep(20).then(() => startRealTimer(40, answer));
-/** Peers whose sockets the clock does not take for those of the test's own servers. */
+/** These servers count as outside peers: the clock does not take their sockets for those of the test's own servers. */
 const peers = [
   createServer((request, response) => {
     if (request.url === '/body') response.flushHeaders();
@@ -47,7 +47,7 @@ const [http1Url, http2Url] = peers.map((peer) => `http://127.0.0.1:${(peer.addre
 const [first, second] = [await startServer(), await startServer()];
 const file = await FileScope.open([first.parts, second.parts], { maxHold: '1m' });
 
-// As an application does when it is imported.
+// An application saves Date like this when it is imported.
 const columns = { paidAt: Date };
 const redis = new Redis(first.url);
 const startedAtMs = realMonotonicMs();
@@ -132,7 +132,7 @@ describe('a command that is not awaited', () => {
       for (let turns = 0; turns < 10; turns++) {
         const before = keyspace.totalKeys;
         const replies = [redis.rpush('sent', 1)];
-        // The first command is at each stage of its way in turn.
+        // The number of turns varies, so that the first command is caught at each stage of its way to the node.
         for (let turn = 0; turn < turns; turn++) await new Promise(setImmediate);
         replies.push(redis.rpush('sent', 2, 3), other.rpush('also-sent', 1));
         leave();
@@ -210,11 +210,11 @@ describe('a whole file in virtual time', () => {
     },
   );
 
-  it('imports at real speed', () => {
+  it('runs the imports of the file at real speed', () => {
     expect(importMs).toBeGreaterThan(18);
   });
 
-  it("jumps for a client from the import, beyond the runner's timeout", async () => {
+  it("jumps beyond the runner's timeout with a client that was created at import time", async () => {
     await redis.set('session', 'open', 'EX', 600);
     await sleep(599_000);
     expect(await redis.get('session')).toBe('open');
@@ -224,7 +224,7 @@ describe('a whole file in virtual time', () => {
     expect(columns.paidAt).toBe(Date);
   });
 
-  it('lets a call on other nodes wait for a consumer of the file', async () => {
+  it('lets inVirtualTime() on other nodes wait for a subscriber that was created outside that call', async () => {
     const own = await server();
     const subscriber = client(own);
     await subscriber.subscribe('changes');
@@ -252,7 +252,7 @@ describe('a whole file in virtual time', () => {
     expect(timers()).toBe(held);
   });
 
-  it('takes a millisecond for a round trip, and what a nested call asks for', async () => {
+  it('takes a millisecond for a round trip, or the roundTrip of a nested inVirtualTime()', async () => {
     const tenCommands = async () => {
       for (let count = 0; count < 10; count++) await redis.ping();
     };
@@ -487,7 +487,7 @@ describe('a whole file in virtual time', () => {
         for (const endMs = Date.now() + ms; Date.now() < endMs; );
       },
     ],
-  ])('after %s', (_, block) => {
+  ])('after %s has blocked the thread', (_, block) => {
     it('fires overdue timers in order, with their microtasks, before a file operation ends', async () => {
       const seen: string[] = [];
       setTimeout(() => seen.push('second'), 3);
@@ -522,7 +522,7 @@ describe('a whole file in virtual time', () => {
       expect(seen).toEqual(['first of 4', 'second of 4', '5']);
     });
 
-    it('has run the commands that were sent before', async () => {
+    it('has already run the commands that were sent before the block', async () => {
       await redis.set('renewed', 'held', 'PX', 4);
       const sent = [redis.pexpire('renewed', 9000), redis.set('lock', 'held', 'PX', 4)];
       block(8);
@@ -591,7 +591,9 @@ describe('a whole file in virtual time', () => {
   describe('with a test that hangs after a wait of the handle', () => {
     let note = '';
 
-    it.fails('leaves it to the runner', { timeout: 500 }, async ({ onTestFinished }) => {
+    it.fails("lets the runner's timeout fail the test, and notes the virtual time that has passed", {
+      timeout: 500,
+    }, async ({ onTestFinished }) => {
       onTestFinished(() => {
         note = file.noteOnFailure();
       });
@@ -607,7 +609,9 @@ describe('a whole file in virtual time', () => {
   describe('with a loop of real work that waits for time to pass', () => {
     let note = '';
 
-    it.fails('leaves it to the runner', { timeout: 500 }, async ({ onTestFinished, signal }) => {
+    it.fails("lets the runner's timeout fail the test, and notes that the loop stopped the clock", {
+      timeout: 500,
+    }, async ({ onTestFinished, signal }) => {
       onTestFinished(() => {
         note = file.noteOnFailure();
       });
@@ -626,7 +630,7 @@ describe('a whole file in virtual time', () => {
     let note = '';
     let hungMs = 0;
 
-    it.fails('leaves it to the runner', { timeout: 500 }, async ({ onTestFinished }) => {
+    it.fails("lets the runner's timeout fail the test", { timeout: 500 }, async ({ onTestFinished }) => {
       const [timer, startMs] = [setInterval(() => undefined, 600_000), Date.now()];
       onTestFinished(() => {
         const pending = first.parts.calls.describe();
@@ -660,7 +664,9 @@ describe("timeouts: 'both'", () => {
 
   it('passes a test within its timeout', { timeout: 100_000 }, () => sleep(99_000));
 
-  it.fails('fails a slower one in virtual time', { timeout: 100_000 }, async ({ onTestFinished }) => {
+  it.fails('fails a test that exceeds its timeout in virtual time', { timeout: 100_000 }, async ({
+    onTestFinished,
+  }) => {
     const startMs = Date.now();
     onTestFinished(() => {
       hungMs = Date.now() - startMs;

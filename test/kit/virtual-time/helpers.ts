@@ -33,7 +33,7 @@ export async function timed(work: () => unknown): Promise<number> {
   return Date.now() - startMs;
 }
 
-/** Real work never runs out of time, however busy the machine is. */
+/** With these options, real work never exceeds maxHold, however busy the machine is. */
 export const PATIENT = { maxHold: '1m' } as const;
 
 /** Fails if a timeout of one millisecond beats the work. */
@@ -41,7 +41,7 @@ export function beforeTimeout(work: PromiseLike<unknown>): Promise<unknown> {
   return Promise.race([work, sleep(1).then(() => Promise.reject(new Error('false timeout')))]);
 }
 
-/** @returns its port. */
+/** Starts listening. @returns the port. */
 export async function listening(listener: Listener): Promise<number> {
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void listener.close());

@@ -46,7 +46,7 @@ describe('the time between the commands of a client', () => {
     });
   });
 
-  it("passes without heartbeats beside an interval of a second in any phase, with 'latest'", async () => {
+  it("passes without heartbeats while a one-second interval runs at any offset, with strict: 'latest'", async () => {
     for (let phaseMs = 50; phaseMs < 1000; phaseMs += 100) {
       const nodes = await cluster({ strict: 'latest', clock: 'manual' });
       await nodes.inVirtualTime(async () => {
@@ -86,7 +86,7 @@ describe('the time between the commands of a client', () => {
     });
   });
 
-  it('completes the reports about an old failure in a large cluster', async () => {
+  it('completes the failure reports about a long-dead node in a large cluster', async () => {
     const nodes = await cluster({ masters: 9, replicas: 1 });
     await nodes.inVirtualTime(async () => {
       const dead = nodes.nodeForSlot(0);

@@ -36,7 +36,7 @@ describe('the warning about real speed', () => {
     expect(describeRealSpeed({ kind, what }, 'real-time')).toMatch(text);
   });
 
-  it('adds up short stretches, but not those before a timer that is cleared', () => {
+  it('adds up short periods at real speed, but not those before a timer that is cleared', () => {
     const totals: number[] = [];
     const sleeps = new SlowSleeps((_reason, totalMs) => totals.push(totalMs));
     sleeps.onRound(named('port 1'), 0, 1000);
@@ -49,7 +49,7 @@ describe('the warning about real speed', () => {
     expect([totals, sleeps.isEmpty]).toEqual([[400, 700], true]);
   });
 
-  it('adds up the stretches after which the nodes have woken a client', () => {
+  it('adds up the periods at real speed after which the nodes have woken a client', () => {
     const totals: number[] = [];
     const replies = new SlowReplies((_reason, totalMs) => totals.push(totalMs));
     for (const hasWoken of [true, false, true]) {
@@ -74,7 +74,7 @@ describe('the warning about real speed', () => {
     expect(clock.slowMs).toBe(0);
   });
 
-  it('adds up the holds that keep commands back until maxHold is used up', () => {
+  it('adds up the time for which real work has delayed commands until maxHold ran out', () => {
     const [hold, stalls] = [new WorkHold(), new Stalls()];
     const work = [{ ...named('a request'), isSelfContained: true }];
     const totals = [0, Number.POSITIVE_INFINITY, 0].map((maxHoldMs) => {
@@ -86,7 +86,7 @@ describe('the warning about real speed', () => {
     expect(totals).toEqual([2000, 0, 4000]);
   });
 
-  it('stops blaming work that ended a while ago, even if no round has been quiet', () => {
+  it('stops blaming real work that ended a while ago, even if the process was never idle since', () => {
     const hold = new WorkHold();
     const work = [{ ...named('a crypto operation'), isSelfContained: true }];
     hold.onRound(work, false, 0, () => 0);
@@ -106,7 +106,7 @@ describe('the warning about real speed', () => {
     ]);
   });
 
-  it('takes code that seldom reads the clock for a computation', () => {
+  it('treats code that seldom reads the clock as a computation', () => {
     const clock = new ApplicationClock();
     for (let reads = 0; reads < 10_000; reads++) clock.readDateMs();
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 110);
@@ -180,20 +180,24 @@ describe('the warning about real speed', () => {
     expect(warning()).toContain('Let the loop sleep');
   });
 
-  it('names the timers of an earlier subscriber, although each is short', SLOW, async () => {
-    const [warning, redis] = [watchFor('connected before the call'), await server()];
-    const subscriber = client(redis);
-    await subscriber.subscribe('changes');
-    subscriber.on('message', () => setTimeout(() => undefined, 500));
-    await redis.inVirtualTime(async () => {
-      const publisher = client(redis);
-      for (let count = 0; count < 40 && warning() === undefined; count++) {
-        await publisher.publish('changes', 'cart');
-        await sleep(10);
-      }
-    });
-    expect(warning()).toContain('Create that client inside');
-  });
+  it(
+    'names the timers of a subscriber that connected before the call, although each is short',
+    SLOW,
+    async () => {
+      const [warning, redis] = [watchFor('connected before the call'), await server()];
+      const subscriber = client(redis);
+      await subscriber.subscribe('changes');
+      subscriber.on('message', () => setTimeout(() => undefined, 500));
+      await redis.inVirtualTime(async () => {
+        const publisher = client(redis);
+        for (let count = 0; count < 40 && warning() === undefined; count++) {
+          await publisher.publish('changes', 'cart');
+          await sleep(10);
+        }
+      });
+      expect(warning()).toContain('Create that client inside');
+    },
+  );
 });
 
 it('ends a sleep beside an endless script, so that a client can kill it', SLOW, async () => {

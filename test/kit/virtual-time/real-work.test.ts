@@ -189,7 +189,7 @@ describe('real work inside inVirtualTime()', () => {
     }, PATIENT);
   });
 
-  it('pairs the ends of a connection whose server speaks first, and waits for its end', async () => {
+  it('tracks both ends of a connection whose server sends first, and waits for it to close', async () => {
     await (await server()).inVirtualTime(async () => {
       const port = await listening(createServer((socket) => socket.resume().write('hello')));
       const socket = connect(port, '127.0.0.1');

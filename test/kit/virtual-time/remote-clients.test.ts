@@ -6,12 +6,15 @@ import { RemoteClients } from '../../../src/kit/virtual-time/remote-clients.js';
 it.each([
   [0, null],
   [700, expect.stringContaining(' 700 ms behind')],
-])('ignores the jumps after the end of a child whose date was %i ms behind', (gapMs, note) => {
-  const [clients, child] = [new RemoteClients(), new EventEmitter()];
-  clients.readGapMs = () => gapMs;
-  clients.onStarted(child);
-  clients.onAccepted(Object.defineProperty(new Socket(), 'bytesRead', { value: 6 }));
-  child.emit('exit');
-  clients.readGapMs = () => 9000;
-  expect(clients.noteOnFailure()).toEqual(note);
-});
+])(
+  'reports the clock of a child as it was at its exit (%i ms behind), and ignores later jumps',
+  (gapMs, note) => {
+    const [clients, child] = [new RemoteClients(), new EventEmitter()];
+    clients.readGapMs = () => gapMs;
+    clients.onStarted(child);
+    clients.onAccepted(Object.defineProperty(new Socket(), 'bytesRead', { value: 6 }));
+    child.emit('exit');
+    clients.readGapMs = () => 9000;
+    expect(clients.noteOnFailure()).toEqual(note);
+  },
+);

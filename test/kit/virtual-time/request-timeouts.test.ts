@@ -37,7 +37,7 @@ describe('an HTTP server in virtual time', () => {
     ['latest', 1],
     [true, 120],
   ] as const)(
-    'with strict: %s, makes %i check(s) in an idle hour, and keeps their phase',
+    'with strict: %s, checks request timeouts %i time(s) in an idle hour, and keeps the schedule of the checks',
     async ([strict, count]) => {
       const redis = await server({ strict });
       await redis.inVirtualTime(async () => {

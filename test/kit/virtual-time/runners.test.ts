@@ -15,7 +15,7 @@ function sitesOf(frames: readonly string[]): CallSites {
   }) as unknown as CallSites;
 }
 
-// The layouts of releases that this repository does not install.
+// These are the stack traces of runner releases that this repository does not install.
 it.for<[string, RunnerTimer | null, string[]]>([
   [
     'the timeout of vitest 5',
@@ -67,6 +67,6 @@ it.for<[string, RunnerTimer | null, string[]]>([
   ['the interval of t.waitFor()', null, [`poller@${NODE_TEST}`]],
   ['the wait of t.plan()', null, [`#createTimeout@${NODE_TEST}`, `check@${NODE_TEST}`]],
   ['a timer of a package with a similar name', null, ['@/app/node_modules/workerpool-redis/index.js']],
-])('takes %s for %s', ([, kind, frames]) => {
+])('classifies a timer from %s as %s', ([, kind, frames]) => {
   expect(runnerTimerOf(sitesOf(frames))).toBe(kind);
 });

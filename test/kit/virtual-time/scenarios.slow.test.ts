@@ -11,7 +11,10 @@ type Name = keyof typeof SCENARIOS;
 
 const isFull = process.env['VIRTUAL_TIME_FULL'] === '1';
 const NAMES = Object.keys(SCENARIOS) as Name[];
-/** One takes over two minutes. The duration of a failover depends on the heartbeats before it, so two real ones differ by seconds. */
+/**
+ * One of these scenarios takes over two minutes. The duration of a failover depends on the heartbeats before it, so
+ * two real ones differ by seconds.
+ */
 const ONLY_IN_FULL = /stalled worker|master crash/;
 const TOLERANCE = 0.2;
 
@@ -26,7 +29,7 @@ async function measure(name: Name, isVirtual: boolean) {
 }
 
 describe('inVirtualTime()', () => {
-  it('gives the outcomes of real time, and its durations within 20%', { timeout: 600_000 }, async ({
+  it('gives the same outcomes as real time, and durations within 20% of it', { timeout: 600_000 }, async ({
     annotate,
     expect,
   }) => {
@@ -45,7 +48,7 @@ describe('inVirtualTime()', () => {
     }
   });
 
-  it('gives each scenario one hash of its traffic in fresh processes', { timeout: 3_600_000 }, async ({
+  it('produces the same traffic for each scenario in every fresh process', { timeout: 3_600_000 }, async ({
     expect,
   }) => {
     const [mode, runs] = isFull ? ['alone', 20] : ['repeat', 2];

@@ -37,7 +37,7 @@ describe('TLS around a connected socket', () => {
   it.each([
     ['kill', 'secureConnect end finish close(false)'],
     ['blackhole', 'secureConnect ETIMEDOUT close(true)'],
-  ] as const)('takes its events over after %s()', (fault, expected) =>
+  ] as const)('takes over the events of the inner socket after %s()', (fault, expected) =>
     withServer({ tls: true }, async (server) => {
       const socket = net.connect({ ...NAMED, keepAlive: true, keepAliveInitialDelay: 4000 });
       await once(socket, 'connect');
@@ -57,22 +57,24 @@ describe('a TLS handshake', () => {
       );
     }));
 
-  it.each(['', '\x16\x03\x01'])("that stops after %j ends with the node's timeout", (sent) =>
-    withServer({ tls: true }, async (server) => {
-      const startedAt = Date.now();
-      const socket = net.connect(NAMED);
-      const subscriber = connect(server).resume();
-      const events = eventsOf(socket);
-      socket.write(sent);
-      subscriber.write('SUBSCRIBE news\r\n');
-      await sleep(2000);
-      await server.primary.command('CONFIG', 'SET', 'timeout', 6);
-      expect(await events).toBe('connect end finish close(false)');
-      expect(Math.round((Date.now() - startedAt) / 1000)).toBe(7);
-      await sleep(2000);
-      expect(subscriber.readyState).toBe('open');
-      subscriber.destroy();
-    }),
+  it.each(['', '\x16\x03\x01'])(
+    "that stalls after the bytes %j is closed at the node's idle timeout",
+    (sent) =>
+      withServer({ tls: true }, async (server) => {
+        const startedAt = Date.now();
+        const socket = net.connect(NAMED);
+        const subscriber = connect(server).resume();
+        const events = eventsOf(socket);
+        socket.write(sent);
+        subscriber.write('SUBSCRIBE news\r\n');
+        await sleep(2000);
+        await server.primary.command('CONFIG', 'SET', 'timeout', 6);
+        expect(await events).toBe('connect end finish close(false)');
+        expect(Math.round((Date.now() - startedAt) / 1000)).toBe(7);
+        await sleep(2000);
+        expect(subscriber.readyState).toBe('open');
+        subscriber.destroy();
+      }),
   );
 });
 
@@ -85,14 +87,16 @@ describe.each([{}, { tls: true }])('a socket with %j', (options) => {
       expect(counts).toEqual([4, 3]);
     }));
 
-  it.each(['kill', 'blackhole'] as const)('counts and fails a write that %s() keeps unsent', (fault) =>
-    withServer(options, async (server) => {
-      await server.primary[fault]();
-      const socket = connect(server).on('error', () => undefined);
-      const error = await new Promise((done) => socket.write('PING\r\n', done));
-      expect(error).toMatchObject({ code: 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION' });
-      expect(socket.bytesWritten).toBe(6);
-    }),
+  it.each(['kill', 'blackhole'] as const)(
+    'fails a write that cannot be sent after %s(), and counts it in bytesWritten',
+    (fault) =>
+      withServer(options, async (server) => {
+        await server.primary[fault]();
+        const socket = connect(server).on('error', () => undefined);
+        const error = await new Promise((done) => socket.write('PING\r\n', done));
+        expect(error).toMatchObject({ code: 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION' });
+        expect(socket.bytesWritten).toBe(6);
+      }),
   );
 });
 
@@ -101,7 +105,7 @@ describe('a job that is pushed while its blocked worker closes', () => {
     ['end', false, '0'],
     ['end', true, '1'],
     ['destroy', false, '1'],
-  ] as const)('after %s(), in the next turn: %s, leaves %s in the list', (how, isLater, length) =>
+  ] as const)('with %s() (pushed a turn later: %s) leaves %s job(s) in the list', (how, isLater, length) =>
     withServer({}, async (server) => {
       const [worker, producer, other] = [connect(server), connect(server), connect(server)];
       worker.resume().write('BLPOP jobs 0\r\n');
@@ -178,7 +182,7 @@ it('lists a socket among the active handles while it keeps the process alive', (
 
 describe('a node at maxclients', () => {
   it.each([true, false])(
-    'resets a TLS client before its handshake (the other has finished its own: %s)',
+    'resets a TLS client before its handshake (the first client has finished its handshake: %s)',
     (isSecure) =>
       withServer({ tls: true, config: { maxclients: 1 } }, async (server) => {
         const first = isSecure ? connect(server) : net.connect(NAMED);
@@ -221,20 +225,22 @@ it('completes a handshake and answers a FIN only after DEBUG SLEEP', () =>
     late.destroy();
   }));
 
-it.each(['before', 'after'])('resets a client that has written %s a restart behind a blackhole', (when) =>
-  withServer({}, async (server) => {
-    const socket = connect(server);
-    const events = eventsOf(socket);
-    await sleep(10);
-    server.primary.blackhole();
-    if (when === 'before') socket.write('PING\r\n');
-    await sleep(10);
-    await server.primary.restart();
-    if (when === 'after') socket.write('PING\r\n');
-    await sleep(8000);
-    server.heal();
-    expect(await events).toBe('connect ECONNRESET close(true)');
-  }),
+it.each(['before', 'after'])(
+  'resets a client that has written %s its node restarted behind a blackhole',
+  (when) =>
+    withServer({}, async (server) => {
+      const socket = connect(server);
+      const events = eventsOf(socket);
+      await sleep(10);
+      server.primary.blackhole();
+      if (when === 'before') socket.write('PING\r\n');
+      await sleep(10);
+      await server.primary.restart();
+      if (when === 'after') socket.write('PING\r\n');
+      await sleep(8000);
+      server.heal();
+      expect(await events).toBe('connect ECONNRESET close(true)');
+    }),
 );
 
 it('calls back an unfinished write after the error, as this release of Node.js does', () =>
@@ -283,7 +289,7 @@ it('does not start the timeout again at a write that waits for the connection', 
     expect(Date.now() - startMs).toBe(3000);
   }));
 
-it('probes a connection only once the frozen node has accepted it', () =>
+it('sends keep-alive probes on a connection only after the frozen node has accepted it', () =>
   withServer({ config: { 'tcp-keepalive': 3 } }, async (server) => {
     server.primary.pause();
     const socket = net.connect(NAMED);
@@ -407,7 +413,7 @@ describe('connect()', () => {
     }));
 });
 
-describe('a host that goes dark while a connection is being opened', () => {
+describe('a host that starts dropping packets while a connection is being opened', () => {
   const darken = {
     'reschedule()': (server: Server) => server.reschedule(server.primary),
     'blackhole() and kill()': ({ primary }: Server) => primary.blackhole() && primary.kill(),
@@ -422,7 +428,7 @@ describe('a host that goes dark while a connection is being opened', () => {
       expect(await events).toBe('ETIMEDOUT close(true)');
     }));
 
-  it.each(Object.entries(darken))('does not end a TLS handshake at %s', (_, fault) =>
+  it.each(Object.entries(darken))('leaves a TLS connection open and silent after %s', (_, fault) =>
     withServer({ tls: true }, async (server) => {
       const socket = connect(server);
       await once(socket, 'secureConnect');

@@ -35,7 +35,7 @@ function eventsOf(socket: Socket): string[] {
   return events;
 }
 
-/** Each begins a fault, and returns what ends it. */
+/** Each entry starts a fault, and returns the function that ends it. */
 const SILENCES: [string, (server: Server) => () => unknown][] = [
   [
     'pause()',
@@ -118,22 +118,25 @@ describe('a connection whose packets are lost', () => {
     [130_000, 0, 1164],
     [150_000, 100_000, 1164],
     [1_000_000, 1_000_000, 39],
-  ])('ends after %i bytes to a frozen node that had read %i, in %i s', async (bytes, before, seconds) => {
-    await using server = await start();
-    await server.inVirtualTime(
-      async () => {
-        using socket = await open(server, KEEP_ALIVE);
-        socket.write(`*2\r\n$3\r\nGET\r\n$${before}\r\n${'x'.repeat(before)}\r\n`);
-        await once(socket, 'data');
-        server.primary.pause();
-        socket.write('x'.repeat(bytes));
-        await sleep(1000);
-        await server.reschedule(server.primary);
-        expect(await endOf(socket)).toBe(`read ETIMEDOUT after ${seconds} s`);
-      },
-      { timeout: '1h' },
-    );
-  });
+  ])(
+    'times out after a write of %i bytes to a frozen node that had read %i bytes before, in %i s',
+    async (bytes, before, seconds) => {
+      await using server = await start();
+      await server.inVirtualTime(
+        async () => {
+          using socket = await open(server, KEEP_ALIVE);
+          socket.write(`*2\r\n$3\r\nGET\r\n$${before}\r\n${'x'.repeat(before)}\r\n`);
+          await once(socket, 'data');
+          server.primary.pause();
+          socket.write('x'.repeat(bytes));
+          await sleep(1000);
+          await server.reschedule(server.primary);
+          expect(await endOf(socket)).toBe(`read ETIMEDOUT after ${seconds} s`);
+        },
+        { timeout: '1h' },
+      );
+    },
+  );
 
   it('is reset when a window probe reaches the machine of a killed node', async () => {
     await using server = await start();
@@ -167,7 +170,7 @@ describe('a connection whose packets are lost', () => {
   it.each([
     ['the client', { keepAlive: true, keepAliveInitialDelay: 2000 }, 11_700, 'read ETIMEDOUT after 12 s'],
     ['the node', {}, 27_000, 'read ECONNRESET after 30 s'],
-  ])('ends if the heal comes after the last probe of %s', async (_, options, healMs, outcome) => {
+  ])('ends if the heal comes after the last keep-alive probe of %s', async (_, options, healMs, outcome) => {
     await using server = await start({ config: { 'tcp-keepalive': 15 } });
     await server.inVirtualTime(async () => {
       using socket = await open(server, options);
@@ -185,18 +188,21 @@ describe('a connection whose packets are lost', () => {
   it.each([
     [9500, 15],
     [10_500, 25],
-  ])('counts anew only if a probe passes between two outages (%i ms)', async (againMs, seconds) => {
-    await using server = await start();
-    await server.inVirtualTime(async () => {
-      using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 5000 });
-      server.primary.blackhole();
-      setTimeout(() => server.heal(), 9400);
-      setTimeout(() => server.primary.blackhole(), againMs);
-      expect(await endOf(socket)).toBe(`read ETIMEDOUT after ${seconds} s`);
-    });
-  });
+  ])(
+    'restarts the count of lost keep-alive probes only if one passes between two outages (%i ms)',
+    async (againMs, seconds) => {
+      await using server = await start();
+      await server.inVirtualTime(async () => {
+        using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 5000 });
+        server.primary.blackhole();
+        setTimeout(() => server.heal(), 9400);
+        setTimeout(() => server.primary.blackhole(), againMs);
+        expect(await endOf(socket)).toBe(`read ETIMEDOUT after ${seconds} s`);
+      });
+    },
+  );
 
-  it('goes on counting the lost probes when the delay changes', async () => {
+  it('goes on counting the lost probes when the keep-alive delay changes', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 1000 });
@@ -224,7 +230,7 @@ describe('a connection whose packets are lost', () => {
     });
   });
 
-  it('counts the bytes that wait for it to open', async () => {
+  it('counts the bytes that are written before it opens in bytesWritten', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       server.primary.blackhole();
@@ -236,7 +242,7 @@ describe('a connection whose packets are lost', () => {
     });
   });
 
-  it('counts the delay from the last probe that was answered', async () => {
+  it('counts the keep-alive delay from the last probe that was answered', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server, KEEP_ALIVE);
@@ -262,7 +268,7 @@ describe('a connection whose packets are lost', () => {
     );
   });
 
-  it('counts each lost probe in full when the delay changes', async () => {
+  it('counts each lost probe in full when the keep-alive delay changes', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 2000 });
@@ -288,17 +294,20 @@ describe('a connection whose packets are lost', () => {
   it.each([
     [800_000, 'silent', 1],
     [810_000, 'read ETIMEDOUT after 115 s', 0],
-  ])('is saved by a heal only up to its last retransmission: %i ms', async (healMs, end, written) => {
-    await using server = await start({ config: { 'tcp-keepalive': 0 } });
-    await server.inVirtualTime(async () => {
-      using socket = await open(server);
-      const dark = server.primary.blackhole();
-      socket.write('SET late 1\r\n');
-      await sleep(healMs);
-      dark.dispose();
-      expect([await endOf(socket), await server.primary.command('EXISTS', 'late')]).toEqual([end, written]);
-    });
-  });
+  ])(
+    'survives only if the heal comes before its last retransmission: %i ms',
+    async (healMs, end, written) => {
+      await using server = await start({ config: { 'tcp-keepalive': 0 } });
+      await server.inVirtualTime(async () => {
+        using socket = await open(server);
+        const dark = server.primary.blackhole();
+        socket.write('SET late 1\r\n');
+        await sleep(healMs);
+        dark.dispose();
+        expect([await endOf(socket), await server.primary.command('EXISTS', 'late')]).toEqual([end, written]);
+      });
+    },
+  );
 
   it('sends no probes with unacknowledged data, and discards those at the limit on retransmissions', async () => {
     await using server = await start();
@@ -354,7 +363,7 @@ describe('a frozen process', () => {
   it.each([
     [false, 'end'],
     [true, 'ECONNRESET'],
-  ])('is killed after end() of a client (TLS: %s), which gets %s', async (isTls, event) => {
+  ])('is killed after a client has called end() (TLS: %s), and that client gets %s', async (isTls, event) => {
     await using server = await start({ tls: isTls });
     await server.inVirtualTime(async () => {
       const { address } = server.primary;
@@ -427,7 +436,7 @@ describe('a dead node behind a blackhole', () => {
 });
 
 describe('socket.end()', () => {
-  it.each(SILENCES)('is answered only after %s, behind the last reply', async (_, silence) => {
+  it.each(SILENCES)('is answered only when %s ends, after the last reply', async (_, silence) => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server);
@@ -552,20 +561,23 @@ describe('a half-open connection', () => {
     ['destroy', 50, 1],
     ['destroy', 56, 0],
     ['resetAndDestroy', 1, 0],
-  ] as const)('after %s() and %i s in the dark has delivered %i writes', async (close, seconds, count) => {
-    await using server = await start();
-    await server.inVirtualTime(async () => {
-      const socket = await open(server);
-      const dark = server.primary.blackhole();
-      socket.write('SET late 1\r\n');
-      await sleep(10);
-      socket[close]();
-      await sleep(seconds * 1000);
-      dark.dispose();
-      await sleep(10);
-      expect(await server.primary.command('EXISTS', 'late')).toBe(count);
-    });
-  });
+  ] as const)(
+    'delivers, after %s() and %i s of lost packets, %i pending write(s)',
+    async (close, seconds, count) => {
+      await using server = await start();
+      await server.inVirtualTime(async () => {
+        const socket = await open(server);
+        const dark = server.primary.blackhole();
+        socket.write('SET late 1\r\n');
+        await sleep(10);
+        socket[close]();
+        await sleep(seconds * 1000);
+        dark.dispose();
+        await sleep(10);
+        expect(await server.primary.command('EXISTS', 'late')).toBe(count);
+      });
+    },
+  );
 });
 
 describe('resetAndDestroy() on a connecting socket', () => {
@@ -643,7 +655,7 @@ describe('a write that exceeds the buffers', () => {
   const SIZE = 5_000_000;
   const request = `*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$${SIZE}\r\n${'x'.repeat(SIZE)}\r\n`;
 
-  it.each(SILENCES)('is flushed only after %s, and is cut short by destroy()', async (_, silence) => {
+  it.each(SILENCES)('is flushed only when %s ends, and is cut short by destroy()', async (_, silence) => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using patient = await open(server);
@@ -672,23 +684,26 @@ describe('a node that ends a connection while packets are lost', () => {
     ['a restart', 56_000, restart, []],
     ['CLIENT KILL', 56_000, kill, []],
     ['a reset', 1000, (server: Server) => server.resetConnections(), []],
-  ])('by %s is heard after %i ms only if Linux still retransmits', async (_, lossMs, end, heard) => {
-    await using server = await start();
-    await server.inVirtualTime(async () => {
-      using socket = await open(server);
-      const events = eventsOf(socket);
-      const dark = server.primary.blackhole();
-      await end(server);
-      await sleep(lossMs);
-      dark.dispose();
-      await sleep(60_000);
-      expect(events).toEqual(heard);
-      if (heard.length > 0) return;
-      socket.write('PING\r\n');
-      await sleep(10);
-      expect(events).toEqual(['ECONNRESET']);
-    });
-  });
+  ])(
+    'by %s is noticed by the client after a loss of %i ms only if Linux still retransmits',
+    async (_, lossMs, end, heard) => {
+      await using server = await start();
+      await server.inVirtualTime(async () => {
+        using socket = await open(server);
+        const events = eventsOf(socket);
+        const dark = server.primary.blackhole();
+        await end(server);
+        await sleep(lossMs);
+        dark.dispose();
+        await sleep(60_000);
+        expect(events).toEqual(heard);
+        if (heard.length > 0) return;
+        socket.write('PING\r\n');
+        await sleep(10);
+        expect(events).toEqual(['ECONNRESET']);
+      });
+    },
+  );
 });
 
 describe.each(['in virtual time', 'on a real socket'])('a fault under TLS %s', (where) => {
@@ -753,7 +768,7 @@ describe.each(['in virtual time', 'on a real socket'])('a stalled connection %s'
   it.each([
     ['inject()', (server: Server) => server.inject({ stall: 'command' })],
     ['refuseConnections()', (server: Server) => server.primary.refuseConnections({ how: 'stall' })],
-  ])('of %s does not answer socket.end() before reset()', async (_, stall) => {
+  ])('from %s does not answer socket.end() until reset()', async (_, stall) => {
     await using server = await start();
     const call = async () => {
       const fault = stall(server);
@@ -795,7 +810,7 @@ describe('a command whose client has disconnected', () => {
 describe.each(['in virtual time', 'on a real socket'])('a reply behind a partition %s', (where) => {
   it.each([
     ['arrives after its node was killed', false, ['*2 $4 jobs $3 job', 'end']],
-    ['dies with its node if the test holds it too', true, ['end']],
+    ['is lost with its node if an injected fault holds it too', true, ['end']],
   ])('%s', async (_, isHeld, expected) => {
     await using server = await start();
     const call = async () => {
@@ -884,21 +899,24 @@ describe("a client's buffers while packets are lost", () => {
     [1, 100_000, false],
     [1_000_000, 500_000, true],
     [1_000_000, 2_000_000, false],
-  ])('after a write of %i bytes take one of %i: %s', async (before, bytes, fits) => {
-    await using server = await start();
-    await server.inVirtualTime(async () => {
-      using socket = await open(server);
-      socket.write(setOf('a', before));
-      await once(socket, 'data');
-      server.primary.blackhole();
-      expect(socket.write(setOf('b', bytes))).toBe(fits);
-      await sleep(1000);
-      socket.destroy();
-      server.heal();
-      await sleep(1000);
-      expect(await server.primary.command('EXISTS', 'b')).toBe(Number(fits));
-    });
-  });
+  ])(
+    'after an earlier write of %i bytes, have room for a write of %i bytes: %s',
+    async (before, bytes, fits) => {
+      await using server = await start();
+      await server.inVirtualTime(async () => {
+        using socket = await open(server);
+        socket.write(setOf('a', before));
+        await once(socket, 'data');
+        server.primary.blackhole();
+        expect(socket.write(setOf('b', bytes))).toBe(fits);
+        await sleep(1000);
+        socket.destroy();
+        server.heal();
+        await sleep(1000);
+        expect(await server.primary.command('EXISTS', 'b')).toBe(Number(fits));
+      });
+    },
+  );
 
   it.each([false, true])('hold only the start of a reply that it had not read (TLS: %s)', async (isTls) => {
     await using server = await start({ tls: isTls });
@@ -953,7 +971,7 @@ describe.each(['in virtual time', 'on a real socket'])('a large reply %s', (wher
 
 // The expected values are those of Node.js 20 on Linux.
 describe('a socket in memory', () => {
-  it('loses an early keep-alive delay to a second address, or to TLS around it', async () => {
+  it('loses a keep-alive delay that was set before connecting, if it tries a second address or TLS wraps it', async () => {
     await using server = await start({ tls: true, replicas: 1 });
     const [replica] = server.replicas as [TestNode];
     server.pointHostname('both.test', [replica, server.primary]);
@@ -1037,7 +1055,7 @@ describe('a socket whose packets are lost', () => {
     [500, 'heal', 1],
     [8000, 'heal', 11],
     [8000, 'reset', 8],
-  ] as const)('for %i ms until %s() connects after %i s', async (lossMs, end, seconds) => {
+  ] as const)('for %i ms, until %s(), connects after %i s', async (lossMs, end, seconds) => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       server.primary.blackhole();
@@ -1049,7 +1067,7 @@ describe('a socket whose packets are lost', () => {
     });
   });
 
-  it('skips one idle timeout for a write that was sent in part', async () => {
+  it('skips one idle timeout event if a write was sent in part', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server, { timeout: 2000 });
@@ -1108,7 +1126,7 @@ describe('a socket that connects by name', () => {
       expect(await endOf(socket)).toBe(`read ETIMEDOUT after ${socket.setKeepAlive.length > 2 ? 6 : 12} s`);
     }));
 
-  it('is aborted on its way to the old address of a TLS node', () =>
+  it('is aborted by its signal while it connects to the old address of a TLS node', () =>
     withName({ tls: true }, async (server) => {
       await server.reschedule(server.primary, { delay: '1m' });
       const socket = secure(server, { signal: AbortSignal.timeout(2000) });
@@ -1198,7 +1216,7 @@ describe('a MIGRATE to a silent target', () => {
     ['blackhole', true, false, 7000, 'IOERR after 5000'],
     ['pause', false, false, 7000, 'IOERR after 5000'],
   ] as const)(
-    'after %s() (open: %s, ownAddresses: %s) for %i ms replies %s ms',
+    'after %s() (connection open: %s, ownAddresses: %s) for %i ms, replies %s ms',
     async ([fault, isOpen, ownAddresses, outageMs, expected]) => {
       const { server, source, target, migrate } = await migrating({ ownAddresses }, isOpen);
       await using _ = server;
@@ -1245,23 +1263,26 @@ describe('a MIGRATE that has timed out on its open connection', () => {
     ['2s', 'heal', 1],
     ['2m', 'heal', 0],
     ['2s', 'reset', 0],
-  ] as const)('after %s and %s() leaves %i keys on the target', async (outage, end, keys) => {
-    await using server = await start({ replicas: 1 });
-    const { primary } = server;
-    const target = server.nodes[1]!;
-    const migrate = (key: string) => primary.command('MIGRATE', target.host, target.port, key, 0, 1000);
-    await target.command('REPLICAOF', 'NO', 'ONE');
-    await primary.command('MSET', 'first', 1, 'late', 1);
-    await server.inVirtualTime(async () => {
-      await migrate('first');
-      target.blackhole();
-      await expect(migrate('late')).rejects.toThrow('IOERR');
-    });
-    await server.advance(outage);
-    await server[end]();
-    await server.advance('1s');
-    expect(await target.command('EXISTS', 'late')).toBe(keys);
-  });
+  ] as const)(
+    'leaves, after an outage of %s and %s(), %i key(s) on the target',
+    async (outage, end, keys) => {
+      await using server = await start({ replicas: 1 });
+      const { primary } = server;
+      const target = server.nodes[1]!;
+      const migrate = (key: string) => primary.command('MIGRATE', target.host, target.port, key, 0, 1000);
+      await target.command('REPLICAOF', 'NO', 'ONE');
+      await primary.command('MSET', 'first', 1, 'late', 1);
+      await server.inVirtualTime(async () => {
+        await migrate('first');
+        target.blackhole();
+        await expect(migrate('late')).rejects.toThrow('IOERR');
+      });
+      await server.advance(outage);
+      await server[end]();
+      await server.advance('1s');
+      expect(await target.command('EXISTS', 'late')).toBe(keys);
+    },
+  );
 });
 
 // Linux ended both connections at the second probe.

@@ -7,7 +7,9 @@ const server = useServer({ replicas: 1, virtualTime: { timeouts: 'real' }, betwe
 const TTLS = { brief: 0.1, session: 900, cart: 900, day: 86_400 };
 let [ttls, cart]: unknown[] = [];
 
-it.fails('hangs', { timeout: 2000 }, async ({ onTestFinished }) => {
+it.fails('a test that hangs loses no keys to the time that it skips beyond its timeout', {
+  timeout: 2000,
+}, async ({ onTestFinished }) => {
   const { primary, replicas } = server;
   await primary.command('MSET', 'brief', 1, 'session', 1, 'day', 1);
   await primary.command('RPUSH', 'cart', 'book', 'pen');

@@ -246,7 +246,7 @@ describe('code outside inVirtualTime()', () => {
       ...[Date, Date.now, Date.prototype.constructor, performance.now, process.hrtime, process.hrtime.bigint],
       ...[Math.random, crypto.randomUUID, Intl.DateTimeFormat.prototype.formatToParts],
     ];
-    // Clients that reconnect between two calls need these.
+    // These functions stay replaced, because clients that reconnect between two calls need them.
     const sockets = () => [Socket.prototype.connect, tls.connect, AsyncResource.prototype.runInAsyncScope];
     const [clocksBefore, socketsBefore] = [clocks(), sockets()];
     const [redis, error] = [await server(), new Error('mine')];

@@ -29,7 +29,7 @@ describe.skipIf(process.platform === 'win32')('a Unix socket in virtual time', (
     });
   });
 
-  it('is owed no reply by the tsx command', async () => {
+  it('does not wait for a reply on the socket to the tsx command', async () => {
     const path = socketPath('tsx-', '42.pipe');
     const tsx = createServer((socket) => socket.resume()).listen(path);
     onTestFinished(() => void tsx.close());

@@ -1,4 +1,4 @@
-/** The frame of a generated file: its runner, and how it gets its nodes. */
+/** The common parts of a generated test file: its runner, and how it gets its nodes. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installed, runNode } from './processes.js';

@@ -58,7 +58,7 @@ for (const family of [disturbances, shapes, neighbours, plain])
     }, NO_TIMEOUT);
 
     const claim = NEXT_TEST_AGAINST ? 'passes if it passes on the release' : 'passes';
-    it.for(seeds)(`the file of seed %i ${claim}`, (seed, { skip }) => {
+    it.for(seeds)(`the generated test file of seed %i ${claim}`, (seed, { skip }) => {
       skip(failedBefore.includes(seed), 'it fails on the release too');
       const { problems, description } = verdicts.find((verdict) => verdict.seed === seed)!;
       if (problems.length > 0) expect.fail(`${problems.join('\n')}\n\n${description}`);

@@ -113,7 +113,7 @@ describe('a server that is not reset', () => {
     void (async () => await server.when(never, LONG))();
   });
 
-  it("has the suite's wait, and not that of the previous test", async () => {
+  it("keeps the suite's pending wait, and not that of the previous test", async () => {
     await ask(server, 'INCR cart');
     assert.equal((await ofSuite).length, 1);
     await assert.rejects(ofTest, {

@@ -22,7 +22,7 @@ export type Comparison =
   | 'anything'
   | 'rare';
 
-/** Seconds or milliseconds that one server may be behind the other, and the seconds that are rounded. */
+/** The tolerance, in seconds or milliseconds, for one server lagging behind the other and for rounded seconds. */
 const NEAR = 20_000;
 /** Payloads whose order is that of a hash table or may come from one (sets, hashes), and streams, which hold times. */
 const UNSTABLE_PAYLOADS = new Set([2, 4, 15, 19, 20, 21, 22, 23, 24, 25, 26, 27]);
@@ -72,7 +72,7 @@ export function isStablePayload(reply: TypedReply): boolean {
   return reply.type === '$' && !UNSTABLE_PAYLOADS.has(payloadType(reply));
 }
 
-/** The times of several fields. */
+/** Compares the times of several hash fields, each within the tolerance. */
 function nearOneByOne(theirs: readonly TypedReply[], ours: readonly TypedReply[]): boolean {
   return (
     theirs.length === ours.length &&
@@ -97,7 +97,7 @@ function isLarge({ type, value }: TypedReply): boolean {
   return type === ':' && Math.abs(Number(value)) > 500;
 }
 
-/** At the end of 64 bits the reply of Redis depends on the compiler. */
+/** Near the limits of 64 bits, the reply of Redis depends on the compiler. */
 function isVeryLong({ value }: TypedReply): boolean {
   return Math.abs(Number(value)) > 9e15;
 }
@@ -111,7 +111,7 @@ function sorted(reply: TypedReply, width: number): unknown {
   return { type: reply.type, groups: groups.sort() };
 }
 
-/** [cursor, items]; those of a hash and of a sorted set are pairs, and sorting them one by one tells enough. */
+/** Sorts the items of a [cursor, items] reply. Hashes and sorted sets give pairs, but sorting single items is enough. */
 function scanned(reply: TypedReply): unknown {
   if (!Array.isArray(reply.value)) return reply;
   const [cursor, items] = reply.value as readonly TypedReply[];

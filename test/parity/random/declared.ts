@@ -1,6 +1,6 @@
 /**
- * Commands on data as a release declares them: whatever it has comes up, with its arguments as COMMAND DOCS describes them,
- * filled with words that suit their names. So a command that a release brings is compared from its first day.
+ * Generates data commands from a release's declarations. Each gets the arguments that COMMAND DOCS describes, with
+ * values that suit their names. A new command of a release is therefore compared without further work.
  */
 import { argumentsOf } from '../../../src/server/commands/arguments/index.js';
 import type { ArgumentDoc } from '../../../src/server/commands/arguments/notation.js';
@@ -31,8 +31,8 @@ const KEYS_OF: Partial<Record<CommandGroup, string>> = {
 };
 
 /**
- * What chooses at random, waits, goes by a cursor or looks beyond the data; the patterns of families.ts have most of it. Ranges by
- * name among unequal scores depend on the random levels of a skiplist.
+ * Commands that are random, block, use a cursor or read more than the data. The patterns of families.ts cover most of
+ * them. Lexicographic ranges among unequal scores depend on the random levels of a skiplist.
  */
 const LEFT_OUT =
   /^(spop|srandmember|hrandfield|zrandmember|randomkey|migrate|restore|wait|waitaof|sort|sort_ro|pfselftest|pfdebug|[hsz]?scan|object\|.*|.*\|help|xinfo\|.*|xidmprecord|keys|dump|zlexcount|z[a-z]*bylex)$/;
@@ -79,7 +79,7 @@ const WORDS: Readonly<Record<string, string>> = {
   value: 'value',
   'ifeq-value': 'value',
   'ifne-value': 'value',
-  // Of one that is wrong Redis 8.6 tells after the old value, two replies to one SET.
+  // Redis 8.6 reports an invalid digest after the old value, so that one SET gets two replies.
   'ifdeq-digest': 'digest',
   'ifdne-digest': 'digest',
   element: 'element',
@@ -193,7 +193,7 @@ class Speaker {
   readonly #command: string;
   /** The prepared keys; null for random arguments. */
   readonly #keys: readonly string[] | null;
-  /** Where the number of what follows belongs, until it is known. */
+  /** The position of a count argument, which is filled in once the items after it are known. */
   #countAt: number | null = null;
 
   constructor(dice: Dice, command: ResolvedCommand, keys: readonly string[] | null = null) {

@@ -271,7 +271,7 @@ export const FAMILIES = {
     `,
     pairs: 'CONFIG GET ( hash-max* | set-max-intset-entries | $value )+',
   },
-  /** Between databases: outside of cluster mode. */
+  /** These commands work across databases, so they run only outside of cluster mode. */
   databases: {
     exact: `
       3 MOVE $any $database
@@ -281,10 +281,10 @@ export const FAMILIES = {
   },
 } as const satisfies Readonly<Record<string, Family>>;
 
-/** A key that is not there: what waits for it waits to the end. */
+/** This key never exists, so a command that blocks on it always times out. */
 const NOTHING = '{t}none';
 
-/** They answer at once, or wait a millisecond for nothing. Inside of a transaction none of them waits. */
+/** These commands reply at once, or time out after a millisecond. Inside a transaction, none of them blocks. */
 export const BLOCKING = `
   ( BLPOP | BRPOP ) ( $list )+ 0.002
   BLMOVE $list $list ${END} ${END} 0.002

@@ -18,7 +18,10 @@ const ATTEMPTS_PER_HOLE = 5000;
 const MAX_PAYLOADS = 40;
 const MAX_DIFFERENCES = TELLS_ALL ? 12 : 1;
 
-/** What makes encodings change early; set on both servers for a round. Every release knows the names with `ziplist`. */
+/**
+ * Settings that make encodings change early. Both servers use them for a round. Every release knows the `ziplist`
+ * names.
+ */
 const SETTINGS: readonly Readonly<Record<string, string>>[] = [
   {},
   {},
@@ -124,7 +127,7 @@ export class Lockstep {
     return null;
   }
 
-  /** Empty databases, this protocol, these settings; nothing else is left of what was before. */
+  /** Starts a round with empty databases, the chosen protocol and these settings, and without any earlier state. */
   async #begin(settings: Readonly<Record<string, string>>): Promise<void> {
     const wanted = Object.entries({ ...DEFAULTS, ...settings });
     const { theirs, ours } = await this.#pair.exchange([
@@ -190,7 +193,7 @@ export class Lockstep {
 }
 
 const MAX_SHOWN = 40;
-/** Of shrinking, so that a failure is told in time. */
+/** Limits the attempts at shrinking, so that a failure is reported in time. */
 const MAX_TRIES = 400;
 
 /** Leaves out what is not needed to fail, from halves to single steps (delta debugging). The last step is what differs. */

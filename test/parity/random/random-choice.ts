@@ -1,6 +1,6 @@
 /**
- * Commands that choose at random: the choices of both servers differ, so it is compared whether each choice is valid by
- * what the key held before and holds after. The key is gone afterwards, so that both hold the same again.
+ * Commands that choose at random. The two servers choose differently, so the test checks that each choice is valid for
+ * the key's content before and after. The key is then deleted, so that both servers hold the same data again.
  */
 import type { TypedReply } from '../typed-reply.js';
 import type { Dice } from './dice.js';
@@ -18,7 +18,7 @@ export function randomChoice(dice: Dice): Choice {
     speak(name, dice, words);
     return words[0] as string;
   };
-  // Not a large negative one: it asks for as many members, which redis-server would begin to write.
+  // The count is never large and negative, because redis-server would begin to write that many members.
   const count = dice.oneIn(12)
     ? dice.oneOf(['x', '', '9223372036854775807', '-9223372036854775808'])
     : String(dice.between(-6, 9));
@@ -51,7 +51,7 @@ export function randomChoice(dice: Dice): Choice {
   }
 }
 
-/** Members are all of those before, and as many as on the other side; a positive count gives none twice. */
+/** Checks that all members existed before, that both servers return as many, and that a positive count repeats none. */
 function choice(all: readonly string[], call: readonly string[], width: number): Choice {
   const mayRepeat = Number(call[2]) < 0;
   return {
@@ -91,7 +91,7 @@ function removal(all: readonly string[], call: readonly string[], key: string): 
   };
 }
 
-/** XADD with an ID of its own, which is the time. */
+/** XADD with an ID that the server generates from its clock. */
 function generatedId(key: string): Choice {
   return {
     calls: [
@@ -130,7 +130,7 @@ function groupsOf(reply: TypedReply, width: number): unknown[][] {
   return groups;
 }
 
-/** Flat: pairs are arrays of their own with RESP3. */
+/** Flattens the reply, because RESP3 nests pairs in arrays of their own. */
 function valuesOf(reply: TypedReply): unknown[] {
   if (!Array.isArray(reply.value)) return [];
   return (reply.value as readonly TypedReply[]).flatMap((item) =>

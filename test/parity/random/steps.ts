@@ -14,7 +14,7 @@ import { KEYS, speak } from './vocabulary.js';
 
 export interface Step {
   readonly calls: readonly (readonly string[])[];
-  /** Asked only where the bytes differ. */
+  /** Called only if the replies differ in their bytes. */
   isSame(theirs: readonly TypedReply[], ours: readonly TypedReply[]): boolean;
 }
 
@@ -38,7 +38,7 @@ const ENDS_OF_TRANSACTIONS = new Set(['EXEC', 'DISCARD']);
 export interface StepsOptions {
   /** Also commands that move keys between databases: not in cluster mode. */
   readonly databases?: boolean;
-  /** All of them when none is named. */
+  /** The command families to use. The default is all of them. */
   readonly families?: readonly (keyof typeof FAMILIES)[];
   /** Half of the commands are made of what this release declares. */
   readonly version?: RedisVersion;
@@ -105,7 +105,7 @@ export class RandomSteps {
   #spoiled(call: readonly string[]): readonly string[] {
     if (call.length === 1 || this.#dice.oneIn(3)) return [...call, this.#word('bogus')];
     if (this.#dice.oneIn(2)) return call.slice(0, -1);
-    // Not the key, which cluster mode would hash to another slot in every other case.
+    // The key is never replaced, because in cluster mode the new one would usually be in another slot.
     const position = this.#dice.between(Math.min(2, call.length - 1), call.length - 1);
     return call.map((argument, index) => (index === position ? this.#word('value') : argument));
   }

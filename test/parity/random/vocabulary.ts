@@ -10,9 +10,11 @@ const KEYS_OF_A_KIND = 3;
 const TAG = '{t}';
 const NOTHING = `${TAG}none`;
 const STRAY = 'stray';
-/** Only lists are there: the order of a set is undefined, and so is what SORT makes of elements of the same weight. */
+/** This key only ever holds a list. The order of a set is undefined, and so is how SORT orders its equal weights. */
 const NUMBERS = `${TAG}numbers`;
-/** All scores are the same: of others the ranges by member are undefined, and depend on how high a skip list is by chance. */
+/**
+ * All scores of this key are equal. With other scores, lexicographic ranges depend on the random height of a skip list.
+ */
 const EQUAL_SCORES = `${TAG}equal`;
 /** Missing keys and wrong types for the commands on NUMBERS and EQUAL_SCORES. Any other key can come to hold a set, or different scores. */
 const SPARES = [`${TAG}spare0`, `${TAG}spare1`];
@@ -38,8 +40,8 @@ const SIZES_OF_INTEGERS = [
   '-2147483649',
 ];
 /**
- * Numbers to some commands and to others not. None is out of the range of a C function: that leaves a mark (errno) by which
- * redis-server refuses the next SORT.
+ * Some commands accept these as numbers and others do not. None is out of range for a C function, because that would
+ * set errno and make redis-server refuse the next SORT.
  */
 const ODD_NUMBERS = [
   ...[
@@ -266,7 +268,7 @@ function integer(dice: Dice): string {
   return dice.oneIn(20) ? dice.oneOf(ODD_NUMBERS) : String(dice.between(-5000, 15_000));
 }
 
-/** One of those that are in a list more than once. */
+/** Returns a value that tends to occur in a list more than once. */
 function common(dice: Dice): string {
   return `c${dice.below(4)}`;
 }

@@ -165,7 +165,7 @@ void main({
     return results;
   },
 
-  /** The launcher meets about one in ten of these during an exec(). */
+  /** The launcher inspects about one in ten of these daemons in the middle of an exec(). */
   async daemons() {
     const overtaken = [];
     for (let index = 0; index < 40; index++) {
@@ -214,7 +214,7 @@ void main({
     ];
   },
 
-  /** Its clients are gone before they can be asked. */
+  /** The clients of this scenario exit before the launcher can ask about them. */
   async shortClients() {
     const server = require('node:net').createServer((socket) => socket.on('error', () => undefined).resume());
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -254,7 +254,7 @@ void main({
     return [...results, hours(Date.now() - startMs)];
   },
 
-  /** This process computes from its timer on, until that of its child has fired half a second later. */
+  /** After its timer has fired, this process computes until the timer of its child fires, half a second later. */
   async busyAfterJump() {
     const script = `setTimeout(() => fs.writeFileSync('fired', ''), ${HOUR_MS + 500}); console.log()`;
     await once(spawn(process.execPath, ['-e', script]).stdout, 'data');

@@ -25,7 +25,10 @@ main({
     };
   },
 
-  /** The endpoint would lead a connection that is made during a failover to the new primary. */
+  /**
+   * A service's address must stay with its node. The server's endpoint would lead a connection that is made during a
+   * failover to the new primary.
+   */
   async pinned() {
     const server = await require('redis-test-cluster').connectServer();
     const client = new Redis(6379, 'primary', { retryStrategy: () => 0, maxRetriesPerRequest: 2 });

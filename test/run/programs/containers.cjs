@@ -147,7 +147,7 @@ const steps = {
   },
 };
 
-/** The test's Docker has a server of the test for every container. */
+/** The test's mock of Docker maps every container to a server that the test has started. */
 const inDocker = async (builder) =>
   clientOf(await builder.withWaitStrategy(Wait.forLogMessage('up')).start()).get('owner');
 

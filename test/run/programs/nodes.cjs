@@ -199,7 +199,7 @@ const scenarios = {
     return [await connect(process.env.CACHE_URL).set('from', 'the child')];
   },
 
-  /** A server that one process starts is no stranger to another. */
+  /** A server that one process of the suite starts counts as the suite's own in the other processes too. */
   async ownServer() {
     const child = spawn(process.execPath, [__filename, 'startsServer']);
     const [url] = await once(child.stdout, 'data');
@@ -359,7 +359,7 @@ const scenarios = {
     process.exit(1);
   },
 
-  /** It prints each signal, and ends at SIGHUP. */
+  /** This scenario prints each signal, and ends at SIGHUP. */
   async signals() {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGUSR2'])
       process.on(signal, () => process.stdout.write(`${signal} `));
@@ -369,7 +369,7 @@ const scenarios = {
     return [];
   },
 
-  /** It has a child that ignores its parent's end, and prints both pids. */
+  /** This scenario has a child that outlives its parent, and prints both pids. */
   async lingers() {
     const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 2 ** 31 - 1); console.log()'], {
       detached: true,

@@ -9,7 +9,7 @@ const { connect, HOUR_MS, main, sleep } = require('./support.cjs');
 
 let nextPort = Number(process.env.FIRST_PORT);
 
-/** It listens there first, as a suite does to find a port. */
+/** Listens on the port and closes it again, as a suite does to find a free port. */
 async function freePort() {
   const port = nextPort++;
   const server = createServer().listen(port, '127.0.0.1');
@@ -214,7 +214,7 @@ main({
       const timer = sleep(60_000);
       const server = startAt(port);
       const blockedMs = performance.now() - startMs;
-      // This one would be due later if the start had counted for the first.
+      // This timer would fire after the first one if the time of the server's start had counted for the first.
       const rival = sleep(60_000 - Math.round(blockedMs / 2));
       firsts.push(await Promise.race([timer.then(() => 'counted'), rival.then(() => 'held')]));
       process.kill(server.pid ?? Number(readFileSync('pid', 'utf8')), 'SIGKILL');

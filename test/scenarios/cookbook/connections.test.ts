@@ -32,7 +32,7 @@ describe('5. a connection that is reset during a pipeline', () => {
     const redis = ioredis(cluster);
     await redis.set(key, 'a value');
     const cut = cluster.inject({ truncate: 5, ending: 'reset' }, { command: 'GET', times: 1 });
-    // It is asked for again on a new connection.
+    // ioredis sends the GET again on a new connection.
     expect(await redis.get(key)).toBe('a value');
     expect(cut.hits).toBe(1);
   });

@@ -5,7 +5,7 @@ import { keyForSlot, type TestNode } from '../../../src/index.js';
 import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
 
 const key = keyForSlot(0);
-/** All names lead here; a test of your own may answer by name. */
+/** Resolves every hostname to this machine. Your own test can return a different address for each name. */
 const lookup = ((_name, options, done) => {
   if (options.all === true) done(null, [{ address: '127.0.0.1', family: 4 }]);
   else done(null, '127.0.0.1', 4);

@@ -63,7 +63,7 @@ describe('6. blocking commands across a failover', () => {
     await heir!.command('CLUSTER', 'FAILOVER');
     await cluster.waitFor(() => old.role === 'replica');
     if (old.version === 'valkey-9.1') {
-      // It sends them on by MOVED instead, and ioredis waits at the new master.
+      // This release redirects blocked clients with MOVED instead, and ioredis then waits at the new master.
       await cluster.whenBlocked(key, { node: heir! });
       return;
     }

@@ -32,7 +32,7 @@ describe('23. a slot migrates while its shard fails over', () => {
         const owners = cluster.masters.filter(({ slots }) => slots[0]?.[0] === 0);
         if (owners.length !== 1) sim.report('one owner', `${owners.length} masters have slot 0`);
         const isThere = (await client.command('GET', key)) === 'value';
-        // Lost with the memory of a master that came back before its replica took over.
+        // The write may be lost with the memory of a master that restarted before its replica took over.
         if (!isThere && cluster.lostWrites().length === 0) sim.report('no loss', 'the write is gone');
       });
       expect(runs).toMatchObject([{ seed }]);

@@ -148,7 +148,7 @@ describe('9. resharding under load', () => {
     const client = await nodeRedis(cluster);
     const keys = Array.from({ length: 40 }, (_, slot) => keyForSlot(slot));
     const added = await cluster.addNode();
-    // No map has a node without slots, and node-redis gives up where ASK leads to one.
+    // A node without slots is in no slot map, and node-redis gives up if ASK points to such a node.
     await cluster.reshard({ from: cluster.nodeForSlot(16_383), to: added, slots: 1 });
     let isDone = false;
     const write = async (increment: (key: string) => Promise<number>): Promise<number> => {

@@ -67,7 +67,7 @@ describe('4. late replies', () => {
     await redis.set(key, 1);
     const other = keyForSlot(16_383);
     await redis.set(other, 2);
-    slow.inject({ delay: '6s' }); // of virtual time
+    slow.inject({ delay: '6s' }); // The delay is in virtual time.
     const waiting = redis.get(key);
     expect(await redis.get(other)).toBe('2');
     await cluster.advance('6s');

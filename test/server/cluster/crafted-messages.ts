@@ -1,4 +1,4 @@
-// Messages made by hand, and a link that records, for rules that a running cluster does not show by itself.
+// Hand-made bus messages and a recording link, to test rules that a running cluster does not trigger by itself.
 import type { BusLink } from '../../../src/server/cluster/bus/bus-link.js';
 import { buildHeader } from '../../../src/server/cluster/bus/header.js';
 import type { BusMessage, MessageHeader, PingMessage } from '../../../src/server/cluster/bus/message.js';

@@ -22,8 +22,8 @@ function loseLink({ state }: LoneNode, { link }: ClusterNode): void {
   if (link !== null) freeLink(state, link);
 }
 
-describe('connecting', () => {
-  it('leaves out a node without an address, in the first run and in later ones', () => {
+describe('connecting to other nodes in the cluster cron', () => {
+  it('skips a node without an address, in the first run and in later ones', () => {
     const node = new LoneNode('7.2', 'master');
     node.first.flags |= NodeFlag.NOADDR;
     loseLink(node, node.first);
@@ -33,7 +33,7 @@ describe('connecting', () => {
     expect(node.connects).toEqual([node.last.busPort]);
   });
 
-  it('stops with DEBUG DISABLE-CLUSTER-RECONNECTION', () => {
+  it('makes no connection with DEBUG DISABLE-CLUSTER-RECONNECTION', () => {
     const node = new LoneNode('valkey-9.1', 'master');
     node.state.skipsReconnects = true;
     loseLink(node, node.last);
@@ -41,7 +41,7 @@ describe('connecting', () => {
     expect(node.connects).toEqual([]);
   });
 
-  it('counts the first attempt that fails at once as a ping, and keeps its time', () => {
+  it('records the first failed attempt as a sent ping, and keeps that time in later attempts', () => {
     const node = new LoneNode('7.2', 'master');
     vi.spyOn(node, 'connect').mockReturnValue(null);
     loseLink(node, node.last);
@@ -50,7 +50,7 @@ describe('connecting', () => {
     expect(node.last.pingSentMs).toBe(node.now - 100);
   });
 
-  it('to a closed port gives a link that takes a due ping, and ends with the run', () => {
+  it('records a due ping as sent if the port is closed, and drops the link in the same run', () => {
     const node = Object.assign(new LoneNode('7.2', 'master'), { isRefused: () => true });
     loseLink(node, node.last);
     tickAfter(node, 7501);
@@ -63,7 +63,7 @@ describe('connecting', () => {
     [2000, []],
     [1999, [17009]],
   ])(
-    'with cluster-link-sendbuf-limit %i and 2000 unsent bytes to a node is repeated for the ports %j',
+    'with cluster-link-sendbuf-limit %i and 2000 unsent bytes on a link, reconnects to the ports %j',
     (limit, connects) => {
       const node = new LoneNode('7.2', 'master', { 'cluster-link-sendbuf-limit': limit });
       tickAfter(node, 100);
@@ -90,7 +90,7 @@ describe('connecting', () => {
   it.each([
     ['valkey-8.0', []],
     ['valkey-8.1', ['Clusterbus handshake timeout 127.0.0.1:17002']],
-  ] as const)('on %s gives a handshake up after the node timeout, and logs %j', (version, lines) => {
+  ] as const)('on %s abandons a handshake after the node timeout, and logs %j', (version, lines) => {
     const node = new LoneNode(version, 'master');
     const stranger = node.add(2);
     stranger.flags = NodeFlag.HANDSHAKE;
@@ -144,7 +144,7 @@ describe('a node that does not connect back', () => {
     ['valkey-8.1', [7009]],
     ['valkey-9.1', []],
   ] as const)(
-    'and has not announced that it tolerates a second MEET makes %s meet the ports %j',
+    'and lacks the flag for repeated MEETs gets a MEET from %s at the ports %j',
     (version, ports) => {
       const node = oneWay(version);
       node.last.flags &= ~NodeFlag.LIGHT_MODULE;
@@ -183,7 +183,7 @@ describe('the random ping', () => {
     ['has no link', (other) => Object.assign(other, { link: null, flags: other.flags | NodeFlag.NOADDR })],
     ['has a pending ping', (other) => (other.pingSentMs = other.pongReceivedMs)],
     ['is in a handshake', (other) => (other.flags |= NodeFlag.HANDSHAKE)],
-  ])('passes over a node that %s', (_, change) => {
+  ])('skips a node that %s', (_, change) => {
     const node = new LoneNode('7.2', 'master');
     change(node.first);
     expect(pinged(node, [node.first, node.last])).toEqual([7009]);
@@ -208,7 +208,7 @@ describe('a regular ping', () => {
     [0, 7500],
     [1000, 1000],
     [10_000, 10_000],
-  ])('with cluster-ping-interval %i follows a pong after more than %i ms', (interval, ms) => {
+  ])('with cluster-ping-interval %i is sent once the last pong is older than %i ms', (interval, ms) => {
     const [node, sent] = onBothPaths({ 'cluster-ping-interval': interval });
     tickAfter(node, 100);
     tickAfter(node, ms - 100);
@@ -219,7 +219,7 @@ describe('a regular ping', () => {
     }
   });
 
-  it('follows a shorter interval from the next run on', () => {
+  it('uses a shortened cluster-ping-interval from the next cron run on', () => {
     const node = new LoneNode('7.2', 'master');
     tickAfter(node, 100);
     node.config['cluster-ping-interval'] = 150;
@@ -227,7 +227,7 @@ describe('a regular ping', () => {
     expect(node.typesSentTo(node.last)).toEqual(['ping']);
   });
 
-  it('follows a pong that arrived after the clock was set back', () => {
+  it('is sent on time after a pong that arrived when the clock had been set back', () => {
     const [node, sent] = onBothPaths();
     tickAfter(node, 0);
     tickAfter(node, -60_000);
@@ -243,7 +243,7 @@ describe('a regular ping', () => {
     expect(node.typesSentTo(node.last)).toEqual([]);
   });
 
-  it('goes in each run to the replica for which the master has paused, and to no other node', () => {
+  it('goes to the replica of a manual failover in every cron run, and to no other node', () => {
     const node = new LoneNode('7.2', 'master');
     const replica = node.add(6, node.master);
     tickAfter(node, 100);
@@ -253,7 +253,7 @@ describe('a regular ping', () => {
     expect([node.typesSentTo(replica), node.typesSentTo(node.last)]).toEqual([['ping', 'ping'], []]);
   });
 
-  it('is left out without a link, also during a manual failover', () => {
+  it('is not sent without a link, even during a manual failover', () => {
     const node = new LoneNode('7.2', 'master');
     const replica = node.add(6, node.master);
     node.state.skipsReconnects = true;
@@ -317,7 +317,7 @@ describe('a node that leaves a ping unanswered', () => {
     expect(node.last.isPossiblyFailing).toBe(true);
   });
 
-  it('takes the cluster down in the same run if that leaves a minority', () => {
+  it('takes the cluster down in the same cron run if only a minority of masters is left', () => {
     const node = new LoneNode('7.2', 'master');
     node.first.flags |= NodeFlag.PFAIL;
     suspect(node, node.last);
@@ -360,7 +360,7 @@ describe('a node that leaves a ping unanswered', () => {
     ['valkey-8.0', 'replica'],
     ['valkey-8.1', 'master'],
     ['valkey-8.1', 'replica'],
-  ] as const)('is only suspected on %s by a %s without slots', (version, role) => {
+  ] as const)('is flagged PFAIL but not FAIL on %s by a %s without slots', (version, role) => {
     const node = new LoneNode(version, role);
     for (const other of [node.master, node.last]) node.dropSlots(other);
     updateClusterState(node.state);
@@ -371,7 +371,7 @@ describe('a node that leaves a ping unanswered', () => {
   });
 });
 
-it('a run that finds no new suspect does not compute the state of a healthy cluster again', () => {
+it('a cron run that finds no new PFAIL node does not recompute the state of a healthy cluster', () => {
   const node = new LoneNode('7.2', 'master', { 'cluster-require-full-coverage': false });
   node.dropSlots(node.first);
   updateClusterState(node.state);
@@ -381,7 +381,7 @@ it('a run that finds no new suspect does not compute the state of a healthy clus
 });
 
 describe('a replica that does not replicate', () => {
-  it("begins as soon as it knows its master's address", () => {
+  it("starts replicating as soon as it knows its master's address", () => {
     const node = new LoneNode('7.2', 'replica');
     const { state, master } = node;
     master.flags |= NodeFlag.NOADDR;

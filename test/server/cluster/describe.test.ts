@@ -28,7 +28,7 @@ let state: ClusterState;
 let other: ClusterNode;
 let replica: ClusterNode;
 
-/** The own node with slots 1-3 and 7, node 1 with slot 9 and its replica 2. */
+/** This node has the slots 1-3 and 7. Node 1 has slot 9, and node 2 is its replica. */
 beforeEach(() => {
   host = new FakeHost();
   state = fakeState(host);
@@ -71,7 +71,7 @@ describe('CLUSTER NODES', () => {
     ]);
   });
 
-  it('shows open slots of its own node in ascending order', () => {
+  it("shows this node's migrating and importing slots in ascending order", () => {
     state.slots.importingFrom.set(100, other);
     state.slots.migratingTo.set(7, other);
     state.slots.migratingTo.set(200, other);
@@ -128,7 +128,7 @@ describe('CLUSTER SLOTS', () => {
     expect(resp(describeSlots(state, IN_72))).toContain('*3 :16382 :16383 *4');
   });
 
-  it('puts what is not the preferred endpoint into the metadata', () => {
+  it('lists the addresses other than the preferred endpoint in the metadata', () => {
     const entry = (protocol: 2 | 3) => resp(describeSlots(state, IN_72), protocol).split(':9 :9 ')[1];
     other.hostname = 'h.x';
     expect(entry(3)).toBe(`*4 $9 127.0.0.1 :7001 $40 ${ONE} %1 $8 hostname $3 h.x`);
@@ -163,7 +163,7 @@ describe('CLUSTER SHARDS', () => {
   });
 
   it('keeps the order in which the nodes joined in 7.2, and puts the master first in 7.0', () => {
-    // The replica took over: it leads the old master now.
+    // The replica has taken over, and the old master now replicates from it.
     other.replicaOf = replica;
     other.flags = NodeFlag.REPLICA;
     other.replicas = [];
@@ -193,7 +193,7 @@ describe('CLUSTER SHARDS', () => {
     expect(resp(describeShards(state, IN_72), 3)).toContain('$8 endpoint $0  $8 hostname');
   });
 
-  it('leaves out handshakes', () => {
+  it('omits nodes that are still in a handshake', () => {
     addNode(state, 5).flags = NodeFlag.HANDSHAKE;
     expect(resp(describeShards(state, IN_72))).not.toContain('5'.repeat(40));
     expect(resp(describeShards(state, IN_70))).not.toContain('5'.repeat(40));
@@ -246,7 +246,7 @@ describe('CLUSTER INFO', () => {
     expect(describeInfo(state).text).toContain('cluster_slots_pfail:0\r\ncluster_slots_fail:1');
   });
 
-  it("shows a replica its master's epoch", () => {
+  it("shows the master's config epoch on a replica", () => {
     other.configEpoch = 9;
     becomeReplicaOf(state, other);
     state.ok = true;

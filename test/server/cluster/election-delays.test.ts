@@ -19,7 +19,7 @@ function candidate(version: RedisVersion, config: Partial<FakeConfig> = {}): [Lo
   return [node, node.add(6, node.master)];
 }
 
-/** Fails the master whose shard goes before that of the node. */
+/** Fails the master whose shard id sorts before that of this node. */
 function failEarlierShard(node: LoneNode): void {
   node.add(2, node.first);
   node.fail(node.first);
@@ -76,7 +76,7 @@ describe('the delay of an election', () => {
     expect(step(node)).toBe(delayMs);
   });
 
-  it('follows the failure and the return of another master on Valkey 8.1, and logs only changes', () => {
+  it('is adjusted when another master fails or returns on Valkey 8.1, and is logged only when it changes', () => {
     const [node] = candidate('valkey-8.1');
     expect([step(node), step(node)]).toEqual([999, 999]);
     failEarlierShard(node);
@@ -89,7 +89,7 @@ describe('the delay of an election', () => {
     ]);
   });
 
-  it('does not follow the failure of another master on Valkey 8.0', () => {
+  it('is not adjusted when another master fails on Valkey 8.0', () => {
     const [node] = candidate('valkey-8.0');
     step(node);
     failEarlierShard(node);
@@ -131,7 +131,7 @@ describe('the rank of a replica', () => {
     ['valkey-8.0', 7, 1000, 0],
     ['valkey-8.0', 3, 999, 0],
   ] as const)(
-    'with the id 5 and the offset 1000 on %s, beside one with the id %i and the offset %i, is %i',
+    'with id 5 and offset 1000 on %s, whose sibling has id %i and offset %i, is %i',
     (version, digit, offset, rank) => {
       const node = new LoneNode(version, 'replica');
       node.add(digit, node.master).replicationOffset = offset;
@@ -168,7 +168,7 @@ describe('the rank of a failed master on Valkey 8.1', () => {
     expect(failedMasterRank(node.state)).toBe(0);
   });
 
-  it('leaves out a failure that is older than the validity of replicas, unless that is unlimited', () => {
+  it('ignores a failure that is older than the replica validity period, unless that period is unlimited', () => {
     const [node] = candidate('valkey-8.1');
     failEarlierShard(node);
     node.now += 150_000;
@@ -190,7 +190,7 @@ describe('the best replica on Valkey 9.1', () => {
     return [node, sibling];
   }
 
-  it('asks at once, also for the votes of masters that have not seen the failure', () => {
+  it('requests votes at once, also from masters that have not seen the failure', () => {
     const [node] = agreed('valkey-9.1');
     expect(step(node)).toBe(0);
     expect(node.sentTo(node.last)).toMatchObject([{ type: 'auth-req', forceAck: true }]);
@@ -210,20 +210,20 @@ describe('the best replica on Valkey 9.1', () => {
     ['it has no data', 1499, (node) => (node.ownOffset = 0)],
     ['a sibling has more data', 1999, (_, sibling) => (sibling.replicationOffset = 2000)],
     ['another shard goes first', 1499, failEarlierShard],
-  ])('gets no advantage if %s, and waits %i ms', (_, delayMs, change) => {
+  ])('does not skip the election delay if %s, and waits %i ms', (_, delayMs, change) => {
     const [node, sibling] = agreed('valkey-9.1');
     change(node, sibling);
     expect(step(node)).toBe(delayMs);
   });
 
-  it('is not named in a manual failover', () => {
+  it('is not logged as the best-ranked replica in a manual failover', () => {
     const [node] = agreed('valkey-9.1');
     requestFailover(node.state, 'force');
     expect(step(node)).toBe(0);
     expect(node.logs).not.toContain(AT_ONCE);
   });
 
-  it('has no advantage on Valkey 9.0', () => {
+  it('does not skip the election delay on Valkey 9.0', () => {
     const [node] = agreed('valkey-9.0');
     expect(step(node)).toBe(999);
   });

@@ -58,7 +58,7 @@ describe('the start of an election', () => {
     expect(asking(version).logs).toContain(text);
   });
 
-  it('ends the step that schedules it, so Valkey 8.1 logs its wait only in the next one', () => {
+  it('is only scheduled in its first step, so Valkey 8.1 does not yet log that it is waiting', () => {
     const node = due('valkey-8.1');
     expect(node.logs).toEqual([expect.stringContaining('Start of election delayed')]);
   });
@@ -133,7 +133,7 @@ describe('the log of a stalled failover', () => {
     ['valkey-8.0', 3, [0, 1, 2, 3]],
     ['valkey-8.1', 21, [0, 10, 20]],
   ] as const)(
-    'for old data on %s, watched for %i seconds, has lines at the seconds %j',
+    'with outdated replica data on %s, watched for %i seconds, has lines at the seconds %j',
     (version, last, seconds) => {
       const node = new LoneNode(version, 'replica');
       node.masterLostAtMs = 0;
@@ -158,7 +158,7 @@ describe('the log of a stalled failover', () => {
     expect(node.logs.slice(-2)).toEqual([NO_VOTES, QUORUM]);
   });
 
-  it('has each new reason at once, with the count of votes after the replica has asked', () => {
+  it('reports each new reason at once, and includes the vote count once votes were requested', () => {
     const node = due('valkey-8.1');
     stepAfter(node, -1);
     for (const ms of [1, 0, 0, 30_001]) stepAfter(node, ms);
@@ -186,19 +186,22 @@ describe('a promotion', () => {
     ['8.6', { saves: 1, pongs: 0 }],
     ['valkey-8.0', { saves: 1, pongs: 1 }],
     ['valkey-8.1', { saves: 0, pongs: 0 }],
-  ] as const)('on %s has done %j before the end of its input, and the rest then', (version, atOnce) => {
-    const node = new LoneNode(version, 'replica');
-    replaceMyMaster(node.state);
-    expect({ saves: node.saved.length, pongs: node.sentTo(node.last).length }).toEqual(atOnce);
-    node.beforeSleep();
-    expect(node.typesSentTo(node.last)).toEqual(['pong']);
-    expect(node.saved[0]).toEqual({ fsync: true, text: expect.stringContaining('myself,master') });
-  });
+  ] as const)(
+    'on %s saves and broadcasts %j immediately, and does the rest before it sleeps',
+    (version, atOnce) => {
+      const node = new LoneNode(version, 'replica');
+      replaceMyMaster(node.state);
+      expect({ saves: node.saved.length, pongs: node.sentTo(node.last).length }).toEqual(atOnce);
+      node.beforeSleep();
+      expect(node.typesSentTo(node.last)).toEqual(['pong']);
+      expect(node.saved[0]).toEqual({ fsync: true, text: expect.stringContaining('myself,master') });
+    },
+  );
 
   it.each([
     ['valkey-8.0', false],
     ['valkey-8.1', true],
-  ] as const)('on %s forgets the time of the election, and logs the shard: %s', (version, does) => {
+  ] as const)('on %s resets the election time and logs the shard id: %s', (version, does) => {
     const node = asking(version);
     const { timeMs } = node.state.election;
     win(node);

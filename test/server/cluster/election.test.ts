@@ -83,7 +83,7 @@ describe('a failover (specification, "Replica election and promotion")', () => {
     cluster.runUntil(() => best.isMaster, 5000);
   });
 
-  it('ranks a replica by the offsets it knows, without those that may not fail over', () => {
+  it('ranks a replica by the known offsets of its siblings, ignoring those that may not fail over', () => {
     const cluster = new HarnessCluster();
     const [a, , , first, , , second] = cluster.formed(3, 2);
     const master = first.view(a);
@@ -113,7 +113,7 @@ describe('a failover (specification, "Replica election and promotion")', () => {
     expect(first.state.election.timeMs).toBe(timeMs + 1000);
   });
 
-  it('tells the other replicas of the shard the offset as soon as it is scheduled', () => {
+  it("sends the replica's offset to its siblings as soon as the election is scheduled", () => {
     const cluster = new HarnessCluster();
     const [a, b, , first, , , second] = cluster.formed(3, 2);
     const toSecond = recordLink(first, second);
@@ -126,7 +126,7 @@ describe('a failover (specification, "Replica election and promotion")', () => {
 });
 
 describe('an election', () => {
-  it('expires after max(2T, 2000) ms without a majority and is tried again after twice that', () => {
+  it('expires without a majority after two node timeouts, at least 2 s, and is retried after twice that time', () => {
     const cluster = new HarnessCluster({ nodeTimeoutMs: 1000 });
     const [a, b, c, replica] = cluster.formed(3, 1);
     // Only one of three masters can vote: no quorum, and no FAIL of the master without help.
@@ -147,7 +147,7 @@ describe('an election', () => {
     expect(replica.isMaster).toBe(false);
   });
 
-  it('asks with the epoch and the slots of the master, in a new currentEpoch that is saved with fsync', () => {
+  it("requests votes with the master's epoch and slots, under a new currentEpoch that is saved with fsync", () => {
     const cluster = new HarnessCluster();
     const [a, b, , replica] = cluster.formed(3, 1);
     const link = recordLink(replica, b);
@@ -198,14 +198,15 @@ describe('an election', () => {
     expect(cluster.eventsOf('election-scheduled')).toEqual([]);
     const text =
       "Currently unable to failover: Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option.";
-    // Silent until the master is FAIL for T + 5000 ms, then every ten seconds.
+    // Nothing is logged until the master has been FAIL for the node timeout plus 5000 ms, then a line every ten
+    // seconds.
     expect(replica.logs.filter((line) => line === text).length).toBeGreaterThanOrEqual(1);
     expect(replica.logs.filter((line) => line === text).length).toBeLessThanOrEqual(2);
     replica.config['cluster-replica-validity-factor'] = 0;
     cluster.runUntil(() => replica.isMaster, 5000);
   });
 
-  it('does not start on a replica that never had its master since it started', () => {
+  it('does not start on a replica that has not connected to its master since it started', () => {
     const cluster = new HarnessCluster();
     const [a, , , replica] = cluster.formed(3, 1);
     replica.kill();

@@ -31,7 +31,7 @@ function reportOf(reporter: TestNode, about: TestNode, flags: number) {
 }
 
 describe('PFAIL (specification, "Failure detection")', () => {
-  it('comes after the node timeout without a pong or any other data', () => {
+  it('is set after the node timeout without a pong or any other data', () => {
     const cluster = new HarnessCluster({ nodeTimeoutMs: 2000 });
     const [a, b, c, d] = cluster.formed(4);
     cluster.isolate(d);
@@ -42,7 +42,7 @@ describe('PFAIL (specification, "Failure detection")', () => {
     expect(cluster.nowMs - cutAtMs).toBeLessThanOrEqual(2000 + 1000 + 300);
   });
 
-  it('does not come while the node sends other data', () => {
+  it('is not set while the node sends other data', () => {
     const cluster = new HarnessCluster({ nodeTimeoutMs: 1000 });
     const [a, b] = cluster.joined(2);
     const view = a.view(b);
@@ -86,7 +86,7 @@ describe('PFAIL (specification, "Failure detection")', () => {
     expect(a.view(b).isPossiblyFailing).toBe(false);
   });
 
-  it('is reached although the connect fails at once: the ping counts as sent', () => {
+  it('is set even if connecting fails at once, because the ping counts as sent', () => {
     const cluster = new HarnessCluster({ nodeTimeoutMs: 1000 });
     const [a, b] = cluster.joined(2);
     const view = a.view(b);
@@ -143,7 +143,7 @@ describe('FAIL', () => {
     expect(link.sent.at(-1)).toMatchObject({ type: 'fail', failedNode: c.id, sender: a.id });
   });
 
-  it('is not reached with the reports of replicas, nor with old ones', () => {
+  it('is not set on failure reports from replicas, nor on expired reports', () => {
     const cluster = new HarnessCluster({ nodeTimeoutMs: 1000 });
     const [a, b, c, , replicaOfB] = cluster.formed(3, 1);
     const view = a.view(c);
@@ -205,7 +205,7 @@ describe('FAIL in each release (markNodeAsFailing and clearNodeFailureIfNeeded o
     ['valkey-9.1', 'master', true],
     ['valkey-9.1', 'last', false],
   ] as const)(
-    'on %s, of the node "%s", makes a replica flag itself and elect at once: %s',
+    'on %s, set for the node "%s", makes a replica flag its master as failed and schedule an election at once: %s',
     (version, failed, does) => {
       const node = new LoneNode(version, 'replica');
       node.fail(node[failed]);
@@ -215,7 +215,7 @@ describe('FAIL in each release (markNodeAsFailing and clearNodeFailureIfNeeded o
     },
   );
 
-  it('is not set again for a node that has both flags, as one from nodes.conf can', () => {
+  it('is not set again for a node that has both PFAIL and FAIL, as can happen after loading nodes.conf', () => {
     const node = new LoneNode('7.2', 'master');
     addFailureReport(node.state, node.last, node.first);
     node.last.flags |= NodeFlag.PFAIL | NodeFlag.FAIL;
@@ -239,7 +239,7 @@ describe('FAIL in each release (markNodeAsFailing and clearNodeFailureIfNeeded o
     );
   });
 
-  it('stays for a node with slots and no role, as one from nodes.conf can be', () => {
+  it('stays set for a node with slots but no role, as can happen after loading nodes.conf', () => {
     const node = new LoneNode('7.2', 'master');
     node.last.flags = 0;
     node.fail(node.last);

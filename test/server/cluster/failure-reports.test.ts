@@ -10,7 +10,7 @@ import {
 import { LoneNode } from './lone-node.js';
 
 describe('a failure report', () => {
-  it('is new only the first time, and counts for two node timeouts after its last repetition', () => {
+  it('counts as new only the first time, and is valid for two node timeouts after it was last repeated', () => {
     const node = new LoneNode('7.2', 'master');
     const { state, first, last } = node;
     expect(addFailureReport(state, last, first)).toBe(true);
@@ -46,7 +46,7 @@ describe('a failure report', () => {
 });
 
 // This rule is our own. It keeps late reports out of the timeline, and from delaying jumps of the clock.
-it('a failure is old after a minute of FAIL in a cluster of at least 17 nodes', () => {
+it('isOldFailure() is true after a minute of FAIL in a cluster of at least 17 nodes', () => {
   const node = new LoneNode('7.2', 'master');
   const { state, first, last } = node;
   for (let digit = 10; state.nodes.size < 16; digit++) node.add(digit);

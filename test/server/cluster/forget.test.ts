@@ -51,7 +51,7 @@ describe('CLUSTER FORGET', () => {
     cluster.runUntil(() => a.knows(b), 2000);
   });
 
-  it('takes the slots, the failure reports, the open slots and the links of the node away', () => {
+  it("removes the node's slots, failure reports, slot migrations and links", () => {
     const cluster = new HarnessCluster();
     const [a, b, c] = cluster.formed(3);
     const viewOfB = a.view(b);

@@ -1,4 +1,7 @@
-/** Gossip between nodes that know each other from birth says and does what its entries would. */
+/**
+ * Nodes that know each other from the start use a shortcut for gossip, which must have the same content and effect as
+ * full entries.
+ */
 import { describe, expect, it } from 'vitest';
 import { chooseGossip } from '../../../src/server/cluster/bus/gossip.js';
 import { GossipPicks } from '../../../src/server/cluster/bus/gossip-picks.js';
@@ -27,7 +30,7 @@ const view = new FormedView(
   })),
 );
 
-/** The state of a member, in which some others are not as they should be. */
+/** Builds the cluster state of one node, in which some of the other nodes are unhealthy. */
 function stateOf(index: number, seed: number): ClusterState {
   const random = new Random(seed);
   const state = view.seenBy(index).stateFor(new FakeHost());

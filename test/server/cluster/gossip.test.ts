@@ -173,7 +173,7 @@ describe('a received header', () => {
     cluster.runUntil(() => !a.view(b).hasFlag(NodeFlag.NOFAILOVER), 3000);
   });
 
-  it('shares one bitmap between views that agree', () => {
+  it('shares one slot bitmap between nodes whose views agree', () => {
     const cluster = new HarnessCluster();
     const [a, b, c] = cluster.formed(3);
     cluster.run(2000);

@@ -49,7 +49,7 @@ describe('a handshake (specification, "Nodes handshake")', () => {
     expect(a.state.nodes.size).toBe(3);
   });
 
-  it('takes literal addresses only', () => {
+  it('accepts only IP addresses, not hostnames', () => {
     const a = new HarnessCluster().addNode();
     for (const ip of ['localhost', '10.0.0', '10.0.0.256', '']) {
       expect(a.machine.meet(ip, 7001, 17001)).toBe('invalid-address');

@@ -6,7 +6,7 @@ import { NodeFlag } from '../../../src/server/cluster/membership/node-flags.js';
 import { HarnessCluster, slotRange } from './state-machine-harness.js';
 
 describe('the cluster state', () => {
-  it('stays fail for the first two seconds on a master', () => {
+  it('stays "fail" for the first two seconds on a master', () => {
     const cluster = new HarnessCluster();
     const a = cluster.addNode();
     a.command((machine) => machine.addSlots(slotRange(0, SLOT_COUNT - 1)));
@@ -18,7 +18,7 @@ describe('the cluster state', () => {
     expect(cluster.eventsOf('state-changed')).toMatchObject([{ ok: true }]);
   });
 
-  it('is fail with an unassigned slot, unless full coverage is not required', () => {
+  it('is "fail" with an unassigned slot, unless full coverage is not required', () => {
     const cluster = new HarnessCluster();
     const a = cluster.addNode();
     a.command((machine) => machine.addSlots(slotRange(0, SLOT_COUNT - 2)));
@@ -29,7 +29,7 @@ describe('the cluster state', () => {
     expect(a.state.ok).toBe(true);
   });
 
-  it('is fail while an owner of slots is FAIL, not while it is only PFAIL', () => {
+  it('is "fail" while an owner of slots is FAIL, but not while it is only PFAIL', () => {
     const cluster = new HarnessCluster();
     const [a, b] = cluster.formed(3);
     a.view(b).flags |= NodeFlag.PFAIL;
@@ -50,7 +50,7 @@ describe('the cluster state', () => {
     expect(a.state.quorum).toBe(2);
   });
 
-  it('is fail in a minority, even when every slot is covered', () => {
+  it('is "fail" on the minority side, even when every slot is covered', () => {
     const cluster = new HarnessCluster({ nodeTimeoutMs: 1000 });
     const [a] = cluster.formed(3);
     a.config['cluster-require-full-coverage'] = false;
@@ -59,7 +59,7 @@ describe('the cluster state', () => {
     expect(cluster.runUntil(() => !a.state.ok, 5000)).toBeLessThanOrEqual(1500 + 2 * 100 + 10);
   });
 
-  it('stays fail on a master that comes back from a minority for clamp(T, 500, 5000) ms', () => {
+  it('stays "fail" for the node timeout, clamped to 500-5000 ms, on a master that rejoins the majority', () => {
     for (const [nodeTimeoutMs, delayMs] of [
       [300, 500],
       [1000, 1000],

@@ -47,7 +47,7 @@ describe('CLUSTER FAILOVER (specification, "Manual failover")', () => {
     expect(master.logs).toContain(`Manual failover requested by replica ${replica.id} ().`);
   });
 
-  it('pauses the master for ten seconds at most and until it is a replica', () => {
+  it('pauses writes on the master until it is a replica, for ten seconds at most', () => {
     const link = recordLink(replica, master);
     replica.command((machine) => machine.requestFailover('default'));
     expect(link.sentTypes()).toEqual(['mfstart']);
@@ -118,7 +118,7 @@ describe('CLUSTER FAILOVER (specification, "Manual failover")', () => {
   it('TAKEOVER needs no votes and bumps the epoch', () => {
     cluster.isolate(replica);
     const epoch = replica.state.currentEpoch;
-    // What it had as an empty master; were it the greatest epoch around, it would do.
+    // This was its epoch as an empty master. If its epoch were already the greatest, no bump would be needed.
     replica.state.myself.configEpoch = 0;
     replica.command((machine) => machine.requestFailover('takeover'));
     expect(replica.isMaster).toBe(true);
@@ -191,7 +191,7 @@ describe('the steps of a manual failover (manualFailoverCanStart and resetManual
     expect(state.todo).toBe(0);
   });
 
-  it('end a pause of the clients only if they began it', () => {
+  it('end a client pause only if the failover started it', () => {
     const node = new LoneNode('7.2', 'master');
     const endPause = vi.spyOn(node.clients, 'endFailoverPause');
     onManualFailoverStart(node.state, node.add(6, node.master), new RecordingLink());

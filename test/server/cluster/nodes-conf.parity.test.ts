@@ -1,4 +1,6 @@
-/** nodes.conf as a real redis-server reads it: what one refuses the other has to refuse, and what we write Redis has to read. */
+/**
+ * Compares how nodes.conf is read with a real redis-server. Both must refuse the same files, and Redis must read ours.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +18,7 @@ const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);
 const S = '5'.repeat(40);
 const MYSELF = `${A} 127.0.0.1:1@2 myself,master - 0 0 1 connected 0-5`;
-/** What Redis 7.0 leaves out. */
+/** These auxiliary fields do not exist in Redis 7.0. */
 const AUX = `,,tls-port=0,shard-id=${S}`;
 const OTHER = `${B} 127.0.0.1:1@2 master - 0 0 2 connected`;
 const NEWER = [
@@ -103,7 +105,7 @@ describeParity('nodes.conf', () => {
   });
 });
 
-/** Lines in order of ids without what the start changes: own addresses, link states, times. */
+/** Sorts the lines by id, and removes what a start changes: the node's own addresses, link states and times. */
 function comparable(nodes: string): string {
   return nodes
     .split('\n')

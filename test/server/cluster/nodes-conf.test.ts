@@ -1,4 +1,4 @@
-/** nodes.conf: what is written, what is read back, and that a malformed file is always named as such. */
+/** How nodes.conf is written and read, and that a malformed file is always reported as corrupt. */
 import { describe, expect, it } from 'vitest';
 import { NodeFlag } from '../../../src/server/cluster/membership/node-flags.js';
 import {
@@ -17,7 +17,7 @@ const MYSELF = `${A} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5`;
 
 const read = (text: string, config = {}) => readNodesConf(text, new FakeHost(config));
 
-/** The line that is quoted, or null when the file is read. */
+/** Returns the line that the error quotes, or null if the file is valid. */
 function corruptLine(text: string): string | null {
   try {
     read(text);
@@ -66,7 +66,7 @@ describe('writing', () => {
     expect(writeNodesConf(state, '7.0')).toContain(' 127.0.0.1:8001@17001 ');
   });
 
-  it('leaves out handshakes and shows open slots on its own line only', () => {
+  it('omits nodes in a handshake, and shows migrating and importing slots only on the myself line', () => {
     const state = fakeState();
     const other = addNode(state, 1);
     const stranger = addNode(state, 2);
@@ -219,7 +219,7 @@ describe('a corrupt file', () => {
     ['an open slot without bracket', `${other} [5->-${A}`],
     ['an open slot with a bad id', `${other} [5->-x]`],
     ['variables without value', 'vars currentEpoch'],
-  ])('is known by %s', (_what, line) => {
+  ])('is detected by %s', (_what, line) => {
     expect(corruptLine(`${MYSELF}\n${line}\n`)).toBe(`${line}\n`);
   });
 
@@ -272,7 +272,7 @@ describe('fuzzing', () => {
     'é',
   ];
 
-  it.each([1, 2, 3, 4])('never ends in anything but a state or a CorruptNodesConfError (seed %i)', (seed) => {
+  it.each([1, 2, 3, 4])('either loads a damaged file or throws CorruptNodesConfError (seed %i)', (seed) => {
     const random = new Random(seed);
     let corrupt = 0;
     for (let round = 0; round < 1500; round++) {

@@ -33,7 +33,7 @@ describe('nodes.conf', () => {
     cluster.runUntil(() => cluster.isConverged(), 10_000);
   });
 
-  it('is written once for all that an input changed, and with fsync when one of the changes needs it', () => {
+  it('is written once for all changes of one input, with fsync if any of them needs it', () => {
     const cluster = new HarnessCluster();
     const a = cluster.addNode();
     const saves = a.seen.saves.length;

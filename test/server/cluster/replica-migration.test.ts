@@ -27,7 +27,7 @@ function lopsided(config: Record<string, unknown> = {}): {
 }
 
 describe('replica migration (specification, "Replica migration")', () => {
-  it('gives a master that lost its last replica one of a master that has several', () => {
+  it('moves a replica from a master that has several to a master that has lost its last one', () => {
     const { cluster, masters, donors, lonely } = lopsided();
     lonely.kill();
     cluster.runUntil(() => cluster.eventsOf('replica-migration').length > 0, 30_000);
@@ -43,14 +43,14 @@ describe('replica migration (specification, "Replica migration")', () => {
     expect(cluster.eventsOf('replica-migration')).toHaveLength(1);
   });
 
-  it('does not reach a master that never had a replica (MIGRATE_TO)', () => {
+  it('gives no replica to a master that never had one (MIGRATE_TO)', () => {
     const { cluster, masters } = lopsided();
     cluster.run(12_000);
     expect(cluster.eventsOf('replica-migration')).toEqual([]);
     expect(masters[2]?.state.myself.replicas).toEqual([]);
   });
 
-  it('reaches a master that got its first slot while others had replicas', () => {
+  it('gives a replica to a master that got its first slot while other masters had replicas', () => {
     const { cluster, masters } = lopsided();
     const fresh = cluster.addNode();
     cluster.join(cluster.nodes);
@@ -86,7 +86,7 @@ describe('replica migration (specification, "Replica migration")', () => {
   });
 });
 
-describe('the decision of one replica (clusterCron and clusterHandleSlaveMigration)', () => {
+describe('a replica that decides whether to migrate (clusterCron and clusterHandleSlaveMigration)', () => {
   /** The replica with the id 5 has a sibling with the id 6, `first` never had a replica, and the only one of `last` has failed. */
   function spare(version: RedisVersion = '7.2'): [LoneNode, ClusterNode] {
     const node = new LoneNode(version, 'replica');
@@ -106,14 +106,11 @@ describe('the decision of one replica (clusterCron and clusterHandleSlaveMigrati
   it.each([
     ['7.2', `master ${'9'.repeat(40)}`],
     ['valkey-8.0', `primary ${'9'.repeat(40)} () in shard ${'j'.repeat(40)}`],
-  ] as const)(
-    'is to move after more than five seconds, and is logged in the words of %s',
-    (version, name) => {
-      const [node] = spare(version);
-      expect([masterAfter(node, 5000), masterAfter(node, 1)]).toEqual([7004, 7009]);
-      expect(node.logs).toContain(`Migrating to orphaned ${name}`);
-    },
-  );
+  ] as const)('moves after more than five seconds, and logs the message of %s', (version, name) => {
+    const [node] = spare(version);
+    expect([masterAfter(node, 5000), masterAfter(node, 1)]).toEqual([7004, 7009]);
+    expect(node.logs).toContain(`Migrating to orphaned ${name}`);
+  });
 
   it.each<[string, (node: LoneNode, sibling: ClusterNode) => unknown]>([
     ['its sibling is suspected', (_, sibling) => (sibling.flags |= NodeFlag.PFAIL)],
@@ -131,7 +128,7 @@ describe('the decision of one replica (clusterCron and clusterHandleSlaveMigrati
         node.fail(sibling);
       },
     ],
-  ])('is to stay if %s', (_, change) => {
+  ])('stays if %s', (_, change) => {
     const [node, sibling] = spare();
     change(node, sibling);
     expect(masterAfter(node)).toBe(7004);
@@ -143,7 +140,7 @@ describe('the decision of one replica (clusterCron and clusterHandleSlaveMigrati
     ['is flagged as a replica', ({ first }) => (first.flags ^= NodeFlag.MASTER | NodeFlag.REPLICA)],
     ['never had a replica', ({ first }) => (first.flags &= ~NodeFlag.MIGRATE_TO)],
     ['has a working replica, although that has a smaller id', (node) => node.add(2, node.first)],
-  ])('passes over an earlier node that %s', (_, change) => {
+  ])('skips an earlier node that %s', (_, change) => {
     const [node] = spare();
     node.first.flags |= NodeFlag.MIGRATE_TO;
     change(node);
@@ -157,13 +154,13 @@ describe('the decision of one replica (clusterCron and clusterHandleSlaveMigrati
     expect(masterAfter(node)).toBe(7009);
   });
 
-  it('takes the first of two orphaned masters', () => {
+  it('chooses the first of two orphaned masters', () => {
     const [node] = spare();
     node.fail(node.add(2, node.first));
     expect(masterAfter(node)).toBe(7001);
   });
 
-  it('counts the five seconds anew for a master that had a working replica in between', () => {
+  it('restarts the five-second delay for a master that had a working replica in between', () => {
     const [node] = spare();
     const returning = node.add(7, node.first);
     node.fail(returning);

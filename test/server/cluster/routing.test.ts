@@ -21,7 +21,7 @@ let host: FakeHost;
 let state: ClusterState;
 let other: ClusterNode;
 
-/** The own node owns the slot of `{tag}` keys, node 1 owns that of `foo`; the cluster is ok. */
+/** This node owns the slot of `{tag}` keys, and node 1 owns the slot of `foo`. The cluster is ok. */
 beforeEach(() => {
   host = new FakeHost();
   state = fakeState(host);
@@ -54,7 +54,7 @@ describe('a stable slot', () => {
     expect(route([OTHER_KEY])).toBe('MOVED 12182 127.0.0.1:7001');
   });
 
-  it('does not matter to a request without keys', () => {
+  it('is not checked for a request without keys', () => {
     state.ok = false;
     expect(route([])).toBe('local');
   });
@@ -69,7 +69,7 @@ describe('a stable slot', () => {
     expect(route(['unowned', OTHER_KEY])).toBe('CLUSTERDOWN Hash slot not served');
   });
 
-  it('is reported as CROSSSLOT even while the cluster is down', () => {
+  it('gives CROSSSLOT for keys of several slots even while the cluster is down', () => {
     state.ok = false;
     expect(route(['{tag}a', OTHER_KEY])).toBe(CROSSSLOT);
   });
@@ -92,7 +92,7 @@ describe('a slot being migrated away', () => {
     expect(route(['{tag}gone', '{tag}here'])).toBe(TRYAGAIN);
   });
 
-  it('lets MIGRATE work on it and does not look for channels among the keys', () => {
+  it('allows MIGRATE, and does not treat shard channels as missing keys', () => {
     expect(route(['{tag}gone'], { isMigrate: true })).toBe('local');
     expect(route(['{tag}channel'], { isShardedPubsub: true })).toBe('local');
   });
@@ -103,7 +103,7 @@ describe('a slot being migrated away', () => {
     expect(route(['{tag}here', '{tag}gone'])).toBe(TRYAGAIN);
   });
 
-  it('is not served to a client that sent ASKING either', () => {
+  it('gives ASK for a missing key even if the client sent ASKING', () => {
     expect(route(['{tag}gone'], { asking: true })).toBe(`ASK ${SLOT} 127.0.0.1:7001`);
   });
 });
@@ -129,7 +129,7 @@ describe('a slot being imported', () => {
     expect(route(['{foo}here', '{foo}new'], { asking: true })).toBe('local');
   });
 
-  it('lets MIGRATE work on it', () => {
+  it('allows MIGRATE', () => {
     expect(route(['{foo}here'], { isMigrate: true })).toBe('local');
   });
 });
@@ -153,7 +153,7 @@ describe('a cluster that is down', () => {
     );
   });
 
-  it('goes by the flags of EXEC itself, not by what is queued', () => {
+  it('lets EXEC through with cluster-allow-reads-when-down, even if writes are queued', () => {
     host.config['cluster-allow-reads-when-down'] = true;
     expect(route(['{tag}a'], { isWrite: true, isExec: true })).toBe('local');
   });
@@ -207,7 +207,7 @@ describe('the fast path', () => {
 });
 
 describe('the endpoint of a redirection', () => {
-  it('follows cluster-preferred-endpoint-type', () => {
+  it('depends on cluster-preferred-endpoint-type', () => {
     host.config['cluster-preferred-endpoint-type'] = 'hostname';
     expect(route([OTHER_KEY])).toBe('MOVED 12182 ?:7001');
     other.hostname = 'host.example';
@@ -221,7 +221,7 @@ describe('the endpoint of a redirection', () => {
     expect(route([OTHER_KEY])).toBe('MOVED 12182 2001:db8::1:7001');
   });
 
-  it('has the TLS port for TLS clients; 7.0 goes by tls-cluster', () => {
+  it('has the TLS port for TLS clients, except on 7.0, where tls-cluster decides', () => {
     other.tlsPort = 8001;
     const moved = { kind: 'moved', slot: 1, node: other } as const;
     const text = (version: RedisVersion, tls: boolean) =>
@@ -240,7 +240,7 @@ describe('a client blocked on a key', () => {
   const blocked = (key: string, options: { isWrite?: boolean; readonlyMode?: boolean } = {}) =>
     redirectForBlockedClient(state, { key, isWrite: true, readonlyMode: false, ...options })?.text ?? null;
 
-  it('waits on while the slot is served or imported here', () => {
+  it('stays blocked while this node serves or imports the slot', () => {
     expect(blocked('{tag}a')).toBeNull();
     state.slots.importingFrom.set(hashSlotOfBytes(OTHER_KEY), other);
     expect(blocked(OTHER_KEY)).toBeNull();
@@ -251,13 +251,13 @@ describe('a client blocked on a key', () => {
     expect(blocked('unowned')).toBe('CLUSTERDOWN Hash slot not served');
   });
 
-  it('is told that the cluster is down, whatever is allowed then', () => {
+  it('gets CLUSTERDOWN when the cluster is down, even if reads are still allowed', () => {
     host.config['cluster-allow-reads-when-down'] = true;
     state.ok = false;
     expect(blocked('{tag}a')).toBe(DOWN);
   });
 
-  it('waits on at a replica when it is READONLY and its command reads', () => {
+  it('stays blocked on a replica if it sent READONLY and its command only reads', () => {
     state.slots.unassign(SLOT);
     state.slots.assign(SLOT, other);
     becomeReplicaOf(state, other);

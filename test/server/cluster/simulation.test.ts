@@ -18,7 +18,7 @@ class SafetyChecks {
   readonly #votersOf = new Map<string, Set<string>>();
   readonly #winners = new Map<string, string>();
   readonly #promotedAtMs = new Map<string, number>();
-  /** Epochs that were won twice for the same slots, through the hole described at #checkWinner. */
+  /** Epochs that were won twice for the same slots, through the gap in the protocol that #checkWinner describes. */
   readonly #doubleEpochs = new Set<number>();
   readonly #epochs = new Map<string, { life: number; currentEpoch: number; lastVoteEpoch: number }>();
   #seen = 0;
@@ -45,7 +45,7 @@ class SafetyChecks {
         const voters = this.#votersOf.get(key) ?? new Set();
         this.#votersOf.set(key, voters.add(event.seenBy.id));
       } else if (event?.kind === 'election-won') {
-        // S2: with the votes of a majority.
+        // S2: a winner has the votes of a majority.
         const voters = this.#votersOf.get(`${event.seenBy.id} ${event.epoch}`)?.size ?? 0;
         const needed = event.seenBy.state.quorum;
         if (voters < needed)
@@ -198,8 +198,12 @@ function simulate(seed: number): HarnessCluster {
 }
 
 describe('a cluster under random faults', () => {
-  it('stays safe and comes back together, seed 1', () => expectRecovery(1));
-  it.each(SEEDS.slice(1))('stays safe and comes back together, seed %i', SLOW, expectRecovery);
+  it('keeps its safety invariants and converges afterwards, seed 1', () => expectRecovery(1));
+  it.each(SEEDS.slice(1))(
+    'keeps its safety invariants and converges afterwards, seed %i',
+    SLOW,
+    expectRecovery,
+  );
 
   function expectRecovery(seed: number): void {
     const cluster = simulate(seed);
@@ -212,7 +216,7 @@ describe('a cluster under random faults', () => {
     }
   }
 
-  it('replays exactly', SLOW, () => {
+  it('runs identically when the seed is repeated', SLOW, () => {
     const trace = (): string =>
       simulate(5)
         .events.map(({ seenBy, ...event }) => `${seenBy.name} ${JSON.stringify(event)}`)

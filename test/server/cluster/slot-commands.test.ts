@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { HarnessCluster, slotRange } from './state-machine-harness.js';
 
 describe('CLUSTER SETSLOT NODE', () => {
-  it('ends an import with an epoch of its own and tells everybody at once', () => {
+  it('ends an import with a new config epoch, and broadcasts it at once', () => {
     const cluster = new HarnessCluster();
     const [a, b, c] = cluster.formed(3);
     a.command((machine) => machine.setSlotImporting(6000, a.view(b)));
@@ -59,7 +59,7 @@ describe('CLUSTER SETSLOT NODE', () => {
 });
 
 describe('the other slot commands', () => {
-  it('open and close slots', () => {
+  it('mark a slot as migrating or importing, and make it stable again', () => {
     const cluster = new HarnessCluster();
     const [a, b] = cluster.formed(3);
     a.command((machine) => machine.setSlotMigrating(5, a.view(b)));
@@ -79,7 +79,7 @@ describe('the other slot commands', () => {
     expect(a.state.myself.slots.count).toBe(2);
   });
 
-  it('delete slots of anybody, in the view of this node only', () => {
+  it("delete slots of any node, but only in this node's view", () => {
     const cluster = new HarnessCluster();
     const [a, b] = cluster.formed(3);
     cluster.isolate(a);
@@ -151,7 +151,7 @@ describe('CLUSTER RESET', () => {
     expect(a.seen.datasetEmptied).toBe(0);
   });
 
-  it('HARD makes the node a new one', () => {
+  it('HARD gives the node a new identity', () => {
     const cluster = new HarnessCluster();
     const [a] = cluster.formed(3);
     const { id, shardId } = a.state.myself;
@@ -177,7 +177,7 @@ describe('CLUSTER RESET', () => {
 });
 
 describe('the dataset check after a start', () => {
-  it('takes slots nobody owns and imports those of others', () => {
+  it('claims unassigned slots that hold keys, and marks such slots of other nodes as importing', () => {
     const cluster = new HarnessCluster();
     const [a, b] = cluster.joined(2);
     b.command((machine) => machine.addSlots(slotRange(100, 199)));

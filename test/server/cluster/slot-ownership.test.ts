@@ -4,8 +4,8 @@ import { NodeFlag } from '../../../src/server/cluster/membership/node-flags.js';
 import { deliver, headerOf, heartbeat, recordLink, slotSet } from './crafted-messages.js';
 import { HarnessCluster, slotRange } from './state-machine-harness.js';
 
-describe('a claim of a master', () => {
-  it('gets slots nobody owns', () => {
+describe("a master's claim on slots in a heartbeat", () => {
+  it('wins unassigned slots', () => {
     const cluster = new HarnessCluster();
     const [a, b] = cluster.joined(2);
     b.command((machine) => machine.addSlots([1, 2, 3]));
@@ -14,7 +14,7 @@ describe('a claim of a master', () => {
     expect(a.seen.saves.at(-1)).toMatchObject({ fsync: true });
   });
 
-  it('gets slots of another only with a greater epoch', () => {
+  it('wins the slots of another master only with a greater config epoch', () => {
     const cluster = new HarnessCluster();
     const [a, b, c] = cluster.formed(3);
     const epochOfB = a.view(b).configEpoch;
@@ -27,7 +27,7 @@ describe('a claim of a master', () => {
     expect(cluster.eventsOf('slots-moved', a).at(-1)).toMatchObject({ from: b.id, to: c.id, slotCount: 1 });
   });
 
-  it('does not get a slot this node is importing', () => {
+  it('does not win a slot that this node is importing', () => {
     const cluster = new HarnessCluster();
     const [a, b, c] = cluster.formed(3);
     a.command((machine) => machine.setSlotImporting(6000, a.view(b)));
@@ -44,7 +44,8 @@ describe('a claim of a master', () => {
     const dropped = 5461;
     expect(a.state.slots.ownerOf(dropped)).toBe(a.view(b));
     expect(a.state.slots.isUnclaimed(dropped)).toBe(true);
-    // Redis looks only at headers that differ from its view, so claiming the slot again takes nothing back by itself.
+    // Redis examines only headers that differ from its own view, so claiming the slot again does not clear the mark by
+    // itself.
     deliver(a, b, heartbeat(b, 'ping'));
     expect(a.state.slots.isUnclaimed(dropped)).toBe(true);
     deliver(a, b, heartbeat(b, 'ping', { slots: slotSet(...slotRange(5461, 10920)) }));
@@ -138,7 +139,7 @@ describe('a replica', () => {
     expect(replica.state.myself.replicaOf).toBe(replica.view(b));
   });
 
-  it('follows the grandmaster when it has become a sub-replica', () => {
+  it("switches to its master's master when it has become a sub-replica", () => {
     const cluster = new HarnessCluster();
     const [a, b, c, replica] = cluster.formed(3, 1);
     deliver(replica, a, heartbeat(a, 'ping', { replicaOf: b.id, slots: b.state.myself.slots.snapshot() }));
@@ -161,7 +162,7 @@ describe('a replica', () => {
 });
 
 describe('an UPDATE', () => {
-  it('is sent to a master that claims what went to another under a greater epoch', () => {
+  it('is sent to a master that claims slots which another master owns under a greater epoch', () => {
     const cluster = new HarnessCluster();
     const [a, b, c] = cluster.formed(3);
     const old = b.state.myself.slots.snapshot();
@@ -174,7 +175,7 @@ describe('an UPDATE', () => {
     expect(update?.type === 'update' && update.subjectSlots.has(6000)).toBe(true);
   });
 
-  it('does not tell of slots that their owner stopped claiming', () => {
+  it('omits slots that their owner has stopped claiming', () => {
     const cluster = new HarnessCluster();
     const [a, b, c] = cluster.formed(3);
     a.view(c).configEpoch = 100;
@@ -187,7 +188,7 @@ describe('an UPDATE', () => {
     expect(update?.type === 'update' && update.subjectSlots.has(16001)).toBe(true);
   });
 
-  it('makes a stale master give up its slots and follow', () => {
+  it('makes a stale master give up its slots and replicate from the new owner', () => {
     const cluster = new HarnessCluster();
     const [a, b, , replica] = cluster.formed(3, 1);
     const subjectSlots = a.state.myself.slots.snapshot();

@@ -19,7 +19,7 @@ const START_MS = 1_700_000_000_000;
 const REPLICATION_STEP_MS = 20;
 const BUS_PORT_OFFSET = 10000;
 
-/** So that tests may take nodes out by position; none takes more than it asked for. */
+/** A fixed-length tuple, so that tests can destructure nodes by position. No test takes more than it asked for. */
 export type Nodes = [TestNode, TestNode, TestNode, TestNode, TestNode, TestNode, TestNode, ...TestNode[]];
 
 export interface HarnessOptions {
@@ -45,7 +45,7 @@ class TestLink implements BusLink {
   peer: TestLink | null = null;
   connected = false;
   closed = false;
-  /** Sent during the current input of the owner, or before the connect. */
+  /** Messages sent during the owner's current input, or before the connection is up. */
   readonly outbox: BusMessage[] = [];
   /** What a cut holds back, in order. */
   readonly stalled: (() => void)[] = [];
@@ -91,7 +91,7 @@ class TestLink implements BusLink {
   }
 }
 
-/** What the fakes around a state machine saw. */
+/** What the fakes around a state machine have recorded. */
 export interface Seen {
   readonly deliveries: string[];
   readonly droppedChannelSlots: number[];

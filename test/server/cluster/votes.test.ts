@@ -133,7 +133,7 @@ describe('a master that is asked for its vote (specification, "Masters reply to 
     expect(votes()).toBe(2);
   });
 
-  it('has no vote as a replica or without slots', () => {
+  it('does not vote if it is a replica or has no slots', () => {
     voter.command((machine) => machine.deleteSlots([...Array(5461).keys()]));
     ask();
     expect(votes()).toBe(0);
@@ -152,7 +152,7 @@ describe('a master that is asked for its vote (specification, "Masters reply to 
   });
 });
 
-describe('a vote in each release (clusterSendFailoverAuthIfNeeded of Valkey 8.0.1, 8.1.1 and 9.1.2)', () => {
+describe('a vote request in each release (clusterSendFailoverAuthIfNeeded of Valkey 8.0.1, 8.1.1 and 9.1.2)', () => {
   /** A master that sees `last` as failed, and a function by which the replica of `last` asks it in the next epoch. */
   function voter(version: RedisVersion) {
     const node = new LoneNode(version, 'master');
@@ -179,7 +179,7 @@ describe('a vote in each release (clusterSendFailoverAuthIfNeeded of Valkey 8.0.
   it.each([
     ['valkey-8.1', ['auth-ack']],
     ['valkey-9.1', []],
-  ] as const)('of a master that has just started is answered on %s with %j', (version, answer) => {
+  ] as const)('to a master that has just started is answered on %s with %j', (version, answer) => {
     const { node, ask } = voter(version);
     node.state.mayVote = false;
     expect(ask()).toEqual(answer);
@@ -216,7 +216,7 @@ describe('a vote in each release (clusterSendFailoverAuthIfNeeded of Valkey 8.0.
     expect(ask(slotSet(7))).toEqual(['auth-ack']);
   });
 
-  it('is not given by a replica that is still listed with slots', () => {
+  it('is not granted by a replica that is still listed with slots', () => {
     const { node, ask } = voter('7.2');
     node.state.myself.flags = NodeFlag.MYSELF | NodeFlag.REPLICA;
     expect(ask()).toEqual([]);

@@ -1,4 +1,4 @@
-/** As much of a node as the commands of the keyspace need, without dispatch: for unit tests of handlers. */
+/** A minimal node without command dispatch, for unit tests of the keyspace commands' handlers. */
 
 import type { CommandContext, NodeContext } from '../../../src/server/commands/context.js';
 import { genericCommands } from '../../../src/server/commands/generic/index.js';

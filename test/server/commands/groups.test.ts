@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { COMMAND_GROUPS } from '../../../src/server/commands/groups.js';
 import { CommandTable } from '../../../src/server/commands/table.js';
 
-it('each group declares the commands that it is known by, and each command stands in one group', () => {
+it('each command group declares exactly the commands in its name list, and no command is in two groups', () => {
   for (const { names, load } of COMMAND_GROUPS)
     expect(
       load()
@@ -29,7 +29,7 @@ it('a group is loaded when one of its commands is asked for', () => {
   expect(table.get('SET')?.fullName).toBe('set');
   expect(table.get('get')?.fullName).toBe('get');
   expect(loaded).toEqual(['append']);
-  // Of a later release.
+  // This command belongs to a later release.
   expect(table.get('delifeq')).toBeUndefined();
   expect(table.commands.size).toBeGreaterThan(200);
   expect(table.commands.has('delifeq')).toBe(false);

@@ -36,7 +36,7 @@ const FAMILIES = [
   'databases',
 ] as const;
 
-/** So that each command's part of the file and of the events can be told. */
+/** Marks where each command's part of the AOF and of the events ends. */
 const SEPARATOR = 'separator';
 const EVENT_CHANNEL = /^__keyevent@([0-9]+)__:(.*)$/s;
 const SEPARATOR_CHANNEL = `__keyevent@0__:${SEPARATOR}`;
@@ -56,7 +56,7 @@ const SETTINGS = [
 const EVENT_CLASSES = ['E$gxhmn', 'E$', 'Eg', 'Eh', 'Em', 'En', 'Elszt', 'EA'];
 
 describeParity('random commands', () => {
-  it(`cause the events and replicate what they do on redis-server (seed ${SEED})`, {
+  it(`cause the same keyspace events and replicated commands as on redis-server (seed ${SEED})`, {
     timeout: 60_000,
   }, async () => {
     await using server = await startRealRedis({ args: [...SETTINGS, '--enable-debug-command', 'yes'] });
@@ -134,7 +134,9 @@ async function nextEvents(listener: RealConnection): Promise<string[]> {
   }
 }
 
-/** Ours, with their times where ours are about the same: times count from the moment of the command, which differs. */
+/**
+ * Replaces our times by the real server's where they are close, because the two run each command at different moments.
+ */
 function withTheirTimes(
   ours: readonly (readonly string[])[],
   theirs: readonly (readonly string[])[],

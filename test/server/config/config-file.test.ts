@@ -20,7 +20,7 @@ describe('a configuration file', () => {
     expect(new Config(parseConfigFile('save 1 2\nsave ""')).values.save).toEqual([]);
   });
 
-  it('includes others where it says so', () => {
+  it('reads other files at the position of an include directive', () => {
     const files: Record<string, string> = { 'one.conf': 'hz 20\ninclude two.conf', 'two.conf': 'hz 30' };
     const { values } = new Config(
       parseConfigFile('hz 10\ninclude one.conf\nport 1', (name) => [files[name]!]),
@@ -71,11 +71,11 @@ describe('a command line', () => {
     [['--requirepass', '--secret'], null, 'requirepass "--secret" '],
     [['--logfile', ''], null, 'logfile "" '],
     [[], null, ''],
-  ])('%j', (argv, file, options) => {
+  ])('parses %j', (argv, file, options) => {
     expect(parseCommandLine(argv)).toEqual({ file, readsStdin: false, options });
   });
 
-  it('reads more from the standard input when told by a dash', () => {
+  it('reads directives from standard input if an argument is "-"', () => {
     expect(parseCommandLine(['-', '--port', '1'])).toEqual({
       file: null,
       readsStdin: true,

@@ -30,14 +30,14 @@ describe('a directive of a later release', () => {
     expect(releasesThatLoad(line)).toEqual(versions);
   });
 
-  it('is no directive of a release that ignores it', () => {
+  it('is not in the directive table of any release that ignores it', () => {
     for (const [name, isIgnoredBy] of LATER_DIRECTIVES)
       expect(
         REDIS_VERSIONS.filter((version) => isIgnoredBy(version) && directiveEntries(version).has(name)),
       ).toEqual([]);
   });
 
-  it('starts a cluster, whose CONFIG GET and SET do not know it', async () => {
+  it('is accepted by startCluster(), but is unknown to CONFIG GET and CONFIG SET', async () => {
     const name = 'cluster-bus-port-protected-mode';
     const config = { [name]: false, 'search-_max-foreground-timeout-limit': 100 };
     await using cluster = await startCluster({ masters: 1, replicas: 0, version: 'redis:8.8', config });
@@ -52,7 +52,7 @@ describe('a directive of a later release', () => {
     expect(new Config(parseConfigFile(text), '8.8').rewrite(text).startsWith(text)).toBe(true);
   });
 
-  it('is suggested for a misspelt name, and an older release names one that accepts it', async () => {
+  it('is suggested for a misspelt name, and the error on an older release names a version that accepts it', async () => {
     await expect(startServer({ version: '8.8', config: { 'stream-stat': true } })).rejects.toThrow(
       'did you mean stream-stats?',
     );

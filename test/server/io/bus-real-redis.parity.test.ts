@@ -64,7 +64,7 @@ describeParity('a real redis-server on the cluster bus', () => {
 
   const isPing = (message: BusMessage): boolean => message.type === 'ping';
 
-  it('meets us and lists us, when we answer its MEET with a PONG', async () => {
+  it('completes a handshake and lists our peer when the peer answers its MEET with a PONG', async () => {
     const met = master.next((message) => message.type === 'meet');
     const pinged = master.next(isPing);
     await real.command('CLUSTER', 'MEET', HOST, master.port, master.busPort);
@@ -185,7 +185,7 @@ describeParity('a real redis-server on the cluster bus', () => {
     }
   });
 
-  it('talks to a bus listener', async () => {
+  it('completes a handshake with our BusListener', async () => {
     const events = new BusRecorder();
     const listener = await BusListener.listen(HOST, 0, { handlers: events, nowMs: () => 0, version });
     try {

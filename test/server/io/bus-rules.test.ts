@@ -6,7 +6,7 @@ import type { BusTcpLink } from '../../../src/server/io/bus-tcp-link.js';
 import { VirtualClock } from '../../../src/server/time/virtual-clock.js';
 import { Network, type Verdict } from '../../../src/server/virtual-network/network.js';
 
-/** Bus rules whose links and messages are names; the verdict is asked for each message. */
+/** Creates bus rules with strings for links and messages. `verdictOn` is called for each message. */
 function gateWith(verdictOn: (message: string) => Verdict) {
   const clock = new VirtualClock(0);
   const network = new Network(clock);
@@ -34,7 +34,7 @@ function gateWith(verdictOn: (message: string) => Verdict) {
 }
 
 describe('fault rules on bus sockets', () => {
-  it('holds what a rule stops and all that follows on the link, and nothing of other links', () => {
+  it('hold a matching message and all later ones on its link, but not those on other links', () => {
     let cut = true;
     const { clock, delivered, push, release } = gateWith((message) =>
       cut && message === '1' ? 'hold' : 'pass',
@@ -51,7 +51,7 @@ describe('fault rules on bus sockets', () => {
     expect(delivered).toEqual(['a0', 'b2', 'a1', 'a2', 'a3']);
   });
 
-  it('delays a message and lets none overtake it', () => {
+  it('delay a message without letting later ones overtake it', () => {
     const { clock, delivered, push, release } = gateWith((message) =>
       message === '1' ? { delayMs: 50 } : 'pass',
     );
@@ -63,13 +63,13 @@ describe('fault rules on bus sockets', () => {
     expect(delivered).toEqual(['a1', 'a2']);
   });
 
-  it('drops a message without holding up the next', () => {
+  it('drop a message without holding up the next one', () => {
     const { delivered, push } = gateWith((message) => (message === '1' ? 'drop' : 'pass'));
     for (const message of ['1', '2']) push('a', message);
     expect(delivered).toEqual(['a2']);
   });
 
-  it('forgets what waits on a link that is gone', () => {
+  it('discard the held and delayed messages of a closed link', () => {
     let cut = true;
     const { clock, delivered, rules, push, release } = gateWith((message) =>
       cut ? 'hold' : { delayMs: Number(message) },

@@ -46,7 +46,7 @@ function publish(payload: string): BusMessage {
   return { ...quietHeader, type: 'publish', channel: 'news', payload };
 }
 
-/** A socket of a peer that speaks bytes. */
+/** Opens a plain socket, on which a test sends raw bytes. */
 async function rawPeer(port: number): Promise<Socket> {
   const socket = connect(port, HOST);
   socket.on('error', () => {});
@@ -105,7 +105,7 @@ describe('a link', () => {
     expect(message.type === 'publish' && message.payload === payload).toBe(true);
   });
 
-  it('repeats the slots of its last message as the same object', async () => {
+  it('reuses the same slot bitmap object while the slots are unchanged', async () => {
     const { to, outbound } = await linked();
     const slots = new SlotSet(new Uint8Array(2048).fill(1));
     outbound.send({ ...publish('a'), slots });
@@ -114,7 +114,7 @@ describe('a link', () => {
     expect(second.message.slots).toBe(first.message.slots);
   });
 
-  it('counts the bytes that the peer did not take', async () => {
+  it('counts the bytes that the peer has not read yet', async () => {
     const silent = createServer({ pauseOnConnect: true }).listen(0, HOST);
     await once(silent, 'listening');
     const { listener, events } = await listen();
@@ -206,7 +206,7 @@ describe('addresses', () => {
     expect(connectBusLink(ip, port, HOST, options)).toBeNull();
   });
 
-  // Other systems have 127.0.0.1 only.
+  // Systems other than Linux have only 127.0.0.1 as a loopback address.
   it('a peer sees the address this node listens on', needs(secondAddress), async () => {
     const [from, to] = [await listen('127.0.0.2'), await listen()];
     const outbound = from.listener.connect(HOST, to.listener.port);

@@ -64,7 +64,7 @@ describe('requests', () => {
     expect(writes.length).toBeLessThan(100);
   });
 
-  it('may come in any pieces', async () => {
+  it('may arrive split at any byte', async () => {
     const { cluster, node } = await startOne();
     const requests = '*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$5\r\na\r\nbc\r\nGET key\r\n*1\r\n$4\r\nPING\r\n';
     for (const size of [1, 2, 3, 7, 20]) {
@@ -106,7 +106,7 @@ describe('requests', () => {
     expect(reply.subarray(11, -2).equals(value)).toBe(true);
   });
 
-  it('carry every byte as it is', async () => {
+  it('are binary-safe', async () => {
     const { node } = await startOne();
     const connection = await RealConnection.open(node.port);
     onTestFinished(() => connection.close());
@@ -185,7 +185,7 @@ describe('a client', () => {
     expect(await node.command('PING')).toBe('PONG');
   });
 
-  it('blocks nobody by not reading, and gets everything once it reads', async () => {
+  it('does not block other clients by not reading, and gets all replies once it reads', async () => {
     const { cluster, node } = await startOne();
     const value = 'x'.repeat(4_000_000);
     await node.command('SET', 'key', value);
@@ -213,7 +213,8 @@ describe('a client', () => {
 
   it('is disconnected when it keeps sending after a protocol error', async () => {
     const { cluster, node } = await startOne();
-    // Half open, as most clients of other languages: the end of what the node sends does not end what they send.
+    // The socket allows half-open connections, as most clients in other languages do, so it keeps sending after the
+    // node's FIN.
     const socket = new Socket({ allowHalfOpen: true });
     onTestFinished(() => void socket.destroy());
     let text = '';
@@ -245,7 +246,7 @@ describe('a client', () => {
   });
 });
 
-describe('the end of a connection', () => {
+describe('a node closes a connection', () => {
   it.each<[what: string, bytes: string, answer: string]>([
     ['QUIT', 'PING\r\nQUIT\r\nPING\r\n', '+PONG\r\n+OK\r\n'],
     [
@@ -260,12 +261,12 @@ describe('the end of a connection', () => {
       '-ERR Protocol error: unbalanced quotes in request\r\n',
     ],
     ['an HTTP request', 'PING\r\nPOST / HTTP/1.1\r\nHost: x\r\n\r\n', ''],
-  ])('comes after %s, following the earlier replies', async (_what, bytes, answer) => {
+  ])('after %s, once the earlier replies are sent', async (_what, bytes, answer) => {
     const { node } = await startOne();
     expect(await untilClosed(node.port, bytes)).toBe(answer);
   });
 
-  it('comes when a request outgrows client-query-buffer-limit', async () => {
+  it('when a request exceeds client-query-buffer-limit', async () => {
     const { node } = await startOne({ config: { 'client-query-buffer-limit': '1mb' } });
     const request = `*2\r\n$4\r\nECHO\r\n$2000000\r\n${'x'.repeat(2_000_000)}\r\n`;
     expect(await untilClosed(node.port, request)).toBe('');
@@ -274,13 +275,13 @@ describe('the end of a connection', () => {
     expect(await read(socket, 1_000_012)).toMatch(/^\$1000000\r\n/);
   });
 
-  it('comes when a client that waits sends too much', async () => {
+  it('when a blocked client sends too much', async () => {
     const { node } = await startOne({ config: { 'client-query-buffer-limit': '1mb' } });
     expect(await untilClosed(node.port, `WAIT 1 0\r\n${'PING\r\n'.repeat(200_000)}`)).toBe('');
     expect(await node.command('PING')).toBe('PONG');
   });
 
-  it('comes when a client was idle for longer than `timeout`, in virtual time', async () => {
+  it('when a client was idle for longer than `timeout`, in virtual time', async () => {
     const { cluster, node } = await startOne({ config: { timeout: 10 } });
     const idle = await openSocket(node.port);
     const active = await openSocket(node.port);
@@ -300,7 +301,7 @@ describe('the end of a connection', () => {
     expect(waiting.destroyed).toBe(false);
   });
 
-  it('does not come for an idle client without `timeout`', async () => {
+  it('never for idleness if `timeout` is not set', async () => {
     const { cluster, node } = await startOne();
     const idle = await openSocket(node.port);
     await cluster.advance('1d');
@@ -329,7 +330,7 @@ describe('maxclients', () => {
     expect(await read(next, 7)).toBe('+PONG\r\n');
   });
 
-  it('counts those it refused, and not as connections', async () => {
+  it('counts refused clients as rejected connections, not as received ones', async () => {
     const { cluster, node } = await startOne();
     await node.command('CONFIG', 'SET', 'maxclients', 1);
     await cluster.advance(0);
@@ -383,7 +384,7 @@ describe('requirepass', () => {
     expect(await answer('PING')).toBe('+PONG\r\n');
   });
 
-  it('takes HELLO AUTH as well', async () => {
+  it('accepts HELLO AUTH as well as AUTH', async () => {
     const { node } = await startOne({ config: { requirepass: 'secret' } });
     const connection = await RealConnection.open(node.port);
     onTestFinished(() => connection.close());

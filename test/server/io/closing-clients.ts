@@ -1,4 +1,7 @@
-/** A client sends commands and leaves, and another one looks at what is left. The expected replies are those of a real server. */
+/**
+ * One client sends commands and disconnects, and another client checks their effects. The expected replies are those of
+ * a real server.
+ */
 import type { Socket } from 'node:net';
 import { closed, openSocket, read } from '../../kit/testkit/testkit.js';
 import { RealConnection, type Reply } from '../../support/real-redis.js';

@@ -1,4 +1,4 @@
-/** The disk of a node that is a process of its own. */
+/** The storage of a node that runs as a separate process and uses a real directory. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

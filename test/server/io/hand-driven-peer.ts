@@ -54,7 +54,7 @@ export class HandDrivenPeer {
     server.on('connection', (socket) => this.use(socket));
   }
 
-  /** @param digit the hex digit its id is made of. */
+  /** @param digit the hex digit that is repeated to form the peer's id. */
   static listen(digit: string, version: RedisVersion): Promise<HandDrivenPeer> {
     const server = createServer({ noDelay: true });
     return new Promise((resolve, reject) => {

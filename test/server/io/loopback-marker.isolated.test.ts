@@ -1,4 +1,7 @@
-/** When the private connection for a late loopback is used, and what happens if it cannot work. */
+/**
+ * The marker connection detects when loopback data has arrived, on systems that deliver it late. These tests check when
+ * it is used, and what happens if it cannot work.
+ */
 import { type AddressInfo, Server, Socket } from 'node:net';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { acquireMarkerIfLate } from '../../../src/server/io/late-loopback.js';
@@ -33,15 +36,18 @@ it.each([
   ['darwin', '', true],
   ['darwin', '0', false],
   ['win32', undefined, true],
-] as const)('on %s, with the variable set to %j, its use is %s', (platform, value, isUsed) => {
-  vi.stubEnv(SWITCH, value);
-  using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
-  const marker = acquireMarkerIfLate();
-  marker?.release();
-  expect(marker !== null).toBe(isUsed);
-});
+] as const)(
+  'on %s, with its environment variable set to %j, the marker connection is used: %s',
+  (platform, value, isUsed) => {
+    vi.stubEnv(SWITCH, value);
+    using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+    const marker = acquireMarkerIfLate();
+    marker?.release();
+    expect(marker !== null).toBe(isUsed);
+  },
+);
 
-it('opens on first use, keeps no process alive, and closes with its last user', async () => {
+it('the marker connection opens on first use, keeps no process alive, and closes with its last user', async () => {
   using open = watchOpenResources();
   const [first, second] = [acquire(), acquire()];
   expect(open.count()).toEqual({});
@@ -56,7 +62,7 @@ it('opens on first use, keeps no process alive, and closes with its last user', 
   expect(await open.countAtEnd()).toEqual({});
 });
 
-it('ends a pending wait and leaves nothing open if it is released while it opens', async () => {
+it('releasing the marker connection while it opens ends a pending wait and leaves nothing open', async () => {
   using open = watchOpenResources();
   const marker = acquire();
   const turns = turnsOf(marker);
@@ -65,7 +71,7 @@ it('ends a pending wait and leaves nothing open if it is released while it opens
   expect(await open.countAtEnd()).toEqual({});
 });
 
-it('works if its client does not know its port, as under nock and MSW', async () => {
+it('the marker connection works if its client socket does not know its port, as under nock and MSW', async () => {
   const marker = acquire();
   onTestFinished(() => marker.release());
   const { connect } = Socket.prototype;
@@ -78,23 +84,26 @@ it('works if its client does not know its port, as under nock and MSW', async ()
   expect(write).toHaveBeenCalledTimes(3);
 });
 
-it.each(['', 'GET / HTTP/1.1\r\n\r\n'])('closes an earlier connection that sends %j', async (text) => {
-  const marker = acquire();
-  onTestFinished(() => marker.release());
-  const { listen } = Server.prototype;
-  const stranger = new Socket().on('error', () => undefined);
-  const closing = new Promise((resolve) => stranger.resume().on('close', resolve));
-  vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args) {
-    this.once('listening', () =>
-      stranger.connect((this.address() as AddressInfo).port, '127.0.0.1').write(text),
-    );
-    return listen.apply(this, args);
-  });
-  await Promise.all([turnsOf(marker), closing]);
-  const write = vi.spyOn(Socket.prototype, 'write');
-  await turnsOf(marker);
-  expect(write).toHaveBeenCalledTimes(3);
-});
+it.each(['', 'GET / HTTP/1.1\r\n\r\n'])(
+  "the marker's listener closes a foreign connection that comes first and sends %j",
+  async (text) => {
+    const marker = acquire();
+    onTestFinished(() => marker.release());
+    const { listen } = Server.prototype;
+    const stranger = new Socket().on('error', () => undefined);
+    const closing = new Promise((resolve) => stranger.resume().on('close', resolve));
+    vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args) {
+      this.once('listening', () =>
+        stranger.connect((this.address() as AddressInfo).port, '127.0.0.1').write(text),
+      );
+      return listen.apply(this, args);
+    });
+    await Promise.all([turnsOf(marker), closing]);
+    const write = vi.spyOn(Socket.prototype, 'write');
+    await turnsOf(marker);
+    expect(write).toHaveBeenCalledTimes(3);
+  },
+);
 
 function forbid(): never {
   throw new Error('This test forbids the network.');
@@ -108,7 +117,7 @@ it.each([
   ['listen() throws', () => vi.spyOn(Server.prototype, 'listen').mockImplementation(forbid)],
   ['connect() throws', () => vi.spyOn(Socket.prototype, 'connect').mockImplementation(forbid)],
   ['the connection fails', () => vi.spyOn(Socket.prototype, 'connect').mockImplementation(refuse)],
-])('falls back to plain turns if %s', async (_, mock) => {
+])('a wait for a marker falls back to turns of the event loop if %s', async (_, mock) => {
   const marker = acquire();
   onTestFinished(() => marker.release());
   const attempt = mock();
@@ -117,7 +126,7 @@ it.each([
   expect(attempt).toHaveBeenCalledOnce();
 });
 
-it('warns and falls back to plain turns if a marker is lost', SLOW, async () => {
+it('a lost marker causes a warning and a fallback to turns of the event loop', SLOW, async () => {
   const marker = acquire();
   onTestFinished(() => marker.release());
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();

@@ -1,4 +1,4 @@
-/** The runtime's own timers, while a test fakes those that everybody sees. */
+/** The runtime's real timers, while a test fakes the global ones. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import * as natives from '../../../src/runtime/natives.js';
 
@@ -23,7 +23,7 @@ const EVERYTHING = {
   ],
 } satisfies NonNullable<Parameters<typeof vi.useFakeTimers>[0]>;
 
-/** The file, loaded as if nobody had loaded it before. */
+/** Loads a fresh copy of the module. */
 async function loadAnew(): Promise<Natives> {
   vi.resetModules();
   return await import('../../../src/runtime/natives.js');
@@ -35,8 +35,8 @@ function timerFires({ startRealTimer }: Natives, delayMs: number): Promise<void>
   });
 }
 
-describe('natives that were taken before timers are faked', () => {
-  it('go on while everything is faked', async () => {
+describe('native timers and clocks that were captured before timers are faked', () => {
+  it('keep running while everything is faked', async () => {
     vi.useFakeTimers({ ...EVERYTHING, now: 0 });
     const before = natives.realNowMs();
     await timerFires(natives, 5);
@@ -52,7 +52,7 @@ describe('natives that were taken before timers are faked', () => {
     expect(natives.realNowMs()).toBeGreaterThan(Date.UTC(2024, 0));
   });
 
-  it('are never behind the time of the day by a fraction or by slow drift', async () => {
+  it('never fall behind the wall clock through rounding or slow drift', async () => {
     const real = Date.now;
     let aheadMs = 0;
     vi.stubGlobal(
@@ -73,7 +73,7 @@ describe('natives that were taken before timers are faked', () => {
     expect(realNowMs()).toBeLessThan(real() + 1000);
   });
 
-  it('do not get ahead of the time of the day when the thread pauses while they read it', async () => {
+  it('do not get ahead of the wall clock when the thread pauses while they read it', async () => {
     const real = Date.now;
     vi.stubGlobal(
       'Date',
@@ -102,7 +102,7 @@ describe('natives that were taken before timers are faked', () => {
     expect([natives.isNextTickFaked()]).toEqual([false]);
   });
 
-  it('tell that nextTick is faked, by whatever means', () => {
+  it('detect that nextTick is faked, however it was replaced', () => {
     const spy = vi.spyOn(process, 'nextTick').mockImplementation(() => undefined);
     const faked = natives.isNextTickFaked();
     spy.mockRestore();
@@ -120,8 +120,8 @@ describe('natives that were taken before timers are faked', () => {
   });
 });
 
-describe('natives that are taken while timers are faked', () => {
-  it('are the real ones all the same', async () => {
+describe('native timers and clocks that are captured while timers are faked', () => {
+  it('are still the real ones', async () => {
     const realTime = Date.now();
     vi.useFakeTimers({ ...EVERYTHING, now: 0 });
     const late = await loadAnew();
@@ -136,14 +136,14 @@ describe('natives that are taken while timers are faked', () => {
     expect(late.realNowMs()).toBeLessThan(Date.now() + 50);
   });
 
-  it('know the real date although only the date is faked', async () => {
+  it('return the real date when only Date is faked', async () => {
     const realTime = Date.now();
     vi.useFakeTimers({ toFake: ['Date'], now: 0 });
     const late = await loadAnew();
     expect(Math.abs(late.realNowMs() - realTime)).toBeLessThan(5000);
   });
 
-  it('know that nextTick was faked, and that it is not any more', async () => {
+  it('detect that nextTick was faked, and later that it was restored', async () => {
     const original = process.nextTick;
     const fake = Object.assign((...args: Parameters<typeof process.nextTick>) => original(...args), {
       clock: { _nextTick: original },

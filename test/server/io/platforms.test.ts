@@ -1,4 +1,4 @@
-/** What other systems do differently, imitated. */
+/** Imitates the behaviour of other operating systems. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Server } from 'node:net';

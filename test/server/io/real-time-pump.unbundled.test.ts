@@ -1,4 +1,4 @@
-/** The pump between real time and virtual time, with a real time that the test sets. */
+/** The controller that moves virtual time along with real time. The tests control the real time. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { RealTimePump } from '../../../src/server/io/real-time-pump.js';
 import { VirtualClock } from '../../../src/server/time/virtual-clock.js';
@@ -77,8 +77,8 @@ async function turn(): Promise<void> {
   await Promise.resolve();
 }
 
-describe('a pump that flows', () => {
-  it('fires virtual timers by real ones, at their times', () => {
+describe('a clock that follows real time', () => {
+  it('fires virtual timers on time by means of real timers', () => {
     const { at, fired } = newPump('flowing');
     at(10);
     at(30);
@@ -111,7 +111,7 @@ describe('a pump that flows', () => {
     expect(real.delays.length).toBe(length);
   });
 
-  it('brings the clock to the present before an input', () => {
+  it('catches up with real time before it handles an input', () => {
     const { pump, clock, at, fired } = newPump('flowing');
     at(5);
     real.nowMs += 7;
@@ -123,7 +123,7 @@ describe('a pump that flows', () => {
     expect(seen).toBe(7);
   });
 
-  it('goes in whole milliseconds, and never back', () => {
+  it('moves in whole milliseconds, and never backwards', () => {
     const { pump, clock } = newPump('flowing');
     real.nowMs += 1.9;
     pump.sync();
@@ -155,7 +155,7 @@ describe('a pump that flows', () => {
     expect(fired).toEqual(['10@10', '500@500', '20000@20000']);
   });
 
-  it('asks the runtime for no timer that is longer than it can wait', () => {
+  it("never sets a real timer beyond the runtime's maximum delay", () => {
     const { at, fired } = newPump('flowing');
     at(2 ** 40);
     pass(60_000);
@@ -165,7 +165,7 @@ describe('a pump that flows', () => {
     expect(fired).toEqual([`${2 ** 40}@${2 ** 40}`]);
   });
 
-  it('goes on from where a jump left it', async () => {
+  it('continues from the time that a jump reached', async () => {
     const { pump, clock, at, fired } = newPump('flowing');
     at(10_000);
     at(20_000);
@@ -191,7 +191,7 @@ describe('a pump that flows', () => {
     expect(clock.nowMs() - START).toBe(5200);
   });
 
-  it('sets its timer once after many jumps, on the next turn', async () => {
+  it('sets its real timer only once after many jumps, on the next turn of the event loop', async () => {
     const { pump, at } = newPump('flowing');
     for (let afterMs = 10; afterMs <= 1000; afterMs += 10) at(afterMs);
     const { length } = real.delays;
@@ -203,7 +203,7 @@ describe('a pump that flows', () => {
     expect(Math.round(real.delays.at(-1)!)).toBe(10);
   });
 
-  it('runs only one instant at a time when asked to', () => {
+  it('runs only the timers of the next due time in runNextInstant()', () => {
     const { pump, at, fired } = newPump('flowing');
     at(10);
     at(10);
@@ -214,7 +214,7 @@ describe('a pump that flows', () => {
     expect(fired).toHaveLength(2);
   });
 
-  it('stops in manual mode, and continues from there when flowing again', () => {
+  it('stops in manual mode, and continues from there when it follows real time again', () => {
     const { pump, clock, at, fired } = newPump('flowing');
     at(30);
     pass(10);
@@ -233,7 +233,7 @@ describe('a pump that flows', () => {
   });
 });
 
-describe('a manual pump', () => {
+describe('a manual clock', () => {
   it('moves by jumps only, whatever real time does', () => {
     const { pump, clock, at, fired } = newPump('manual');
     at(10);
@@ -245,24 +245,27 @@ describe('a manual pump', () => {
     expect(fired).toEqual(['10@10']);
   });
 
-  it('runs what an input made due at once', () => {
+  it('immediately runs the timers that an input made due', () => {
     const { pump, at, fired } = newPump('manual');
     pump.input(() => at(0));
     expect(fired).toEqual(['0@0']);
   });
 });
 
-describe('an input', () => {
-  it.each(['flowing', 'manual'] as const)('inside of another one runs at once, in a %s pump', (mode) => {
-    const { pump } = newPump(mode);
-    const order: string[] = [];
-    pump.input(() => {
-      order.push('outer begins');
-      pump.input(() => order.push('inner'));
-      order.push('outer ends');
-    });
-    expect(order).toEqual(['outer begins', 'inner', 'outer ends']);
-  });
+describe('an input to the nodes (such as socket data)', () => {
+  it.each(['flowing', 'manual'] as const)(
+    'runs at once when it is nested in another input, on a %s clock',
+    (mode) => {
+      const { pump } = newPump(mode);
+      const order: string[] = [];
+      pump.input(() => {
+        order.push('outer begins');
+        pump.input(() => order.push('inner'));
+        order.push('outer ends');
+      });
+      expect(order).toEqual(['outer begins', 'inner', 'outer ends']);
+    },
+  );
 
   it('runs at the time of its timer', () => {
     const { pump, clock, at } = newPump('flowing');
@@ -274,7 +277,7 @@ describe('an input', () => {
     expect(seen).toEqual([5]);
   });
 
-  it('counts as traffic, fast-forwarding does not', () => {
+  it('counts as traffic, whereas a jump of the clock does not', () => {
     const { pump, at } = newPump('manual');
     at(10);
     pump.input(() => undefined);
@@ -285,7 +288,7 @@ describe('an input', () => {
     expect(pump.traffic).toBe(2);
   });
 
-  it('leaves the pump working when it throws', () => {
+  it('leaves the clock working when it throws', () => {
     const { pump, at, fired } = newPump('flowing');
     at(10);
     expect(() =>
@@ -301,8 +304,8 @@ describe('an input', () => {
   });
 });
 
-describe('a pump that was stopped', () => {
-  it('does nothing any more', async () => {
+describe('a clock that was stopped', () => {
+  it('fires no more timers', async () => {
     const { pump, clock, at, fired } = newPump('flowing');
     at(10);
     pump.jumpTo(START + 5);
@@ -321,7 +324,7 @@ describe('a pump that was stopped', () => {
   });
 });
 
-it('counts a flowing clock as running between inputs, and not after a gap', () => {
+it('a flowing clock counts as running while inputs follow closely, but not after a gap', () => {
   const { pump, clock } = newPump('flowing');
   const seen: boolean[] = [];
   for (const gapMs of [50, 0, 1, 0, 1, 2]) {

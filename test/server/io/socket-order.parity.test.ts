@@ -1,4 +1,4 @@
-/** What a client leaves behind when it closes: on a real server, and on one behind the relay. */
+/** The effects of a client's commands when it closes its connection, on a real server directly and behind the relay. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Server, startServer } from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';

@@ -11,14 +11,17 @@ async function start(): Promise<Server> {
 }
 
 describe.each(Object.entries(WAYS_TO_LEAVE))('a client that %s its connection', (_way, leave) => {
-  it.each(SCENARIOS)('is gone after $after, before the next command of another client', async (scenario) => {
-    const { port } = await start();
-    expect(await play(port, scenario, leave)).toEqual(scenario.expected);
-    expect(await play(port, scenario, leave, { isNew: true })).toEqual(scenario.expected);
-  });
+  it.each(SCENARIOS)(
+    "is disconnected after $after before another client's next command runs",
+    async (scenario) => {
+      const { port } = await start();
+      expect(await play(port, scenario, leave)).toEqual(scenario.expected);
+      expect(await play(port, scenario, leave, { isNew: true })).toEqual(scenario.expected);
+    },
+  );
 });
 
-it('workers that close in the same tick as the push leave the job to the one that stays', async () => {
+it('blocked workers that close in the same tick as a push leave the job to the worker that stays connected', async () => {
   const server = await start();
   const [producer, stays, ...leaving] = await Promise.all(
     Array.from({ length: 12 }, () => openSocket(server.port)),

@@ -21,7 +21,7 @@ it('a warm-up leaves no trace in the data, scripts or statistics of a node', asy
   expect(await luaMemory()).not.toBe(before);
 });
 
-it('a part that cannot be loaded ahead does not fail the request', async () => {
+it('a failure to preload code for a command does not fail the request', async () => {
   await using server = await startServer();
   const { scripting } = (server.primary.instance as unknown as NodeProcess).node;
   const warmUp = vi.spyOn(scripting!, 'warmUp').mockImplementation(() => {

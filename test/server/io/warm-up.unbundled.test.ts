@@ -1,4 +1,4 @@
-/** Loading code is not taken off a TTL. Here a load takes a minute of a simulated real time. */
+/** The time for loading code must not shorten a TTL. Here, each load takes a minute of simulated real time. */
 import { Redis } from 'ioredis';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
@@ -50,7 +50,7 @@ async function connect(version: string): Promise<Redis> {
   return redis;
 }
 
-it('the first script keeps its TTL when it loads Lua and a group of commands', async () => {
+it('a TTL that the first script sets is not shortened by the loading of Lua and of a command group', async () => {
   const redis = await connect('7.0');
   const script = `local rcall = redis.call
     rcall('SET', 'lock', 1, 'PX', ${TTL_MS}) return rcall("GEOADD", 'places', 1, 1, 'home')`;
@@ -58,13 +58,13 @@ it('the first script keeps its TTL when it loads Lua and a group of commands', a
   expectWholeTtl(await redis.pexpiretime('lock'));
 });
 
-it('a pipeline keeps its TTL when a later command in it loads a group', async () => {
+it('a TTL that a pipeline sets is not shortened when a later command in it loads a command group', async () => {
   const redis = await connect('7.2');
   await redis.pipeline().set('lock', 1, 'PX', TTL_MS).geoadd('places', 1, 1, 'home').exec();
   expectWholeTtl(await redis.pexpiretime('lock'));
 });
 
-it('a script sent with command() keeps its TTL when it loads a group', async () => {
+it('a TTL that a script sets through command() is not shortened when it loads a command group', async () => {
   await using server = await startServer({ version: '7.4' });
   const script = `redis.call('SET', 'lock', 1, 'PX', ${TTL_MS}) return redis.call('GEOPOS', 'places', 'home')`;
   await server.primary.command('EVAL', script, 0);

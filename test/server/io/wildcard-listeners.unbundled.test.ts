@@ -25,12 +25,12 @@ it.each([
   expect((await portsOn('darwin', probes)).filter((port) => port % 2 === 1)).toEqual([]);
 });
 
-it('reserves no range whose guard port has such a listener', async () => {
+it('reserves no port range whose guard port has a listener on all addresses', async () => {
   vi.mocked(isPortInUse).mockImplementation((_, port) => port % 200 === 0);
   expect(Math.min(...(await portsOn('win32', true)))).toBeGreaterThanOrEqual(18_000);
 });
 
-it('makes no such check on Linux', async () => {
+it('does not check for listeners on all addresses on Linux', async () => {
   vi.mocked(isPortInUse).mockReset();
   await portsOn('linux', true);
   expect(isPortInUse).not.toHaveBeenCalled();

@@ -52,7 +52,7 @@ describe('set and delete', () => {
     expect(db.size).toBe(0);
   });
 
-  it('a new value takes the expiry away unless it is to be kept', () => {
+  it('a new value removes the TTL unless the caller asks to keep it', () => {
     db.set('k', 'v');
     db.setExpiry('k', host.time + 1000);
     db.set('k', 'w', { keepTtl: true });
@@ -69,7 +69,7 @@ describe('set and delete', () => {
     expect([db.expiresAtMs('k'), db.expiringCount]).toEqual([null, 0]);
   });
 
-  it('another representation of the same value changes nothing else', () => {
+  it('replaceValue() keeps the TTL and sends no notification', () => {
     db.set('k', 'v');
     db.setExpiry('k', host.time + 1000);
     host.news();
@@ -103,7 +103,7 @@ describe('expiry', () => {
     host.news();
   });
 
-  it('a key is gone when its time has come', () => {
+  it('a key is gone once its expiry time has passed', () => {
     host.time += 999;
     expect(db.lookupRead('k')).toBe('v');
     host.time += 1;
@@ -123,7 +123,7 @@ describe('expiry', () => {
     expect([db.size, keyspace.expired, keyspace.dirty]).toEqual([0, 1, 0]);
   });
 
-  it('peek, keys and size leave it alone', () => {
+  it('peek(), keys() and size do not delete an expired key', () => {
     host.time += 1001;
     expect(db.peek('k')).toBeUndefined();
     expect(db.peekStored('k')).toBe('v');
@@ -141,7 +141,7 @@ describe('expiry', () => {
     expect(keyspace.activeExpireCycle(host.time)).toBe(0);
   });
 
-  it('a writable replica deletes it when a client writes', () => {
+  it('a writable replica deletes an expired key when a client writes to it', () => {
     host.replica = true;
     host.writableReplica = true;
     host.time += 1001;
@@ -169,7 +169,7 @@ describe('expiry', () => {
     expect(db.size).toBe(0);
   });
 
-  it('holds times that a number cannot hold exactly', () => {
+  it('stores expiry times beyond Number.MAX_SAFE_INTEGER exactly', () => {
     db.setExpiry('k', 9_223_372_036_854_775_807n);
     expect(db.exactExpiry('k')).toBe(9_223_372_036_854_775_807n);
     expect(db.expiresAtMs('k')).toBe(2 ** 63);
@@ -181,7 +181,7 @@ describe('expiry', () => {
 });
 
 describe('randomKey', () => {
-  it('names every key about equally often', () => {
+  it('returns every key about equally often', () => {
     const keys = Array.from({ length: 10 }, (_, index) => (index < 5 ? `{same}${index}` : `k${index}`));
     for (const key of keys) db.set(key, '');
     const counts = new Map<string, number>();
@@ -193,7 +193,7 @@ describe('randomKey', () => {
     for (const count of counts.values()) expect(Math.abs(count - 500)).toBeLessThan(120);
   });
 
-  it('does not name an expired key, and deletes it', () => {
+  it('deletes an expired key instead of returning it', () => {
     db.set('old', '');
     db.setExpiry('old', host.time - 1);
     db.set('new', '');
@@ -217,7 +217,7 @@ describe('randomKey', () => {
     expect(db.randomKey()).toBe('old');
   });
 
-  it('gives up where all have expired and none may be deleted', () => {
+  it('stops searching when all keys have expired and none may be deleted', () => {
     db.set('old', '');
     db.setExpiry('old', host.time - 1);
     host.replica = true;

@@ -1,4 +1,4 @@
-/** A keyspace host whose answers a test sets, and which remembers what it was told. */
+/** A fake keyspace host. A test sets its answers, and it records the calls that it gets. */
 import type { DeletionReason, KeyspaceHost, NotificationClass } from '../../../src/server/keyspace/host.js';
 import { Random } from '../../../src/server/time/random.js';
 
@@ -62,7 +62,7 @@ export class FakeHost implements KeyspaceHost {
     this.told.push(`removed ${key}@${dbIndex}`);
   }
 
-  /** What was told since the last time. */
+  /** Returns the calls recorded since the last call of this method. */
   news(): string[] {
     return this.told.splice(0);
   }

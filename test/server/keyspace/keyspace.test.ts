@@ -45,7 +45,7 @@ describe('the active expire cycle', () => {
     expect(keyspace.activeExpireCycle(host.time + 500)).toBe(1);
   });
 
-  it('forgets a time that was taken away, or whose key went', () => {
+  it('ignores an expiry time that was removed, or whose key was deleted', () => {
     set('kept', 0, host.time + 10);
     set('deleted', 0, host.time + 10);
     keyspace.database(0).removeExpiry('kept');
@@ -65,7 +65,7 @@ describe('the active expire cycle', () => {
     expect(keyspace.activeExpireCycle(host.time + 2)).toBe(4);
   });
 
-  it('does not pile up old times of a key whose time keeps changing', () => {
+  it('does not accumulate stale entries for a key whose TTL keeps changing', () => {
     set('k', 0, host.time + 10);
     for (let change = 0; change < 10_000; change++)
       keyspace.database(0).setExpiry('k', host.time + 1000 + change);
@@ -135,7 +135,7 @@ describe('WATCH', () => {
     expect(one.watchedKeyChanged).toBe(true);
   });
 
-  it('is touched by a flush if the key was there', () => {
+  it('is triggered by FLUSHDB if the key existed', () => {
     const [present, absent, expired] = [watcher(), watcher(), watcher()];
     set('k');
     set('old', 0, host.time - 1);
@@ -150,7 +150,7 @@ describe('WATCH', () => {
     ]);
   });
 
-  it('is touched by a swap if the key is in one of the two', () => {
+  it('is triggered by SWAPDB if the key exists in either database', () => {
     const [inFirst, inSecond, inNeither, expiredInBoth, becomesExpired] = Array.from({ length: 5 }, watcher);
     set('a', 0);
     set('b', 1);
@@ -171,7 +171,7 @@ describe('WATCH', () => {
 });
 
 describe('flush and swap', () => {
-  it('flush one database or all, and say how many keys went', () => {
+  it('a flush empties one database or all, and returns the number of deleted keys', () => {
     set('a', 0);
     set('b', 1);
     set('c', 1);
@@ -183,7 +183,7 @@ describe('flush and swap', () => {
     expect(keyspace.dirty).toBe(0);
   });
 
-  it('swap exchanges keys and times', () => {
+  it('a swap exchanges keys and their TTLs', () => {
     set('a', 0, host.time + 100);
     set('b', 1);
     keyspace.swap(0, 1);
@@ -194,7 +194,7 @@ describe('flush and swap', () => {
     expect(keyspace.database(1).peek('a')).toBe('v');
   });
 
-  it('there is no database beyond the last', () => {
+  it('a database index beyond the last one does not exist', () => {
     expect(() => keyspace.database(3)).toThrow('there is no database 3');
   });
 });

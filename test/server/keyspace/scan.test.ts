@@ -45,7 +45,7 @@ describe('scan', () => {
     expect([steps, largest]).toEqual([100, 10]);
   });
 
-  it('keeps to the count within one hash slot too', () => {
+  it('respects the count even within a single hash slot', () => {
     const all = Array.from({ length: 1000 }, (_, index) => `{tag}${index}`);
     for (const key of all) db.set(key, '');
     const { keys, steps, largest } = walk(10);
@@ -59,23 +59,26 @@ describe('scan', () => {
     expect(db.scan(0, 9).cursor).not.toBe(0);
   });
 
-  it.each(['{tag}', ''])('gives what is there all the time, while keys come and go (%s)', (tag) => {
-    const random = new Random(5);
-    const lasting = Array.from({ length: 600 }, (_, index) => `${tag}stays${index}`);
-    for (const key of lasting) db.set(key, '');
-    for (let index = 0; index < 600; index++) db.set(`${tag}goes${index}`, '');
-    let added = 0;
-    const { keys } = walk(10, () => {
-      for (let i = 0; i < 10; i++) {
-        db.delete(`${tag}goes${random.below(600)}`);
-        if (added < 3000) db.set(`${tag}comes${added++}`, '');
-      }
-    });
-    const seen = new Set(keys);
-    expect(lasting.filter((key) => !seen.has(key))).toEqual([]);
-  });
+  it.each(['{tag}', ''])(
+    'returns every key that exists throughout the scan, while other keys are added and deleted (%s)',
+    (tag) => {
+      const random = new Random(5);
+      const lasting = Array.from({ length: 600 }, (_, index) => `${tag}stays${index}`);
+      for (const key of lasting) db.set(key, '');
+      for (let index = 0; index < 600; index++) db.set(`${tag}goes${index}`, '');
+      let added = 0;
+      const { keys } = walk(10, () => {
+        for (let i = 0; i < 10; i++) {
+          db.delete(`${tag}goes${random.below(600)}`);
+          if (added < 3000) db.set(`${tag}comes${added++}`, '');
+        }
+      });
+      const seen = new Set(keys);
+      expect(lasting.filter((key) => !seen.has(key))).toEqual([]);
+    },
+  );
 
-  it('lets several walks go on at the same time', () => {
+  it('supports several iterations at the same time', () => {
     const all = Array.from({ length: 500 }, (_, index) => `{tag}${index}`);
     for (const key of all) db.set(key, '');
     const outer = walk(50, () => {

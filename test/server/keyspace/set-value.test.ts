@@ -17,7 +17,7 @@ describe('SetValue', () => {
     ['7.0', IN_70],
     ['7.2', IN_72],
   ] as const) {
-    it(`holds in every encoding of ${version} what a set holds`, () => {
+    it(`behaves like a Set in every encoding of ${version}`, () => {
       const random = new Random(5);
       for (let round = 0; round < 40; round++) {
         const model = new Set<string>();
@@ -45,7 +45,7 @@ describe('SetValue', () => {
     });
   }
 
-  it('walks a hash table in steps and everything else at once', () => {
+  it('scans a hash table in steps, and other encodings in a single step', () => {
     const small = SetValue.for('3', 1, IN_72);
     for (const member of ['3', '1', '2']) small.add(member, IN_72);
     expect(small.scan(0, 1)).toEqual({ cursor: 0, members: ['1', '2', '3'] });

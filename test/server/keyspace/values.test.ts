@@ -10,7 +10,7 @@ import {
 import { isSharedInteger, textValue } from '../../../src/server/keyspace/values/string-value.js';
 
 describe('RawString', () => {
-  it('grows at its end and within', () => {
+  it('supports appending and overwriting a range', () => {
     const raw = new RawString('ab');
     raw.append('cd');
     raw.write(1, 'XY');
@@ -80,7 +80,7 @@ describe('encodings of strings', () => {
 describe('HashValue', () => {
   const limits = { maxListpackEntries: 3, maxListpackValue: 5 };
 
-  it('keeps the order in which the fields came', () => {
+  it('keeps fields in insertion order', () => {
     const hash = new HashValue();
     expect([hash.set('b', '1', limits), hash.set('a', '2', limits), hash.set('b', '3', limits)]).toEqual([
       true,

@@ -42,14 +42,14 @@ describe('cjson', () => {
     expect(run(`${deep} return #c.decode(string.rep('[', 3900) .. string.rep(']', 3900))`)).toBe('1');
   });
 
-  it('keeps its settings in Lua, which frees them', () => {
+  it('stores its settings in the Lua state, so that they are freed with it', () => {
     const before = lua.usedBytes;
     run('for i = 1, 20000 do cjson.new() end');
     lua.collectGarbage();
     expect(lua.usedBytes - before).toBeLessThan(100_000);
   });
 
-  it('copes with memory that grows while it makes values', SLOW, () => {
+  it('keeps working when the Lua memory grows while it decodes', SLOW, () => {
     const json = `[${Array.from({ length: 40_000 }, (_, index) => `{"n":${index},"s":"\\n${index}"}`)}]`;
     lua.pushBytes(json);
     lua.setField(GLOBALS, 'json');

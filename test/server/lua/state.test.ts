@@ -89,7 +89,7 @@ describe('host functions', () => {
     );
   });
 
-  it('raise errors with their place, or as any value, again and again', () => {
+  it('raise errors with a source position or as any Lua value, repeatedly', () => {
     const lua = newState();
     lua.pushFunction(() => {
       throw new LuaError('no luck');
@@ -112,7 +112,7 @@ describe('host functions', () => {
     expect(lua.top).toBe(0);
   });
 
-  it('pass errors of what they call', () => {
+  it('propagate the errors of functions that they call', () => {
     const lua = newState();
     lua.pushFunction((state) => {
       state.call(0, ALL_RESULTS);
@@ -140,7 +140,7 @@ describe('host functions', () => {
 });
 
 describe('errors of scripts', () => {
-  it('answers deep recursion and too much memory as errors, and works on', () => {
+  it('reports deep recursion and exhausted memory as errors, and keeps working', () => {
     const lua = newState(new LuaEngine(readInterpreter(), () => 0, 32 * 1024 * 1024));
     expect(run(lua, 'local function f() return 1 + f() end return f()')).toMatch(/stack overflow/);
     expect(
@@ -200,7 +200,7 @@ describe('hooks', () => {
   });
 });
 
-it('frees what a closed state held', SLOW, () => {
+it('frees the memory of a closed Lua state', SLOW, () => {
   const engine = luaEngine();
   const before = engine.stateCount;
   const bytes = engine.memoryBytes;

@@ -66,7 +66,7 @@ it('the bf-* directives are accepted together with TLS', async () => {
   expect(await server.primary.command('CONFIG', 'GET', 'bf-initial-size')).toEqual(['bf-initial-size', '5']);
 });
 
-it('a Top-K list expels equal items in heap order, also after DEBUG RELOAD', async () => {
+it('a Top-K list evicts items with equal counts in heap order, also after DEBUG RELOAD', async () => {
   await using server = await startServer({ modules: ['bloom'], config: { 'enable-debug-command': 'yes' } });
   await server.primary.command('TOPK.RESERVE', 'k', '3', '1000', '4', '0.9');
   await server.primary.command('TOPK.ADD', 'k', 'x', 'y');

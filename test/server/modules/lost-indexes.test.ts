@@ -19,7 +19,7 @@ it.each([
   ['FT.CREATE new SCHEMA a TEXT; FT.DROPINDEX new; FT.ALIASDEL live', ['FT.ALIASDEL']],
   ['FT.DROPINDEX two; FT.CREATE two SCHEMA a TEXT', []],
   ['SET key 1; FLUSHALL', ['FLUSHALL']],
-])('after a failover or a restart has undone %s, it lists %j', async (lines, expected) => {
+])('after a failover or a restart has undone %s, lostWrites() lists %j', async (lines, expected) => {
   for (const replicas of [0, 1]) {
     await using server = await startServer({ ...OPTIONS, replicas });
     await run(
@@ -35,7 +35,7 @@ it.each([
   }
 });
 
-it('lists the internal command of a shard that has lost an index', async () => {
+it('lostWrites() lists the internal command of a shard that has lost an index', async () => {
   await using cluster = await startCluster({ ...OPTIONS, masters: 3, replicas: 1 });
   const master = cluster.masters[1]!;
   master.replicas[0]!.pauseReplication();

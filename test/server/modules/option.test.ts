@@ -60,7 +60,7 @@ it.each(['7.0', 'valkey-9.1'] as const)('addNode() refuses %s in a cluster with 
   expect(await added.command('COMMAND', 'GETKEYS', 'JSON.GET', 'k')).toEqual(['k']);
 });
 
-it('an engine refuses the option before it starts a server', async () => {
+it('the modules option is refused with an engine, before any server starts', async () => {
   await expect(startServer({ modules: true, engine: 'no-such-program' })).rejects.toMatchObject({
     code: 'INVALID_ARGUMENT',
     message: expect.stringContaining('modules is for built-in nodes'),
@@ -83,7 +83,7 @@ it('the data nodes of a Sentinel group have the modules, also after a failover a
   expect(await group.primary.command('BF.INFO', 'k', 'CAPACITY')).toEqual([7]);
 });
 
-it('reset() sets the directives of a module back', async () => {
+it('reset() restores the directives of a module', async () => {
   await using server = await startServer({ modules: true });
   await server.primary.command('CONFIG', 'SET', 'bf-initial-size', '7');
   await server.reset();

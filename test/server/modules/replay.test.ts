@@ -17,7 +17,10 @@ const KNOWN_DIFFERENCES = [
   /^search-typed-2-40\/11$/,
 ];
 
-/** The recording allows for another hash function. Ours is the same, so even false positives and chunks have to agree. */
+/**
+ * The recording tolerates another hash function. Ours is the same as Redis's, so even false positives and chunks must
+ * match.
+ */
 function exactIfHashed(step: Step): Step {
   return /^(BF|CF|CMS|TOPK|TDIGEST)\./i.test(String(step.cmd[0])) ? { ...step, loose: undefined } : step;
 }

@@ -60,7 +60,7 @@ describe('ACL LOG', () => {
 });
 
 describe('users', () => {
-  it('come from the configuration, and from what CONFIG REWRITE made of it', () => {
+  it('are loaded from the configuration, also after CONFIG REWRITE', () => {
     const { machine } = start({ user: ['alice on nopass allkeys +get', 'bob on >secret (~a +set)'] });
     expect(listOf(machine)).toEqual([
       ALICE,
@@ -90,7 +90,7 @@ describe('users', () => {
       'user alice on sanitize-payload resetchannels +@all',
       'user default on nopass sanitize-payload ~a &* +@all',
     ]);
-    // A new user of the same name is another one; the default user stays.
+    // A reloaded user of the same name is a different user, so its clients are closed. The default user stays.
     expect(alice.closed).toBe('destroyed');
     expect(other.ask('GET b')).toBe('-NOPERM No permissions to access a key\r\n');
   });
@@ -138,7 +138,7 @@ describe('users', () => {
     [{ 'rename-command': 'foo bar' }, 'No such command in rename-command'],
     [{ 'rename-command': 'config|get bar' }, 'No such command in rename-command'],
     [{ 'rename-command': 'get set' }, 'Target command name already exists'],
-  ])('keep a node from starting with %j', (config, reason) => {
+  ])('with the invalid configuration %j keep a node from starting', (config, reason) => {
     expect(() => start(config)).toThrow(reason);
   });
 
@@ -152,7 +152,7 @@ describe('users', () => {
     expect([one.closed, two.closed]).toEqual(['end', 'destroyed']);
   });
 
-  it('are hidden from SLOWLOG and MONITOR with their rules', () => {
+  it('have their names and rules redacted in SLOWLOG', () => {
     const { machine } = start({ 'slowlog-log-slower-than': 0 });
     machine.ask('ACL SETUSER alice >secret', 'ACL GETUSER alice', 'AUTH alice secret');
     expect(machine.ask('SLOWLOG GET 10')).toContain(
@@ -163,7 +163,7 @@ describe('users', () => {
 });
 
 describe('rename-command', () => {
-  it('gives a command another name, or none', () => {
+  it('renames or disables a command', () => {
     const { machine } = start({
       'rename-command': ['FLUSHALL ""', 'Config Secret', 'get set2', 'set GET', 'set2 set'],
     });
@@ -179,7 +179,7 @@ describe('rename-command', () => {
     expect(machine.ask('COMMAND INFO secret')).toMatch(/^\*1\r\n\*10\r\n\$6\r\nconfig\r\n/);
   });
 
-  it('leaves the names in rules as they are', () => {
+  it('does not change the command names in ACL rules', () => {
     const { machine } = start({ 'rename-command': ['GET fetch'] });
     machine.ask('ACL SETUSER alice on nopass ~* +get');
     expect(machine.ask('AUTH alice x', 'FETCH a', 'SET a b')).toBe(
@@ -233,7 +233,7 @@ function fileOf(machine: Machine): string {
   return Buffer.from(machine.storage.read('users.acl') ?? []).toString('latin1');
 }
 
-/** An entry as: count, reason, context, object, user, age, id, and when, counted from the start of the world. */
+/** Formats each ACL LOG entry as count, reason, context, object, user, age, id, and its times since the test's start. */
 function logOf(machine: Machine): string[] {
   return machine.node.acl.log.entries.map((entry) => {
     const [created, updated] = [entry.createdAtMs, entry.updatedAtMs].map((ms) => ms - START_MS);

@@ -1,4 +1,6 @@
-/** What leaves a node leaves after its state is on disk: replies first, then messages of the bus (clusterBeforeSleep of cluster.c). */
+/**
+ * A node saves its state before it sends anything: first replies, then bus messages (clusterBeforeSleep of cluster.c).
+ */
 import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../../src/index.js';
 import type { BusMessage } from '../../../src/server/cluster/bus/message.js';
@@ -24,7 +26,7 @@ function onSend(cluster: Cluster, sent: (from: string, message: BusMessage) => v
   });
 }
 
-describe('before it sleeps, a node', () => {
+describe('at the end of an event loop cycle (beforeSleep), a node', () => {
   it('saves nodes.conf before it replies to the change', () => {
     const machine = new World().start({ cluster: true });
     const order: string[] = [];
@@ -39,7 +41,7 @@ describe('before it sleeps, a node', () => {
     expect(order).toEqual(['saved', '+PONG\r\n+OK\r\n+PONG']);
   });
 
-  it('saves once for all changes of one chunk', () => {
+  it('saves nodes.conf once for all changes in one chunk of input', () => {
     const machine = new World().start({ cluster: true });
     const texts: string[] = [];
     onSave(machine.storage, (text) => texts.push(text));
@@ -48,7 +50,7 @@ describe('before it sleeps, a node', () => {
     expect(texts[0]).toMatch(/ connected 0 4-16383\n/);
   });
 
-  it('has its vote on disk before it gives it', async () => {
+  it('saves its failover vote to disk before it sends it', async () => {
     const cluster = await startStill();
     const order: string[] = [];
     for (const node of cluster.nodes) {
@@ -86,7 +88,7 @@ describe('before it sleeps, a node', () => {
     expect(voter.process.node.cluster?.state.lastVoteEpoch).toBe(votedIn);
   });
 
-  it('sends its replies before its messages', async () => {
+  it('sends its replies to clients before its bus messages', async () => {
     const cluster = await startStill({ masters: 3, replicas: 0 });
     const [node] = cluster.nodes;
     const order: string[] = [];
@@ -110,7 +112,7 @@ describe('before it sleeps, a node', () => {
   });
 });
 
-describe('a node that cannot save', () => {
+describe('a node that cannot save nodes.conf', () => {
   it('exits, because it could forget its vote', () => {
     const machine = new World().start({ cluster: true });
     machine.storage.write = () => {

@@ -80,7 +80,7 @@ describe('client-output-buffer-limit', () => {
     expect(machine.ask('MGET one two')).toBe('*2\r\n$1\r\n1\r\n$1\r\n2\r\n');
   });
 
-  it('closes a replica whose link takes nothing, and never below the size of the backlog', () => {
+  it('closes a replica that does not read, but never at a limit below the backlog size', () => {
     const world = new World();
     const master = world.start({
       config: { 'client-output-buffer-limit': 'replica 100000 0 0', 'repl-backlog-size': '1mb' },
@@ -105,7 +105,7 @@ describe('client-output-buffer-limit', () => {
 });
 
 describe('client-query-buffer-limit', () => {
-  it('closes a client whose request does not end', () => {
+  it('closes a client whose incomplete request exceeds the limit', () => {
     const machine = new World().start({ config: { 'client-query-buffer-limit': '1mb' } });
     const client = machine.connect();
     client.sendBytes(`*2\r\n$3\r\nGET\r\n$${3 * MB}\r\n`);
@@ -192,7 +192,7 @@ describe('maxmemory-clients', () => {
     expect(client.closed).toBe('destroyed');
   });
 
-  it('may be a part of maxmemory, and is at least 128 KB', () => {
+  it('may be a percentage of maxmemory, and is at least 128 KB', () => {
     const machine = new World().start({ config: { maxmemory: '20mb', 'maxmemory-clients': '5%' } });
     const client = machine.connect();
     client.sendBytes(`*1\r\n$700000\r\n${'x'.repeat(700_000)}`);
@@ -248,7 +248,7 @@ describe('timeout', () => {
   });
 });
 
-describe('a replica that sends commands which are answered', () => {
+describe('a replica that sends its master a command which gets a reply', () => {
   it.each(['PING', 'XINFO HELP', 'NOSUCH'])('is disconnected: %s', (command) => {
     const machine = new World().start({ config: { 'repl-diskless-sync-delay': 0 } });
     const replica = machine.connect();

@@ -13,7 +13,7 @@ describe('replies', () => {
     expect(client.take()).toMatch(/^\+PONG\r\n\+OK\r\n\$5\r\nvalue\r\n-ERR unknown command/);
   });
 
-  it('leave when the node is done with the chunk, not before', () => {
+  it('are sent only when the node has processed the whole chunk', () => {
     const machine = start();
     const client = machine.connect();
     let during = -1;
@@ -57,13 +57,13 @@ describe('CLIENT REPLY', () => {
     expect(client.ask('GET key')).toBe('$1\r\n1\r\n');
   });
 
-  it('SKIP silences one command, whatever comes of it', () => {
+  it("SKIP suppresses the next command's reply, whether it succeeds or fails", () => {
     for (const command of ['PING', 'NOSUCH', 'GET', 'SET key value']) {
       expect(connect().ask('CLIENT REPLY SKIP', command, 'ECHO heard')).toBe('$5\r\nheard\r\n');
     }
   });
 
-  it('SKIP twice silences each its next command', () => {
+  it('SKIP sent twice suppresses the reply of only one following command', () => {
     expect(connect().ask('CLIENT REPLY SKIP', 'CLIENT REPLY SKIP', 'PING', 'ECHO heard')).toBe(
       '$5\r\nheard\r\n',
     );
@@ -76,7 +76,7 @@ describe('CLIENT REPLY', () => {
     expect(client.ask('CLIENT REPLY ON', 'PING')).toBe('+OK\r\n+PONG\r\n');
   });
 
-  it('SKIP silences a command that waits, when it answers', () => {
+  it('SKIP suppresses the late reply of a blocking command', () => {
     const machine = start();
     const client = machine.connect();
     expect(client.ask('CLIENT REPLY SKIP', 'WAIT 1 100', 'ECHO heard')).toBe('');
@@ -105,8 +105,8 @@ describe('CLIENT REPLY', () => {
   });
 });
 
-describe('a client that waits', () => {
-  it('runs what it sent behind the wait when the wait is over', () => {
+describe('a blocked client', () => {
+  it('runs its pipelined commands once it is unblocked', () => {
     const machine = start();
     const client = machine.connect();
     expect(client.ask('PING', 'WAIT 1 100', 'PING', 'WAIT 1 200', 'ECHO end')).toBe('+PONG\r\n');
@@ -117,7 +117,7 @@ describe('a client that waits', () => {
     expect(client.take()).toBe(':0\r\n$3\r\nend\r\n$5\r\nafter\r\n');
   });
 
-  it('finds the protocol error behind the wait only then', () => {
+  it('gets the error for malformed pipelined input only after it is unblocked', () => {
     const machine = start();
     const client = machine.connect();
     client.sendBytes('WAIT 1 100\r\n*x\r\n');
@@ -129,7 +129,7 @@ describe('a client that waits', () => {
     ]);
   });
 
-  it('does not wait inside of a transaction', () => {
+  it('does not block inside a transaction', () => {
     expect(connect().ask('MULTI', 'WAIT 1 0', 'EXEC')).toBe('+OK\r\n+QUEUED\r\n*1\r\n:0\r\n');
   });
 
@@ -146,8 +146,8 @@ describe('a client that waits', () => {
   });
 });
 
-describe('the end of a client', () => {
-  it('comes after the reply to QUIT; what follows is not run', () => {
+describe("a client's connection", () => {
+  it('closes after the reply to QUIT, and later commands do not run', () => {
     const machine = start();
     const client = machine.connect();
     expect(client.ask('SET key 1', 'QUIT', 'SET key 2')).toBe('+OK\r\n+OK\r\n');
@@ -155,7 +155,7 @@ describe('the end of a client', () => {
     expect(machine.ask('GET key')).toBe('$1\r\n1\r\n');
   });
 
-  it('takes its watched keys and its transaction along', () => {
+  it('discards its watched keys and its transaction when it closes', () => {
     const machine = start();
     const client = machine.connect();
     client.ask('WATCH key', 'MULTI', 'SET key 1');
@@ -176,7 +176,7 @@ describe('the end of a client', () => {
     expect(client.closed).toBe('end');
   });
 
-  it('comes with the end of the process', () => {
+  it("closes when the node's process ends", () => {
     const machine = start();
     const clients = [machine.connect(), machine.connect()];
     clients[0]!.send('WAIT 1 0');

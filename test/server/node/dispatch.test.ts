@@ -1,4 +1,4 @@
-/** What a command meets before it runs, in the order of processCommand (server.c). */
+/** The checks that a command passes before it runs, in the order of processCommand (server.c). */
 import { describe, expect, it } from 'vitest';
 import { type Machine, World } from './world.js';
 
@@ -12,7 +12,7 @@ function alone(config: Record<string, string> = {}): Machine {
   return new World().start({ config });
 }
 
-/** A replica whose master is there, or not. */
+/** Starts a replica whose master is either reachable or not. */
 function replicaOf(
   master: Machine | null,
   config: Record<string, string> = {},
@@ -223,14 +223,14 @@ describe('a transaction', () => {
     expect(client.session.watchedKeys.size).toBe(0);
   });
 
-  it('ends with EXEC that has arguments', () => {
+  it('is discarded by an EXEC with arguments', () => {
     const client = alone().connect();
     expect(client.ask('MULTI', 'PING', 'EXEC now', 'EXEC')).toBe(
       "+OK\r\n+QUEUED\r\n-EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command\r\n-ERR EXEC without MULTI\r\n",
     );
   });
 
-  it('goes on after DISCARD that has arguments, aborted', () => {
+  it('stays open but is aborted after a DISCARD with arguments', () => {
     const client = alone().connect();
     expect(client.ask('MULTI', 'PING', 'DISCARD now', 'EXEC')).toMatch(
       /\r\n-EXECABORT Transaction discarded because of previous/,
@@ -252,7 +252,7 @@ describe('ASKING', () => {
     return machine;
   }
 
-  it('holds for the next command only', () => {
+  it('applies to the next command only', () => {
     const client = clustered().connect();
     expect(client.session.asking).toBe(false);
     client.ask('ASKING');
@@ -267,7 +267,7 @@ describe('ASKING', () => {
     expect(client.session.asking).toBe(false);
   });
 
-  it('holds on when ASKING itself fails', () => {
+  it('stays in effect when a second ASKING fails', () => {
     const client = clustered().connect();
     client.ask('ASKING', 'ASKING now');
     expect(client.session.asking).toBe(true);
@@ -275,7 +275,7 @@ describe('ASKING', () => {
     expect(client.session.asking).toBe(true);
   });
 
-  it('holds for a whole transaction', () => {
+  it('applies to a whole transaction', () => {
     const client = clustered().connect();
     client.ask('ASKING', 'MULTI');
     expect(client.session.asking).toBe(true);
@@ -285,7 +285,7 @@ describe('ASKING', () => {
     expect(client.session.asking).toBe(false);
   });
 
-  it('is of no use without a cluster', () => {
+  it('is an error without cluster mode', () => {
     expect(alone().ask('ASKING')).toBe('-ERR This instance has cluster support disabled\r\n');
   });
 });

@@ -1,4 +1,4 @@
-/** As much of a session as pub/sub, tracking and MONITOR look at. */
+/** A minimal client session, with only what pub/sub, tracking and MONITOR use. */
 import type { Session } from '../../../src/server/commands/session.js';
 
 export interface FakeSession extends Session {

@@ -1,4 +1,4 @@
-/** A handler that throws is our own fault: the client is told, the node lives on. */
+/** A handler that throws is a bug in this package. The client gets an error, and the node keeps running. */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/server/commands/command.js';
 import { CommandTable } from '../../../src/server/commands/table.js';
@@ -36,7 +36,7 @@ function start(cluster = false): Machine {
 }
 
 describe('a handler that throws', () => {
-  it('is an error reply, and what follows is handled', () => {
+  it('gives an error reply, and later commands still run', () => {
     const machine = start();
     expect(machine.ask('PING', 'THROWS', 'PING')).toBe('+PONG\r\n-ERR internal error: it broke\r\n+PONG\r\n');
     expect(machine.process.state).toBe('running');
@@ -68,7 +68,7 @@ describe('a handler that throws', () => {
     expect(machine.node.stats.errors.get('ERR')).toBe(1);
   });
 
-  it('leaves propagation in order', () => {
+  it('does not disturb the replication of the other commands', () => {
     const machine = start();
     const stream = machine.watchStream();
     machine.ask('MULTI', 'SET a 1', 'THROWS', 'SET b 1', 'EXEC', 'SET c 1');
@@ -77,8 +77,8 @@ describe('a handler that throws', () => {
   });
 });
 
-describe('a part before the handler that throws', () => {
-  it('closes that client, which would otherwise wait forever', () => {
+describe("an exception before the command's handler runs", () => {
+  it('closes the client, which would otherwise wait forever', () => {
     const machine = start(true);
     const client = machine.connect();
     const other = machine.connect();
@@ -89,7 +89,7 @@ describe('a part before the handler that throws', () => {
   });
 });
 
-describe('an input that throws', () => {
+describe('an exception while the node handles an input', () => {
   it('is logged, and the node goes on with the next one', () => {
     const machine = start();
     machine.process.deliver(() => {
@@ -99,7 +99,7 @@ describe('an input that throws', () => {
     expect(machine.ask('PING')).toBe('+PONG\r\n');
   });
 
-  it('does not hold back what was queued before', () => {
+  it('does not hold back output that was queued earlier', () => {
     const machine = start();
     const client = machine.connect();
     machine.process.deliver(() => {

@@ -16,7 +16,7 @@ describe('LATENCY', () => {
     return machine;
   }
 
-  it('keeps what took longer than the threshold', () => {
+  it('records events that took longer than latency-monitor-threshold', () => {
     const machine = sleeper();
     const [first, second, third] = [0, 4, 6].map((seconds) => 1893456000 + seconds);
     expect(machine.ask('LATENCY HISTORY command')).toBe(
@@ -99,7 +99,7 @@ describe('INFO stats', () => {
     expect(info(machine, 'instantaneous_ops_per_sec')).toBe('0');
   });
 
-  it('counts reads, writes and what replication takes of the network', () => {
+  it('counts reads, writes and the network bytes of replication', () => {
     const world = new World();
     const master = world.start();
     const replica = world.start();

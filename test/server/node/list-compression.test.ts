@@ -10,8 +10,8 @@ function memoryUsage(depth: number): number {
   return Number(machine.ask('MEMORY USAGE list').slice(1));
 }
 
-it('MEMORY USAGE counts nodes far from both ends as compressed', () => {
-  // Five nodes; of each depth one pair more at the ends is whole.
+it('MEMORY USAGE counts the quicklist nodes beyond list-compress-depth as compressed', () => {
+  // The list has five quicklist nodes. Each further level of depth leaves one more node at each end uncompressed.
   const [none, one, two, three] = [0, 1, 2, 3].map(memoryUsage);
   expect(one).toBeLessThan(two! - 1500);
   expect(two).toBeLessThan(none! - 800);

@@ -1,4 +1,7 @@
-/** Scripts that take long: the node is still until busy-reply-threshold, then refuses all but a few commands, and SCRIPT KILL ends what only reads. */
+/**
+ * Long scripts: the node answers nothing until busy-reply-threshold, and then refuses all but a few commands. SCRIPT
+ * KILL ends a script that has not written.
+ */
 import { describe, expect, it } from 'vitest';
 import { luaEngine } from '../../../src/server/io/lua-interpreter.js';
 import type { Reply } from '../../../src/server/resp/reply.js';
@@ -10,7 +13,7 @@ import { type Client, World } from './world.js';
 const ENDLESS = 'while true do end';
 const COUNTING = 'local n = 0 for i = 1, 3000000 do n = n + 1 end return n';
 
-/** A node whose scripts take a second of real time between two looks at the clock. */
+/** Starts a node on which a second of real time passes each time a script checks the clock. */
 function start(config: Record<string, string | number> = {}) {
   const world = new World();
   const node = world.start({ config });
@@ -47,7 +50,7 @@ describe('a long script', () => {
     expect(script.take()).toBe(':1\r\n');
   });
 
-  it('is killed by SCRIPT KILL, whatever it catches', SLOW, () => {
+  it('is killed by SCRIPT KILL, even if it catches errors', SLOW, () => {
     for (const source of [
       ENDLESS,
       'while true do pcall(function() end) end',
@@ -80,7 +83,7 @@ describe('a long script', () => {
     expect(script.ask('PING')).toBe('+PONG\r\n');
   });
 
-  it('runs to its end in a transaction, and what follows after it', () => {
+  it('runs to its end inside a transaction, followed by the remaining commands', () => {
     const { world, script, other } = start({ 'busy-reply-threshold': 1 });
     script.send('MULTI', 'SET key 1');
     script.sendBytes(encodeRequest(['EVAL', COUNTING, '0']));
@@ -150,7 +153,7 @@ describe('a long script', () => {
     );
   });
 
-  it('can only be ended with the node once it has written', () => {
+  it('can be ended only by stopping the node once it has written', () => {
     const { world, node, script, other } = start({ 'busy-reply-threshold': 1 });
     evaluate(script, 'redis.call("SET", KEYS[1], 1) while true do end', 'key');
     world.giveTurn();
@@ -181,7 +184,7 @@ describe('a long script', () => {
     expect(other.ask('GET key')).toBe('$7\r\n3000000\r\n');
   });
 
-  it('is refused as a part of what follows MULTI', () => {
+  it("makes another client's commands after MULTI fail with BUSY, and its EXEC with EXECABORT", () => {
     const { world, script, other } = start({ 'busy-reply-threshold': 1 });
     evaluate(script, COUNTING);
     world.giveTurn();

@@ -1,4 +1,5 @@
-// Values beyond the longest string, on each way that a value takes. Here that string has 10,000 chars; long-values.parity has the true size.
+// Values longer than JavaScript's longest string, on every path that a value takes. The limit is lowered to 10,000
+// characters here; long-values.parity uses the real one.
 import { createHash } from 'node:crypto';
 import { connect } from 'node:net';
 import { describe, expect, it, vi } from 'vitest';
@@ -12,7 +13,7 @@ vi.mock('../../../src/server/resp/longest-string.js', () => ({ LONGEST_STRING: 1
 const VALUE = createHash('shake256', { outputLength: 9000 }).digest('base64');
 const WITH_AOF = { appendonly: 'yes', appendfsync: 'always' };
 
-describe('a value that no string can hold', () => {
+describe("a value longer than JavaScript's maximum string length", () => {
   it.each([
     'SET k *',
     'SET k * EX 100',
@@ -38,7 +39,7 @@ describe('a value that no string can hold', () => {
     expect(await master.command('MGET', 'k', '{k}2')).toEqual([VALUE, null]);
   });
 
-  it.each(['yes', 'no'])('outlives a rewrite with aof-use-rdb-preamble %s', async (preamble) => {
+  it.each(['yes', 'no'])('survives an AOF rewrite with aof-use-rdb-preamble %s', async (preamble) => {
     await using cluster = await startCluster(1, 0, {
       config: { ...WITH_AOF, 'aof-use-rdb-preamble': preamble },
     });
@@ -63,7 +64,7 @@ describe('a value that no string can hold', () => {
     for (const node of [to, to.replicas[0]!]) expect(await node.command('GET', 'k')).toBe(VALUE);
   });
 
-  it('is changed without a change to its copy, or to a reply that has not left', async () => {
+  it('can be modified without affecting its copy or a reply that is still unsent', async () => {
     await using cluster = await startCluster(1, 0);
     const master = cluster.masters[0]!;
     for (const line of [

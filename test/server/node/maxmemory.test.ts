@@ -6,7 +6,7 @@ import { type Client, type Machine, World } from './world.js';
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 const VALUE = 'x'.repeat(1000);
 
-/** A node that may take so many bytes more than it does now. */
+/** Starts a node whose maxmemory is this many bytes above its current usage. */
 function nodeWithRoom(bytes: number, policy: EvictionPolicy, config: Record<string, string> = {}): Machine {
   const machine = new World().start({ config });
   machine.ask(
@@ -54,7 +54,7 @@ describe('used_memory', () => {
     expect(machine.node.keyspace.memoryBytes).toBe(empty);
   });
 
-  it('follows collections that change in place, and comes back to nothing when they are emptied', () => {
+  it('tracks collections that change in place, and returns to its old value when they are emptied', () => {
     const machine = new World().start();
     const client = machine.connect();
     const numbers = Array.from({ length: 300 }, (_, number) => number);
@@ -98,7 +98,7 @@ describe('used_memory', () => {
     expect(machine.node.keyspace.memoryBytes).toBe(0);
   });
 
-  it('counts expiries, and its peak stays', () => {
+  it('includes TTLs, and used_memory_peak does not fall', () => {
     const machine = new World().start();
     fill(machine.connect(), 100);
     const used = machine.node.memory.usedBytes;
@@ -114,7 +114,7 @@ describe('used_memory', () => {
 });
 
 describe('maxmemory', () => {
-  it('refuses writes that take memory when nothing may go, and lets others pass', () => {
+  it('refuses writes that need memory when nothing can be evicted, and allows other commands', () => {
     const machine = nodeWithRoom(100_000, 'noeviction');
     const client = machine.connect();
     const answers = fill(client, 200);
@@ -128,7 +128,7 @@ describe('maxmemory', () => {
     expect(info(machine, 'errorstat_OOM')).toMatch(/^count=\d+$/);
   });
 
-  it('aborts a transaction that would queue while memory is short', () => {
+  it('aborts a transaction that queues a command while the limit is exceeded', () => {
     const machine = nodeWithRoom(100_000, 'noeviction');
     const client = machine.connect();
     fill(client, 200);
@@ -138,7 +138,7 @@ describe('maxmemory', () => {
     expect(client.ask('MULTI', 'DISCARD')).toBe('+OK\r\n+OK\r\n');
   });
 
-  it('refuses EXEC of writes when memory became short meanwhile', () => {
+  it('refuses EXEC of writes if the limit was exceeded after they were queued', () => {
     const machine = nodeWithRoom(100_000, 'noeviction');
     const client = machine.connect();
     client.ask('MULTI', 'SET a b');
@@ -157,7 +157,7 @@ describe('maxmemory', () => {
     'volatile-lfu',
     'volatile-random',
     'volatile-ttl',
-  ] as const)('%s keeps the node below it', (policy) => {
+  ] as const)("%s keeps the node's memory below the limit", (policy) => {
     const machine = nodeWithRoom(100_000, policy);
     const client = machine.connect();
     for (let number = 0; number < 300; number++) {
@@ -170,7 +170,7 @@ describe('maxmemory', () => {
   });
 
   it.each(['volatile-lru', 'volatile-lfu', 'volatile-random', 'volatile-ttl'] as const)(
-    '%s takes only keys that expire',
+    '%s evicts only keys with a TTL',
     (policy) => {
       const machine = nodeWithRoom(100_000, policy);
       const client = machine.connect();
@@ -181,7 +181,7 @@ describe('maxmemory', () => {
     },
   );
 
-  it('a volatile policy refuses writes when no key expires', () => {
+  it('a volatile policy refuses writes when no key has a TTL', () => {
     const machine = nodeWithRoom(50_000, 'volatile-lru');
     expect(fill(machine.connect(), 100)).toContain(OOM);
   });
@@ -246,11 +246,11 @@ describe('maxmemory', () => {
     );
   });
 
-  it('counts the time for which memory was short', () => {
+  it('reports how long the limit was exceeded', () => {
     const machine = nodeWithRoom(50_000, 'noeviction');
     const client = machine.connect();
     fill(client, 100);
-    // The buffers of the client shrank: it may go on for a while.
+    // The client's buffers have shrunk, which leaves room for a few more writes.
     machine.world.pass(5000);
     fill(client, 50, (number) => `more:${number}`);
     machine.world.pass(1000);
@@ -281,7 +281,7 @@ describe('maxmemory', () => {
     expect(stream).toContain(`0 ${command} first`);
     expect(listener.take().split('$22\r\n__keyevent@0__:evicted').length - 1).toBe(evicted.length);
     expect(reader.take()).toContain('>2\r\n$10\r\ninvalidate\r\n*1\r\n$5\r\nfirst\r\n');
-    // The key goes before the command that needed the room.
+    // The eviction is replicated before the command that needed the memory.
     const place = stream.indexOf(evicted[0] as string);
     expect(stream[place + 1]).toMatch(/^0 SET /);
   });
@@ -302,7 +302,7 @@ describe('maxmemory', () => {
     expect(replica.node.keyspace.totalKeys).toBeLessThan(150);
   });
 
-  it('waits while clients are paused', () => {
+  it('evicts nothing while clients are paused', () => {
     const machine = nodeWithRoom(50_000, 'allkeys-random');
     fill(machine.connect(), 1);
     machine.ask('CLIENT PAUSE 1000 WRITE');

@@ -30,7 +30,7 @@ describe('MIGRATE', () => {
     expect(arriving).toEqual([expect.stringMatching(/^0 RESTORE k \d+ /)]);
   });
 
-  it('goes to the database that is named, and back to the first', () => {
+  it('writes to the given destination database, and can switch back to database 0', () => {
     source.ask('SET a 1', 'SET b 2');
     expect([migrate('a 3 1000'), migrate('b 0 1000')]).toEqual(['+OK\r\n', '+OK\r\n']);
     expect(target.ask('DBSIZE', 'GET b', 'SELECT 3', 'GET a')).toBe(':1\r\n$1\r\n2\r\n+OK\r\n$1\r\n1\r\n');
@@ -73,7 +73,7 @@ describe('MIGRATE', () => {
     expect(answer).toBe('+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n:0\r\n');
   });
 
-  it('uses one connection again, and closes it 10 s after its last use', () => {
+  it('reuses one connection, and closes it 10 s after its last use', () => {
     source.ask('MSET a 1 b 2');
     migrate('a 0 1000');
     migrate('b 0 1000');
@@ -112,7 +112,7 @@ describe('MIGRATE', () => {
     world.pass(1);
     expect([client.take(), other.take()]).toEqual([TARGET_FAILED, '+PONG\r\n']);
     expect(source.ask('GET k')).toBe('$1\r\nv\r\n');
-    // It was only late: the key is in both places, as with real nodes.
+    // The target was only late, so the key is now on both nodes, as with real servers.
     target.process.resume();
     expect(target.ask('GET k')).toBe('$1\r\nv\r\n');
   });
@@ -120,7 +120,7 @@ describe('MIGRATE', () => {
   it.each([
     ['7.2', 600, '-IOERR error or timeout writing to target instance\r\n'],
     ['7.4', 300, CANNOT_CONNECT],
-  ] as const)('a partition lets it run into its timeout (%s)', (version, ms, error) => {
+  ] as const)('times out during a partition (%s)', (version, ms, error) => {
     source = world.start({ version });
     target = world.start({ version });
     source.ask('SET k v');
@@ -144,7 +144,7 @@ describe('MIGRATE', () => {
     expect(source.ask('GET k')).toBe('$1\r\nv\r\n');
   });
 
-  it('takes the latency of the network twice', () => {
+  it('is delayed by the latency of the network', () => {
     source.ask('SET k v');
     world.network.latencyMs = 10;
     const client = source.connect();

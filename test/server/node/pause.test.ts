@@ -5,7 +5,7 @@ import { type Machine, World } from './world.js';
 const start = (config: Record<string, string> = {}): Machine => new World().start({ config });
 
 describe('CLIENT PAUSE', () => {
-  it('WRITE holds back what may be replicated, and nothing else', () => {
+  it('WRITE holds back only commands that may be replicated', () => {
     const machine = start();
     machine.ask('SET key 1', 'CLIENT PAUSE 1000 WRITE');
     const reader = machine.connect();
@@ -50,7 +50,7 @@ describe('CLIENT PAUSE', () => {
     expect(client.take()).toBe('+OK\r\n');
   });
 
-  it('keeps the later of two ends and the stricter of two modes', () => {
+  it('called twice keeps the later end time and the stricter mode', () => {
     const machine = start();
     machine.ask('CLIENT PAUSE 1000 WRITE', 'CLIENT PAUSE 500 WRITE');
     const client = machine.connect();
@@ -77,12 +77,12 @@ describe('CLIENT PAUSE', () => {
     expect(late.ask('MULTI', 'GET a', 'SET a 2', 'EXEC')).toBe('+OK\r\n+QUEUED\r\n');
     expect(early.ask('EXEC')).toBe('');
     machine.world.pass(1000);
-    // The one that had to wait first goes first, with all that it sent.
+    // The client that was paused first runs first, with all the commands that it sent.
     expect(late.take()).toBe('+QUEUED\r\n*2\r\n$-1\r\n+OK\r\n');
     expect(early.take()).toBe('*2\r\n+OK\r\n$1\r\n1\r\n');
   });
 
-  it('lets the waiting commands run in their order, after the client that ended it', () => {
+  it('runs the paused commands in order, after those of the client that ended the pause', () => {
     const machine = start();
     machine.ask('CLIENT PAUSE 1000 WRITE');
     const clients = ['b', 'c', 'd'].map((letter) => {
@@ -113,7 +113,7 @@ describe('CLIENT PAUSE', () => {
     expect(writer.take()).toBe('+OK\r\n');
   });
 
-  it('checks a command again when it goes on', () => {
+  it('repeats the checks of a paused command when it resumes', () => {
     const machine = start({ 'min-replicas-to-write': '0' });
     machine.ask('CLIENT PAUSE 1000 WRITE');
     const client = machine.connect();
@@ -133,7 +133,7 @@ describe('CLIENT PAUSE', () => {
     expect(machine.ask('GET key')).toBe('$-1\r\n');
   });
 
-  it('holds back expiry: what expires stays, and is hidden', () => {
+  it('suspends expiry, so expired keys are hidden but not deleted', () => {
     const machine = start();
     const stream = machine.watchStream();
     machine.ask('SET key value PX 100', 'CLIENT PAUSE 1000 WRITE');

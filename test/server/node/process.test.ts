@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { World } from './world.js';
 
-describe('what arrives at a process that is paused', () => {
+describe('input that arrives at a paused node', () => {
   it('is handled in order on resume', () => {
     const machine = new World().start();
     const clients = [machine.connect(), machine.connect()];
@@ -40,7 +40,7 @@ describe('what arrives at a process that is paused', () => {
     expect(machine.process.state).toBe('running');
   });
 
-  it('waits on when a command among it puts the node to sleep', () => {
+  it('keeps waiting after resume() if one of its commands is DEBUG SLEEP', () => {
     const machine = new World().start();
     const client = machine.connect();
     const other = machine.connect();
@@ -54,8 +54,8 @@ describe('what arrives at a process that is paused', () => {
   });
 });
 
-describe('a process that sleeps', () => {
-  it('handles what came first before what comes at the moment it wakes', () => {
+describe('a node in DEBUG SLEEP', () => {
+  it('handles input that arrived during the sleep before input that arrives as it wakes', () => {
     const machine = new World().start();
     const { world } = machine;
     const [client, early, late] = [machine.connect(), machine.connect(), machine.connect()];
@@ -94,7 +94,7 @@ describe('a process that sleeps', () => {
     expect([saves, client.take()]).toEqual([1, '+OK\r\n+OK\r\n']);
   });
 
-  it('sleeps again when it is asked to', () => {
+  it('sleeps again for a second pipelined DEBUG SLEEP', () => {
     const machine = new World().start();
     const client = machine.connect();
     client.send('DEBUG SLEEP 1', 'DEBUG SLEEP 0.5', 'PING');
@@ -112,8 +112,8 @@ describe('a process that sleeps', () => {
   });
 });
 
-describe('a process that ends by a command', () => {
-  it('answers nothing any more, not even what came before', () => {
+describe('a node that a command shuts down', () => {
+  it('sends no more replies, not even to earlier commands in the pipeline', () => {
     const machine = new World().start();
     const [client, other] = [machine.connect(), machine.connect()];
     client.send('SET key value', 'SHUTDOWN NOSAVE', 'PING');
@@ -122,7 +122,7 @@ describe('a process that ends by a command', () => {
     expect(machine.events.at(-1)).toEqual({ kind: 'stopped' });
   });
 
-  it('runs nothing that follows', () => {
+  it('runs no later commands', () => {
     const machine = new World().start({ cluster: true });
     machine.connect().send('SHUTDOWN NOSAVE', 'CLUSTER DELSLOTS 1');
     machine.process.start();
@@ -131,7 +131,7 @@ describe('a process that ends by a command', () => {
   });
 });
 
-describe('a process that loads without a file', () => {
+describe('a node that simulates loading without a file', () => {
   it('estimates the remaining time in INFO, which clients wait for', () => {
     const machine = new World().start();
     machine.process.kill();

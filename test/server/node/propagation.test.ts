@@ -11,7 +11,7 @@ function start(): { machine: Machine; stream: string[] } {
 }
 
 describe('the replication stream', () => {
-  it('gets a command that changed something, alone', () => {
+  it('gets a single write without MULTI and EXEC around it', () => {
     const { machine, stream } = start();
     machine.ask('SET key value', 'INCR counter', 'DEL key');
     expect(stream).toEqual(['0 SET key value', '0 INCR counter', '0 DEL key']);
@@ -99,13 +99,13 @@ describe('the replication stream', () => {
     expect(stream).toEqual([]);
   });
 
-  it('gets the changes of a transaction up to the database it was in', () => {
+  it('gets a SELECT where a transaction changes the database', () => {
     const { machine, stream } = start();
     machine.ask('MULTI', 'SET a 1', 'SELECT 2', 'SET a 2', 'EXEC');
     expect(stream).toEqual(['-1 MULTI', '0 SET a 1', '2 SET a 2', '-1 EXEC']);
   });
 
-  it('gets the deletion of an expired key before the command that met it, as one unit', () => {
+  it('gets the deletion of an expired key and the command that accessed it in one MULTI', () => {
     const { machine, stream } = start();
     machine.ask('DEBUG SET-ACTIVE-EXPIRE 0', 'SET key value PX 10');
     machine.world.pass(11);
@@ -125,7 +125,7 @@ describe('the replication stream', () => {
     expect(stream).toEqual(['0 DEL a', '0 UNLINK b']);
   });
 
-  it('gets two deletions of one command as a unit', () => {
+  it('gets two expiry deletions that one command causes in one MULTI', () => {
     const { machine, stream } = start();
     machine.ask('DEBUG SET-ACTIVE-EXPIRE 0', 'SET a value PX 10', 'SET b value PX 10');
     machine.world.pass(11);
@@ -134,15 +134,18 @@ describe('the replication stream', () => {
     expect(stream).toEqual(['-1 MULTI', '0 DEL a', '0 DEL b', '-1 EXEC']);
   });
 
-  it.each(['SCAN 0', 'RANDOMKEY'])('gets the deletions of %s one by one: it named no keys', (command) => {
-    const { machine, stream } = start();
-    machine.ask('DEBUG SET-ACTIVE-EXPIRE 0', 'SET a value PX 10', 'SET b value PX 10', 'SET c value PX 10');
-    machine.world.pass(11);
-    stream.length = 0;
-    machine.ask(command);
-    expect(stream.length).toBeGreaterThan(1);
-    expect([...stream].sort()).toEqual(['0 DEL a', '0 DEL b', '0 DEL c'].slice(0, stream.length));
-  });
+  it.each(['SCAN 0', 'RANDOMKEY'])(
+    'gets the expiry deletions of %s without MULTI, because the command names no keys',
+    (command) => {
+      const { machine, stream } = start();
+      machine.ask('DEBUG SET-ACTIVE-EXPIRE 0', 'SET a value PX 10', 'SET b value PX 10', 'SET c value PX 10');
+      machine.world.pass(11);
+      stream.length = 0;
+      machine.ask(command);
+      expect(stream.length).toBeGreaterThan(1);
+      expect([...stream].sort()).toEqual(['0 DEL a', '0 DEL b', '0 DEL c'].slice(0, stream.length));
+    },
+  );
 
   it('gets the deletions of the expiry cycle one by one', () => {
     const { machine, stream } = start();
@@ -173,7 +176,7 @@ describe('the replication stream', () => {
     for (const client of waiting) expect(client.take()).toBe('+OK\r\n:2\r\n');
   });
 
-  it('gets commands pipelined after a blocking one apart from the write that unblocked it', () => {
+  it('gets the commands pipelined after a blocking command separately from the write that unblocked it', () => {
     const { machine, stream } = start();
     const waiting = machine.connect();
     waiting.send('CLIENT ID', 'WAIT 5 0', 'SET a 1', 'SET b 2');
@@ -184,7 +187,7 @@ describe('the replication stream', () => {
   });
 });
 
-describe('what a handler asks for', () => {
+describe('a handler that overrides its propagation', () => {
   const command = (name: string, run: NonNullable<Command['run']>): Command => ({
     name,
     summary: '',
@@ -234,7 +237,7 @@ describe('what a handler asks for', () => {
     ['only', ['0 ONE']],
     ['prevented', []],
     ['forced', ['0 forced x']],
-  ])('is what is replicated: %s', (name, expected) => {
+  ])('replicates what it asked for: %s', (name, expected) => {
     const { machine, stream } = start();
     Object.assign(machine.node, { commands: new CommandTable('7.2', [commands]) });
     expect(machine.ask(`${name} x`)).toBe('+OK\r\n');

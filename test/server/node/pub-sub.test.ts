@@ -75,8 +75,8 @@ describe('unsubscribe', () => {
   });
 });
 
-describe('a lost slot', () => {
-  it('ends its shard channels in the order of their bytes, and tells what remains', () => {
+describe('a slot that moves to another node', () => {
+  it('unsubscribes its shard channels in byte order, and reports the remaining count', () => {
     const slot = hashSlotOfBytes('tag');
     for (const channel of ['{tag}z', 'elsewhere', '{tag}a']) pubSub.subscribe(one, 'shard-channel', channel);
     pubSub.subscribe(other, 'shard-channel', '{tag}a');

@@ -39,7 +39,7 @@ describe('commandstats', () => {
     });
   });
 
-  it('have no line for what does not exist', () => {
+  it('have no line for an unknown command', () => {
     const machine = start();
     machine.ask('NOSUCH', 'CONFIG NOSUCH');
     expect(Object.keys(commandsOf(machine))).toEqual([]);
@@ -66,7 +66,7 @@ describe('commandstats', () => {
     ['password', 'GET key', 'get', { requirepass: 'secret' }],
     ['replicas', 'SET key 1', 'set', { 'min-replicas-to-write': '1' }],
     ['protection', 'DEBUG JMAP', 'debug', { 'enable-debug-command': 'no' }],
-  ])('count what is rejected for want of %s', (_fault, command, name, config) => {
+  ])('count a command as rejected if it lacks %s', (_fault, command, name, config) => {
     const machine = start(config);
     machine.ask(command);
     expect(machine.node.stats.commands.get(name)).toMatchObject({ calls: 0, rejected: 1, failed: 0 });
@@ -78,7 +78,7 @@ describe('commandstats', () => {
     expect(commandsOf(machine)).toMatchObject({ get: '0/1/0', mget: '0/1/0', exec: '0/1/0' });
   });
 
-  it('count a command that a pause held back once', () => {
+  it('count a command only once if a pause held it back', () => {
     const machine = start();
     machine.ask('CLIENT PAUSE 100 WRITE');
     machine.connect().send('SET key 1');
@@ -87,7 +87,7 @@ describe('commandstats', () => {
     expect(commandsOf(machine)).toMatchObject({ set: '1/0/0' });
   });
 
-  it('restart with CONFIG RESETSTAT', () => {
+  it('are reset by CONFIG RESETSTAT', () => {
     const machine = start();
     machine.ask('PING', 'NOSUCH', 'CONFIG RESETSTAT', 'ECHO text');
     expect(commandsOf(machine)).toEqual({ 'config|resetstat': '1/0/0', echo: '1/0/0' });
@@ -145,7 +145,7 @@ describe('the totals', () => {
     const machine = start();
     const before = totalOf(machine, 'total_commands_processed');
     machine.ask('PING', 'NOSUCH', 'GET', 'MULTI', 'PING', 'PING', 'EXEC');
-    // INFO itself counts when it is over: the one before these.
+    // INFO is counted when it has finished, so the total includes the previous INFO.
     expect(totalOf(machine, 'total_commands_processed') - before).toBe(1 + 1 + 1 + 2 + 1);
   });
 

@@ -50,7 +50,7 @@ function invalidate(...keys: readonly string[]): string {
   return `>2\r\n$10\r\ninvalidate\r\n*${keys.length}\r\n${keys.map((key) => `$${key.length}\r\n${key}\r\n`).join('')}`;
 }
 
-describe('what a client has read', () => {
+describe('a key that a tracking client has read', () => {
   it('is invalidated once', () => {
     const session = client({});
     reads(session, 'GET', 'k');
@@ -69,7 +69,7 @@ describe('what a client has read', () => {
     expect([tracking.keyCount, tracking.itemCount]).toEqual([1, 1]);
   });
 
-  it('is invalidated for the client that changed it after its reply, unless it wants no loop', () => {
+  it('is invalidated after the reply for the client that changed it, unless that client uses NOLOOP', () => {
     const [session, noLoop] = [client({}), client({ noLoop: true })];
     for (const each of [session, noLoop]) {
       reads(each, 'GET', 'k');
@@ -104,7 +104,7 @@ describe('what a client has read', () => {
     expect(tracking.keyCount).toBe(1);
   });
 
-  it('is forgotten with more effort in each round', () => {
+  it('is evicted from a full tracking table in larger batches with each round', () => {
     const session = client({});
     for (let key = 0; key < 350; key++) reads(session, 'GET', `${key}`);
     maxKeys = 10;
@@ -129,8 +129,8 @@ describe('a flush', () => {
   });
 });
 
-describe('broadcasting', () => {
-  it('collects the changes of an input, in the order of prefixes and keys', () => {
+describe('BCAST mode', () => {
+  it('sends the changes of one input together, ordered by prefix and key', () => {
     const session = client({ broadcast: true, prefixes: ['a', 'b'] });
     for (const key of ['b2', 'a1', 'c', 'b1', 'b2']) tracking.onKeyModified(key, false);
     expect(session.sent).toEqual([]);
@@ -140,7 +140,7 @@ describe('broadcasting', () => {
     expect(session.sent).toHaveLength(2);
   });
 
-  it('leaves out of NOLOOP what the client changed last, but not what expired meanwhile', () => {
+  it('with NOLOOP omits keys that the client itself changed last, but not keys that expired', () => {
     const session = client({ broadcast: true, noLoop: true, prefixes: [''] });
     runsFor = session;
     tracking.onKeyModified('own', false);
@@ -157,8 +157,8 @@ describe('broadcasting', () => {
   });
 });
 
-describe('redirection', () => {
-  it('tells the client when its receiver is gone', () => {
+describe('REDIRECT', () => {
+  it('tells the client when its redirect target has disconnected', () => {
     const session = client({ redirectTo: 999_999 });
     reads(session, 'GET', 'k');
     tracking.onKeyModified('k', false);
@@ -166,7 +166,7 @@ describe('redirection', () => {
     expect(session.tracking?.redirectionBroken).toBe(true);
   });
 
-  it('reaches a receiver of RESP2 only while that is a subscriber', () => {
+  it('reaches a RESP2 target only while that target is subscribed', () => {
     const receiver = client(null, 2);
     const session = client({ redirectTo: receiver.id }, 2);
     reads(session, 'GET', 'k');

@@ -107,7 +107,7 @@ const COMMAND_ERRORS: readonly Exchange[] = [
   ],
   ['of commands of HTTP', `PING\r\nGET / HTTP/1.1\r\nHost: localhost\r\n\r\n`],
   ['of a POST', `${request('PING')}POST / HTTP/1.1\r\n\r\n`],
-  ['of other slots', requests('MGET a b', 'MSET a 1 b 2', 'DEL a b c', 'RENAME a b', 'PING')],
+  ['of keys in different slots', requests('MGET a b', 'MSET a 1 b 2', 'DEL a b c', 'RENAME a b', 'PING')],
 ];
 
 const TRANSACTIONS: readonly Exchange[] = [
@@ -116,7 +116,7 @@ const TRANSACTIONS: readonly Exchange[] = [
   ['with a failing command', requests('SET k text', 'MULTI', 'INCR k', 'GET k', 'EXEC')],
   ['with an unknown command', requests('MULTI', 'SET k 1', 'NOSUCH', 'SET k 2', 'EXEC', 'GET k')],
   ['with a wrong number of arguments', requests('MULTI', 'GET', 'EXEC', 'EXEC')],
-  ['with a container alone', requests('MULTI', 'CONFIG', 'EXEC')],
+  ['with a container command that lacks its subcommand', requests('MULTI', 'CONFIG', 'EXEC')],
   ['with an unknown subcommand', requests('MULTI', 'CONFIG NOSUCH', 'EXEC')],
   ['aborted, then keys of two slots', requests('MULTI', 'NOSUCH', 'GET a', 'GET b', 'EXEC', 'PING')],
   ['with keys of two slots', requests('MULTI', 'GET a', 'GET b', 'EXEC', 'EXEC', 'PING')],
@@ -141,7 +141,10 @@ const TRANSACTIONS: readonly Exchange[] = [
   ['with SELECT', requests('MULTI', 'SELECT 0', 'SELECT 1', 'EXEC')],
   ['with WAIT', requests('MULTI', 'WAIT 1 0', 'EXEC')],
   ['with replies skipped', requests('MULTI', 'SET k 1', 'CLIENT REPLY SKIP', 'EXEC', 'PING', 'ECHO heard')],
-  ['inside of silence', requests('CLIENT REPLY OFF', 'MULTI', 'SET k 1', 'EXEC', 'CLIENT REPLY ON', 'GET k')],
+  [
+    'under CLIENT REPLY OFF',
+    requests('CLIENT REPLY OFF', 'MULTI', 'SET k 1', 'EXEC', 'CLIENT REPLY ON', 'GET k'),
+  ],
 ];
 
 const CONNECTION: readonly Exchange[] = [
@@ -211,7 +214,9 @@ describeParity('on the wire', () => {
     same(bytes),
   );
   it.each(COMMAND_ERRORS)('an error matches the real server: %s', async (_what, bytes) => same(bytes));
-  it.each(TRANSACTIONS)('a transaction ends alike: one %s', async (_what, bytes) => same(bytes));
+  it.each(TRANSACTIONS)('a transaction ends as on the real server: one %s', async (_what, bytes) =>
+    same(bytes),
+  );
   it.each(CONNECTION)('a connection continues as on the real server: %s', async (_what, bytes) =>
     same(bytes),
   );
@@ -220,7 +225,7 @@ describeParity('on the wire', () => {
     ['a wait', requests('WAIT 1 30', 'PING')],
     ['two waits', requests('WAIT 1 20', 'ECHO a', 'WAIT 1 20', 'ECHO b')],
     ['a wait whose reply is skipped', requests('CLIENT REPLY SKIP', 'WAIT 1 30', 'ECHO b')],
-    ['a wait in silence', requests('CLIENT REPLY OFF', 'WAIT 1 30', 'CLIENT REPLY ON')],
+    ['WAIT under CLIENT REPLY OFF', requests('CLIENT REPLY OFF', 'WAIT 1 30', 'CLIENT REPLY ON')],
     [
       'a skipped command that a pause holds back',
       requests('CLIENT PAUSE 50 WRITE', 'CLIENT REPLY SKIP', 'SET k 1', 'GET k'),
@@ -229,7 +234,7 @@ describeParity('on the wire', () => {
       'a transaction that a pause holds back',
       requests('CLIENT PAUSE 50 WRITE', 'MULTI', 'GET k', 'SET k 1', 'EXEC'),
     ],
-    ['QUIT behind a wait', requests('WAIT 1 30', 'QUIT', 'PING')],
+    ['QUIT pipelined after WAIT', requests('WAIT 1 30', 'QUIT', 'PING')],
     // Redis 8 may drop the end of a long reply when the client has closed its side by then.
     [
       'a large argument',
@@ -329,7 +334,7 @@ describeParity('on the wire', () => {
     expect(answers[1]![0]).toMatch(/^-ERR max number of clients/);
   });
 
-  it('a request larger than client-query-buffer-limit ends the connection alike', async () => {
+  it('a request larger than client-query-buffer-limit closes the connection as on the real server', async () => {
     const bytes = requests('CONFIG SET client-query-buffer-limit 1mb', 'PING');
     await same(bytes);
     await same(
@@ -338,7 +343,7 @@ describeParity('on the wire', () => {
     await same(requests('CONFIG SET client-query-buffer-limit 1gb', 'PING'));
   });
 
-  it('a password is asked for alike, before and after commands that fail', async () => {
+  it('a password is required as on the real server, before and after commands that fail', async () => {
     await Promise.all([
       server.command('CONFIG', 'SET', 'requirepass', 'secret'),
       cluster.nodes[0]!.command('CONFIG', 'SET', 'requirepass', 'secret'),
@@ -383,7 +388,7 @@ describeParity('on the wire', () => {
   });
 });
 
-/** Numbers of clients differ. */
+/** Removes client ids, which differ between the servers. */
 function comparable(text: string): string {
   return text.replace(/(\$2\r\nid\r\n):\d+/g, '$1:id');
 }
@@ -404,7 +409,7 @@ function exchangeUntil(port: number, bytes: string, marker: string, later = ''):
       text += chunk.toString('latin1');
       if (text.includes(marker)) socket.destroy();
     });
-    // The end may come as a reset: what counts is what was said before.
+    // The connection may end with a reset. Only the bytes received before it matter.
     socket.on('error', () => undefined);
     socket.on('close', () => resolve(text));
     socket.write(Buffer.from(bytes, 'latin1'));

@@ -26,7 +26,7 @@ export interface NodeSettings {
   /** The node is a Sentinel. */
   readonly sentinel?: SentinelMode;
   readonly modules?: readonly ModuleName[];
-  /** What lies on its disk, by name. */
+  /** The files on the node's disk, by name. */
   readonly files?: Readonly<Record<string, string>>;
 }
 
@@ -36,7 +36,7 @@ export class World {
   readonly network = new Network(this.clock);
   readonly random = new Random(1);
   #lastPort = 6999;
-  /** Real time as scripts see it: each look at it takes so long. */
+  /** The real time, in ms, that passes each time a script checks the clock. */
   lookMs = 0;
   #realNowMs = 0;
   readonly #waiting: (() => void)[] = [];
@@ -49,7 +49,7 @@ export class World {
     later: (run) => void this.#waiting.push(run),
   };
 
-  /** Scripts that were left have their next turn. @returns false when there was none. */
+  /** Resumes the scripts that have yielded. @returns false if there was none. */
   giveTurn(): boolean {
     const turn = this.#waiting.shift();
     turn?.();
@@ -95,7 +95,7 @@ export class World {
   }
 }
 
-/** One node with its process, and what it told. */
+/** One node with its process, and the logs and events that it has emitted. */
 export class Machine {
   readonly world: World;
   readonly port: number;
@@ -149,7 +149,7 @@ export class Machine {
     return new Client(this, `127.0.0.1:${50_000 + this.#clients++}`);
   }
 
-  /** What one connection is answered, as one text; a line for each command, arguments split at spaces. */
+  /** Sends commands on one connection and returns the replies as one string. Each line is a command, split at spaces. */
   ask(...lines: readonly string[]): string {
     const client = this.connect();
     const answer = client.ask(...lines);
@@ -157,7 +157,10 @@ export class Machine {
     return answer;
   }
 
-  /** What the node puts into the replication stream from now on, as text: `0 SET key value`. Number -1: no SELECT before it. */
+  /**
+   * Records the node's replication stream from now on, as in `0 SET key value`. The database -1 means that no SELECT
+   * applies.
+   */
   watchStream(): string[] {
     const stream: string[] = [];
     const { replication } = this.node;

@@ -4,7 +4,7 @@ import { AofManifest } from '../../../src/server/persistence/aof-manifest.js';
 const LINES = 'file a.1.base.rdb seq 1 type b\nfile a.1.incr.aof seq 1 type i\n';
 
 describe('a manifest', () => {
-  it('is written as it was read, history after the base', () => {
+  it('is written as it was read, with history files after the base file', () => {
     const text =
       'file a.2.base.rdb seq 2 type b\nfile a.1.base.rdb seq 1 type h\nfile a.3.incr.aof seq 3 type i\n';
     expect(AofManifest.parse(text).format()).toBe(text);
@@ -23,7 +23,7 @@ describe('a manifest', () => {
     expect(manifest.lastIncrement?.name).toBe('a.1.incr.aof');
   });
 
-  it('counts on from the numbers it has', () => {
+  it('continues the sequence numbers of its existing files', () => {
     const rewritten = AofManifest.parse(LINES)
       .withNewIncrement('a')
       .withNewBase('a', false)

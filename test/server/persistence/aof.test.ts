@@ -8,7 +8,7 @@ const BASE = 'appendonlydir/appendonly.aof.1.base.rdb';
 const INCREMENT = 'appendonlydir/appendonly.aof.1.incr.aof';
 
 describe('appendonly yes', () => {
-  it('begins with a base and an increment', () => {
+  it('starts with a base file and an incremental file', () => {
     const machine = startWith(ON);
     expect(textOf(machine, MANIFEST)).toBe(
       'file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n',
@@ -51,7 +51,7 @@ describe('appendonly yes', () => {
     expect(machine.ask('EXISTS more')).toBe(':1\r\n');
   });
 
-  it('brings back what an approximate trim with LIMIT left', () => {
+  it('reloads exactly the stream entries that an approximate trim with LIMIT left', () => {
     const machine = startWith({ ...ON, 'stream-node-max-entries': 10 });
     for (let id = 1; id <= 100; id++) machine.ask(`XADD stream ${id} f v`);
     expect(machine.ask('XADD stream MAXLEN ~ 55 LIMIT 30 101 f v', 'XLEN stream')).toBe(
@@ -109,7 +109,7 @@ describe('WAITAOF', () => {
     expect(client.take()).toBe('*2\r\n:1\r\n:0\r\n');
   });
 
-  it('is answered at once with appendfsync always, and never with no', () => {
+  it('returns at once with appendfsync always, and never with appendfsync no', () => {
     const always = startWith({ ...ON, appendfsync: 'always' }).connect();
     always.ask('SET a 1');
     expect(always.ask('WAITAOF 1 0 0')).toBe('*2\r\n:1\r\n:0\r\n');
@@ -201,7 +201,7 @@ describe('BGREWRITEAOF', () => {
 });
 
 describe('CONFIG SET appendonly', () => {
-  it('begins an AOF with what is there, and ends it', () => {
+  it('yes creates an AOF from the existing data, and no stops it', () => {
     const machine = startWith({ save: '' });
     machine.ask('SET before 1');
     expect(machine.ask('CONFIG SET appendonly yes')).toBe('+OK\r\n');
@@ -229,7 +229,7 @@ describe('CONFIG SET appendonly', () => {
 });
 
 describe('DEBUG LOADAOF', () => {
-  it('gives the same dataset back, and is no change itself', () => {
+  it('reloads the same dataset, and does not count as a change', () => {
     const machine = startWith(ON);
     machine.ask('SELECT 9', 'SET a 1', 'RPUSH list a b');
     const digest = machine.ask('DEBUG DIGEST');
@@ -243,7 +243,7 @@ describe('DEBUG LOADAOF', () => {
 describe('a truncated AOF', () => {
   const tail = '*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$3\r\n1';
 
-  it('is cut off', () => {
+  it('is cut back to its last complete command, and loads', () => {
     const machine = startWith(ON);
     machine.ask('SET a 1');
     machine.process.kill();
@@ -291,8 +291,8 @@ describe('a truncated AOF', () => {
   });
 });
 
-describe('an AOF of one file', () => {
-  it('moves into the directory', () => {
+describe('a legacy single-file AOF', () => {
+  it('is moved into the AOF directory', () => {
     const machine = startWith({ save: '' });
     machine.process.kill();
     machine.storage.write('appendonly.aof', Buffer.from('*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n'), true);

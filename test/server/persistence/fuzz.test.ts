@@ -1,4 +1,4 @@
-/** Files that a crash or a bad disk left behind: the node starts or says why not, and never hangs. */
+/** With files damaged by a crash or a bad disk, the node either starts or logs why not. It never hangs. */
 import { describe, expect, it } from 'vitest';
 import { StartError } from '../../../src/server/persistence/start-error.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -90,7 +90,7 @@ describe.each(TARGETS)('%s', (file, config) => {
       const length = random.below(whole.length);
       restore(machine, files);
       const keys = startDamaged(machine, file, whole.subarray(0, length));
-      // Of an increment that ends early, everything before its end is there.
+      // If an incremental file is truncated, everything before the cut is loaded.
       if (file.endsWith('.incr.aof')) expect(keys).toBeGreaterThanOrEqual(COMMANDS.length);
     }
   });

@@ -89,10 +89,10 @@ describeParity('files on the disk', () => {
 const LFU = { 'maxmemory-policy': 'allkeys-lfu', 'lfu-log-factor': '0', 'lfu-decay-time': '0' };
 const LFU_LINES = Object.entries(LFU).map(([name, value]) => `${name} ${value}`);
 
-/** 5 of a new key, and one for each use. */
+/** The LFU counter starts at 5 for a new key, and each access adds one. */
 const USED = ['SET key value', ...Array.from({ length: 37 }, () => 'GET key')];
 
-describeParity('how often a key was used', () => {
+describeParity('the LFU counter of a key', () => {
   const executable = findRedisServer() ?? '';
   let version: RedisVersion;
   beforeAll(() => {
@@ -126,7 +126,7 @@ describeParity('how often a key was used', () => {
   });
 });
 
-describeParity('how long ago a key was used', () => {
+describeParity('the idle time of a key', () => {
   it('is read from our file by a real server', async () => {
     const machine = startWith({ save: '', 'maxmemory-policy': 'allkeys-lru' }, '7.0');
     machine.ask('SET key value');

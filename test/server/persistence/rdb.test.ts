@@ -81,7 +81,7 @@ describe('BGSAVE', () => {
     expect(infoOf(machine, 'rdb_current_bgsave_time_sec')).toBe('2');
     expect(infoOf(machine, 'current_save_keys_processed')).toBe('2');
     expect(infoOf(machine, 'current_save_keys_total')).toBe('4');
-    // Killed now, there is no file.
+    // If the node is killed now, no file has been written yet.
     killAndRestart(machine);
     expect(machine.ask('DBSIZE')).toBe(':0\r\n');
   });
@@ -117,7 +117,7 @@ describe('BGSAVE', () => {
 });
 
 describe('save points', () => {
-  it('save when there were enough changes for long enough', () => {
+  it('trigger a save after enough changes and enough time', () => {
     const machine = startWith({ save: '10 2' });
     machine.ask('SET a 1');
     machine.world.pass(20_000);
@@ -136,7 +136,7 @@ describe('save points', () => {
     expect(machine.ask('DBSIZE')).toBe(':0\r\n');
   });
 
-  it('make SHUTDOWN save, NOSAVE prevents it, SAVE does without them', () => {
+  it('make SHUTDOWN save unless NOSAVE is given, and SHUTDOWN SAVE saves without them', () => {
     for (const [save, command, kept] of [
       ['3600 1', 'SHUTDOWN', ':1'],
       ['3600 1', 'SHUTDOWN NOSAVE', ':0'],
@@ -182,11 +182,11 @@ describe('key-load-delay', () => {
   });
 });
 
-describe('a snapshot for replicas that goes over the disk', () => {
+describe('the snapshot of a disk-based full sync', () => {
   it.each([
     [{ save: '' }, ':1'],
     [{ save: '', 'rdb-del-sync-files': true }, ':0'],
-  ])('is the RDB file of both nodes, unless %j forbids it', (config, left) => {
+  ])('stays as the RDB file of both nodes, unless %j deletes it', (config, left) => {
     const world = new World();
     const settings = { config: { ...config, 'repl-diskless-sync': false } };
     const master = world.start(settings);
@@ -204,7 +204,7 @@ describe('a snapshot for replicas that goes over the disk', () => {
 
 describe('a malformed file', () => {
   it.each([
-    ['of no RDB', 'WRONG0011', 'Wrong signature trying to load DB from file'],
+    ['that is not in RDB format', 'WRONG0011', 'Wrong signature trying to load DB from file'],
     ['of a later release', 'REDIS0099', "Can't handle RDB format version 99"],
   ])('%s keeps the node from starting', (_what, content, text) => {
     const machine = startWith(OFF);
@@ -219,7 +219,7 @@ describe('a malformed file', () => {
 const FAILED_RELOAD = '-ERR Error trying to load the RDB dump, check server logs.\r\n';
 
 describe('DEBUG RELOAD', () => {
-  it('gives the same dataset back, or that of the file', () => {
+  it('reloads the current dataset, or the existing file without saving', () => {
     const machine = startWith(OFF);
     machine.ask('SET a 1', 'SAVE', 'SET b 1');
     expect(machine.ask('DEBUG RELOAD', 'DBSIZE')).toBe('+OK\r\n:2\r\n');
@@ -232,7 +232,7 @@ describe('DEBUG RELOAD', () => {
     );
   });
 
-  it('refuses what cannot be loaded and goes on', () => {
+  it('replies with an error for a file that cannot be loaded, and the node keeps running', () => {
     const machine = startWith(OFF);
     machine.ask('SET a 1', 'SAVE');
     machine.storage.write('dump.rdb', Buffer.from('REDIS0011 and nothing that makes sense'), false);

@@ -71,7 +71,7 @@ describeParity('lists and sets in RDB data', () => {
     return set;
   }
 
-  it('makes of lists the same payload, byte by byte, and reads it', async () => {
+  it('dumps lists to the same bytes as redis-server, and reads its payloads', async () => {
     for (const elements of LISTS) {
       await real.command('DEL', 'l');
       await real.command('RPUSH', 'l', ...elements);
@@ -83,7 +83,7 @@ describeParity('lists and sets in RDB data', () => {
     }
   });
 
-  it('makes of small sets the same payload, byte by byte, and reads all', async () => {
+  it('dumps small sets to the same bytes as redis-server, and reads its payloads of all sets', async () => {
     for (const members of SETS) {
       await real.command('DEL', 's');
       await real.command('SADD', 's', ...members);

@@ -28,7 +28,7 @@ describe('crc64', () => {
     expect(crc64(new Uint8Array(0))).toEqual({ high: 0, low: 0 });
   });
 
-  it('agrees with the bit-by-bit computation at every length and can go on where it stopped', () => {
+  it('agrees with the bit-by-bit computation at every length, and can be computed incrementally', () => {
     const random = new Random(7);
     const bytes = Uint8Array.from({ length: 70 }, () => random.below(256));
     for (let length = 0; length <= bytes.length; length++) {

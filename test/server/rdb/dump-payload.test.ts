@@ -17,12 +17,12 @@ function hexOf(payload: Uint8Array): string {
 }
 
 describe('a DUMP payload', () => {
-  it('is the one that Redis makes', () => {
+  it('has the same bytes as that of Redis', () => {
     expect(hexOf(createDumpPayload('hello', 10))).toBe(HELLO_70);
     expect(hexOf(createDumpPayload('hello', 11))).toBe(HELLO_72);
   });
 
-  it('gives back what it was made from', () => {
+  it('restores the original value', () => {
     const big = hashOf(
       Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`field${index}`, `${index * 7}`])),
     );
@@ -54,7 +54,7 @@ describe('a DUMP payload', () => {
     }
   });
 
-  it('is read with a wrong checksum when that is asked for', () => {
+  it('is read despite a wrong checksum if the check is turned off', () => {
     const damaged = Uint8Array.from(hex(HELLO_70));
     damaged[2]! ^= 1;
     expect(verifyDumpPayload(damaged, 10, true)).toBe(true);

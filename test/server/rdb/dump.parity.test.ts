@@ -74,7 +74,7 @@ describeParity('DUMP and RDB files', () => {
     await real.command('HSET', key, ...Object.entries(fields).flat().map(latin1));
   }
 
-  it('makes of strings the same payload, byte by byte', async () => {
+  it('dumps strings to the same bytes as redis-server', async () => {
     for (const text of texts) {
       await real.command('SET', 'k', latin1(text));
       const ours = createDumpPayload(text, rdbVersion);
@@ -82,7 +82,7 @@ describeParity('DUMP and RDB files', () => {
     }
   });
 
-  it('makes of small hashes the same payload, byte by byte', async () => {
+  it('dumps small hashes to the same bytes as redis-server', async () => {
     for (const fields of hashes) {
       await real.command('DEL', 'h');
       await storeHash('h', fields);

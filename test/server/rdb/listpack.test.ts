@@ -33,7 +33,7 @@ describe('a listpack', () => {
     expect(decodeListpack(encodeListpack(elements), 'Hash')).toEqual(elements);
   });
 
-  it('does not count beyond 65534 elements', () => {
+  it('stores no element count above 65534 in its header', () => {
     const elements = Array.from({ length: 65_600 }, (_, index) => String(index % 100));
     const listpack = encodeListpack(elements);
     expect(Buffer.from(listpack).readUInt16LE(4)).toBe(65_535);
@@ -85,7 +85,7 @@ describe('a ziplist', () => {
     expect(decodeZiplist(ziplist, 'Hash')).toEqual(['f', 'hello', '5', '-123', '300', '0']);
   });
 
-  it('is refused when it is cut', () => {
+  it('is refused when it is truncated', () => {
     for (let cut = 0; cut < ziplist.length; cut++) {
       expect(() => decodeZiplist(ziplist.subarray(0, cut), 'Hash')).toThrow(RdbFormatError);
     }
@@ -112,7 +112,7 @@ describe('a zipmap', () => {
     expect(decodeZipmap(zipmap)).toEqual(['foo', 'bar', 'hello', 'world']);
   });
 
-  it('is refused when it is cut', () => {
+  it('is refused when it is truncated', () => {
     for (let cut = 0; cut < zipmap.length; cut++) {
       expect(() => decodeZipmap(zipmap.subarray(0, cut))).toThrow(RdbFormatError);
     }

@@ -36,7 +36,7 @@ describe('an RDB file', () => {
     expect([...keys]).toEqual(expected);
   });
 
-  it('tells where it comes from and where in the replication stream it was made', () => {
+  it('records the server that wrote it, and the replication id and offset', () => {
     const { info, functions } = load(file);
     expect(info).toMatchObject({ rdbVersion: 10, keys: 7, emptyKeysSkipped: 0, ...replication });
     expect([...info.aux.keys()]).toEqual([
@@ -64,7 +64,7 @@ describe('an RDB file', () => {
     );
   });
 
-  it('may be as small as Redis takes it', () => {
+  it('may consist of only a header and an end marker, as in Redis', () => {
     const { info } = load(hex('524544495330303130 ff 0000000000000000'));
     expect(info).toMatchObject({
       keys: 0,
@@ -94,7 +94,7 @@ describe('an RDB file', () => {
   });
 
   it.each([
-    ['of something else', '524544495430303130ff', 'Wrong signature trying to load DB from file'],
+    ['in another format', '524544495430303130ff', 'Wrong signature trying to load DB from file'],
     ['of version 0', '524544495330303030ff', "Can't handle RDB format version 0"],
     ['of no version', '5245444953616263 64ff', "Can't handle RDB format version 0"],
     ['with a value of an unknown type', '524544495330303130 63 0161 0162 ff', 'Unknown RDB encoding type 99'],
@@ -121,7 +121,7 @@ describe('an RDB file', () => {
     expect(() => load(file, { databaseCount: 9 })).toThrow(/more than 9 databases/);
   });
 
-  it('may hold what other servers write: idle times, frequencies, expiry in seconds, empty hashes, unknown facts', () => {
+  it('may hold what other servers write: idle times, frequencies, expiry in seconds, empty hashes, unknown AUX fields', () => {
     const { keys, info } = load(
       hex(
         '524544495330303130' +

@@ -62,7 +62,7 @@ describe('sorted sets in RDB data', () => {
     expect(contentOf(readDumpPayload(createDumpPayload(long, 11), LIMITS))).toEqual(contentOf(long));
   });
 
-  it('have their scores as text in the oldest type', () => {
+  it('are read with their scores as text from the oldest RDB type', () => {
     expect(read(3, '04 01 61 01 31 01 62 04 2d 32 2e 35 01 63 fe 01 64 ff')).toEqual([
       'listpack',
       ['d', Number.NEGATIVE_INFINITY],

@@ -45,7 +45,7 @@ function decode(type: number, bytes: Uint8Array): StreamValue {
   return readValue(type, new RdbReader(bytes), LIMITS) as StreamValue;
 }
 
-/** All there is to know, as data that can be compared. */
+/** Returns the stream's whole state as plain data that can be compared. */
 function plain(stream: StreamValue): unknown {
   const { lastId, firstId, maxDeletedId, entriesAdded, length } = stream;
   return {

@@ -33,16 +33,19 @@ async function startWithTls(executable?: readonly string[]) {
 }
 
 describeParity('CONFIG SET of a certificate', () => {
-  it.each(['ours', 'real'])('holds for new connections, and needs its key: %s', async (whose) => {
-    await using server = await startWithTls(whose === 'real' ? [findRedisServer()!] : undefined);
-    const second = server.issue('b');
-    await expect(server.ask('CONFIG', 'SET', 'tls-cert-file', 'b.crt')).rejects.toThrow(
-      'Unable to update TLS',
-    );
-    expect(await server.shown()).toBe(server.first);
-    expect(await server.ask('CONFIG', 'SET', 'tls-cert-file', 'b.crt', 'tls-key-file', 'b.key')).toBe('OK');
-    expect(await server.shown()).toBe(second);
-  });
+  it.each(['ours', 'real'])(
+    'applies to new connections, and requires the matching key: %s',
+    async (whose) => {
+      await using server = await startWithTls(whose === 'real' ? [findRedisServer()!] : undefined);
+      const second = server.issue('b');
+      await expect(server.ask('CONFIG', 'SET', 'tls-cert-file', 'b.crt')).rejects.toThrow(
+        'Unable to update TLS',
+      );
+      expect(await server.shown()).toBe(server.first);
+      expect(await server.ask('CONFIG', 'SET', 'tls-cert-file', 'b.crt', 'tls-key-file', 'b.key')).toBe('OK');
+      expect(await server.shown()).toBe(second);
+    },
+  );
 });
 
 it('tls-auto-reload-interval finds files that changed (tlsReconfigureIfNeeded of Valkey)', async () => {

@@ -1,4 +1,4 @@
-/** A replica that loads from the socket looks at its clients only now and then: a small load is never seen. */
+/** A replica that loads from the socket serves its clients only at intervals, so they never see a small load. */
 import { describe, expect, it, vi } from 'vitest';
 import { describeParity, findRedisServer } from '../../support/real-redis.js';
 import { COMMAND_LINE, ServerProcess } from './server-process.js';
@@ -14,7 +14,7 @@ describeParity('a diskless load', () => {
       [2_000_000, false],
       [1024, true],
     ])(
-      'loads a megabyte with events every %d bytes, and clients see it: %s',
+      'loads a megabyte with loading-process-events-interval-bytes %d, and clients see it loading: %s',
       { timeout: 60_000 },
       async (bytes, isSeen) => {
         await using master = await ServerProcess.create(SLOW_MASTER, executable());
@@ -39,7 +39,7 @@ describeParity('a diskless load', () => {
       },
     );
 
-    it('holds up the child of the master when it is slow', { timeout: 60_000 }, async () => {
+    it("delays the master's background save when it is slow", { timeout: 60_000 }, async () => {
       await using master = await ServerProcess.create(
         ['repl-diskless-sync-delay 0', 'rdbcompression no', 'enable-debug-command yes'],
         executable(),

@@ -52,7 +52,7 @@ export class ServerProcess implements AsyncDisposable {
     this.#executable = executable;
   }
 
-  /** A server with that redis.conf, `port` and `dir` apart, and nothing saved unless it says so. */
+  /** Creates a server with these lines of redis.conf, plus `port` and `dir`. It saves nothing unless the lines say so. */
   static async create(
     lines: readonly string[] = [],
     executable: readonly string[] = [process.execPath, COMMAND_LINE, 'server'],
@@ -92,7 +92,7 @@ export class ServerProcess implements AsyncDisposable {
     });
   }
 
-  /** The signal that ended it; null = none did, or it runs. */
+  /** The signal that ended the process, or null if it still runs or has exited by itself. */
   get endedBy(): NodeJS.Signals | null {
     return this.#child?.signalCode ?? null;
   }

@@ -13,7 +13,7 @@ import { COMMAND_LINE, runToEnd, ServerProcess } from './server-process.js';
 const LINE = /^\d+:[CMS] \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d\.\d{3} [.\-*#] .+$/;
 
 describe('a server', () => {
-  it('says that it is ready, in the format of Redis, and ends with SIGTERM', async () => {
+  it('logs that it is ready in the format of Redis, and exits on SIGTERM', async () => {
     await using server = await ServerProcess.create(['pidfile server.pid', 'always-show-logo yes']);
     expect(await server.start()).toBeNull();
     expect(await server.ask('PING')).toBe('PONG');
@@ -30,7 +30,7 @@ describe('a server', () => {
     expect(existsSync(join(server.directory, 'server.pid'))).toBe(false);
   });
 
-  it('comes back with what was acknowledged before SIGKILL', async () => {
+  it('keeps its acknowledged writes after SIGKILL and a restart', async () => {
     // Under everysec a write waits while the one before is still on its way to the disk, as in Redis.
     await using server = await ServerProcess.create(['appendonly yes', 'appendfsync always']);
     await server.start();
@@ -99,7 +99,7 @@ describe('a server', () => {
     expect(statSync(join(server.directory, 'server.sock')).mode & 0o777).toBe(0o700);
   });
 
-  it('sleeps through SIGSTOP, and time has passed for it', async () => {
+  it('freezes on SIGSTOP, and sees the elapsed time after SIGCONT', async () => {
     await using server = await ServerProcess.create(["save '1 1'"]);
     await server.start();
     await server.ask('SET', 'key', 'value', 'PX', '300');
@@ -110,7 +110,7 @@ describe('a server', () => {
     expect(await server.ask('GET', 'key')).toBeNull();
   });
 
-  it('serves clients from elsewhere as soon as the default user needs a password', async () => {
+  it('accepts non-loopback clients as soon as the default user has a password', async () => {
     // clientAcceptHandler of networking.c asks for USER_FLAG_NOPASS, whoever set the password.
     const elsewhere = `import net from 'node:net';
       const { emit } = net.Server.prototype;
@@ -216,18 +216,15 @@ describe('a server', () => {
   it.each([
     ['SEGFAULT', 'SIGSEGV', 'Redis 7.2.4 crashed by signal: 11'],
     ['PANIC', 'SIGABRT', 'Guru Meditation: DEBUG PANIC called at Unix time '],
-  ])(
-    'leaves a report when it crashes, and ends as a real one: DEBUG %s, %s',
-    async (what, signal, report) => {
-      await using server = await ServerProcess.create(['enable-debug-command yes']);
-      await server.start();
-      await expect(server.ask('DEBUG', what)).rejects.toThrow();
-      await vi.waitFor(() => expect(server.endedBy).toBe(signal), 5000);
-      expect(server.log).toContain(report);
-    },
-  );
+  ])('logs a crash report and exits like a real server: DEBUG %s, %s', async (what, signal, report) => {
+    await using server = await ServerProcess.create(['enable-debug-command yes']);
+    await server.start();
+    await expect(server.ask('DEBUG', what)).rejects.toThrow();
+    await vi.waitFor(() => expect(server.endedBy).toBe(signal), 5000);
+    expect(server.log).toContain(report);
+  });
 
-  it('keeps its node id in nodes.conf, which is its alone', async () => {
+  it('keeps its node id in nodes.conf, which no second server may use', async () => {
     await using server = await ServerProcess.create(['cluster-enabled yes']);
     await server.start();
     const id = await server.ask('CLUSTER', 'MYID');
@@ -394,7 +391,7 @@ describe('a server exits at start', () => {
 });
 
 describe('the sources of directives', () => {
-  it('are a file with what it includes, standard input, and options, the last one wins', () => {
+  it('are the config file with its includes, standard input and options, and the last value wins', () => {
     const directory = mkdtempSync(join(tmpdir(), 'server-config-'));
     writeFileSync(join(directory, 'a.conf'), 'timeout 11\ninclude parts/*.conf\n');
     const server = runToEnd(['a.conf', '--loglevel', 'nothing', '--port', '-1', '-'], {

@@ -1,4 +1,7 @@
-/** SIGSTOP, failover, a write, SIGCONT: among servers of ours as among real ones the old master says OK first and hears of its successor then. */
+/**
+ * The sequence is SIGSTOP, a failover, a write and SIGCONT. On our servers as on real ones, the old master replies OK
+ * before it learns of its successor.
+ */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { describeParity, findRedisServer } from '../../support/real-redis.js';
 import { COMMAND_LINE, ServerProcess } from './server-process.js';
@@ -11,12 +14,12 @@ const SLOTS = [
   [11_001, 16_383],
 ] as const;
 
-describeParity('a master that sleeps through its failover', () => {
+describeParity('a master that is stopped by SIGSTOP during its failover', () => {
   it.each([
     ['real servers', () => [findRedisServer() ?? '']],
     ['servers of ours', () => [process.execPath, COMMAND_LINE, 'server']],
   ] as const)(
-    'acknowledges what a client wrote that it knew: %s',
+    'acknowledges a write from an existing client after SIGCONT: %s',
     { timeout: 90_000 },
     async (_name, executable) => {
       const nodes: ServerProcess[] = [];

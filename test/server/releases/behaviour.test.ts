@@ -11,7 +11,7 @@ function nodeOf(version: RedisVersion, cluster = false, config: Record<string, s
 const on = (versions: readonly RedisVersion[], reply: string) =>
   Object.fromEntries(versions.map((version) => [version, reply]));
 
-/** The last of several commands, as each release answers it. */
+/** Each row has a few commands, and each release's reply to the last one. */
 const ANSWERS: readonly (readonly [
   commands: readonly string[],
   replies: Partial<Record<RedisVersion, string>> & { readonly others: string },
@@ -76,7 +76,7 @@ const ANSWERS: readonly (readonly [
 ];
 
 describe.each(REDIS_VERSIONS)('%s', (version) => {
-  it('answers as its server does', () => {
+  it('replies as the real server of that release does', () => {
     for (const [commands, replies] of ANSWERS) {
       const machine = nodeOf(version);
       const answer = commands.map((command) => machine.ask(command)).at(-1) as string;
@@ -157,7 +157,7 @@ it('Redis 6.2 rounds a timeout of 0.001 down, and so blocks without end', () => 
   expect([endless.take(), brief.take()]).toEqual(['', '*-1\r\n']);
 });
 
-it('Valkey 9.1 lets users into some databases only', () => {
+it('Valkey 9.1 can restrict an ACL user to certain databases', () => {
   const machine = nodeOf('valkey-9.1');
   expect(machine.ask('ACL SETUSER u on nopass +@all ~* &* db=2,0')).toBe('+OK\r\n');
   expect(machine.ask('ACL LIST')).toContain('user u on nopass ~* &* db=0,2 +@all');
@@ -222,7 +222,7 @@ it('slot statistics count input bytes, unblocked commands and whole transactions
   expect(useOf(() => client.sendBytes(transaction))[0]).toBe(62);
 });
 
-it('libraries find `server` in Valkey', () => {
+it('function libraries can use the global `server` on Valkey, but not on Redis', () => {
   const code = "#!lua name=l\\nserver.register_function('f', function() return server.call('GET', 'k') end)";
   const load = (version: RedisVersion) => {
     const client = nodeOf(version).connect();
@@ -244,7 +244,7 @@ it('every node of Valkey lists the replicas of a master in the same order', asyn
   }
 });
 
-it('a replica of Valkey that joins during a move of a slot learns of it', async () => {
+it('a Valkey replica that joins during a slot migration learns of that migration', async () => {
   await using cluster = await startCluster({
     masters: 2,
     replicas: 1,

@@ -83,7 +83,7 @@ describe('a failover', () => {
     ['new', true],
     ['old', false],
   ])(
-    'Valkey: a second replica that hears of it from the %s master keeps its migrating slot: %s',
+    'on Valkey, a second replica that learns of it from the %s master keeps its migrating slot: %s',
     async (first, keeps) => {
       const { cluster, source, target, heir } = await start('valkey-9.1', '15s');
       const sibling = await cluster.addNode({ replicaOf: source });
@@ -140,7 +140,7 @@ describe('keys in a slot of another shard', () => {
     ['7.4', 1, true],
     ['8.6', 0, false],
   ] as const)(
-    'a restart on %s keeps %i, and their slot is importing: %s',
+    'remain after a restart on %s: %i keys, and their slot is importing: %s',
     async (version, count, imports) => {
       const { source, target } = await start(version);
       await moveKey(source, target);

@@ -43,20 +43,23 @@ it.each([
 it.each([
   [9, false],
   [10, true],
-])('aof-load-corrupt-tail-max-size %i and a tail of 9 bytes: it starts: %s', (most, starts) => {
-  const config = { appendonly: 'yes', 'aof-load-corrupt-tail-max-size': String(most) };
-  const machine = new World().start({ version: '8.6', config });
-  machine.ask('SET k v');
-  machine.process.kill();
-  machine.storage.append('appendonlydir/appendonly.aof.1.incr.aof', Buffer.from('garbage\r\n'));
-  if (starts) {
-    machine.process.start();
-    expect(machine.connect().ask('GET k')).toBe('$1\r\nv\r\n');
-  } else {
-    expect(() => machine.process.start()).toThrow();
-    expect(machine.logs.at(-1)).toContain("'aof-load-corrupt-tail-max-size' configuration option to 9");
-  }
-});
+])(
+  'with aof-load-corrupt-tail-max-size %i and a corrupt tail of 9 bytes, the node starts: %s',
+  (most, starts) => {
+    const config = { appendonly: 'yes', 'aof-load-corrupt-tail-max-size': String(most) };
+    const machine = new World().start({ version: '8.6', config });
+    machine.ask('SET k v');
+    machine.process.kill();
+    machine.storage.append('appendonlydir/appendonly.aof.1.incr.aof', Buffer.from('garbage\r\n'));
+    if (starts) {
+      machine.process.start();
+      expect(machine.connect().ask('GET k')).toBe('$1\r\nv\r\n');
+    } else {
+      expect(() => machine.process.start()).toThrow();
+      expect(machine.logs.at(-1)).toContain("'aof-load-corrupt-tail-max-size' configuration option to 9");
+    }
+  },
+);
 
 it('tls-auth-clients-user logs a client in by its certificate', async () => {
   const config = { 'tls-auth-clients': 'yes', 'tls-auth-clients-user': 'CN' };

@@ -37,7 +37,7 @@ it.each(['7.4', 'valkey-9.0'] as const)(
   },
 );
 
-it('an atomic migration of Redis brings functions, restores small values and trims without events', async () => {
+it('an atomic migration on Redis copies functions, sends small values by RESTORE, and trims without keyspace events', async () => {
   await using cluster = await startCluster(2, 1, {
     version: '8.8',
     config: { 'notify-keyspace-events': 'KA' },

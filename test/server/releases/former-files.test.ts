@@ -1,4 +1,7 @@
-/** Up to 0.4.0, a later release served these image tags. What it left in a volume still loads. */
+/**
+ * Up to version 0.4.0 of this package, a later Redis release served these image tags. The files that it left in a
+ * volume still load.
+ */
 import { describe, expect, it } from 'vitest';
 import { Config } from '../../../src/server/config/config.js';
 import { parseConfigFile } from '../../../src/server/config/config-file.js';

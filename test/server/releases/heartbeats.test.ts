@@ -28,7 +28,7 @@ describe('a new shard id', () => {
     ['7.2', false],
     ['8.8', true],
     ['valkey-9.1', false],
-  ] as const)("%s applies a master's to its replicas: %s", (version, applies) => {
+  ] as const)("on %s, a master's new shard id also applies to its replicas: %s", (version, applies) => {
     const { observer, master, replica } = start(version);
     deliver(observer, master, heartbeat(master, 'ping', { extensions: { shardId: OTHER_SHARD } }));
     expect(observer.view(master).shardId).toBe(OTHER_SHARD);

@@ -1,4 +1,4 @@
-// The log of 7.0, made of that of 7.2 (serverLog in cluster.c of both).
+// The log lines of 7.0 are derived from those of 7.2 (see serverLog in cluster.c of both).
 import { expect, it } from 'vitest';
 import { asLoggedBefore72 } from '../../../src/server/releases/log-before-72.js';
 
@@ -24,6 +24,6 @@ it.each([
     `Clear FAIL state for node ${ID}: replica is reachable again.`,
   ],
   ['warning', 'Cluster state changed: fail', 'warning', 'Cluster state changed: fail'],
-] as const)('%s "%s" is %s "%s" there', (level, text, oldLevel, oldText) => {
+] as const)('the %s line "%s" of 7.2 becomes the %s line "%s" on 7.0', (level, text, oldLevel, oldText) => {
   expect(asLoggedBefore72({ level, text })).toEqual({ level: oldLevel, text: oldText });
 });

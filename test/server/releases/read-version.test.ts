@@ -41,7 +41,7 @@ it.each([
   ['redis:9', '8.8'],
   ['valkey/valkey:9.2', 'valkey-9.1'],
   ['valkey-10.0', 'valkey-9.1'],
-])('serves the newer release %s by %s', (input, version) => {
+])('runs the newer release %s as %s', (input, version) => {
   expect(readVersion(input)).toBeUndefined();
   expect(servingVersion(input)).toBe(version);
 });
@@ -55,13 +55,13 @@ it.each([
   ['9.1', 'valkey-9.1'],
   ['valkey-7.0', 'valkey-7.2'],
   ['9.2', 'valkey-9.1'],
-])('refuses %s and names %s', (input, nearest) => {
+])('refuses the version %s, and suggests %s', (input, nearest) => {
   expect(servingVersion(input)).toBeUndefined();
   expect(versionProblem(input)).toContain(`got '${input}'. The nearest release is '${nearest}'`);
 });
 
 it.each(['redis/redis-stack:6.2.6-v10', 'redis/redis-stack-server:edge'])(
-  'points %s to the modules',
+  'answers the version %s with a hint about the modules option',
   (input) => {
     expect(servingVersion(input)).toBeUndefined();
     expect(versionProblem(input)).toContain("use version '8.8' with modules: true");

@@ -69,7 +69,7 @@ describe('since()', () => {
     expect(() => since('7.4')).toThrow("say { redis: '7.4' } or { valkey }");
   });
 
-  it('has a number in each family', () => {
+  it('firstNumberFor() returns the first version in the family of a release, Redis or Valkey', () => {
     const first = { redis: '8.4.0', valkey: '9.1.0' };
     expect(firstNumberFor('8.6', first)).toBe('8.4.0');
     expect(firstNumberFor('valkey-8.1', first)).toBe('9.1.0');
@@ -78,8 +78,8 @@ describe('since()', () => {
   });
 });
 
-describe('traits', () => {
-  it('are of a family, and can be joined', () => {
+describe('release predicates', () => {
+  it('can test for Redis or Valkey, and can be combined', () => {
     expect(where(inRedis)).toEqual([
       '6.2',
       '7.0',
@@ -105,7 +105,7 @@ describe('traits', () => {
     ]);
   });
 
-  it('choose a value: the first one that holds decides', () => {
+  it('select a value by the first predicate that matches', () => {
     const word = perRelease('usual', [since({ valkey: '9.0' }), 'new'], [inValkey, 'valkey']);
     expect(REDIS_VERSIONS.map(word)).toEqual([
       'usual',
@@ -145,7 +145,7 @@ it('Valkey tells clients that it has the commands of Redis 7.2.4', () => {
   ]);
 });
 
-it('a version is one of those names', () => {
+it('readVersion() accepts only the names of known releases', () => {
   expect(readVersion('valkey-9.1')).toBe('valkey-9.1');
   expect(readVersion('9.1')).toBeUndefined();
   expect(readVersion(undefined)).toBeUndefined();

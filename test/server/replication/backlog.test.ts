@@ -1,4 +1,4 @@
-/** The backlog keeps what Redis keeps (section 9.8). */
+/** The replication backlog keeps the same bytes as that of Redis. */
 import { describe, expect, it } from 'vitest';
 import { ReplicationBacklog } from '../../../src/server/replication/backlog.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -8,7 +8,7 @@ function readAll(backlog: ReplicationBacklog, offset: number): string {
 }
 
 describe('the backlog', () => {
-  it('covers from its first byte to the one that is still to come', () => {
+  it('covers the offsets from its first byte to the next byte that will be written', () => {
     const backlog = new ReplicationBacklog(() => 1024, 101);
     expect([100, 101, 102].map((offset) => backlog.covers(offset))).toEqual([false, true, false]);
     backlog.append('abc');
@@ -90,7 +90,7 @@ describe('the backlog', () => {
     }
   });
 
-  it('becomes shorter when the directive does', () => {
+  it('shrinks when repl-backlog-size is lowered', () => {
     let size = 200_000;
     const backlog = new ReplicationBacklog(() => size, 1);
     backlog.append('x'.repeat(190_000));

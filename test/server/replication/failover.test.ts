@@ -23,7 +23,7 @@ function shard(): { world: TestWorld; master: Node; first: Node; second: Node } 
 const ANY = { target: null, force: false, timeoutMs: 0 };
 
 describe('FAILOVER', () => {
-  it('hands over to a replica that has everything, and follows it without a snapshot', () => {
+  it('hands over to a replica that has caught up, and the old master follows it without a full sync', () => {
     const { world, master, first } = shard();
     master.replication.failover.start({ ...ANY, target: { host: '10.0.0.1', port: 7002 } });
     expect(master.info('master_failover_state')).toBe('waiting-for-sync');
@@ -48,7 +48,7 @@ describe('FAILOVER', () => {
     expect(first.replication.isReplica).toBe(false);
   });
 
-  it('gives up when the time is over', () => {
+  it('is aborted when its TIMEOUT expires', () => {
     const { world, master, first } = shard();
     first.crash();
     master.write(0, 'SET', 'b', '2');
@@ -62,7 +62,7 @@ describe('FAILOVER', () => {
     );
   });
 
-  it('with FORCE, hands over to a replica that has not caught up when the time is over', () => {
+  it('with FORCE, hands over to a lagging replica when its TIMEOUT expires', () => {
     const { world, master, first } = shard();
     first.crash();
     master.write(0, 'SET', 'b', '2');
@@ -87,7 +87,7 @@ describe('FAILOVER', () => {
     expect(master.isStreamPaused).toBe(false);
   });
 
-  it('ends as it was when the target refuses', () => {
+  it('leaves the roles unchanged when the target refuses', () => {
     const { world, master, first } = shard();
     const serve = first.serve.bind(first);
     first.serve = (session, argv) =>

@@ -1,4 +1,4 @@
-/** Full resynchronization: both forms of the snapshot, however they are split (sections 9.1 and 9.3). */
+/** Full resynchronization with both forms of the snapshot, however the bytes are split. */
 import { describe, expect, it } from 'vitest';
 import { SnapshotReceiver } from '../../../src/server/replication/snapshot-receiver.js';
 import { kinds, TestWorld } from './test-world.js';
@@ -41,7 +41,7 @@ describe.each(FORMS)('a snapshot %s', (_form, config) => {
     expect(master.stats).toEqual({ syncFull: 1, syncPartialOk: 0, syncPartialError: 1 });
   });
 
-  it('makes ids and offsets those of the master', () => {
+  it("gives the replica the master's replication id and offset", () => {
     const { world, master, replica } = synchronized();
     master.write(0, 'SET', 'k', 'v');
     world.advance(10);
@@ -63,7 +63,7 @@ describe.each(FORMS)('a snapshot %s', (_form, config) => {
     expect(replica.get('k')).toBe('v');
   });
 
-  it('arrives whole when every byte comes by itself', () => {
+  it('arrives whole when it is delivered byte by byte', () => {
     const { world, master, replica } = synchronized(1);
     master.write(3, 'APPEND', 'b', 'y');
     world.advance(1100);

@@ -1,4 +1,4 @@
-/** The link to the master: handshake, refusals, timeouts (section 9.1). */
+/** The replica's link to its master: the handshake, refusals and timeouts. */
 import { describe, expect, it } from 'vitest';
 import { acceptsPingAnswer, parsePsyncAnswer } from '../../../src/server/replication/handshake.js';
 import { World } from '../node/world.js';
@@ -11,7 +11,7 @@ function sent(pipe: Pipe): string {
 }
 
 describe('the handshake', () => {
-  it('is what a real replica sends', () => {
+  it('sends the same commands as a real replica', () => {
     const world = new TestWorld();
     const master = world.node(7001, NOW);
     const replica = world.node(7002);
@@ -32,7 +32,7 @@ describe('the handshake', () => {
     expect(master.replication.findReplica('10.0.0.1', 7002)?.state).toBe('online');
   });
 
-  it('tells user and password, and the announced address', () => {
+  it('sends the user, the password and the announced address', () => {
     const world = new TestWorld();
     const master = world.node(7001, NOW);
     const replica = world.node(7002, {
@@ -55,7 +55,7 @@ describe('the handshake', () => {
     ['-ERR operation not permitted', true],
     ['-LOADING Redis is loading', false],
     ['$4', false],
-  ])('takes %j to PING: %s', (line, accepted) => {
+  ])('continues after the reply %j to PING: %s', (line, accepted) => {
     expect(acceptsPingAnswer(line)).toBe(accepted);
   });
 

@@ -1,4 +1,6 @@
-/** A master that talks nonsense does no harm: the replica gives up the link and comes back when the master is sane. */
+/**
+ * Malformed data from a master does no harm. The replica drops the link, and reconnects once the master behaves again.
+ */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/server/time/random.js';
 import { TestWorld } from './test-world.js';

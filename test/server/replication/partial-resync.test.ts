@@ -1,4 +1,4 @@
-/** Coming back after a loss, and changing masters, without a snapshot (sections 9.2, 9.8 and 9.9). */
+/** Partial resynchronization after a lost connection, and after a change of master. */
 import { describe, expect, it } from 'vitest';
 import { kinds, TestWorld } from './test-world.js';
 
@@ -81,7 +81,7 @@ describe('after the connection broke', () => {
     }
   });
 
-  it('a snapshot is needed when the backlog has moved on', () => {
+  it("a full resync is needed when the backlog no longer holds the replica's offset", () => {
     const { world, master, replica } = pair({ 'repl-backlog-size': 16_384 });
     world.isHeld = true;
     for (let round = 0; round < 60; round++) master.write(0, 'SET', `k${round}`, 'v'.repeat(1000));
@@ -175,7 +175,7 @@ describe('after a promotion', () => {
       expect(node.replication.offset()).toBe(promoted.replication.offset());
     }
     expect(old.blockedClientsDisconnected).toBe(1);
-    // The stream told its database anew.
+    // The stream has selected its database again.
     expect(old.applied.filter(([name]) => name !== 'PING').map((argv) => argv[0])).toEqual(['SELECT', 'SET']);
   });
 
@@ -236,7 +236,7 @@ describe('after a promotion', () => {
 });
 
 describe('the backlog', () => {
-  it('is dropped after repl-backlog-ttl seconds without replicas, and the history ends with it', () => {
+  it('is dropped after repl-backlog-ttl seconds without replicas, and the replication id changes', () => {
     const { world, master, replica } = pair({ 'repl-backlog-ttl': 10 });
     const id = master.replication.replicationId;
     replica.crash();

@@ -1,4 +1,4 @@
-/** The stream of commands: what goes in, how offsets count, what replicas of replicas see (sections 9.4 and 9.7). */
+/** The replication stream: what it contains, how offsets are counted, and what replicas of replicas see. */
 import { describe, expect, it } from 'vitest';
 import { MasterStream } from '../../../src/server/replication/master-stream.js';
 import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
@@ -69,7 +69,7 @@ describe('the stream', () => {
     expect(master.replication.offset() - before).toBe(10 * 14);
   });
 
-  it('stands still during the pause of a manual failover', () => {
+  it('gets no PING during the pause of a manual failover', () => {
     const { world, master } = chain();
     master.isStreamPaused = true;
     master.isManualFailover = true;
@@ -82,7 +82,7 @@ describe('the stream', () => {
     expect(master.replication.offset()).toBeGreaterThan(before);
   });
 
-  it('is not fed by a replica', () => {
+  it("does not include a replica's own writes", () => {
     const { world, replica, subReplica } = chain();
     world.advance(50);
     const before = replica.replication.offset();
@@ -92,7 +92,7 @@ describe('the stream', () => {
     expect(subReplica.get('local')).toBeUndefined();
   });
 
-  it('does not count without a replica, but with an AOF by commands', () => {
+  it('does not advance its offset without a replica, except by one for each command if the AOF is on', () => {
     const world = new TestWorld();
     const master = world.node(7001);
     master.write(0, 'SET', 'k', 'v');
@@ -145,7 +145,7 @@ describe('the processed offset', () => {
   const bytes = parts.join('');
 
   it.each([1, 2, 5, 16, 100, 10_000])(
-    'moves with each command, and in a transaction at its end, in pieces of %d',
+    'advances after each command, and after a transaction only at its end, with chunks of %d bytes',
     (size) => {
       const { offsets, passedOn, applied } = follow(bytes, size);
       const afterExec = 1000 + bytes.length - set.length;

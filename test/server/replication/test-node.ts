@@ -189,7 +189,7 @@ export class TestNode {
     return this.replication.describeReplication().find(([line]) => line === name)?.[1];
   }
 
-  /** What a session of a client or replica asks. */
+  /** Runs a command that a client or a replica has sent. */
   serve(session: TestSession, argv: readonly string[]): Reply {
     const name = argv[0]!.toLowerCase();
     if (name === 'auth') return new SimpleString('OK');
@@ -307,7 +307,7 @@ export class TestNode {
   }
 }
 
-/** What the master's stream runs in. */
+/** The session in which the commands of the master's stream run. */
 const NO_SESSION: ReplicaSession = {
   id: 0,
   address: '',

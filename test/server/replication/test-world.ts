@@ -93,9 +93,9 @@ export class TestWorld {
   readonly clock = new VirtualClock(START_MS);
   readonly random: Random;
   readonly pipes: Pipe[] = [];
-  /** What a write is split into on its way to a replica; 0 = not at all. */
+  /** The size of the chunks in which a write reaches a replica. 0 means that writes are not split. */
   chunkSize = 0;
-  /** Nothing arrives, and nobody is told. */
+  /** While this is true, no data arrives and neither side is notified. */
   isHeld = false;
   readonly #nodes = new Map<number, TestNode>();
 

@@ -1,4 +1,4 @@
-/** Acknowledgements: WAIT, WAITAOF, GETACK, good replicas (sections 9.4 and 9.11). */
+/** Acknowledgements of replicas: WAIT, WAITAOF, GETACK and good replicas. */
 import { describe, expect, it } from 'vitest';
 import type { AckWaiter } from '../../../src/server/replication/acknowledgements.js';
 import { TestWorld } from './test-world.js';
@@ -74,7 +74,7 @@ describe('waiting for replicas', () => {
     expect(master.replication.replicas[0]?.ackOffset).toBeGreaterThanOrEqual(before + 37);
   });
 
-  it('does not ask during a pause, but after it', () => {
+  it('sends no GETACK during a pause, but sends it afterwards', () => {
     const { world, master } = withReplicas(1);
     world.advance(100);
     master.write(0, 'SET', 'k', 'v');
@@ -141,7 +141,7 @@ describe('good replicas', () => {
     expect(replicas[1]!.replication.hasEnoughGoodReplicas()).toBe(true);
   });
 
-  it('do not matter when the directive is 0', () => {
+  it('are not required when the min-replicas directive is 0', () => {
     const { master } = withReplicas(0, { 'min-replicas-to-write': 0 });
     expect(master.replication.hasEnoughGoodReplicas()).toBe(true);
     expect(master.info('min_slaves_good_slaves')).toBeUndefined();

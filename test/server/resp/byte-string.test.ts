@@ -1,4 +1,4 @@
-/** Byte strings and the two ways between them and text or bytes. */
+/** Byte strings, and their conversion to and from text and bytes. */
 import { describe, expect, it } from 'vitest';
 import {
   asBuffer,

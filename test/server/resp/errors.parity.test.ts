@@ -12,12 +12,12 @@ import {
   startRealRedis,
 } from '../../support/real-redis.js';
 
-/** In a cluster: by default one. */
+/** Valkey 9 has databases in cluster mode too, by default only one. */
 const hasDatabases = since({ valkey: '9.0.0' });
 
 const many = Array.from({ length: 60 }, (_, index) => `arg${index}`);
 
-/** Or what it is in a release. */
+/** The expected error, or a function that returns it for a release. */
 type Expected = ErrorReply | ((version: RedisVersion) => ErrorReply);
 
 const cases: [error: Expected, ...command: string[]][] = [

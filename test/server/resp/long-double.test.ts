@@ -39,7 +39,7 @@ describe('a long double', () => {
     expect(parse(left).plus(parse(right))?.toHumanString()).toBe(sum);
   });
 
-  it('has no sum that is infinite or not a number', () => {
+  it('has no result for a sum that is infinite or NaN', () => {
     expect(parse('inf').plus(parse('1'))).toBeNull();
     expect(parse('inf').plus(parse('-inf'))).toBeNull();
     expect(parse('1.1e4932').plus(parse('1.1e4932'))).toBeNull();
@@ -56,7 +56,7 @@ describe('a long double', () => {
   });
 
   it.each(['', ' 1', '1 ', 'x', '1e', '.', '-', '0x', 'nan', '1\0', `0.${'1'.repeat(5118)}`])(
-    'is not %j',
+    'cannot be parsed from %j',
     (text) => {
       expect(LongDouble.parse(text)).toBeNull();
     },

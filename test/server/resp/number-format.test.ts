@@ -57,14 +57,14 @@ describe('a double of a reply', () => {
     }
   });
 
-  it('is not always the shortest one in 7.2, as Grisu2 is not', () => {
+  it('is not always the shortest form in 7.2, because Grisu2 is not always optimal', () => {
     expect(String(2144 / 7000)).toBe('0.3062857142857143');
     expect(formatDouble(2144 / 7000)).toBe('0.30628571428571427');
   });
 });
 
-describe('a double of d2string', () => {
-  it('is an integer where it can be, in 7.0 too', () => {
+describe("a double formatted like Redis's d2string()", () => {
+  it('is printed as an integer where possible, in 7.0 too', () => {
     expect(formatDoubleOrInteger(1e17, '7.0')).toBe('100000000000000000');
     expect(formatDoubleOrInteger(0.1, '7.0')).toBe('0.10000000000000001');
     expect(formatDoubleOrInteger(2 ** 63, '7.0')).toBe('9.2233720368547758e+18');

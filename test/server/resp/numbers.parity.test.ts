@@ -130,7 +130,7 @@ describeParity('numbers of redis-server', () => {
       }
       const next = sum.plus(value);
       await expectReply(text, next?.toHumanString() ?? NAN_OR_INFINITY, 'INCRBYFLOAT', 'sum', text);
-      // What is stored is the text, so that is what the next sum begins with.
+      // The server stores the sum as text, so the next addition starts from that text.
       sum = next === null ? sum : (LongDouble.parse(next.toHumanString()) ?? sum);
       if (sum.toHumanString().length > 30) {
         await server.command('SET', 'sum', '0.1');

@@ -143,7 +143,7 @@ describe('a reply', () => {
     expect(encodeReply(reply, 3)).toBe(resp3);
   });
 
-  it('prints doubles as the asked version does', () => {
+  it('prints doubles as the given Redis version does', () => {
     expect(encodeReply([new DoubleReply(0.1)], 2, '7.0')).toBe('*1\r\n$19\r\n0.10000000000000001\r\n');
     expect(encodeReply(new MapReply(['x', new DoubleReply(0.1)]), 3, '7.0')).toBe(
       '%1\r\n$1\r\nx\r\n,0.10000000000000001\r\n',

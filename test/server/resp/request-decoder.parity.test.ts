@@ -83,7 +83,7 @@ describeParity('the request decoder against redis-server', () => {
   it.each(['x', '*', '*1\r\n$', 'a\0'])(
     'answers a line of 64 kB that begins with %j the same',
     async (start) => {
-      // No longer than needed: what redis-server leaves unread when it closes could cost us its last words.
+      // The line is no longer than needed. If redis-server closes with unread input, its last reply could be lost.
       const bytes = start.padEnd(64 * 1024 + 100, '1');
       // The server reads it in parts of 16 kB.
       const expected = expectedOutput(server.ours, inPieces(bytes, 16 * 1024));

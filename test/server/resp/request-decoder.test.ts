@@ -49,7 +49,7 @@ describe('multibulk requests', () => {
     expect(decodeAll(['*2\rx$4\ryECHOab$1\r\nz!!']).requests).toEqual([['ECHO', 'z']]);
   });
 
-  it('announce a huge count without memory being set aside', () => {
+  it('may announce a huge count without causing an allocation', () => {
     const decoded = decodeAll(['*2147483647\r\n$1\r\na\r\n']);
     expect(decoded).toEqual({ requests: [], error: null, consumedBytes: 0, bufferedBytes: 20 });
   });
@@ -63,7 +63,7 @@ describe('multibulk requests', () => {
     expect(decoder.next()).toEqual(['ECHO', '\xff']);
   });
 
-  it('keep nothing of the chunk they were cut from', () => {
+  it('keep no reference to the chunk that they were decoded from', () => {
     const decoder = new RequestDecoder();
     const chunk = Buffer.from(encodeRequest(['SET', 'k'.repeat(5), 'v'.repeat(50)]), 'latin1');
     decoder.push(chunk);
@@ -90,7 +90,7 @@ describe('multibulk requests', () => {
     expect(decoder.bufferedBytes).toBe(0);
   }, 20_000);
 
-  it('wait in the buffer, in chunks of one byte, while nobody asks for them', () => {
+  it('stay buffered, in chunks of one byte, until they are read', () => {
     const decoder = new RequestDecoder();
     const bytes = encodeRequest(['PING']).repeat(20_000);
     for (const byte of bytes) decoder.push(Buffer.from(byte));
@@ -125,7 +125,7 @@ describe('inline requests', () => {
     expect(decodeAll(['ECHO "a"\r\r\n']).requests).toEqual([['ECHO', 'a']]);
   });
 
-  it('end for good at a NUL, which hides the line feed', () => {
+  it('never complete after a NUL, which hides the line feed', () => {
     expect(decodeAll(['PI\0NG\r\nPING\r\n'])).toMatchObject({ requests: [], error: null, bufferedBytes: 13 });
   });
 });
@@ -153,7 +153,7 @@ describe('protocol errors', () => {
     expect(decodeAll(inPieces(bytes, 1)).error).toBe(`ERR Protocol error: ${text}`);
   });
 
-  it('come after the requests before them, and nothing comes after', () => {
+  it('are reported after the preceding requests, and end the decoding', () => {
     const decoder = new RequestDecoder();
     decoder.push(Buffer.from(`${encodeRequest(['PING'])}*x\r\n${encodeRequest(['PING'])}`));
     expect(decoder.next()).toEqual(['PING']);
@@ -178,7 +178,7 @@ describe('protocol errors', () => {
     expect(decodeAll(inPieces(`${longest}1`, 10_000)).error).toBe(`ERR Protocol error: ${text}`);
   });
 
-  it('do not come for an inline request of 64 kB', () => {
+  it('are not raised for an inline request of 64 kB', () => {
     const word = 'x'.repeat(65535);
     expect(decodeAll([`${word}\r\n`]).requests).toEqual([[word]]);
     expect(protocolError(`x${word}\r\n`)).toBe('ERR Protocol error: too big inline request');
@@ -186,7 +186,7 @@ describe('protocol errors', () => {
 });
 
 describe('limits', () => {
-  it('allow a client that has to authenticate ten arguments of 16 kB', () => {
+  it('allow an unauthenticated client ten arguments of 16 kB', () => {
     const limits = { authenticated: false };
     const largest = encodeRequest(Array.from({ length: 10 }, () => 'x'.repeat(16384)));
     expect(decodeAll([largest], limits).requests).toHaveLength(1);
@@ -194,7 +194,7 @@ describe('limits', () => {
     expect(protocolError('*1\r\n$16385\r\n', limits)).toBe('ERR Protocol error: unauthenticated bulk length');
   });
 
-  it('follow AUTH in the middle of a pipeline', () => {
+  it('are lifted by AUTH in the middle of a pipeline', () => {
     const decoder = new RequestDecoder();
     decoder.authenticated = false;
     const wide = Array.from({ length: 11 }, () => 'x');
@@ -210,7 +210,7 @@ describe('limits', () => {
     expect(protocolError('*1\r\n$1048576\r\n', limits)).toBeNull();
   });
 
-  it('do not count for a master, but it may not send inline commands', () => {
+  it('do not apply to a master, which however may not send inline commands', () => {
     const limits = { fromMaster: true, maxBulkLength: 4, queryBufferLimit: 4 };
     const bytes = `\n${encodeRequest(['SET', 'k', 'longer'])}`;
     expect(decodeAll([bytes], limits).requests).toEqual([['SET', 'k', 'longer']]);
@@ -267,7 +267,7 @@ describe('the parser of a release', () => {
     }
   });
 
-  it('sees the end of a line behind a NUL in Valkey, and that of a length in Redis 8.6', () => {
+  it('finds a line end after a NUL on Valkey, and on Redis 8.6 only in a bulk length', () => {
     expect(protocolError('*1\0\r\n')).toBeNull();
     expect(protocolError('*1\r\n$4\0\r\n')).toBeNull();
     expect(decodeAll(['*1\0\r\n'], {}, '8.6').error).toBeNull();

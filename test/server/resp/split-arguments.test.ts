@@ -52,13 +52,13 @@ describe('splitArguments', () => {
   it.each([
     ['\xff\xfe \xff', ['\xfe', '']],
     ['"\xff\\xff\\\xff" \'\xffa\'', ['\xff', 'a']],
-  ])('loses bytes 0xff of %j, as Valkey does', (line, args) => {
+  ])('drops the 0xff bytes of %j, as Valkey does', (line, args) => {
     expect(splitArguments(line, 'valkey-8.1')).toEqual(args);
     expect(splitArguments(line, 'valkey-9.1')).toEqual(args);
     expect(splitArguments(line, '8.6')).not.toEqual(args);
   });
 
-  it('takes a backslash before the last quote of a request for itself, as Valkey 9.1 does', () => {
+  it('treats a backslash before the final quote of a request as a literal, as Valkey 9.1 does', () => {
     expect(splitRequestLine('ECHO "a\\"', 'valkey-9.1')).toEqual(['ECHO', 'a\\']);
     expect(splitRequestLine("ECHO 'a\\'", 'valkey-9.1')).toEqual(['ECHO', 'a\\']);
     expect(splitRequestLine('ECHO "a\\" b', 'valkey-9.1')).toBeNull();

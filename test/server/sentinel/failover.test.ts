@@ -95,16 +95,19 @@ describe('Sentinel', () => {
     ['8.8', false],
     ['valkey-9.0', false],
     ['valkey-9.1', true],
-  ] as const)("%s: another Sentinel's master_down flag outlasts the failure: %s", (version, outlasts) => {
-    const { world, primary, sentinels, first } = deploy({ version });
-    for (const sentinel of sentinels) sentinel.ask('SENTINEL SET mymaster quorum 4');
-    primary.process.pause();
-    world.pass(6000);
-    expect(first.ask('SENTINEL SENTINELS mymaster')).toContain('master_down');
-    primary.process.resume();
-    world.pass(8000);
-    expect(first.ask('SENTINEL SENTINELS mymaster').includes('master_down')).toBe(outlasts);
-  });
+  ] as const)(
+    'on %s, another Sentinel keeps the master_down flag after the primary has recovered: %s',
+    (version, outlasts) => {
+      const { world, primary, sentinels, first } = deploy({ version });
+      for (const sentinel of sentinels) sentinel.ask('SENTINEL SET mymaster quorum 4');
+      primary.process.pause();
+      world.pass(6000);
+      expect(first.ask('SENTINEL SENTINELS mymaster')).toContain('master_down');
+      primary.process.resume();
+      world.pass(8000);
+      expect(first.ask('SENTINEL SENTINELS mymaster').includes('master_down')).toBe(outlasts);
+    },
+  );
 
   test('reports the IP address that a hostname resolved to, and does not list that node twice', () => {
     const sentinel = new World().start({
@@ -200,7 +203,7 @@ describe('Sentinel', () => {
     },
   );
 
-  test('does not notice a shift of the clock', () => {
+  test('is not affected by a shift of the date', () => {
     const { world, sentinels } = deploy();
     const before = sentinels.map(eventsOf);
     world.clock.shift(3_600_000);

@@ -16,7 +16,7 @@ export interface SentinelProcess {
   events(): string[];
 }
 
-/** As `deploy()`: the last replica has the better priority. */
+/** Starts the data nodes as `deploy()` does, where the last replica has the better priority. */
 export async function startDataNodes(
   path: string,
 ): Promise<[primary: RealRedis, other: RealRedis, preferred: RealRedis]> {
@@ -32,7 +32,7 @@ export async function startDataNodes(
   return [primary, ...replicas];
 }
 
-/** It is killed when the test ends. A stall of the machine does not put it into TILT mode. */
+/** Starts a Sentinel that is killed when the test ends. A stall of the machine does not put it into TILT mode. */
 export async function startSentinelProcess(
   [command = '', ...args]: readonly string[],
   directives: readonly string[],

@@ -24,7 +24,7 @@ describe('geohashes', () => {
     expect(geohashText(scoreToPosition(3479447370796909))).toBe('sqdtr74hyu0');
   });
 
-  it('need more than 53 bits, or none, at the corners of the world', () => {
+  it('are 0 or need more than 53 bits at the limits of longitude and latitude', () => {
     expect(positionToScore({ longitude: -180, latitude: -85.05112878 })).toBe(0);
     expect(positionToScore({ longitude: 180, latitude: 85.05112878 })).toBe(2n ** 53n + 2n ** 52n);
     expect(positionToScore({ longitude: 180, latitude: -85.05 })).toBe(9007199254824273n);
@@ -46,7 +46,7 @@ describe('geohashes', () => {
     }
   });
 
-  it('have neighbours on a grid without ends', () => {
+  it('have neighbours that wrap around at the edges of the grid', () => {
     const cell = cellOf(PALERMO, 10);
     expect(neighbourOf(neighbourOf(cell, 1, 1), -1, -1)).toEqual(cell);
     expect(neighbourOf({ x: 0, y: 1023, step: 10 }, -1, 1)).toEqual({ x: 1023, y: 0, step: 10 });
@@ -63,7 +63,7 @@ describe('distances', () => {
     expect(meters).toBeCloseTo(166274.1516, 4);
   });
 
-  it('cells cover whatever lies within', () => {
+  it('the geohash cells of a search cover every position within its radius', () => {
     const random = new Random(3);
     for (let round = 0; round < 400; round++) {
       const center = { longitude: random.fraction() * 300 - 150, latitude: random.fraction() * 140 - 70 };

@@ -40,7 +40,7 @@ describe('a glob pattern', () => {
     expect(globMatches('[\\x]', 'X', true)).toBe(false);
   });
 
-  it('does not take for ever on many stars', () => {
+  it('does not take exponential time for a pattern with many stars', () => {
     expect(globMatches(`${'a*'.repeat(30)}b`, 'a'.repeat(60))).toBe(false);
   });
 });

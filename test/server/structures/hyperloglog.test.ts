@@ -11,7 +11,7 @@ function element(index: number): Uint8Array {
 }
 
 describe('HyperLogLog', () => {
-  it('counts about right, in both forms alike', () => {
+  it('estimates the cardinality closely, and equally in the sparse and the dense encoding', () => {
     const sparse = HyperLogLog.empty(16_000);
     const dense = HyperLogLog.empty(0);
     dense.makeDense();

@@ -8,7 +8,7 @@ function histogramOf(...nanoseconds: number[]): LatencyHistogram {
 }
 
 describe('LatencyHistogram', () => {
-  it('tells small values exactly, and great ones to two digits', () => {
+  it('records small values exactly, and large ones to two significant digits', () => {
     expect(histogramOf(200).percentile(50)).toBe(200);
     expect(histogramOf(1000).percentile(50)).toBe(1003);
     expect(histogramOf(300_000_000).percentile(50)).toBe(301_989_887);

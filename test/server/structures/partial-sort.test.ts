@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { sortFirst } from '../../../src/server/structures/partial-sort.js';
 import { Random } from '../../../src/server/time/random.js';
 
-it('brings the smallest to the front, in order, and loses nothing', () => {
+it('a partial sort moves the smallest items to the front in order, and keeps all items', () => {
   const random = new Random(7);
   for (let round = 0; round < 300; round++) {
     const length = random.below(200);

@@ -7,7 +7,7 @@ import { QuickList } from '../../../src/server/structures/quick-list.js';
 import { Random } from '../../../src/server/time/random.js';
 
 describe('Deque', () => {
-  it('does what an array does', () => {
+  it('behaves like an array', () => {
     const random = new Random(1);
     const deque = new Deque<number>();
     const model: number[] = [];
@@ -55,7 +55,7 @@ describe('QuickList', () => {
     [-1, 2],
     [3, 20],
   ] as const) {
-    it(`does what an array does, filled to ${fill}, with a threshold of ${packedThreshold}`, () => {
+    it(`behaves like an array, with a fill of ${fill} and a packed threshold of ${packedThreshold}`, () => {
       const random = new Random(fill ?? 9);
       const list = new QuickList({ fill, packedThreshold, mergesAfterSet: true, mergeSaving: 7 });
       let model: string[] = [];
@@ -125,7 +125,7 @@ describe('QuickList', () => {
     });
   }
 
-  it('takes and gives at both ends of a long list without walking it', () => {
+  it('pushes and pops at both ends of a long list without traversing it', () => {
     const list = new QuickList({ fill: -2, packedThreshold: 0, mergesAfterSet: false, mergeSaving: 7 });
     for (let index = 0; index < 300_000; index++) list.pushTail('element');
     for (let index = 0; index < 300_000; index++) {
@@ -137,7 +137,7 @@ describe('QuickList', () => {
 });
 
 describe('listpackEntryBytes', () => {
-  it('says how long an entry of a listpack gets', () => {
+  it('returns the size of a listpack entry in bytes', () => {
     const edges = [127, 128, 4095, 4096, 32767, 32768, 8388607, 8388608, 2147483647, 2147483648];
     const texts = edges.flatMap((edge) => [
       String(edge),

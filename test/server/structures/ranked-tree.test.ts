@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type RankedEntry, RankedTree } from '../../../src/server/structures/ranked-tree.js';
 import { Random } from '../../../src/server/time/random.js';
 
-/** The same, as a plain array. */
+/** A reference implementation on a plain array. */
 class SortedArray {
   readonly entries: RankedEntry[] = [];
 
@@ -82,25 +82,21 @@ describe('RankedTree', () => {
     expect(tree.remove(-0, 'aa')).toBe(true);
   });
 
-  it.each(['ascending', 'descending', 'scattered'])(
-    'takes a hundred thousand %s entries in no time',
-    (order) => {
-      const tree = new RankedTree();
-      const count = 100_000;
-      const scoreOf = (index: number): number => {
-        if (order === 'ascending') return index;
-        return order === 'descending' ? -index : (index * 48_271) % 2_147_483_647;
-      };
-      for (let index = 0; index < count; index++)
-        tree.insert({ member: String(index), score: scoreOf(index) });
-      expect(tree.size).toBe(count);
-      for (let index = 0; index < count; index += 2) {
-        const score = scoreOf(index);
-        const rank = tree.rankOf(score, String(index));
-        assert.equal(tree.at(rank).score === score, true);
-        tree.remove(score, String(index));
-      }
-      expect(tree.size).toBe(count / 2);
-    },
-  );
+  it.each(['ascending', 'descending', 'scattered'])('inserts 100,000 %s entries quickly', (order) => {
+    const tree = new RankedTree();
+    const count = 100_000;
+    const scoreOf = (index: number): number => {
+      if (order === 'ascending') return index;
+      return order === 'descending' ? -index : (index * 48_271) % 2_147_483_647;
+    };
+    for (let index = 0; index < count; index++) tree.insert({ member: String(index), score: scoreOf(index) });
+    expect(tree.size).toBe(count);
+    for (let index = 0; index < count; index += 2) {
+      const score = scoreOf(index);
+      const rank = tree.rankOf(score, String(index));
+      assert.equal(tree.at(rank).score === score, true);
+      tree.remove(score, String(index));
+    }
+    expect(tree.size).toBe(count / 2);
+  });
 });

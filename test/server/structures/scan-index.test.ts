@@ -5,7 +5,7 @@ import { Random } from '../../../src/server/time/random.js';
 const members = (count: number, prefix = 'm'): string[] =>
   Array.from({ length: count }, (_, i) => prefix + i);
 
-/** Walks to the end; `between` runs after each step and may replace the index, as its owner does when it is worn. */
+/** Scans to the end. `between` runs after each step and may replace the index, as its owner does when it is stale. */
 function walk(
   index: ScanIndex,
   count: number,
@@ -23,7 +23,7 @@ function walk(
   return found;
 }
 
-it('keeps the orders apart when two nodes scan one collection', () => {
+it('two nodes that scan the same collection each keep their own order', () => {
   const collection = new Set(members(100));
   const shared = new OpenScans(collection);
   const pages = [1, 2, 1].map((seed) => {
@@ -47,7 +47,7 @@ describe('ScanIndex', () => {
     expect(new ScanIndex([]).take(0, 10, () => true)).toEqual({ members: [], next: null });
   });
 
-  it('leaves out members that the collection has no more', () => {
+  it('omits members that were removed from the collection', () => {
     const index = new ScanIndex(members(100));
     expect(walk(index, 7, (member) => member.endsWith('5')).sort()).toEqual(
       members(100)
@@ -62,7 +62,7 @@ describe('ScanIndex', () => {
     expect(index.take(2 ** 40, 5, () => true)).toEqual({ members: [], next: null });
   });
 
-  it('says when it should be built anew', () => {
+  it('reports when it should be rebuilt', () => {
     const index = new ScanIndex(members(80));
     expect(index.isWorn(80)).toBe(false);
     for (const member of members(27, 'new')) index.add(member);
@@ -70,7 +70,7 @@ describe('ScanIndex', () => {
     expect(new ScanIndex(members(200)).isWorn(50)).toBe(true);
   });
 
-  it('gives what is there from beginning to end, while other members come and go', () => {
+  it('returns every member that exists throughout the scan, while other members are added and removed', () => {
     const random = new Random(3);
     const lasting = members(300);
     const collection = new Set([...lasting, ...members(300, 'gone')]);

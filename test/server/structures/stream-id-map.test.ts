@@ -7,7 +7,7 @@ function idsFrom(map: StreamIdMap<number>, start: bigint): bigint[] {
 }
 
 describe('StreamIdMap', () => {
-  it('keeps its items in order, whatever comes and goes', () => {
+  it('keeps its items in order through insertions and deletions', () => {
     const random = new Random(5);
     const map = new StreamIdMap<number>();
     const model = new Map<bigint, number>();
@@ -27,7 +27,7 @@ describe('StreamIdMap', () => {
     }
   });
 
-  it('may lose items while it is walked', () => {
+  it('allows deletions during an iteration', () => {
     const map = new StreamIdMap<number>();
     for (let index = 0; index < 500; index++) map.set(BigInt(index), index);
     const seen: number[] = [];

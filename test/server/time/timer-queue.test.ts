@@ -23,7 +23,7 @@ describe('TimerQueue', () => {
     }
   });
 
-  it('keeps that order where some are added when they are due', () => {
+  it('keeps the scheduling order for timers that are already due when they are added', () => {
     for (const seed of [1, 2, 3, 4, 5]) {
       const random = new Random(seed);
       const queue = new TimerQueue();

@@ -9,7 +9,7 @@ describe('VirtualClock', () => {
     expect(clock.nowMs()).toBe(1000);
   });
 
-  it('fires timers at their own time, those that a timer schedules on the way included', () => {
+  it('fires each timer at its due time, including timers that other timers schedule', () => {
     const clock = new VirtualClock(0);
     const fired: [string, number][] = [];
     clock.schedule(30, () => fired.push(['late', clock.nowMs()]));
@@ -55,7 +55,7 @@ describe('VirtualClock', () => {
     expect(clock.nowUs() - startUs).toBeGreaterThan(50_000);
   });
 
-  it('tells when a timer becomes the earliest', () => {
+  it('notifies its listener when a new timer becomes the earliest', () => {
     const clock = new VirtualClock(0);
     const earliest: number[] = [];
     clock.onEarlierTimer((dueAtMs) => earliest.push(dueAtMs));

@@ -3,7 +3,7 @@ import { VirtualClock } from '../../../src/server/time/virtual-clock.js';
 import type { ConnectionEnd, ConnectionHandlers } from '../../../src/server/virtual-network/connection.js';
 import { type FrameInfo, Network } from '../../../src/server/virtual-network/network.js';
 
-/** A listener that writes down what reaches it, and the end of each accepted connection. */
+/** Creates a listener that records what it receives, and keeps the server end of each accepted connection. */
 function recordingNetwork() {
   const clock = new VirtualClock(0);
   const network = new Network(clock);
@@ -28,7 +28,7 @@ function recordingNetwork() {
 }
 
 describe('an in-memory connection', () => {
-  it('delivers in order, what was sent before the connect included', () => {
+  it('delivers data in order, including data sent before it was connected', () => {
     const { clock, log, accepted, connect } = recordingNetwork();
     const end = connect();
     end.send('one', 3);
@@ -39,7 +39,7 @@ describe('an in-memory connection', () => {
     expect(log).toEqual(['1 b accepted', '1 a connected', '1 b got one', '1 b got two', '1 a got three']);
   });
 
-  it('takes the latency on each way, and never reorders when the latency falls', () => {
+  it('applies the latency in each direction, and never reorders when the latency falls', () => {
     const { clock, network, log, connect } = recordingNetwork();
     network.latencyMs = 10;
     const end = connect();
@@ -51,7 +51,7 @@ describe('an in-memory connection', () => {
     expect(log).toEqual(['10 b accepted', '20 a connected', '30 b got slow', '30 b got fast']);
   });
 
-  it('belongs to a process that does not run yet, for rules and for its end', () => {
+  it("to a reserved port belongs to the process that will listen there, for rules and for that process's exit", () => {
     const { clock, network, log, connect, stopListening } = recordingNetwork();
     stopListening();
     network.reserve('127.0.0.1', 7000, 'b');
@@ -94,7 +94,7 @@ describe('an in-memory connection', () => {
     expect(network.connectionCount).toBe(0);
   });
 
-  it('closed while it connects, closes the accepted end', () => {
+  it('closes the accepted end if it is closed while it connects', () => {
     const { clock, network, log, connect } = recordingNetwork();
     network.latencyMs = 5;
     const end = connect();
@@ -105,7 +105,7 @@ describe('an in-memory connection', () => {
     expect(network.connectionCount).toBe(0);
   });
 
-  it('breaks on both sides when a process dies, each told once', () => {
+  it('breaks on both sides when a process dies, and notifies each side once', () => {
     const { clock, network, log, connect } = recordingNetwork();
     connect();
     clock.advanceTo(1);
@@ -147,7 +147,7 @@ describe('rules on links', () => {
     expect(log.slice(2)).toEqual(['500 b closed']);
   });
 
-  it('keep a connection from opening until they let it', () => {
+  it('keep a connection from opening until they are removed', () => {
     const { clock, network, log, connect } = recordingNetwork();
     const remove = network.addRule(() => 'hold');
     connect();
@@ -158,7 +158,7 @@ describe('rules on links', () => {
     expect(log).toEqual(['301 b accepted', '301 a connected']);
   });
 
-  it('drop or delay single frames, and see what kind they are', () => {
+  it('can drop or delay single frames according to their kind', () => {
     const { clock, network, log, connect } = recordingNetwork();
     const seen: FrameInfo[] = [];
     network.addRule((frame) => {

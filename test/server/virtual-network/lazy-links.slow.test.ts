@@ -1,4 +1,4 @@
-/** Large clusters give their bus links up after use, and no node can tell. */
+/** Large clusters release their bus links after use, which must make no difference to any node. */
 import { expect, it, vi } from 'vitest';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
 import { ProcessBusLink } from '../../../src/server/virtual-network/process-bus-link.js';
@@ -21,7 +21,7 @@ async function run() {
   return { story: [cluster.timeline(), view], connections: cluster.parts.network.connectionCount };
 }
 
-it('a failover of 66 nodes goes the same way with few connections as with all', async () => {
+it('a failover among 66 nodes is the same with bus links opened on demand as with all links kept open', async () => {
   const releasing = await run();
   vi.spyOn(ProcessBusLink.prototype, 'isIdle', 'get').mockReturnValue(false);
   const keeping = await run();

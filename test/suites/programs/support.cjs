@@ -4,7 +4,10 @@ const { appendFileSync } = require('node:fs');
 const { promisify } = require('node:util');
 const { Redis } = require('ioredis');
 
-/** Only in the test file, which has REDIS_URL. Its children get the port as a plain number, which nothing rewrites. */
+/**
+ * Call this only in the test file, which has REDIS_URL. Its children get the port as a plain number, which nothing
+ * rewrites.
+ */
 exports.port = () => Number(new URL(process.env.REDIS_URL).port);
 exports.connect = (port = exports.port()) =>
   new Redis(port, '127.0.0.1', { retryStrategy: null }).on('error', () => undefined);

@@ -32,7 +32,7 @@ export function differencesOf({ plan, reference }: Job, sides: JobResult): Diffe
         : undefined;
     compare(name, wordsOf(ours), wordsOf(theirs), cause);
   }
-  // The stream's writes during the partition share the fate of the others.
+  // A known cause for the other writes during the partition also explains those of the client that writes all the time.
   const cause = differences.find(({ knownCause }) => knownCause !== undefined)?.knownCause;
   if (!plan.racesWithStream)
     compare('the stream lost writes', builtIn.streamLostWrites, real.streamLostWrites, cause);

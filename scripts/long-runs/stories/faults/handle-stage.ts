@@ -1,4 +1,4 @@
-/** A story's servers behind our handle: built-in nodes, or an engine. */
+/** The servers of a fault story, controlled through this package's handle: built-in nodes, or an engine. */
 import {
   type Cluster,
   type RedisVersion,

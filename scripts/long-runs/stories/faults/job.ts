@@ -15,7 +15,7 @@ export interface Job {
   readonly version: RedisVersion;
   /** The path of a real server of that release. */
   readonly server: string;
-  /** Of the built-in nodes. */
+  /** The seed of the built-in nodes. */
   readonly seed: number;
 }
 

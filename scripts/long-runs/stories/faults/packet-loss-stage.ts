@@ -157,7 +157,7 @@ export class PacketLossStage implements Stage {
     return [group, this.#all.filter((node) => !group.includes(node))];
   }
 
-  /** As the handle does: a node gets REPLICAOF as soon as no fault separates it from the new primary. */
+  /** Sends REPLICAOF to each node as soon as no fault separates it from the new primary, as the handle does. */
   async #informOfPromotion(): Promise<void> {
     const promoted = this.#promoted;
     if (promoted === null) return;

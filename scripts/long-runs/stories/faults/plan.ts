@@ -1,6 +1,6 @@
 /**
- * Draws a fault story: something keeps a replica behind, something hits the primary, then it crashes, is replaced or comes back.
- * Every wait is either much shorter or much longer than the timeouts that it could race with.
+ * Draws a fault story: one fault makes a replica lag, another affects the primary, and then the primary crashes, is
+ * replaced or comes back. Every wait is either much shorter or much longer than the timeouts that it could race with.
  */
 import { Random } from '../../../../src/server/time/random.js';
 
@@ -23,7 +23,7 @@ export type Fault =
   | { readonly kind: 'lag'; readonly ms: number }
   | { readonly kind: 'pauseReplication' }
   | { readonly kind: 'pause' | 'blackhole' | 'isolate'; readonly node: Member }
-  /** Between the primary and `replica`, or around the primary and one Sentinel. */
+  /** The partition is between the primary and `replica`, or around the primary and one Sentinel. */
   | { readonly kind: 'partition'; readonly with: 'replica' | 'sentinel' };
 
 export type FailoverMode = 'graceful' | 'force' | 'takeover';
@@ -41,7 +41,10 @@ export interface Plan {
   readonly topology: Topology;
   readonly replicas: 1 | 2;
   readonly steps: readonly Step[];
-  /** A primary that nothing disturbs is replaced by force. It learns of that within moments, in which a write may or may not come. */
+  /**
+   * Whether an undisturbed primary is replaced by force. It learns of that within moments, in which a write may or
+   * may not arrive.
+   */
   readonly racesWithStream: boolean;
   /** A blackhole holds writes of the primary when it dies, and ends before the replica is promoted. */
   readonly healsAfterCrash: boolean;
@@ -88,7 +91,8 @@ export function drawPlan(topology: Topology, seed: number): Plan {
     failover: () => pick(null, null, ...cuts),
     restart: () => null,
   }[event]();
-  // Of two replicas with the same data, either may win. So it may in SENTINEL FAILOVER, which goes by offsets that are 10 s old.
+  // Of two replicas with the same data, either may win. The same holds for SENTINEL FAILOVER, which uses offsets that
+  // are 10 s old.
   const isTie = behind === null || isShortLag || (topology === 'sentinel' && event === 'failover');
   const replicas = !isTie && random.below(topology === 'cluster' ? 6 : 3) === 0 ? 2 : 1;
   const isGentle = hit === null && (behind === null || isShortLag);

@@ -1,11 +1,11 @@
-/** Plays a fault story on one stage, and returns what clients saw and what is left of their writes. */
+/** Plays a fault story on one set of servers, and returns what clients saw and which of their writes remain. */
 
 import { holdsWithin, sleep, until } from '../../comparison/until.js';
 import type { Fault, Member, Plan, Step } from './plan.js';
 import { GROUP_NAME, type Stage, type StageNode, TAG } from './stage.js';
 import { ioredis, kindOf, nodeRedis, plainSocket, type Writer } from './writers.js';
 
-/** The story goes on without a reply that takes longer. */
+/** The story continues without waiting for a reply that takes longer than this. */
 const REPLY_MS = 1000;
 /** How long the last writes may still take at the end. TCP retransmits late after a long partition. */
 const LAST_REPLY_MS = 20_000;
@@ -14,9 +14,9 @@ const STREAM_PAUSE_MS = 150;
 export interface WriteResult {
   /** `OK`, the kind of an error, or `no reply`. */
   reply: string;
-  /** How long that took. It is not compared. */
+  /** How long the reply took. This time is not compared. */
   ms: number;
-  /** It had no reply yet when a fault ended. */
+  /** Whether the write was still unanswered when a fault ended. */
   outlastedFault: boolean;
   survived: boolean;
 }
@@ -52,7 +52,7 @@ export async function play(plan: Plan, stage: Stage): Promise<Result> {
   }
 }
 
-/** One write after the other, through all steps. */
+/** A client that sends one write after the other, throughout all steps. */
 class Stream {
   readonly acknowledged: string[] = [];
   readonly #writer: Writer;
@@ -85,7 +85,7 @@ class Story {
   readonly #stage: Stage;
   readonly #writers: Readonly<Record<string, Writer>>;
   readonly #writes: Record<string, WriteResult> = {};
-  /** By the text of the fault, since a plan from another process has no shared objects. */
+  /** The functions that end the faults, by the fault's text, since a plan from another process has no shared objects. */
   readonly #endings = new Map<string, () => unknown>();
 
   constructor(plan: Plan, stage: Stage, writers: Readonly<Record<string, Writer>>) {
@@ -139,7 +139,7 @@ class Story {
     return { primary, writes, streamLostWrites, lostKeys };
   }
 
-  /** With two replicas, the one that no fault keeps behind. */
+  /** The replica to promote. With two replicas, it is the one that no fault makes lag. */
   get #heir(): Member {
     return this.#plan.replicas === 2 ? 'spare' : 'replica';
   }

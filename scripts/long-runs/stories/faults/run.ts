@@ -51,7 +51,7 @@ export async function runFaultStories(options: FaultStoryOptions): Promise<boole
   return isSame;
 }
 
-/** It drops packets, and has no fault that only a proxy can make. */
+/** Whether the plan drops packets, and has no fault that only a proxy can make. */
 function needsPacketLoss(plan: Plan): boolean {
   const kinds = new Set(faultsOf(plan).map(({ kind }) => kind));
   const dropsPackets = kinds.has('partition') || kinds.has('isolate') || kinds.has('blackhole');

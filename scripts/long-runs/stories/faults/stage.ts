@@ -28,7 +28,7 @@ export interface Stage {
   /** @returns a function that ends the fault. */
   begin(fault: Fault): () => Promise<void> | void;
   killPrimary(): Promise<void>;
-  /** Without its data. */
+  /** Restarts the primary without its data. */
   restartPrimary(): Promise<void>;
   /** Promotes that member, unless Sentinels choose. */
   failover(to: Member, mode: FailoverMode): Promise<void>;

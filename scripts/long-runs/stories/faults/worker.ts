@@ -5,7 +5,7 @@ import { type Job, type JobResult, type Reference, runJob } from './job.js';
 
 const JOB_LIMIT_MS = 400_000;
 
-/** A string is the reason why there is none. */
+/** A string is the reason why there is no result. */
 type Answer = JobResult | string;
 
 export class Worker {
@@ -27,7 +27,7 @@ export class Worker {
         child.off('close', onClose);
         resolve(message as Answer);
       });
-      // If it has ended meanwhile, 'close' follows.
+      // If the child has exited meanwhile, 'close' follows, so the error is ignored here.
       child.send(job, () => undefined);
     });
     clearTimeout(timer);
@@ -53,7 +53,7 @@ export class Worker {
   }
 }
 
-/** The other end. It ends the process when the parent stops it or dies. */
+/** The worker's side. It ends the process when the parent stops it or dies. */
 export function serveJobs(reference: Reference): Promise<never> {
   const firewall = reference === 'packet-loss' ? new Firewall() : null;
   process.on('message', (job: Job) => {

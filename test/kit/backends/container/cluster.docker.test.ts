@@ -3,7 +3,7 @@ import { failure, startFor } from '../../testkit/testkit.js';
 import { behavesAsCluster } from '../on-every-engine.js';
 import { describeInContainer, engine } from './in-container.js';
 
-/** They need faults between nodes, which a container refuses. */
+/** These tests need faults between nodes, which a container refuses. */
 const without = [
   'aborts a migration whose promoted source',
   'injects client and bus faults',

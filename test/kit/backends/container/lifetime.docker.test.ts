@@ -14,8 +14,8 @@ async function numberOf(redis: Redis, field: string): Promise<number> {
   return Number(new RegExp(`^${field}:(\\d+)`, 'm').exec(await redis.info('server'))?.[1]);
 }
 
-describeInContainer('the servers', {}, () => {
-  it('use the ports of removed nodes again, for at most four more nodes at a time', async () => {
+describeInContainer('the servers of a cluster', {}, () => {
+  it('reuse the ports of removed nodes, and allow at most four added nodes at a time', async () => {
     const cluster = await startFor({ engine, masters: 1, replicas: 1 });
     const [master, replica] = cluster.nodes as [TestNode, TestNode];
     const add = () => cluster.addNode({ replicaOf: master });

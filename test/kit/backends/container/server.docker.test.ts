@@ -2,7 +2,7 @@ import { behavesAsServer } from '../../topologies/standalone/on-every-backend.js
 import { controlsServer } from '../on-every-engine.js';
 import { describeInContainer, engine } from './in-container.js';
 
-/** They need faults between nodes, which a container refuses. */
+/** These tests need faults between nodes, which a container refuses. */
 const without = [
   'lets the old primary accept a write after a failover during a partition',
   'is in sync when a lagging replica',

@@ -1,4 +1,4 @@
-/** What tests talk to a control address with. */
+/** A client of the HTTP API for tests. */
 import { onTestFinished } from 'vitest';
 import type { Cluster, ClusterOptions } from '../../../../src/index.js';
 import { startStill } from '../../testkit/testkit.js';
@@ -15,7 +15,7 @@ export interface ControlClient {
   readonly token: string;
   post(verb: string, params?: object): Promise<Reply>;
   get(path: string, headers?: Readonly<Record<string, string>>): Promise<Reply>;
-  /** The result. @throws when the call failed. */
+  /** Returns the result of the call. @throws when the call failed. */
   call<T>(verb: string, params?: object): Promise<T>;
 }
 

@@ -18,7 +18,7 @@ interface Description {
 
 const key = keyForSlot(0);
 
-/** What a person or a program has of a handle. */
+/** The API returns a handle, such as that of a fault, in this form. */
 interface HandleReply {
   readonly handle: number;
 }
@@ -29,10 +29,10 @@ const ENTRIES = [
   { key: 'data:zset', type: 'zset', value: [['a', 'Infinity']] },
 ];
 
-/** What `snapshot` gave, for `restore`. */
+/** The result of the route `snapshot`, which is later passed to `restore`. */
 let saved: unknown;
 
-/** One use of every verb, in an order in which each can work. */
+/** Each route is used once, in an order in which every call can succeed. */
 const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promise<void>])[] = [
   [
     'info',
@@ -561,7 +561,7 @@ describe('the HTTP API', () => {
     expect(await api.post('stop')).toEqual({ status: 200, body: null });
   });
 
-  it('describes every method that shared clusters have, in words', () => {
+  it('has a one-sentence summary for every method of a shared cluster', () => {
     for (const [name, method] of Object.entries(METHODS)) {
       expect(method.summary, name).toMatch(/^[A-Z].*\.$/);
       if (!('only' in method)) expect(ENDPOINT_NAMES).toContain(shortName(name));
@@ -633,7 +633,7 @@ describe('the HTTP API', () => {
     expect(cluster.now()).toBe(START_TIME);
   });
 
-  it('streams events: those after a number, then each as it comes', async () => {
+  it('streams the events after a given event number, and then each new event', async () => {
     const { url, token, cluster } = await openStill({ masters: 2, replicas: 0 });
     const [a, b] = cluster.nodes as [Cluster['nodes'][0], Cluster['nodes'][0]];
     await a.kill();

@@ -1,4 +1,4 @@
-/** A cluster held over its control connection: what Cluster can do, by the same names. */
+/** A cluster that is used over a control connection has the methods of Cluster, under the same names. */
 import { Cluster as IoRedis } from 'ioredis';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import {
@@ -34,7 +34,7 @@ function ioredis(shared: RemoteCluster): IoRedis {
   return redis;
 }
 
-/** Names that only a cluster of this process can have: streams, what the test kit uses itself, and the end of all. */
+/** Only a cluster in this process has these members: streams, those that the library uses itself, and stop(). */
 type Local = 'connect' | 'Connector' | 'openControl' | 'drill' | 'inVirtualTime' | 'stop';
 type LocalOfNode =
   | 'createConnection'
@@ -52,7 +52,7 @@ describe('a remote cluster', () => {
     expectTypeOf<Exclude<keyof TestNode, keyof RemoteNode>>().toEqualTypeOf<LocalOfNode>();
   });
 
-  it('knows the nodes, and follows them', async () => {
+  it('lists the same nodes as the cluster, and keeps them up to date', async () => {
     const { cluster, shared } = await share();
     expect(shared.seed).toBe(cluster.seed);
     expect(shared.tls).toBeNull();
@@ -88,7 +88,7 @@ describe('a remote cluster', () => {
     expect(() => shared.nodeForSlot(16_384)).toThrow(expect.objectContaining({ code: 'INVALID_SLOT' }));
   });
 
-  it('moves time, and the clients of this process go along', async () => {
+  it('advances the clock, in step with the clients of this process', async () => {
     const { cluster, shared } = await share();
     const redis = ioredis(shared);
     await redis.set(key, 'value', 'PX', 90_000);
@@ -111,7 +111,7 @@ describe('a remote cluster', () => {
     );
   });
 
-  it('fake timers of this process go along in step', async () => {
+  it('advances the fake timers of this process together with the nodes', async () => {
     const { cluster, shared } = await share();
     const redis = ioredis(shared);
     await redis.set(key, 'lock', 'PX', 3000);
@@ -162,12 +162,12 @@ describe('a remote cluster', () => {
     await expect(shared.waitFor('well' as never)).rejects.toMatchObject(
       failure('INVALID_ARGUMENT', "got 'well'"),
     );
-    // Asks at every instant.
+    // The condition is checked at every step of the clock.
     let asked = 0;
     await shared.waitFor(async () => (await shared.now()) > 0 && ++asked === 5);
   });
 
-  it('waits in real time for what clients do', async () => {
+  it('waits in real time with whenCommand(), whenBlocked() and when()', async () => {
     const { shared } = await share();
     const redis = ioredis(shared);
     const seen = shared.whenCommand('GET', { key, times: 2 });
@@ -191,7 +191,7 @@ describe('a remote cluster', () => {
     );
   });
 
-  it('injects faults into what clients do', async () => {
+  it('injects faults into the commands of clients', async () => {
     const { shared } = await share();
     const redis = ioredis(shared);
     const node = shared.nodeForSlot(0);
@@ -339,7 +339,7 @@ describe('a remote cluster', () => {
       (shared) => shared.rollingReplace({ onStep: () => 1 } as never),
       /^rollingReplace\(\): onStep is a function/,
     ],
-  ])('%s cannot cross', async (_what, use, message) => {
+  ])('refuses to send %s to the other process, with NOT_SERIALIZABLE', async (_what, use, message) => {
     const { shared } = await share({ masters: 1, replicas: 0 });
     await expect(use(shared)).rejects.toMatchObject(failure('NOT_SERIALIZABLE', message));
   });

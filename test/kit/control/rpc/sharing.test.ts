@@ -1,4 +1,4 @@
-/** Several who hold one cluster: turns, what ends with a connection, and what goes over the wire. */
+/** These tests cover several clients of one shared cluster: leases, what ends with a connection, and the protocol. */
 
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -13,7 +13,7 @@ import {
 import { SLOW } from '../../../support/slow.js';
 import { closed, failure, startStill } from '../../testkit/testkit.js';
 
-/** What an address has before its host. */
+/** Returns the secret, which is the part of the address before the host. */
 function secretOf(address: string): string {
   return /\/\/(.+)@/.exec(address)?.[1] ?? '';
 }
@@ -30,7 +30,7 @@ async function share(count: number): Promise<RemoteCluster[]> {
   );
 }
 
-describe('turns', () => {
+describe('leases', () => {
   it('have ended when close() resolves', async () => {
     const [one, two] = (await share(2)) as [RemoteCluster, RemoteCluster];
     await one.exclusive();
@@ -99,7 +99,7 @@ describe('turns', () => {
 });
 
 describe('a client that does not respond', () => {
-  it('is waited for once, not at every turn', SLOW, async () => {
+  it('is pinged and waited for only once, and not in every advance()', SLOW, async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
     const socket = connect(Number(address.split(':').at(-1)), '127.0.0.1');
@@ -116,7 +116,7 @@ describe('a client that does not respond', () => {
     await cluster.advance('1m');
     await cluster.advance('1m');
     expect(pings).toEqual(['"ping":1']);
-    // As soon as it says something it is one of those who go along.
+    // As soon as the client answers, the cluster waits for it again.
     socket.write('{"pong":1}\n');
     await cluster.when(() => {
       socket.write('{"pong":2}\n');
@@ -127,7 +127,7 @@ describe('a client that does not respond', () => {
 });
 
 describe('a connection that ends in the middle of a call', () => {
-  it('keeps its turn until the call is over', async () => {
+  it('keeps its lease until the call has finished', async () => {
     const [one, two] = (await share(2)) as [RemoteCluster, RemoteCluster];
     await one.exclusive();
     const before = await one.now();
@@ -143,8 +143,8 @@ describe('a connection that ends in the middle of a call', () => {
   });
 });
 
-describe('closing', () => {
-  it('happens when the cluster stops', async () => {
+describe('the control connection', () => {
+  it('closes when the cluster stops', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
     const shared = await connectCluster(address);
@@ -173,7 +173,7 @@ describe('closing', () => {
     expect(await cluster.nodes[0]!.command('PING')).toBe('PONG');
   });
 
-  it('happens after a timeout if the peer never answers', { ...SLOW, timeout: 20_000 }, async () => {
+  it('closes after a timeout if the peer never answers', { ...SLOW, timeout: 20_000 }, async () => {
     const silent = createServer(() => undefined);
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void silent.close());
@@ -191,7 +191,7 @@ describe('closing', () => {
     [undefined, 'NOT_STARTED', 'REDIS_TEST_CLUSTER_ADDRESS is not set'],
     ['here', 'INVALID_ARGUMENT', "got 'here'"],
     [7, 'INVALID_ARGUMENT', 'got 7'],
-  ])('connectCluster(%j) says what it needs', async (address, code, message) => {
+  ])('connectCluster(%j) rejects a missing or invalid address', async (address, code, message) => {
     await expect(connectCluster(address as string)).rejects.toMatchObject(
       failure(code as 'INVALID_ARGUMENT', message),
     );
@@ -199,7 +199,7 @@ describe('closing', () => {
 });
 
 describe('the protocol', () => {
-  /** Sends lines and gathers what comes back until so many answers are there. */
+  /** Sends the lines, and collects the replies until `answers` of them have arrived. */
   async function talk(lines: readonly string[], answers: number): Promise<unknown[]> {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
@@ -222,7 +222,7 @@ describe('the protocol', () => {
   }
   const hello = '{"id":1,"method":"hello","params":{"version":1,"secret":"SECRET"}}';
 
-  it('is lines of JSON with names', async () => {
+  it('consists of JSON lines that name their methods', async () => {
     const node = '"node":{"$node":"n1"}';
     const answers = await talk(
       [

@@ -1,4 +1,4 @@
-/** Values that go to another process come back as they were, whatever names clients chose. */
+/** Values that are sent to another process arrive unchanged, whatever names clients have chosen. */
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { fromJson, toJson } from '../../../../src/api/value-codec.js';
@@ -20,6 +20,6 @@ it.each([
   expect(andBack(value)).toEqual(value);
 });
 
-it('bytes of another realm are bytes', () => {
+it('encodes a byte array from another vm context as bytes', () => {
   expect(andBack(runInNewContext('new Uint8Array([0, 255])'))).toEqual(Buffer.from([0, 255]));
 });

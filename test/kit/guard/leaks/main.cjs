@@ -1,5 +1,8 @@
 // @ts-nocheck: it runs in a project that has the installed package, in a network namespace of its own.
-/** Keeps a real server with one key at each kind of promised address, runs a command, and prints which servers saw a connection. */
+/**
+ * Runs a real server with one key at each kind of address that is redirected, runs a command, and prints which
+ * servers saw a connection.
+ */
 const { execFileSync, spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { connect } = require('node:net');

@@ -1,5 +1,8 @@
 // @ts-nocheck: it runs in a project that has the installed package.
-/** Clients that write to every kind of promised address, in ways and at moments that the seed chooses. As a program, it does so too. */
+/**
+ * These clients write to every kind of address that is redirected, in ways and at moments that the seed chooses. The
+ * file also does that when it is run as a program.
+ */
 const { exec, fork } = require('node:child_process');
 const { once } = require('node:events');
 const net = require('node:net');
@@ -50,7 +53,7 @@ exports.writersOf = (seed) => {
   return {
     writeAll,
     descendants,
-    /** Nothing waits for these. */
+    /** Starts writes that nothing waits for. */
     scatter(depth) {
       for (const moment of MOMENTS) moment(writeAll);
       if (depth > 0) pick(MOMENTS)(pick(descendants(depth - 1)));

@@ -23,7 +23,7 @@ describe('a cluster with a layout', () => {
     ['a password', { password: 'secret' }],
     ['Redis 6.2', { version: '6.2' }],
     ['Valkey 9.1', { version: 'valkey-9.1' }],
-  ])('keeps it with %s, and returns to it at a reset', async (_, options) => {
+  ])('keeps the layout with %s, and returns to it at a reset', async (_, options) => {
     const cluster = await startStill({ ...options, layout: UNEVEN });
     expect(layoutOf(cluster)).toEqual(UNEVEN);
     await cluster.advance('20s');
@@ -60,7 +60,7 @@ describe('a cluster with a layout', () => {
     ]);
   });
 
-  it('is the even cluster of the same seed, if its entries are even', async () => {
+  it('equals the default cluster of the same seed if all entries are empty', async () => {
     const idsOf = async (options: ClusterOptions) =>
       (await startStill(options)).nodes.map(({ id, slots, master }) => [id, slots, master?.id]);
     expect(await idsOf({ layout: [{}, {}, {}], replicas: 2 })).toEqual(
@@ -90,7 +90,7 @@ describe('a cluster with a layout', () => {
     ]);
   });
 
-  it('still lets a spare replica migrate to a master that has lost its own', async () => {
+  it('still lets a spare replica migrate to a master that has lost its replica', async () => {
     const cluster = await startStill({
       layout: [{ replicas: 2 }, { replicas: 1 }, { replicas: 0 }],
       bus: 'tcp',
@@ -103,7 +103,7 @@ describe('a cluster with a layout', () => {
     ).toEqual([1, 1, 0]);
   });
 
-  it('names it in the line that repeats a start', async () => {
+  it('includes the layout in the line that says how to repeat the run', async () => {
     const cluster = await startStill({ layout: [{ replicas: 1 }, { replicas: 0 }] });
     await expect(cluster.waitFor(() => false, { timeout: 1 })).rejects.toThrow(
       'layout: [{"replicas":1},{"replicas":0}]',

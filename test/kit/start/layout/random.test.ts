@@ -7,7 +7,7 @@ import { startStill } from '../../testkit/testkit.js';
 import { layoutOf, randomLayout, shardsOf } from './layouts.js';
 
 it.each(seeds(Number(process.env['LAYOUT_SEEDS'] ?? 12)))(
-  'the layout of seed %i lasts, and its CLUSTER NODES starts the same shards',
+  'the random layout of seed %i stays stable, and its CLUSTER NODES output starts the same shards',
   async (seed) => {
     const random = new Random(seed);
     const layout = randomLayout(random);

@@ -98,7 +98,7 @@ describe('the text of CLUSTER NODES', () => {
       `192.0.2.1:6379@16379,redis-0.example,client-ipv4=192.0.2.9,client-tcp-port=7000,tls-port=0,shard-id=${idOf('7')}`,
     ],
     ['a censored report', '<ip>:<port>'],
-  ])('takes an address of %s, and does not use it', async (_, address) => {
+  ])('accepts the address format of %s, and ignores the addresses', async (_, address) => {
     const cluster = await startStill({ layout: TEXT.replaceAll('192.0.2.1:6379@16379', address) });
     expect(shardsOf(cluster)).toEqual(SHARDS);
     const listed = String(await cluster.nodes[0]!.command('CLUSTER', 'NODES'))
@@ -201,14 +201,14 @@ describe('the warning about differences from the text', () => {
   });
 
   it.each([{ 'cluster-replica-no-failover': 'yes' }, { 'Cluster-Slave-No-Failover': true }])(
-    'omits that replica if config has %j',
+    'does not list a replica with nofailover if config has %j',
     async (config) => {
       expect(await roleAfterCrash(await startStill({ layout: NO_FAILOVER, config }))).toBe('replica');
       expect(warnings).toEqual([]);
     },
   );
 
-  it('omits a master with nofailover', async () => {
+  it('does not list a master with nofailover', async () => {
     await startStill({ layout: TEXT.replace('myself,master', 'myself,master,nofailover') });
     expect(warnings).toEqual([]);
   });

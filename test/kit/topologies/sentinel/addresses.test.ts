@@ -180,18 +180,21 @@ describe('port 6379 with ownAddresses', () => {
   it.each([
     ['7.2', 'force'],
     ['valkey-9.1', 'graceful'],
-  ] as const)('is the same node as its own port on %s, in a %s failover and back', async (version, mode) => {
-    await using group = await start({ version, ownAddresses: true, sentinels: 1, replicas: 1 });
-    const { primary, name, sentinels } = group;
-    const [ip] = await ask(group, 'GET-MASTER-ADDR-BY-NAME');
-    await ask(group, 'REMOVE');
-    await sentinels[0]!.command('SENTINEL', 'MONITOR', name, ip!, 6379, 1);
-    for (let count = 0; count < 2; count++) {
-      await group.waitFor('ok');
-      await group.failover({ mode, oldMaster: 'replica' });
-      await group.advance('11s');
-      expect(await ask(group, 'REPLICAS')).toHaveLength(1);
-    }
-    expect([group.primary.name, primary.role]).toEqual([primary.name, 'master']);
-  });
+  ] as const)(
+    "reaches the same node as the node's own port on %s, in a %s failover and back",
+    async (version, mode) => {
+      await using group = await start({ version, ownAddresses: true, sentinels: 1, replicas: 1 });
+      const { primary, name, sentinels } = group;
+      const [ip] = await ask(group, 'GET-MASTER-ADDR-BY-NAME');
+      await ask(group, 'REMOVE');
+      await sentinels[0]!.command('SENTINEL', 'MONITOR', name, ip!, 6379, 1);
+      for (let count = 0; count < 2; count++) {
+        await group.waitFor('ok');
+        await group.failover({ mode, oldMaster: 'replica' });
+        await group.advance('11s');
+        expect(await ask(group, 'REPLICAS')).toHaveLength(1);
+      }
+      expect([group.primary.name, primary.role]).toEqual([primary.name, 'master']);
+    },
+  );
 });

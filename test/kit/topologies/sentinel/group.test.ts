@@ -22,7 +22,7 @@ const published = (group: SentinelGroup): string[] =>
   );
 
 describe('startSentinel()', () => {
-  it('returns a healthy group whose Sentinels are apart from its data nodes', async () => {
+  it('returns a healthy group that lists its Sentinels separately from its data nodes', async () => {
     await using group = await start({ name: 'orders', sentinels: 5, replicas: 1, startTime: 1e12 });
     expect(group.now()).toBe(1e12);
     const [sentinel] = group.sentinels as [SentinelNode];

@@ -173,7 +173,7 @@ describe('idle Sentinels notice what a client has changed', () => {
       for (const client of clients) client.disconnect();
     });
 
-  it('in the permissions of a user', async () => {
+  it('in the ACL permissions of the default user', async () => {
     await using group = await startSentinel({ seed: 1 });
     const first = group.primary;
     await afterIdleTime(group, [first], 'ACL', 'SETUSER', 'default', '-ping');

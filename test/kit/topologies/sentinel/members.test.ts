@@ -26,7 +26,7 @@ describe('the members of a Sentinel group', () => {
     expect(await added.command('SENTINEL', 'REPLICAS', group.name)).toHaveLength(1);
   });
 
-  it('keeps the primary and the last Sentinel, and changes nothing while the primary is down', async () => {
+  it('refuses to remove the primary or the last Sentinel, and to change members while the primary is down', async () => {
     await using group = await start({ replicas: 1, sentinels: 1 });
     await expect(group.removeNode(group.primary)).rejects.toThrow('is the primary. Call failover() first.');
     await expect(group.removeNode(group.sentinels[0]!)).rejects.toThrow('is the last Sentinel');
@@ -99,7 +99,7 @@ describe('the members of a Sentinel group', () => {
     expect(group.eventsWith({ kind: 'hostname' })).toHaveLength(1);
   });
 
-  it('gives a new node no port of a Sentinel', async () => {
+  it('does not give a new node the port of a Sentinel', async () => {
     const port = await freePorts(4);
     await using group = await start({ replicas: 0, sentinels: 1, port, sentinelPort: port + 2 });
     expect((await group.addNode()).port).toBe(port + 3);

@@ -8,7 +8,7 @@ import {
   startServer,
 } from '../../../../src/index.js';
 
-it('mirrors a shared Sentinel group, whose Sentinels take faults', async () => {
+it('shows the state of a shared Sentinel group in another handle, which can inject faults into its Sentinels', async () => {
   await using group = await startSentinel({ clock: 'manual', name: 'orders', downAfter: '2s' });
   await using shared = await connectSentinel((await shareCluster(group)).address);
   const [sentinel] = shared.sentinels as [RemoteSentinelNode];

@@ -57,13 +57,13 @@ describe('clusterHazards()', () => {
     'WATCH a; UNWATCH; MULTI; GET b; EXEC',
     "EVAL redis.call('get','{q}:job') 1 {q}:id",
     'SORT {u}list BY {u}weight:* GET #',
-  ])('has no objection to %s', async (text) => {
+  ])('reports no hazard for %s', async (text) => {
     const server = await serverFor({ hazards: true, version: '8.6' });
     expect(await send(clientOf(server), parse(text))).toEqual([]);
     expect(server).toBeClusterSafe();
   });
 
-  it('accepts a command on a cluster once every master has received it', async () => {
+  it('reports a per-node command such as KEYS only until every master has received it', async () => {
     const cluster = await startStill({ hazards: true, replicas: 0 });
     const [first, ...others] = cluster.masters.map((node) => clientOf(node));
     await first?.keys('*');
@@ -118,7 +118,7 @@ describe('clusterHazards()', () => {
     expect(server.clusterHazards()).toEqual([]);
   });
 
-  it('needs the option', async () => {
+  it('needs the option hazards', async () => {
     const server = await serverFor();
     expect(() => expect(server).toBeClusterSafe()).toThrow(
       expect.objectContaining(failure('INVALID_ARGUMENT', 'hazards: true')),

@@ -23,14 +23,14 @@ describe.each([false, true])('a master that CONFIG REWRITE has saved (ownAddress
     await server.waitFor('ok');
   });
 
-  it('can be another replica', async () => {
+  it('can be another replica, which the node follows after a restart', async () => {
     const { server, replica } = await following(1);
     await replica.restart();
     await server.waitFor('in-sync');
     expect(replica.master?.name).toBe(server.nodes[1]!.name);
   });
 
-  it.each(['method', 'command'])('gives way to a failover by the %s', async (how) => {
+  it.each(['method', 'command'])('is replaced by the new primary after a failover by the %s', async (how) => {
     const { server, replica } = await following(0);
     await replica.kill();
     await server.advance('1s');
@@ -41,7 +41,7 @@ describe.each([false, true])('a master that CONFIG REWRITE has saved (ownAddress
     expect(replica.master?.name).toBe(server.nodes[1]!.name);
   });
 
-  it('stays if its name has followed the failover', async () => {
+  it('is kept if its hostname has followed the failover', async () => {
     const { server, replica } = await following(0);
     server.followPrimary('master.test');
     await server.failover({ to: server.nodes[1]! });

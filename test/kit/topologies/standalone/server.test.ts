@@ -50,7 +50,7 @@ describe('startServer()', () => {
     { config: { replicaof: '127.0.0.1 1' } },
     { config: { nonsense: 1 } },
     3,
-  ])('refuses %j in its own name', async (options) => {
+  ])('refuses %j with an error that names startServer()', async (options) => {
     await expect(startServer(options as never)).rejects.toMatchObject(
       failure('INVALID_ARGUMENT', /^startServer\(\): (?!startCluster)/),
     );
@@ -187,7 +187,7 @@ describe('server.failover()', () => {
     expect([second.demoted, second.promoted]).toEqual([first.promoted, first.demoted]);
   });
 
-  it('outlasts a role that CONFIG REWRITE has saved', async () => {
+  it('keeps the new roles after a restart, although CONFIG REWRITE has saved the old ones', async () => {
     const server = await serverFor({ replicas: 1 });
     await server.replicas[0]?.command('CONFIG', 'REWRITE');
     const { promoted } = await server.failover();

@@ -9,7 +9,7 @@ export async function serverFor(options: ServerOptions = {}): Promise<Server> {
   return server;
 }
 
-/** It never reconnects. */
+/** Returns a client that never reconnects. */
 export function clientOf({ host, port }: { host: string; port: number }, options = {}): Redis {
   const redis = new Redis({ host, port, retryStrategy: () => null, ...options });
   redis.on('error', () => undefined);

@@ -56,7 +56,7 @@ describe("outsidePeers: 'databases'", () => {
     });
   });
 
-  it('jumps again once the sessions with a timeout have closed, unless the server keeps it', () =>
+  it('jumps again once the sessions with an idle timeout have closed, unless ALTER ROLE has stored that timeout', () =>
     inside(async (port) => {
       await once((await session(port, 'SET idle_session_timeout = 500')).destroy(), 'close');
       const next = await session(port);

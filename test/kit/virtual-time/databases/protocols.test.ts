@@ -16,7 +16,10 @@ function following(steps: readonly Step[], statements: string[] = []): Conversat
   return conversation;
 }
 
-/** A reply is owed from the first byte of the exchange until its last, however the bytes are cut. */
+/**
+ * Checks that the reader expects a reply from the first byte of the exchange until its last, however the bytes are
+ * split.
+ */
 function expectOwedUntilEnd(start: readonly Step[], exchange: readonly Step[]): void {
   for (const size of [1, 3, 7, 1000]) {
     const conversation = following(start);
@@ -74,7 +77,7 @@ describe('the PostgreSQL reader', () => {
     expect(following([...steps, send(postgres('p')), get(postgres('RSKZ'))]).whyActive).toBeNull();
   });
 
-  it('gives up for good after a notification, also inside a reply', () => {
+  it('stops tracking replies for good after a notification, also one inside a reply', () => {
     expect(following([...POSTGRES, send(postgres('Q')), get(postgres('CAZ'))]).whyActive).toMatch(
       /not asked for/,
     );
@@ -123,7 +126,7 @@ describe('the MySQL reader', () => {
     expect(conversation.whyActive).toBeNull();
   });
 
-  it('gives up on compression and on unknown commands', () => {
+  it('stops tracking replies after compression or an unknown command', () => {
     expect(following(mysqlStart(1 << 5)).whyActive).toBe('uses compression');
     expect(following([...mysqlStart(0), send(mysql(0, [0x12]))]).whyActive).toMatch(/unknown command 18/);
   });
@@ -132,11 +135,11 @@ describe('the MySQL reader', () => {
 const MONGODB = [send(mongodb()), get(mongodb())];
 
 describe('the MongoDB reader', () => {
-  it('waits for the last reply of a stream, and for none to an unacknowledged write', () => {
+  it('waits for the last reply of a stream, and expects no reply to an unacknowledged write', () => {
     expectOwedUntilEnd([...MONGODB, send(mongodb(2))], [send(mongodb()), get(mongodb(2)), get(mongodb())]);
   });
 
-  it('names the option that ends streamed heartbeats, and gives up on compression', () => {
+  it('names the option that ends streamed heartbeats, and stops tracking replies after compression', () => {
     const hello = mongodb(0, 'topologyVersion\0maxAwaitTimeMS\0');
     expect(following([...MONGODB, send(hello), get(mongodb(2))]).whyActive).toMatch(
       /serverMonitoringMode=poll/,
@@ -145,7 +148,7 @@ describe('the MongoDB reader', () => {
   });
 });
 
-describe('a conversation', () => {
+describe('a tracked database connection', () => {
   it('takes no other protocol for a database', () => {
     for (const step of [
       send(Buffer.from('GET / HTTP/1.1\r\n\r\n')),
@@ -155,7 +158,7 @@ describe('a conversation', () => {
       expect(following([step, send(POSTGRES_STARTUP)]).product).toBeNull();
   });
 
-  it('stays active after any bytes that were not asked for', () => {
+  it('never counts as idle again after the server has sent bytes that were not asked for', () => {
     const bytes = fc.uint8Array({ minLength: 1, maxLength: 40 }).map((one) => Buffer.from(one));
     const steps = fc.array(fc.tuple(fc.constantFrom('requests', 'replies'), bytes));
     const start = fc.constantFrom<Step[]>(POSTGRES, mysqlStart(0), MONGODB);
@@ -188,13 +191,16 @@ describe('the count of statements', () => {
     ['PostgreSQL', POSTGRES, send(postgres('S')), send(postgres('BE'))],
     ['MySQL', mysqlStart(0), send(mysql(0, [0x19])), send(mysql(0, [0x17]))],
     ['MongoDB', MONGODB, command('hello'), command('find')],
-  ] as const)('of %s includes one without SQL text, but no other request', ([, start, other, statement]) => {
-    expect(following([...start, other]).statementCount).toBe(0);
-    expect(following([...start, other, statement]).statementCount).toBe(1);
-  });
+  ] as const)(
+    'on %s includes a statement without SQL text, but no other request',
+    ([, start, other, statement]) => {
+      expect(following([...start, other]).statementCount).toBe(0);
+      expect(following([...start, other, statement]).statementCount).toBe(1);
+    },
+  );
 });
 
-describe('the search in statements', () => {
+describe('the analysis of SQL statements', () => {
   it.for([
     'DELETE FROM s WHERE expires <= NOW()',
     "SELECT now() - interval '1 day'",
@@ -239,7 +245,7 @@ describe('the search in statements', () => {
     'WHERE due < CASE WHEN closed THEN closed_at ELSE now() END',
     'SELECT t < n FROM leases, now() n',
     'SELECT 1 FROM leases JOIN now() n ON t < n',
-  ])('finds the clock in %s', (statement) => {
+  ])("finds a use of the database's clock in %s", (statement) => {
     expect(useOfClock(statement)).not.toBeNull();
   });
 
@@ -256,7 +262,7 @@ describe('the search in statements', () => {
     "INSERT INTO t VALUES (n + 1, date_trunc('day', now()))",
     'UPDATE t SET at = CASE WHEN n > 1 THEN now() ELSE at END WHERE n < 9',
     'INSERT INTO t SELECT id, now() FROM u WHERE n > 1',
-  ])('finds no calculation in %s', (statement) => {
+  ])("finds no calculation with the database's clock in %s", (statement) => {
     expect(useOfClock(statement)).toBeNull();
   });
 
@@ -288,7 +294,7 @@ describe('the search in statements', () => {
     ['user\0app\0idle_in_transaction_session_timeout\x00500\0', 'all'],
     ['user\0app\0database\0wait_timeout_tests\0', undefined],
     ['user\0app\0options\0--idle-session-timeout=500\0', 'all'],
-  ])('tells which connections %j affects', ([statement = '', reach]) => {
+  ])('tells which connections can get unrequested messages after %j', ([statement = '', reach]) => {
     expect(pushTriggerIn(statement)?.reach).toBe(reach);
   });
 

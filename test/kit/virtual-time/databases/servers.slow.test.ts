@@ -53,7 +53,7 @@ function raceWith(name: string, driver: Driver, url: () => string): void {
           for (const [kind, race] of Object.entries(races)) {
             if (!(await beatsTimeout(race()))) lost.push(kind);
             count++;
-            // Within the idle time of a pool, and beyond it.
+            // One pause is shorter than the idle timeout of a pool, and the other is longer.
             await sleep(count % 3 === 0 ? JUMP_MS : 9000);
           }
         }

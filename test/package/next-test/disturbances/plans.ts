@@ -15,9 +15,9 @@ const DISTURBANCES = [
   'a long outage',
 ] as const;
 const CLUSTER_DISTURBANCES = [...DISTURBANCES, 'a moved slot'] as const;
-/** All nodes run after these. During an outage, a client would retry through the whole hour. */
+/** All nodes are running after these changes. During an outage, a client would retry through the whole skipped hour. */
 const CHANGES_OF_OWNER = ['a graceful failover', 'a moved slot'];
-/** One for each of three masters. */
+/** One key for each of three masters. */
 const KEYS = ['count{a}', 'count{b}', 'count{c}'];
 
 export interface Plan {
@@ -36,12 +36,15 @@ export interface Plan {
   readonly reads: 'XREAD' | 'XREADGROUP' | null;
   readonly tests: readonly {
     readonly key: string;
-    /** Before the disturbance. Otherwise the client may have no connection to the key's master. */
+    /**
+     * Whether the test uses the client before the disturbance. Otherwise the client may have no connection to the
+     * key's master.
+     */
     readonly usesClient: boolean;
     readonly disturbance: (typeof CLUSTER_DISTURBANCES)[number];
-    /** After the disturbance. */
+    /** Whether the test writes after the disturbance. */
     readonly writes: boolean;
-    /** At the end of the test. */
+    /** Whether the test skips an hour at its end. */
     readonly skipsAnHour?: boolean;
   }[];
 }

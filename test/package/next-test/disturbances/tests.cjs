@@ -33,7 +33,7 @@ const DISTURBANCES = {
     nodes.migrateSlot({ key, to: nodes.masters.find((node) => node !== owner) }),
 };
 
-/** Unlike the runner's timeout, it says what was missing. */
+/** Fails if the promise takes too long. Unlike the runner's timeout, the error says what was missing. */
 function orFail(promise, problem) {
   let timer;
   const limit = new Promise((_, reject) => {
@@ -81,7 +81,7 @@ class FileUnderTest {
     if (disturbance === 'an hour' && this.#plan.reads) await this.#checkReader();
     if (writes) {
       this.#previous.write = app.send('INCR', key).catch(() => undefined);
-      // As a request handler does, it gives up on a reply that takes long.
+      // Like a request handler, the test gives up on a reply that takes long.
       await Promise.race([this.#previous.write, new Promise((resolve) => setTimeout(resolve, 50))]);
     }
     if (skipsAnHour) await nodes.advance('1h');

@@ -78,7 +78,7 @@ async function checkSleep() {
 
 module.exports = {
   database,
-  /** For the first hook. By the first test, a slow set-up can have hidden that the date was behind. */
+  /** The first hook calls this. By the first test, a slow set-up can have hidden that the date was behind. */
   noteFirstDate: noteDate,
   async startReader(nodes) {
     app = await startApp(nodes, { topology: frame.topology, library: reader.library, reads: 'XREAD' });

@@ -15,7 +15,7 @@ export interface Neighbourhood {
   readonly peer: Peer | null;
   readonly slowImport: 'computes' | 'runs a child process' | null;
   readonly reader: { readonly library: string; readonly writer: 'client' | 'handle' } | null;
-  /** Null where the manual promises neither. */
+  /** Whether sleeps must be skipped or take real time. Null where the manual promises neither. */
   readonly sleeps: 'skipped' | 'real' | null;
   /** Every test checks its date, and its entry if there is a reader. */
   readonly tests: readonly ('returns' | 'sleeps')[];
@@ -34,7 +34,7 @@ function drawPeer({ oneOf, chance }: Draws, runner: Frame['runner']): Peer {
   };
 }
 
-/** The rules of "Real work holds the clock" and "Use a database" in docs/time.md. */
+/** Applies the rules of "Real work holds the clock" and "Use a database" in docs/time.md. */
 function sleepsOf(
   { way, options: { virtualTime, strict } }: Frame,
   peer: Peer | null,

@@ -53,7 +53,7 @@ class Cart {
   }
 }
 
-/** Each gives the arguments of an assertion that fails. vitest throws while it formats that of the last. */
+/** Each function returns the arguments of an assertion that fails. vitest throws while it formats the last one. */
 const FAILURES = {
   'an error': () => assert.fail('This test fails on purpose.'),
   'a cluster': (cluster) => [cluster, { url: 'none' }],

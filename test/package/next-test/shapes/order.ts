@@ -43,7 +43,7 @@ export function checkOrder({ root, fixtures }: Shape, steps: readonly Step[]): s
     const isFirst = ran.length === 0;
     if (isFirst) early = started;
     const known = fixtures.slice(0, test.level);
-    // Before the first test, those of its fixtures start that the file plainly uses. Its other used fixtures may.
+    // Before the first test, the fixtures that the file plainly uses must start. Its other used fixtures may start.
     const needed = neededOf(known, isFirst ? [test, ...plainTests] : [test]);
     // vitest starts a fixture once for each `test` function that has it.
     const siblings = ran.filter(({ level }) => level === test.level);

@@ -55,7 +55,7 @@ const START_TIME = Date.UTC(2040, 0);
 
 class ShapeDrawer {
   readonly #draws: Draws;
-  /** A second series of draws, for the features that leave the blocks, hooks and tests of a seed as they are. */
+  /** A second random sequence, for features that must not change the blocks, hooks and tests of a seed. */
   readonly #extras: Draws;
   readonly #services: Shape['services'][number][] = [];
   readonly #hasSecondDatabase: boolean;
@@ -156,7 +156,7 @@ class ShapeDrawer {
       form: oneOf(['object', 'builder']),
       isAuto: chance(0.1),
       uses: this.#someFixtures(this.#fixtures.length),
-      // It only reads, because vitest runs the teardowns of different `test` functions at the same time.
+      // A teardown only reads, because vitest runs the teardowns of different `test` functions at the same time.
       teardown: { kind: 'teardown', id: `teardown${++this.#count}`, writes: [] },
     });
     if (chance(0.75)) this.#wanted.add(step.id);

@@ -4,7 +4,7 @@ import type { Draws } from '../draws.js';
 export const SWEEP = 'sweep user:*{a}';
 
 export function drawWrite({ oneOf }: Draws, value: string, hasClient: boolean): string {
-  // The tags belong to three masters. Few keys make the steps meet each other's data.
+  // The hash tags belong to three masters. There are few keys, so that the steps work on each other's data.
   const tag = oneOf(['{a}', '{a}', '{b}', '{c}']);
   const transactions = [
     `INCR count${tag}; RPUSH jobs${tag} ${value}`,

@@ -61,7 +61,7 @@ function clientOf(host, note) {
     async connect() {
       socket = await host.connect();
       for (const event of ['connect', 'data', 'end', 'close']) socket.on(event, () => note(event));
-      // Which of these two a reset gives depends on whether a read or a write meets it first.
+      // A TCP reset gives EPIPE or ECONNRESET, depending on whether a write or a read meets it first.
       socket.on('error', ({ code }) => note(code === 'EPIPE' ? 'ECONNRESET' : code));
       write(encode('CLIENT', 'SETNAME', 'observed'));
     },

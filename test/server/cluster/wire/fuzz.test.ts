@@ -55,7 +55,7 @@ describe('damaged packets', () => {
     ]);
   });
 
-  it('come out of a reader whole or break it', () => {
+  it('give the same result in the packet reader however the stream is split', () => {
     for (let seed = 0; seed < 500; seed++) {
       const random = new Random(seed);
       const stream = Buffer.concat([damaged(random), damaged(random), damaged(random)]);

@@ -10,7 +10,7 @@ const sender = '0123456789abcdef0123456789abcdef01234567';
 const other = 'fedcba9876543210fedcba9876543210fedcba98';
 const shardId = '507b507b507b507b507b507b507b507b507b507b';
 
-/** Bytes in hex; blanks are for the eye. */
+/** Parses bytes written in hex. Spaces are only for readability. */
 function hex(text: string): Buffer {
   return Buffer.from(text.replace(/\s/g, ''), 'hex');
 }
@@ -54,12 +54,12 @@ describe('a MEET of Redis 7.2.4 with hostname and nodename', () => {
     extensions: { hostname: 'host-a.example', nodename: 'nameA', shardId },
   };
 
-  it('is read', () => {
+  it('is decoded from the recorded bytes', () => {
     expect(packet).toHaveLength(2344);
     expect(decodeMessage(packet)).toEqual(message);
   });
 
-  it('is written', () => {
+  it('is encoded to the recorded bytes', () => {
     expect(Buffer.from(encodeMessage(message))).toEqual(packet);
   });
 

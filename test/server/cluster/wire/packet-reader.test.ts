@@ -1,4 +1,7 @@
-/** The packet reader: any cut of the stream gives the same packets, garbage breaks it, claimed lengths cost nothing. */
+/**
+ * The packet reader gives the same packets however the stream is split, fails on garbage, and allocates nothing for a
+ * claimed length.
+ */
 import { describe, expect, it } from 'vitest';
 import { encodeMessage } from '../../../../src/server/cluster/wire/encode-message.js';
 import { PacketReader } from '../../../../src/server/cluster/wire/packet-reader.js';
@@ -38,7 +41,7 @@ function* upTo(random: Random, size: number): Generator<number, never> {
   for (;;) yield 1 + random.below(size);
 }
 
-describe('the same packets come out', () => {
+describe('the packet reader returns the same packets for any split of the stream', () => {
   const random = new Random(11);
   const encoded = Array.from({ length: 30 }, () => encodeMessage(randomMessage(random)));
   const packets = encoded.map(text);
@@ -62,7 +65,7 @@ describe('the same packets come out', () => {
   });
 });
 
-describe('packets stay what they are', () => {
+describe('returned packets are not overwritten', () => {
   it('keeps earlier packets intact while more is read', () => {
     const reader = new PacketReader();
     const first = packetOf(3000);
@@ -77,7 +80,7 @@ describe('packets stay what they are', () => {
   });
 });
 
-describe('what is no bus traffic breaks the reader', () => {
+describe('the packet reader fails on data that is not bus traffic', () => {
   it.each([
     ['another signature', 'GET / HTTP/1.1\r\n\r\n'],
     ['a length below that of a header', 'RCmb\x00\x00\x08\xcf'],
@@ -112,7 +115,7 @@ describe('what is no bus traffic breaks the reader', () => {
 });
 
 describe('memory', () => {
-  it('is not taken for the length a packet claims', () => {
+  it('is not allocated in advance for the length that a packet claims', () => {
     const reader = new PacketReader();
     const before = process.memoryUsage().arrayBuffers;
     const claim = Buffer.from('RCmb\xff\xff\xff\xff', 'latin1');

@@ -15,7 +15,7 @@ import type { Random } from '../../../../src/server/time/random.js';
 const MAX_U16 = 0x1_0000;
 const MAX_U32 = 0x1_0000_0000;
 
-/** Defaults of a quiet master, to be spread under what a test is about. */
+/** The header of an ordinary master. Tests spread it and override the fields that they check. */
 export const quietHeader: MessageHeader = {
   sender: 'a'.repeat(NODE_ID_LENGTH),
   currentEpoch: 0,
@@ -124,7 +124,7 @@ function randomIp(random: Random): string {
   return pick(random, ['', quad(), '::1', 'f'.repeat(45), 'node.example']);
 }
 
-/** Small ones as in life, and now and then one near the limits of 32 and of 53 bits. */
+/** Returns mostly small, realistic epochs, and sometimes one near the limit of 32 or 53 bits. */
 function randomEpoch(random: Random): number {
   const near = pick(random, [0, 1, MAX_U32, Number.MAX_SAFE_INTEGER - 100]);
   return near + random.below(100);

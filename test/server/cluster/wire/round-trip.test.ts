@@ -20,7 +20,7 @@ function decoded(message: BusMessage, previousSlots?: SlotSet): BusMessage {
   return result;
 }
 
-describe('every message survives the wire', () => {
+describe('every bus message survives encoding and decoding', () => {
   it.each(MESSAGE_TYPES)('%s', (type) => {
     for (let seed = 0; seed < RUNS; seed++) {
       const message = randomMessage(new Random(seed), type);
@@ -53,7 +53,7 @@ describe('numbers of 64 bits', () => {
     expect(decodeMessage(packet(32, 2n ** 64n - 5n))).toMatchObject({ offset: -5 });
   });
 
-  it('are cut to that beyond it, since Redis would not drop the packet', () => {
+  it('are clamped beyond 2^53 - 1, because Redis would not drop the packet', () => {
     expect(decodeMessage(packet(16, 2n ** 53n))).toMatchObject({ currentEpoch: Number.MAX_SAFE_INTEGER });
     expect(decodeMessage(packet(24, 2n ** 64n - 1n))).toMatchObject({ configEpoch: Number.MAX_SAFE_INTEGER });
     expect(decodeMessage(packet(32, 2n ** 63n))).toMatchObject({ offset: -Number.MAX_SAFE_INTEGER });

@@ -69,7 +69,7 @@ describe('lengths are exact', () => {
     expect(drop(packet)).toMatchObject({ dropped: 'length' });
   });
 
-  it('the total length is that of the packet', () => {
+  it('the length field must equal the size of the packet', () => {
     const packet = ping();
     packet.writeUInt32BE(packet.length - 8, 4);
     expect(drop(packet)).toMatchObject({ dropped: 'length', type: 'ping' });
@@ -114,7 +114,7 @@ describe('ping extensions', () => {
     expect(drop(unflagged)).toMatchObject({ dropped: 'length' });
   });
 
-  it('may be none although the flag is set, as Valkey does', () => {
+  it("may be absent although the flag is set, as in Valkey's packets", () => {
     expect(decodeMessage(pingWith(0, ''))).toMatchObject({ type: 'ping', extensions: {} });
   });
 
@@ -126,12 +126,12 @@ describe('ping extensions', () => {
     });
   });
 
-  it('take the last of several of a kind', () => {
+  it('use the last value if a type is repeated', () => {
     const twice = '00000010 0000 0000 6161000000000000  00000010 0000 0000 6262000000000000';
     expect(decodeMessage(pingWith(2, twice))).toMatchObject({ extensions: { hostname: 'bb' } });
   });
 
-  it('ends an unterminated name with its block', () => {
+  it('ends a name without a NUL at the end of its block', () => {
     expect(decodeMessage(pingWith(1, '00000010 0000 0000 6161616161616161'))).toMatchObject({
       extensions: { hostname: 'aaaaaaaa' },
     });

@@ -11,7 +11,7 @@ describe('rules of a user', () => {
   it.each([
     ['', '-@all', '-@all'],
     ['+get +set', '-@all +get +set', '-@all +get +set'],
-    // 7.2 remembers what was asked for; 7.0 looks for the categories that come near.
+    // 7.2 remembers the rules as they were given. 7.0 derives them from the closest categories.
     ['+get +set -get', '-@all +set -get', '-@all +set'],
     ['+@all -get +get', '+@all +get', '+@all'],
     ['+@read -@read', '-@all -@read', '-@all'],
@@ -64,7 +64,7 @@ describe('a command', () => {
     ['+select|0', 'SELECT 0', null],
     ['+select|0', 'SELECT 1', 'command 0'],
     ['(~a_+get) (~b_+set)', 'SET b x', null],
-    // Of the selectors' reasons the heaviest is told.
+    // If several selectors deny a command, the most significant reason is reported.
     ['(~a_+get) (~b_+set)', 'SET a x', 'key 1'],
   ])('a user with %j is refused %j for %j', (rules, command, refused) => {
     const acl = accessControl();
@@ -79,7 +79,7 @@ describe('a command', () => {
     expect(denial === null ? null : `${denial.reason} ${denial.position}`).toBe(refused);
   });
 
-  it('reads every key only where one selector allows both', () => {
+  it('may read all keys only if a single selector allows both the command and all keys', () => {
     const acl = accessControl();
     const argv = ['SORT', 'a', 'BY', 'w*'];
     const sort = commandTableOf('7.2').resolve(argv)!;

@@ -6,7 +6,7 @@ import { ClusterHarness } from './cluster-harness.js';
 const subcommandsOf = (harness: ClusterHarness) =>
   [...harness.table.get('cluster')!.subcommands.keys()].sort();
 
-describe('the table', () => {
+describe('the table of CLUSTER subcommands', () => {
   it('has every subcommand of its release', () => {
     const of72 = subcommandsOf(new ClusterHarness());
     expect(of72).toHaveLength(28);
@@ -56,14 +56,14 @@ describe('CLUSTER HELP', () => {
       return line.text;
     });
 
-  it('begins and ends as every HELP, with syntax and explanation in turn', () => {
+  it('has the standard first and last lines, and alternates syntax and explanation', () => {
     const text = lines(new ClusterHarness());
     expect(text[0]).toBe('CLUSTER <subcommand> [<arg> [value] [opt] ...]. Subcommands are:');
     expect(text.slice(-2)).toEqual(['HELP', '    Print this help.']);
     expect(text).toHaveLength(58);
   });
 
-  it('explains every subcommand but the old name of REPLICAS', () => {
+  it('explains every subcommand except SLAVES', () => {
     for (const version of ['7.0', '7.2'] as const) {
       const harness = new ClusterHarness(version);
       const explained = lines(harness)
@@ -75,7 +75,7 @@ describe('CLUSTER HELP', () => {
   });
 });
 
-describe('the description commands', () => {
+describe('the CLUSTER subcommands that report information', () => {
   it("report this node's identity", () => {
     const node = new ClusterHarness();
     expect(node.call('CLUSTER', 'MYID')).toBe(node.me);

@@ -45,20 +45,20 @@ describe('MEET', () => {
     expect(node.cluster(line)).toBe(error);
   });
 
-  it('names the transport in 7.0', () => {
+  it('says "TCP" in the error for an invalid port on 7.0', () => {
     const old = new ClusterHarness('7.0');
     expect(old.cluster('MEET 10.0.0.9 x')).toBe('-ERR Invalid TCP base port specified: x');
     expect(old.cluster('MEET 10.0.0.9 1 x')).toBe('-ERR Invalid TCP bus port specified: x');
   });
 
-  it('cuts numbers to 32 bits before it looks at them, as Redis does', () => {
+  it('truncates port numbers to 32 bits before it validates them, as Redis does', () => {
     expect(node.cluster(`MEET 10.0.0.9 ${2n ** 32n + 7009n}`)).toBe('+OK');
     expect(node.state.nodes.list.at(-1)).toMatchObject({ port: 7009, busPort: 17009 });
   });
 });
 
 describe('FORGET', () => {
-  it('removes the node and keeps it out; a second time is fine since 7.2', () => {
+  it('removes and blacklists the node, and can be repeated since 7.2', () => {
     expect(node.cluster(`FORGET ${TWO}`)).toBe('+OK');
     expect(node.state.nodes.get(TWO)).toBeUndefined();
     expect(node.state.nodes.isBlacklisted(TWO)).toBe(true);
@@ -131,7 +131,7 @@ describe('FAILOVER', () => {
     expect(node.cluster('FAILOVER')).toBe('-ERR You should send CLUSTER FAILOVER to a replica');
   });
 
-  it('needs a master that is known and, without option, up', () => {
+  it('needs a known master, which must be up unless FORCE or TAKEOVER is given', () => {
     becomeReplicaOf(node.state, other);
     const down = '-ERR Master is down or failed, please use CLUSTER FAILOVER FORCE';
     expect(node.cluster('FAILOVER')).toBe(down);
@@ -202,7 +202,7 @@ describe('RESET', () => {
 });
 
 describe('SAVECONFIG', () => {
-  it('stores nodes.conf durably or tells why it cannot', () => {
+  it('saves nodes.conf with fsync, or reports why it cannot', () => {
     expect(node.cluster('SAVECONFIG')).toBe('+OK');
     expect(node.host.saved).toMatchObject([{ fsync: true }]);
     node.host.saveError = 'No space left on device';

@@ -39,7 +39,7 @@ describe('ADDSLOTS and DELSLOTS', () => {
     expect(node.state.slots.ownerOf(100)).toBeNull();
   });
 
-  it('close an import of the slot', () => {
+  it('end an import of the slot', () => {
     node.state.slots.importingFrom.set(7, other);
     node.cluster('ADDSLOTS 7');
     expect(node.state.slots.importingFrom.size).toBe(0);
@@ -124,7 +124,7 @@ describe('SETSLOT', () => {
     expect(node.cluster('SETSLOT x bogus')).toBe('-ERR Please use SETSLOT only with masters.');
   });
 
-  it('opens a slot and closes it again', () => {
+  it('marks a slot as migrating or importing, and clears that with STABLE', () => {
     expect(node.cluster(`SETSLOT 1 MIGRATING ${ONE}`)).toBe('+OK');
     expect(node.cluster(`SETSLOT 100 importing ${ONE}`)).toBe('+OK');
     expect(node.state.slots.migratingTo.get(1)).toBe(other);

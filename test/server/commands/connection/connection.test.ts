@@ -38,7 +38,7 @@ describe('AUTH and HELLO', () => {
 });
 
 describe('CLIENT', () => {
-  it('KILL closes by filters, itself only after the reply', () => {
+  it('KILL closes the clients that match its filters, and the caller only after the reply', () => {
     const server = new FakeServer();
     const [me, first, second] = [server.connect(), server.connect(), server.connect()];
     expect(me.run('CLIENT KILL 127.0.0.1:50002')).toBe('+OK');
@@ -91,7 +91,7 @@ describe('CLIENT', () => {
     ]);
   });
 
-  it('REPLY leaves the command itself without a reply unless it is ON', () => {
+  it('REPLY OFF and SKIP get no reply themselves, and REPLY ON does', () => {
     const me = new FakeServer().connect();
     expect([me.run('CLIENT REPLY SKIP'), me.replyMode]).toEqual(['', 'skip-next']);
     expect([me.run('CLIENT REPLY OFF'), me.replyMode]).toEqual(['', 'off']);
@@ -99,7 +99,7 @@ describe('CLIENT', () => {
     expect([me.run('CLIENT REPLY ON'), me.replyMode]).toEqual(['+OK', 'on']);
   });
 
-  it('TRACKING redirects to a client that is there', () => {
+  it('TRACKING REDIRECT requires an existing client', () => {
     const server = new FakeServer();
     const [me, other] = [server.connect(), server.connect()];
     expect(me.run(`CLIENT TRACKING ON REDIRECT ${other.id} NOLOOP`)).toBe('+OK');
@@ -111,7 +111,7 @@ describe('CLIENT', () => {
     expect(me.run('CLIENT GETREDIR')).toBe(':-1');
   });
 
-  it('TRACKING says that later prefixes overlap, and goes on as Redis does', () => {
+  it('TRACKING reports an overlap of later prefixes, but still replies OK, as Redis does', () => {
     const me = new FakeServer().connect();
     expect(me.run('CLIENT TRACKING ON BCAST PREFIX a PREFIX foo PREFIX foobar')).toBe('+OK');
     expect(me.received).toEqual([

@@ -110,7 +110,7 @@ describe('RENAME, COPY, MOVE', () => {
 });
 
 describe('OBJECT', () => {
-  it('IDLETIME counts seconds since the last use, and is no use itself', () => {
+  it('IDLETIME counts seconds since the last access, and does not count as an access itself', () => {
     node.run('SET', 'k', 'v');
     node.nowMs += 10_500;
     expect(node.run('OBJECT', 'IDLETIME', 'k')).toBe(10);
@@ -132,7 +132,7 @@ describe('OBJECT', () => {
     expect(lfu.text('OBJECT', 'IDLETIME', 'k')).toMatch(/^ERR An LFU maxmemory policy is selected/);
   });
 
-  it('REFCOUNT knows of shared integers, unless eviction needs objects of their own', () => {
+  it('REFCOUNT reports shared integers, unless the eviction policy disables sharing', () => {
     node.run('SET', 'k', '100');
     expect(node.run('OBJECT', 'REFCOUNT', 'k')).toBe(2_147_483_647);
     const evicting = new FakeNode({ config: { maxmemory: '100mb', 'maxmemory-policy': 'allkeys-lru' } });

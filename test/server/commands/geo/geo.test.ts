@@ -11,7 +11,7 @@ describe('geo commands', () => {
     expect(node.run('ZSCORE', 'g', 'Palermo')).toEqual(new DoubleReply(3479099956230698));
   });
 
-  it('searches count a change for each member they store', () => {
+  it('searches that store their result count one change for each stored member', () => {
     const node = new FakeNode();
     node.run('GEOADD', 'g', '13.361389', '38.115556', 'Palermo', '15.087269', '37.502669', 'Catania');
     node.clear();

@@ -31,7 +31,7 @@ describe('CONFIG', () => {
     expect(client.run('CONFIG REWRITE')).toBe('-ERR Rewriting config file: Permission denied');
   });
 
-  it('RESETSTAT sets counters back', () => {
+  it('RESETSTAT resets the counters', () => {
     const server = new FakeServer();
     server.stats.totalCommandsProcessed = 5;
     server.stats.errors.set('ERR', 1);
@@ -44,7 +44,7 @@ describe('CONFIG', () => {
 });
 
 describe('INFO', () => {
-  it('shows the sections that are asked for, in their own order', () => {
+  it('shows the requested sections in a fixed order', () => {
     const client = new FakeServer().connect();
     expect(client.run('INFO keyspace CLUSTER nothing')).toMatch(/# Cluster cluster_enabled:0 {2}# Keyspace$/);
     expect(client.run('INFO')).not.toContain('# Commandstats');
@@ -71,7 +71,7 @@ describe('INFO', () => {
     expect(client.run('INFO keyspace')).toContain('db0:keys=1,expires=1,avg_ttl=');
   });
 
-  it('knows the time and how long the node is up', () => {
+  it('reports the server time and the uptime', () => {
     const server = new FakeServer();
     server.clock.advanceTo(server.clock.nowMs() + 2 * 86_400_000);
     expect(server.connect().run('INFO server')).toContain('uptime_in_seconds:172800 uptime_in_days:2 ');
@@ -131,7 +131,7 @@ describe('DEBUG', () => {
     expect(one.run('DEBUG DIGEST')).not.toBe(other.run('DEBUG DIGEST'));
   });
 
-  it('PROTOCOL push comes before a reply', () => {
+  it('PROTOCOL push sends a push message before its reply', () => {
     const client = new FakeServer().connect();
     expect(client.run('DEBUG PROTOCOL push')).toBe('-ERR RESP2 is not supported by this command');
     client.protocol = 3;
@@ -144,7 +144,7 @@ describe('DEBUG', () => {
 });
 
 describe('the slow log', () => {
-  it('keeps the newest entries, shortened', () => {
+  it('keeps the newest entries, and truncates long arguments', () => {
     const server = new FakeServer();
     const client = server.connect();
     const entry = { atMs: 1_700_000_000_500, value: 20_000, address: '1.2.3.4:5', clientName: 'me' };

@@ -85,7 +85,7 @@ describe('sorted set commands', () => {
     expect(limited.run('OBJECT', 'ENCODING', 'y')).toBe('skiplist');
   });
 
-  it('a listpack forgets the sign of zero, a skip list keeps it', () => {
+  it('a listpack loses the sign of a score of -0, and a skip list keeps it', () => {
     node.run('ZADD', 'z', '-0', 'a');
     expect(node.run('ZSCORE', 'z', 'a')).toEqual(new DoubleReply(0));
     node.run('ZADD', 'y', '1', 'x'.repeat(65), '-0', 'a');

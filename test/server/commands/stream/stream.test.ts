@@ -64,7 +64,7 @@ describe('stream IDs', () => {
 });
 
 describe('streams on virtual time', () => {
-  it('generate IDs of the time of the node, and count idle time by it', async () => {
+  it("generate IDs and count idle time by the node's clock", async () => {
     const cluster = await startScenario({ masters: 1 });
     const node = cluster.masters[0]!;
     const run = (...call: string[]): Promise<unknown> => node.command(...(call as [string]));
@@ -82,7 +82,7 @@ describe('streams on virtual time', () => {
     expect(await run('XADD', 's', '*', 'f', 'v')).toBe(`${started + 3_600_000}-0`);
   });
 
-  it('reach a replica with all their groups, by its first snapshot and by what follows', async () => {
+  it('reach a replica with all their consumer groups, by a full sync and by the replication stream', async () => {
     const cluster = await startScenario({ masters: 3, replicas: 1 });
     const master = cluster.masters.find((each) => each.replicas.length > 0)!;
     const replica = master.replicas[0]!;
@@ -94,7 +94,7 @@ describe('streams on virtual time', () => {
     await run('XACK', key, 'g', '3-1');
     await cluster.advance('2s');
     await replica.command('READONLY');
-    // How many entries a group has read is not replicated with what it reads: the rest is.
+    // A group's entries-read counter is not replicated with its reads. Everything else is.
     for (const call of [
       ['XRANGE', key, '-', '+'],
       ['XPENDING', key, 'g', '-', '+', '100'],

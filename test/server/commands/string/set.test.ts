@@ -8,7 +8,7 @@ beforeEach(() => {
 });
 
 describe('SET', () => {
-  it('stores, signals and publishes', () => {
+  it('stores the value, signals the key as modified and publishes a keyspace event', () => {
     expect(node.text('SET', 'k', 'v')).toBe('OK');
     expect(node.events).toEqual(['n new k@0', '$ set k@0']);
     expect(node.propagated).toEqual([['SET', 'k', 'v']]);
@@ -25,7 +25,7 @@ describe('SET', () => {
   it.each([
     ['7.0', ['SET', 'k', 'v', 'PXAT', '4102444800000']],
     ['7.2', ['SET', 'k', 'v', 'nx', 'pxat', '4102444800000', 'get']],
-  ] as const)('replicates in %s as %j when it names that time itself', (version, propagated) => {
+  ] as const)('with PXAT is replicated on %s as %j', (version, propagated) => {
     const versioned = new FakeNode({ version });
     versioned.run('SET', 'k', 'v', 'nx', 'pxat', '4102444800000', 'get');
     expect(versioned.propagated).toEqual([propagated]);
@@ -47,7 +47,7 @@ describe('SET', () => {
     expect([node.events, node.propagated]).toEqual([[], []]);
   });
 
-  it('deletes an expired value first, and says so', () => {
+  it('deletes an expired key first, and publishes and replicates that deletion', () => {
     node.run('SET', 'k', 'v', 'PX', '10');
     node.clear();
     node.nowMs += 11;
@@ -73,7 +73,7 @@ describe('GETDEL and GETEX', () => {
     expect(versioned.events).toEqual(['g del k@0']);
   });
 
-  it('GETEX is replicated as what it did to the expiry', () => {
+  it('GETEX is replicated as the command for its change to the expiry', () => {
     node.run('SET', 'k', 'v');
     node.clear();
     node.run('GETEX', 'k');
@@ -102,7 +102,7 @@ describe('GETDEL and GETEX', () => {
 });
 
 describe('changes in place', () => {
-  it('APPEND and SETRANGE end at proto-max-bulk-len', () => {
+  it('APPEND and SETRANGE refuse to exceed proto-max-bulk-len', () => {
     const limited = new FakeNode({ config: { 'proto-max-bulk-len': '1mb' } });
     const tooLong = 'ERR string exceeds maximum allowed size (proto-max-bulk-len)';
     limited.run('SET', 'k', 'x'.repeat(1024 * 1024));

@@ -55,7 +55,7 @@ describe('EXEC', () => {
     expect(session.run('EXEC')).toBe('*0');
   });
 
-  it('watches nothing more once a key has changed', () => {
+  it('WATCH adds no more keys once a watched key has changed', () => {
     const session = new FakeServer().connect();
     session.watchedKeyChanged = true;
     expect(session.run('WATCH key')).toBe('+OK');

@@ -16,7 +16,7 @@ describe('vector sets', () => {
     expect(node.run('VSIM', 'v', 'ELE', 'west', 'COUNT', '2')).toEqual(['west', 'north']);
   });
 
-  it('FILTER leaves those whose attributes fit', () => {
+  it('FILTER keeps only the elements whose attributes match', () => {
     expect(node.run('VSIM', 'v', 'ELE', 'east', 'FILTER', '.year > 1995')).toEqual(['north']);
   });
 
@@ -25,7 +25,7 @@ describe('vector sets', () => {
     expect(node.run('EXISTS', 'v')).toBe(0);
   });
 
-  it('come back from DUMP, and cannot be copied', () => {
+  it('survive DUMP and RESTORE, but refuse COPY', () => {
     node.run('RESTORE', 'w', '0', node.run('DUMP', 'v') as string);
     expect(node.run('VSIM', 'w', 'ELE', 'west')).toEqual(node.run('VSIM', 'v', 'ELE', 'west'));
     expect(node.run('VGETATTR', 'w', 'north')).toBe('{"year":2000}');

@@ -35,7 +35,7 @@ const SESSIONS: Record<string, [command: string, reply: unknown][]> = {
     ['JSON.GET k $..[0]', '[0.0999755859375]'],
     ['JSON.GET k', '[0.1,0.2]'],
   ],
-  'let a filter hold for any of the values of its path': [
+  'match a filter if any value of its path matches': [
     ['JSON.SET k $ [{"id":1,"t":["a","b"]},{"id":2,"t":["b"]},{"id":3,"t":["c","a"]},{"id":4,"t":[]}]', 'OK'],
     ['JSON.GET k $[?(@.t[*]=="b")].id', '[1,2]'],
     ['JSON.GET k $[?("b"<@.t[*])].id', '[3]'],

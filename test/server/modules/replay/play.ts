@@ -1,4 +1,4 @@
-/** Sends a recorded sequence to a server. The sequences flush it. */
+/** Sends a recorded sequence of commands to a server. The sequences delete all of its data. */
 import { isUtf8 } from 'node:buffer';
 import { connect } from 'node:net';
 import { replyEnd } from '../../../support/reply-end.js';

@@ -63,7 +63,7 @@ const ACCEPTED = [
   `FT.ALTER i SCHEMA ADD ${textFields(30)}`,
 ];
 
-it('rejects what the catalogue lists, and accepts the nearest valid forms', async () => {
+it("rejects the invalid commands in Redis's catalogue of search errors, and accepts the nearest valid forms", async () => {
   await using server = await startServer(OPTIONS);
   const { primary } = server;
   await run(

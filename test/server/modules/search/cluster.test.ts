@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { type ClusterOptions, startCluster, type TestNode } from '../../../../src/index.js';
 import { keysOf, OPTIONS, run } from './support.js';
 
-/** One on each of three masters. */
+/** These keys are on three different masters. */
 const KEYS = ['a', 'b', 'c'];
 const CANNOT_SEND = 'Could not send query to cluster';
 
@@ -48,7 +48,7 @@ it('refuses FT.HYBRID and cursors, and merges highlights and the values of diale
   ]);
 });
 
-it('merges pages, neighbours and groups on any node, also with a password', async () => {
+it('merges result pages, KNN neighbours and groups from all shards on any node, also with a password', async () => {
   await using setup = await start({ config: { requirepass: 'secret', masterauth: 'secret' } });
   for (const node of [setup.b, setup.cluster.replicas[0]!]) {
     expect(await run(node, 'FT.SEARCH shop * SORTBY n DESC LIMIT 1 5 RETURN 1 n')).toEqual([
@@ -90,7 +90,7 @@ it('merges pages, neighbours and groups on any node, also with a password', asyn
     expect([await run(node, 'FT._LIST'), await run(node, 'DBSIZE')]).toEqual([[], 0]);
 });
 
-it('stays complete through a planned failover, the death of a replica and a slot migration', async () => {
+it('search results stay complete through a planned failover, the death of a replica and a slot migration', async () => {
   await using setup = await start();
   const { cluster, a, b, c } = setup;
   await cluster.failover(a);
@@ -112,7 +112,7 @@ it('waits for a paused master in FT.SEARCH, and gives no rows in FT.AGGREGATE', 
   expect(await found).toEqual(KEYS);
 });
 
-it('waits while the link to a master is cut', async () => {
+it('a search waits while the link to a master is cut', async () => {
   await using setup = await start();
   const { cluster, a, b } = setup;
   cluster.partition([a], [b]);
@@ -125,32 +125,35 @@ it('waits while the link to a master is cut', async () => {
   expect(await searching).toEqual(KEYS);
 });
 
-it.each(['returns', 'is forgotten'])('loses hits when a master dies, then fails until it %s', async (end) => {
-  await using setup = await start();
-  const { cluster, a, b } = setup;
-  const [id, promoted] = [a.id, a.replicas[0]!];
-  await a.kill();
-  expect(await keysOf(b)).toEqual(['b', 'c']);
-  await expect(keysOf(b)).rejects.toThrow(CANNOT_SEND);
-  await cluster.waitFor('ok');
-  await expect(keysOf(setup.c)).rejects.toThrow(CANNOT_SEND);
-  expect(await documentCount(b)).toBe(2);
+it.each(['returns', 'is forgotten'])(
+  'a search loses hits when a master dies, and then fails until that master %s',
+  async (end) => {
+    await using setup = await start();
+    const { cluster, a, b } = setup;
+    const [id, promoted] = [a.id, a.replicas[0]!];
+    await a.kill();
+    expect(await keysOf(b)).toEqual(['b', 'c']);
+    await expect(keysOf(b)).rejects.toThrow(CANNOT_SEND);
+    await cluster.waitFor('ok');
+    await expect(keysOf(setup.c)).rejects.toThrow(CANNOT_SEND);
+    expect(await documentCount(b)).toBe(2);
 
-  let outcome = 'hangs';
-  keysOf(promoted).catch(({ message }) => (outcome = message));
-  await cluster.advance('20s');
-  expect(outcome).toBe('hangs');
-  await cluster.advance('25s');
-  expect(outcome).toContain(CANNOT_SEND);
-  await expect(keysOf(b)).rejects.toThrow(CANNOT_SEND);
+    let outcome = 'hangs';
+    keysOf(promoted).catch(({ message }) => (outcome = message));
+    await cluster.advance('20s');
+    expect(outcome).toBe('hangs');
+    await cluster.advance('25s');
+    expect(outcome).toContain(CANNOT_SEND);
+    await expect(keysOf(b)).rejects.toThrow(CANNOT_SEND);
 
-  if (end === 'returns') await a.restart();
-  else await run(b, `CLUSTER FORGET ${id}`);
-  await cluster.advance('10s');
-  for (const node of [b, promoted]) expect(await keysOf(node)).toEqual(KEYS);
-});
+    if (end === 'returns') await a.restart();
+    else await run(b, `CLUSTER FORGET ${id}`);
+    await cluster.advance('10s');
+    for (const node of [b, promoted]) expect(await keysOf(node)).toEqual(KEYS);
+  },
+);
 
-it('leaves out a dead shard once it is marked as failed, if full coverage is not required', async () => {
+it('a search skips a dead shard once it is marked as failed, if full coverage is not required', async () => {
   await using setup = await start({ replicas: 0, config: { 'cluster-require-full-coverage': 'no' } });
   await setup.a.kill();
   await setup.cluster.advance('1s');
@@ -159,7 +162,7 @@ it('leaves out a dead shard once it is marked as failed, if full coverage is not
   expect(await keysOf(setup.b)).toEqual(['b', 'c']);
 });
 
-it('lacks the index on a new master after MIGRATE, until it is created again', async () => {
+it('a new master lacks the index after MIGRATE, until the index is created again', async () => {
   await using setup = await start({ replicas: 0 });
   const { cluster, a, b } = setup;
   const added = await cluster.addNode();
@@ -170,7 +173,7 @@ it('lacks the index on a new master after MIGRATE, until it is created again', a
   expect(await keysOf(b)).toEqual(KEYS);
 });
 
-it('brings the index along with CLUSTER MIGRATION IMPORT, without indexing older keys', async () => {
+it('CLUSTER MIGRATION IMPORT copies the index to the target, without indexing older keys', async () => {
   await using setup = await start({ replicas: 0 });
   const { cluster, a, b, c } = setup;
   await run(a, 'FLUSHALL');

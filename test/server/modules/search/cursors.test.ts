@@ -23,7 +23,7 @@ it.each([
   ['WITHCOUNT FILTER @n>1 LIMIT 0 1', 3],
   ['SORTBY 1 @n MAX 1', 4],
   ['LIMIT 0 0', 4],
-])('leads the rows of %s with the count %i', async (steps, count) => {
+])('the reply of FT.AGGREGATE with %s begins with the count %i', async (steps, count) => {
   await using server = await start();
   expect(((await run(server.primary, `FT.AGGREGATE shop * ${steps}`)) as unknown[])[0]).toBe(count);
 });
@@ -48,7 +48,7 @@ it('deletes a cursor after MAXIDLE since its last read', async () => {
   await expect(run(server.primary, `FT.CURSOR READ shop ${id}`)).rejects.toThrow('Cursor not found');
 });
 
-it('keeps at most 128 cursors of an index, and drops them with it', async () => {
+it('keeps at most 128 cursors for an index, and drops them with the index', async () => {
   await using server = await start();
   const { primary } = server;
   const pages = await Promise.all(Array.from({ length: 128 }, () => open(primary, 'COUNT 1')));

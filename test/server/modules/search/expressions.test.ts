@@ -1,4 +1,4 @@
-/** The edges of expressions, what `LOAD *` gives them, sort keys, and stop words in tags. */
+/** Edge cases of expressions, the fields that `LOAD *` gives them, sort keys, and stop words in tags. */
 import { expect, it } from 'vitest';
 import { startServer, type TestNode } from '../../../../src/index.js';
 import { OPTIONS, run } from './support.js';

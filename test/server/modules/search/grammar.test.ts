@@ -73,7 +73,7 @@ it.each(['kim@example.org', String.raw`kim\@example\.org`])(
 );
 
 it.each(['(the)', '(-the)', '(@name:(of | is))'])(
-  'takes the neighbours of all documents for the filter %s',
+  'runs KNN over all documents if the filter is %s',
   async (filter) => {
     expect(await found(`${filter}=>[KNN 2 @v $q]`, 2, 'PARAMS', 2, 'q', blob(0))).toBe('ab');
   },

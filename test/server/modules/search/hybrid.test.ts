@@ -23,25 +23,25 @@ afterAll(() => server.stop());
 const rowsOf = async (options: string): Promise<unknown> =>
   ((await run(server.primary, `${QUERY} ${options} ${PARAMS}`)) as unknown[])[3];
 
-it('adds the reciprocal ranks of both sides', async () => {
+it('sums the reciprocal ranks of the text search and the vector search', async () => {
   expect(await rowsOf('COMBINE RRF 2 CONSTANT 0')).toEqual([
     ['__key', 'a', '__score', '1.5'],
     ['__key', 'b', '__score', '1'],
   ]);
 });
 
-// A test of Redisson.
-it('leaves out a field of SORTBY that is not loaded', async () => {
+// This case comes from a test of Redisson.
+it('does not return a SORTBY field that was not loaded', async () => {
   expect(await rowsOf('COMBINE RRF 2 CONSTANT 0 SORTBY 2 @g DESC LIMIT 0 1')).toEqual([
     ['__key', 'b', '__score', '1'],
   ]);
 });
 
-it('restricts the vector side with FILTER', async () => {
+it('restricts the vector search with FILTER', async () => {
   expect(await rowsOf('FILTER @g:{x} LOAD 1 @__key')).toEqual([['__key', 'a']]);
 });
 
-it('takes the count of subqueries', async () => {
+it('accepts a leading subquery count of 2, and rejects 3', async () => {
   const counted = (count: number): Promise<unknown> =>
     run(server.primary, `${QUERY.replace('SEARCH', `${count} SEARCH`)} ${PARAMS}`);
   expect(await counted(2)).toEqual(await run(server.primary, `${QUERY} ${PARAMS}`));
@@ -53,7 +53,7 @@ it('reports a positive execution time', async () => {
   expect(Number(reply[reply.indexOf('execution_time') + 1])).toBeGreaterThan(0);
 });
 
-it('needs no prefix for the names that LOAD gives', async () => {
+it('accepts an alias without @ in LOAD ... AS', async () => {
   expect(await rowsOf('LOAD 4 @t AS text @g LIMIT 0 1')).toEqual([['text', 'red', 'g', 'x']]);
 });
 
@@ -84,7 +84,7 @@ it.each([
   ['LOAD 0', 'LOAD without fields'],
   ['LOAD * LOAD 1 @t', 'LOAD * with another LOAD'],
   ['APPLY 1 AS one LOAD 1 @t', 'LOAD after GROUPBY, APPLY or FILTER'],
-])('refuses %s by name', async (options, name) => {
+])('refuses %s with an error that names it as unsupported', async (options, name) => {
   await expect(rowsOf(options)).rejects.toThrow(`${name} in FT.HYBRID is not supported`);
 });
 

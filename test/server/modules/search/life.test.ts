@@ -22,7 +22,7 @@ it('counts the indexes in INFO search, but not in a bare INFO', async () => {
   expect(await run(server.primary, 'INFO')).not.toContain('search_number_of_indexes');
 });
 
-it('indexes the keys that exist in the background', async () => {
+it('indexes existing keys in the background', async () => {
   await using server = await startServer(OPTIONS);
   await run(server.primary, 'HSET a n 1');
   await run(server.primary, 'FT.CREATE shop SCHEMA n NUMERIC');
@@ -60,7 +60,7 @@ it('keeps indexes through DEBUG RELOAD, and drops them at FLUSHALL and reset()',
   }
 });
 
-it('gives replicas the indexes by the stream and by a full synchronization', async () => {
+it('replicates indexes in the replication stream and in a full synchronization', async () => {
   await using group = await startSentinel(OPTIONS);
   const [streamed, synchronized] = group.replicas as [TestNode, TestNode];
   await synchronized.kill();
@@ -90,7 +90,7 @@ it('restores the indexes of a snapshot on another topology, and refuses it witho
   expect(await run(plain.primary, 'KEYS *')).toEqual(['kept']);
 });
 
-it('lets a user at an index only with access to all of its prefixes', async () => {
+it('lets an ACL user use an index only with access to all of its prefixes', async () => {
   await using server = await startServer(OPTIONS);
   await fill(server.primary);
   await run(server.primary, 'ACL SETUSER app on nopass +@all ~item:1*');

@@ -1,4 +1,7 @@
-/** Behaviour that no recording decides. The evidence is what the compatibility suite of valkey-search measured on Redis 8.10. */
+/**
+ * The recordings do not cover this behaviour. The evidence is what the compatibility suite of valkey-search measured on
+ * Redis 8.10.
+ */
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Server, startServer } from '../../../../src/index.js';
@@ -53,11 +56,14 @@ describe('FT.HYBRID', () => {
     });
   });
 
-  it.each(['LOAD *', 'LOAD 1 @t'])('ranks a field of %s above only the text score', async (load) => {
-    expect(await firstRow(load, 't')).toMatchObject({ t: 'red' });
-    expect(await firstRow(`YIELD_SCORE_AS t ${load}`)).toMatchObject({ t: '1' });
-    expect(await firstRow(`COMBINE RRF 4 CONSTANT 0 YIELD_SCORE_AS t ${load}`)).toMatchObject({ t: '2' });
-  });
+  it.each(['LOAD *', 'LOAD 1 @t'])(
+    'lets the fused score, but not the text score, override a field of the same name from %s',
+    async (load) => {
+      expect(await firstRow(load, 't')).toMatchObject({ t: 'red' });
+      expect(await firstRow(`YIELD_SCORE_AS t ${load}`)).toMatchObject({ t: '1' });
+      expect(await firstRow(`COMBINE RRF 4 CONSTANT 0 YIELD_SCORE_AS t ${load}`)).toMatchObject({ t: '2' });
+    },
+  );
 
   it.each([
     ['COMBINE RRF 2 YIELD_SCORE_AS __score', 'specified more than once'],
@@ -101,7 +107,7 @@ describe('FT.CURSOR READ', () => {
   const open = async (steps: string) =>
     (await ask(`FT.AGGREGATE i * ${steps} WITHCURSOR COUNT 1`))[1] as number;
 
-  it('takes the name of any index', async () => {
+  it('accepts the name of any index, not only that of the cursor', async () => {
     const id = await open('LOAD 1 @n');
     expect(await ask(`FT.CURSOR READ other ${id}`)).toEqual([[1, ['n', '2']], id]);
   });

@@ -40,7 +40,7 @@ it.each([
   ['FT.CREATE x SCHEMA s GEOSHAPE', 'GEOSHAPE'],
   ['FT.CREATE x SCHEMA v VECTOR SVS-VAMANA 0', 'SVS-VAMANA'],
   ['FT.ALTER shop SCHEMA ADD ok TAG w VECTOR FLAT 2 TYPE INT8', 'INT8'],
-])('refuses %s by name', async (line, name) => {
+])('refuses %s with an error that names it as unsupported', async (line, name) => {
   await expect(run(server.primary, line)).rejects.toThrow(`${name} is not supported`);
   expect(await run(server.primary, 'FT._LIST')).toEqual(['shop']);
   await expect(keysOf(server.primary, '@ok:{a}')).rejects.toThrow('Unknown field');
@@ -139,7 +139,7 @@ it.each(['L2', 'IP'])(
   },
 );
 
-it('follows the directives of the module', async () => {
+it("applies the search module's directives", async () => {
   await using own = await startServer({
     ...OPTIONS,
     config: { 'search-default-dialect': 2, 'search-max-prefix-expansions': 2 },
@@ -150,7 +150,7 @@ it('follows the directives of the module', async () => {
   expect(await keysOf(own.primary, 'word*')).toEqual(['k1', 'k2']);
 });
 
-it('does not start with a directive of the module that it lacks, and names it', async () => {
+it('refuses to start with an unsupported search directive, and names it', async () => {
   await expect(startServer({ ...OPTIONS, config: { 'search-workers': 4 } })).rejects.toThrow(
     'search-workers is not supported',
   );
@@ -165,7 +165,7 @@ it.each(['FT.ALIASADD', 'FT.ALIASUPDATE'])('does not let %s take the name of an 
   await expect(run(own.primary, 'FT.ALIASDEL one')).rejects.toThrow('Alias does not exist');
 });
 
-it('gives a SORTABLE field bare in dialect 3, and refuses one that can have several matches', async () => {
+it('returns a SORTABLE field without a JSON array in dialect 3, and refuses one that can have several matches', async () => {
   await using own = await startServer(OPTIONS);
   const fields = '$.k AS k TAG SORTABLE $.a[*] AS plain TAG $.a[*] AS sorted TAG SORTABLE';
   await run(own.primary, `FT.CREATE j ON JSON SCHEMA ${fields}`);

@@ -1,6 +1,6 @@
 /**
- * Behaviour that no recording decides. Each test names its evidence: an issue thread, or a test or a comment of tamnd/yo,
- * an independent server whose authors compared it with Redis 8.10.1.
+ * The recordings do not cover this behaviour. Each test names its evidence: an issue thread, or a test or a comment in
+ * tamnd/yo, an independent server whose authors compared it with Redis 8.10.1.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Server, startServer } from '../../../../src/index.js';
@@ -39,38 +39,47 @@ async function rowsOf(line: string): Promise<unknown[][]> {
   return ((await ask(`FT.AGGREGATE ${line}`)) as unknown[][]).slice(1);
 }
 
-// RediSearch issue 3281, and comments of yo.
+// The evidence is RediSearch issue 3281, and comments in tamnd/yo.
 it.each([
   ['SORTBY 1 @n FILTER @n>2 LIMIT 0 1', 0],
   ['SORTBY 1 @n APPLY 1 AS y LIMIT 0 30', 30],
   ['SORTBY 1 @n APPLY 1 AS y LIMIT 20 10', 10],
   ['SORTBY 1 @n MAX 3 APPLY 1 AS y LIMIT 0 5', 5],
   ['SORTBY 1 @n GROUPBY 1 @n LIMIT 0 30', 10],
-])('joins a LIMIT to an earlier SORTBY up to a GROUPBY: %s gives %i rows', async (steps, count) => {
-  expect(await rowsOf(`many * ${steps}`)).toHaveLength(count);
-});
+])(
+  'merges a LIMIT into an earlier SORTBY unless a GROUPBY is between them: %s gives %i rows',
+  async (steps, count) => {
+    expect(await rowsOf(`many * ${steps}`)).toHaveLength(count);
+  },
+);
 
-// As above.
+// The evidence is the same as for the previous test.
 it('accepts a second SORTBY only after a GROUPBY', async () => {
   await expect(rowsOf('i * SORTBY 1 @n APPLY 1 AS y SORTBY 1 @y')).rejects.toThrow('Multiple SORTBY steps');
   expect(await rowsOf('i * SORTBY 1 @n GROUPBY 1 @n SORTBY 2 @n DESC MAX 1')).toEqual([['n', '3']]);
 });
 
 // dragonflydb/dragonfly issue 7555 for SCORER, redis/lettuce pull request 3833 for ADDSCORES and VERBATIM.
-it.each(['SCORER BM25STD', 'ADDSCORES', 'VERBATIM'])('knows %s only before the steps', async (option) => {
-  const message = `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option.split(' ')[0]}\` at position`;
-  for (const step of ['LOAD 1 @a', 'APPLY 1 AS y', 'FILTER 1', 'GROUPBY 1 @n']) {
-    await expect(rowsOf(`i * ${step} ${option}`)).rejects.toThrow(message);
-    expect(await rowsOf(`i * ${option} ${step}`)).toHaveLength(3);
-  }
-  // A comment of yo.
-  expect(await rowsOf(`i * LIMIT 0 2 ${option}`)).toHaveLength(2);
-});
+it.each(['SCORER BM25STD', 'ADDSCORES', 'VERBATIM'])(
+  'FT.AGGREGATE accepts %s only before the pipeline steps',
+  async (option) => {
+    const message = `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option.split(' ')[0]}\` at position`;
+    for (const step of ['LOAD 1 @a', 'APPLY 1 AS y', 'FILTER 1', 'GROUPBY 1 @n']) {
+      await expect(rowsOf(`i * ${step} ${option}`)).rejects.toThrow(message);
+      expect(await rowsOf(`i * ${option} ${step}`)).toHaveLength(3);
+    }
+    // The evidence is a comment in tamnd/yo.
+    expect(await rowsOf(`i * LIMIT 0 2 ${option}`)).toHaveLength(2);
+  },
+);
 
-// yo accepts them.
-it.each(['WITHSCORES', 'NOCONTENT', 'WITHSORTKEYS'])('refuses %s in FT.AGGREGATE by name', async (option) => {
-  await expect(rowsOf(`i * ${option}`)).rejects.toThrow(`${option} in FT.AGGREGATE is not supported by`);
-});
+// tamnd/yo accepts these options.
+it.each(['WITHSCORES', 'NOCONTENT', 'WITHSORTKEYS'])(
+  'refuses %s in FT.AGGREGATE with an error that names it as unsupported',
+  async (option) => {
+    await expect(rowsOf(`i * ${option}`)).rejects.toThrow(`${option} in FT.AGGREGATE is not supported by`);
+  },
+);
 
 /** The keys, sorted and separated by spaces. */
 async function found(query: string, dialect: number, index = 'i'): Promise<string> {
@@ -80,35 +89,38 @@ async function found(query: string, dialect: number, index = 'i'): Promise<strin
 }
 
 it.each([
-  // A comment of yo.
+  // The evidence is a comment in tamnd/yo.
   ['@a:iphone 15', ''],
   ['(@a:iphone) 15', 'k1'],
   ['-iphone 15', 'k2 k3'],
   ['~iphone 15', 'k1 k2 k3'],
   ['@a:pixel $p', ''],
   ['@b:blue $p', 'k2'],
-  // A test of yo.
+  // The evidence is a test in tamnd/yo.
   ['@a:pixel=>{$weight:2} blu*', 'k2'],
 ])('finds for %s the keys "%s" in dialects 2 and 3', async (query, keys) => {
   expect([await found(query, 2), await found(query, 3)]).toEqual([keys, keys]);
 });
 
-// A test of yo for the prefix.
+// For the prefix query, the evidence is a test in tamnd/yo.
 it.each(['@b:blue blu*', '@b:blue $p'])('needs brackets around %s as the filter of KNN', async (filter) => {
   await expect(found(`${filter}=>[KNN 1 @v $q]`, 2)).rejects.toThrow('Syntax error');
   expect(await found(`(${filter})=>[KNN 1 @v $q]`, 2)).toBe('k2');
 });
 
-// A test of yo.
+// The evidence is a test in tamnd/yo.
 it.each([
   ['red shoes the|blue', ''],
   ['red shoes the|red', 'k3'],
   ['(red shoes the)|blue', 'k2 k3'],
-])('gives a bar only the stop word before it in dialect 1: %s finds "%s"', async (query, keys) => {
-  expect(await found(query, 1)).toBe(keys);
-});
+])(
+  'in dialect 1, | takes only the preceding stop word as its left operand: %s finds "%s"',
+  async (query, keys) => {
+    expect(await found(query, 1)).toBe(keys);
+  },
+);
 
-// A test of yo, which shows the parsed query.
+// The evidence is a test in tamnd/yo, which shows the parsed query.
 it.each([1, 2])(
   'lowercases a tag of several words on a CASESENSITIVE field in dialect %i',
   async (dialect) => {
@@ -122,14 +134,14 @@ const applied = async (expression: string) =>
   (await rowsOf(`i @n:[3,3] APPLY '${expression}' AS r`))[0]?.at(-1);
 
 it.each([
-  // Tests of yo.
+  // The evidence is tests in tamnd/yo.
   ['1 + 2', '3'],
   ['2 ^ -1', '0.5'],
   ['!1 + 1', '0'],
   ['!0 && 0', '0'],
   ['split("a") == "a"', '0'],
   ['split("a") < "a"', '1'],
-  // Comments of yo.
+  // The evidence is comments in tamnd/yo.
   ['!2 == 1', '1'],
   ['@n- 1', '2'],
   ['@n*-1', '-3'],
@@ -138,7 +150,7 @@ it.each([
   expect(await applied(expression)).toBe(result);
 });
 
-// Tests of yo. The rows with a property follow from the first one.
+// The evidence is tests in tamnd/yo. The rows with a property follow from the first one.
 it.each([
   ['1+2', "SEARCH_EXPR Syntax error at offset 1 near '+2'"],
   ['@n+1', "SEARCH_EXPR Syntax error at offset 2 near '+1'"],
@@ -165,14 +177,14 @@ const nearest = (count: string, ...options: (string | number)[]) =>
     blob(0),
   );
 
-// A test of yo.
-it('returns no distance that RETURN renames', async () => {
+// The evidence is a test in tamnd/yo.
+it('omits the KNN distance if RETURN renames it', async () => {
   expect(await nearest('1', 'RETURN', 3, '__v_score', 'AS', 'dist')).toEqual([1, 'k1', []]);
   expect(await nearest('1', 'RETURN', 1, '__v_score')).toEqual([1, 'k1', ['__v_score', '1']]);
 });
 
-// Tests of yo.
-it('makes no final sigma, ends a tag at a NUL, and lists no word of 256 characters', async () => {
+// The evidence is tests in tamnd/yo.
+it('lowercases without a Greek final sigma, ends a tag at a NUL, and finds no word of 256 characters by prefix', async () => {
   await ask('FT.CREATE words PREFIX 1 w SCHEMA t TEXT g TAG');
   await server.primary.command('HSET', 'w1', 't', `ΟΔΟΣ ${'é'.repeat(255)}`, 'g', 'one\0two,three');
   await server.primary.command('HSET', 'w2', 't', 'é'.repeat(256));
@@ -181,14 +193,14 @@ it('makes no final sigma, ends a tag at a NUL, and lists no word of 256 characte
   expect(await found('éé*', 2, 'words')).toBe('w1');
 });
 
-// Tests of yo.
+// The evidence is tests in tamnd/yo.
 it.each(['3.0', '0x3', 'abc', '-1'])('rejects %s as the parameter for the count of KNN', async (count) => {
   await expect(nearest(count)).rejects.toThrow(
     `SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value (${count})`,
   );
 });
 
-// The wording of yo.
+// The messages are those of tamnd/yo.
 it.each([
   ['FT.SEARCH i * FILTER n 2 1', 'Invalid numeric range (min > max)'],
   ['FT.AGGREGATE i * GROUPBY 0 REDUCE collect 3 FIELDS 1 @n', 'REDUCE COLLECT is not supported by'],
@@ -199,27 +211,27 @@ it.each([
   await expect(ask(line)).rejects.toThrow(message);
 });
 
-// A comment of yo.
-it('deletes a cursor through another index', async () => {
+// The evidence is a comment in tamnd/yo.
+it('FT.CURSOR DEL deletes a cursor even if it names another index', async () => {
   const [, id] = (await ask('FT.AGGREGATE i * WITHCURSOR COUNT 1')) as [unknown, number];
   expect(await ask(`FT.CURSOR DEL many ${id}`)).toBe('OK');
   await expect(ask(`FT.CURSOR READ i ${id}`)).rejects.toThrow('Cursor not found');
 });
 
-// yo has these commands.
+// tamnd/yo has these commands.
 it.each(['CREATEIFNX', 'ALTERIFNX', 'DROPINDEXIFX', 'DROPIFX', 'ALIASADDIFNX', 'ALIASDELIFX'])(
-  'refuses FT._%s by name',
+  'refuses FT._%s with an error that names it as unsupported',
   async (name) => {
     await expect(ask(`FT._${name} i`)).rejects.toThrow(`FT._${name} is not supported by redis-test-cluster`);
   },
 );
 
-// Recorded only outside of phrases.
+// The recordings show this only outside of phrases.
 it.each([1, 2, 3])('separates the words of a phrase at a line break in dialect %i', async (dialect) => {
   for (const lineBreak of ['\n', '\r\n']) expect(await found(`"red${lineBreak}shoes"`, dialect)).toBe('k3');
 });
 
-it('rejects the same expressions in the FILTER of a new index', async () => {
+it('rejects an invalid expression in the FILTER of FT.CREATE too', async () => {
   await expect(run(server.primary, "FT.CREATE new FILTER '@n-1 > 0' SCHEMA n NUMERIC")).rejects.toThrow(
     'SEARCH_EXPR Syntax error',
   );

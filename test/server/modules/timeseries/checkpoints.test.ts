@@ -21,7 +21,7 @@ function start(count: number) {
   return { samples, rule };
 }
 
-it('gives the totals of all samples after any changes, to the last digit', () => {
+it('bucket checkpoints give exactly the same totals as reading all samples, after any changes', () => {
   const change = fc.record({ time: fc.bigInt(0n, 400n), value: fc.option(fc.double({ min: -9, max: 9 })) });
   fc.assert(
     fc.property(fc.array(change), (changes) => {

@@ -89,7 +89,7 @@ describe('a query by label in a cluster', () => {
     expect(await send(cluster.nodeForKey('b'), FIND)).toEqual([]);
   });
 
-  it('is a hazard while it would miss a shard', async () => {
+  it('is listed in hazards while it would miss a shard', async () => {
     const cluster = await filled({ hazards: true });
     const redis = connect(cluster.nodeForKey('b'));
     await redis.call('TS.MGET', 'FILTER', 'kind=load');
@@ -104,14 +104,14 @@ describe('a query by label in a cluster', () => {
     ]);
   });
 
-  it('is a hazard on a standalone server', async () => {
+  it('is listed in hazards on a standalone server', async () => {
     const { server } = await start({ hazards: true });
     await connect(server.primary).call('TS.MRANGE', '-', '+', 'FILTER', 'a=b');
     expect(server.clusterHazards()).toMatchObject([{ kind: 'single-node', command: 'TS.MRANGE' }]);
   });
 });
 
-it('moves a rule and its open bucket with their slot', async () => {
+it('a slot migration moves a compaction rule and its open bucket', async () => {
   const cluster = await filled();
   const source = cluster.nodeForKey('tag');
   await send(

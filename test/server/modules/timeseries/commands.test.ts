@@ -16,7 +16,7 @@ describe('time series', () => {
     'TS.REVRANGE dest - +',
     'TS.MGET @ FILTER a=b',
     'TS.MRANGE - + @ FILTER a=b',
-  ])('adds the open bucket to %s only in database 0', async (line) => {
+  ])('LATEST adds the open bucket to %s only in database 0', async (line) => {
     const { server } = await start();
     const client = new Redis(server.url);
     onTestFinished(() => client.disconnect());
@@ -31,7 +31,7 @@ describe('time series', () => {
     }
   });
 
-  it("takes * from the node's clock, and replicates the time", async () => {
+  it("takes the timestamp * from the node's clock, and replicates its value", async () => {
     const { server, run } = await start({ replicas: 1, startTime: 1_700_000_000_000 });
     await server.advance('1h');
     const nowMs = server.now();
@@ -44,14 +44,14 @@ describe('time series', () => {
     expect(await send(server.replicas[0]!, 'TS.GET b')).toEqual([nowMs, '2']);
   });
 
-  it('keeps times of 63 bits apart', async () => {
+  it('distinguishes 63-bit timestamps exactly', async () => {
     const { run } = await start();
     await run('TS.ADD k 9223372036854775806 1; TS.ADD k 9223372036854775807 2');
     expect(await run('TS.RANGE k 9223372036854775807 +')).toMatchObject([{ 1: '2' }]);
     expect(await run('TS.RANGE k - + AGGREGATION count 1')).toHaveLength(2);
   });
 
-  it('takes the defaults of new series from the directives, and refuses default rules by name', async () => {
+  it('takes the defaults of new series from the directives, and refuses default compaction rules as unsupported', async () => {
     const { run } = await start({ config: { 'ts-retention-policy': 100, 'ts-duplicate-policy': 'sum' } });
     await run('CONFIG SET ts-chunk-size-bytes 128; TS.ADD k 1 1; TS.ADD k 500 2; TS.ADD k 500 3');
     expect(await run('TS.RANGE k - +')).toEqual([[500, '5']]);
@@ -89,14 +89,14 @@ describe('time series', () => {
     'TS.ADD new -1 1',
     'TS.ALTER src RETENTION 5 LABELS a (b)',
     'TS.CREATERULE src other AGGREGATION min,max 10',
-  ])('changes nothing with %s', async (line) => {
+  ])('changes no data when it rejects %s', async (line) => {
     const { run } = await start({ config: { 'enable-debug-command': 'yes' } });
     const before = await run(`${RULE}; TS.CREATE other; DEBUG DIGEST`);
     expect(await run(line)).toMatch(/^-.*TSDB/);
     expect(await run('DEBUG DIGEST')).toBe(before);
   });
 
-  it("refuses a real server's DUMP payload by name", async () => {
+  it("refuses a real server's DUMP payload as unsupported", async () => {
     const { server } = await start();
     const sequences = recorded('timeseries.jsonl.gz').toString().split('\n');
     const { steps }: Sequence = JSON.parse(sequences.find((line) => line.includes('"DUMP"'))!);
@@ -154,7 +154,7 @@ describe('a compaction rule', () => {
     ['a copy of the source', 'COPY src copy; COPY copy src REPLACE'],
     ['a copy of the destination', 'COPY dest copy; DEL dest; RENAME copy dest'],
     ['a source that took the name later', 'DEL src; TS.CREATE other; RENAME other src'],
-  ])('does not pass to %s', async (_, lines) => {
+  ])('is not inherited by %s', async (_, lines) => {
     const { run } = await start();
     expect(await run(`${RULE}; ${lines}; ${CLOSE_BUCKET}`)).toEqual([]);
     expect(await run('TS.CREATERULE src dest AGGREGATION max 5')).toBe('OK');

@@ -4,7 +4,7 @@ import { Samples } from '../../../../src/server/modules/timeseries/samples.js';
 
 const END = 6000;
 
-it('agrees with a sorted list, across the edges of its blocks', () => {
+it('the sample store behaves like a sorted list, also across the boundaries of its blocks', () => {
   const time = fc.integer({ min: 0, max: END });
   const change = fc.tuple(fc.constantFrom('set', 'set', 'delete'), time, fc.integer({ min: 0, max: 1500 }));
   const property = fc.property(fc.array(change, { maxLength: 6 }), time, time, (changes, from, to) => {
