@@ -8,7 +8,7 @@ import { buildTestedSources, testedSources } from './scripts/build/tested-source
 import { containerMethodsReporter } from './test/support/container-methods-reporter.js';
 import { RETRIES } from './test/support/needs.js';
 import { progressReporter } from './test/support/progress-reporter.js';
-import { setCertificatesAside } from './test/support/registry.js';
+import { hideExtraCertificates } from './test/support/registry.js';
 import { SEED_ENV } from './test/support/seed.js';
 import { skippedReporter } from './test/support/skipped-reporter.js';
 
@@ -115,7 +115,7 @@ const isBundled = process.argv.includes('run') && !process.argv.some((word) => w
 const bundled = isBundled ? await buildTestedSources() : null;
 // Reports and the control server read the web page from dist/, which a fresh clone lacks.
 if (!existsSync('dist/page/index.html')) await writePart('pages');
-setCertificatesAside();
+hideExtraCertificates();
 
 const COMMON: ProjectConfig = {
   // Not threads: while one thread spawns a server, the child inherits ports that another thread is closing.

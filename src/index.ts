@@ -114,7 +114,7 @@ export type {
   SlotMoveState,
 } from './api/types/topology.js';
 export type { Duration } from './base/duration.js';
-export type { LimitOptions } from './base/limit.js';
+export type { LimitOptions } from './base/timeout-option.js';
 export { type SharedCluster, type ShareOptions, shareCluster } from './kit/control/rpc/control-server.js';
 export { ExplorationFailure } from './kit/explore/exploration-failure.js';
 export { explore } from './kit/explore/explore.js';
@@ -168,7 +168,7 @@ export type {
 export type { ConnectOptions } from './kit/remote/remote-nodes.js';
 export type { RemoteSentinelGroup, RemoteSentinelNode } from './kit/remote/remote-sentinel.js';
 export { connectServer, RemoteServer } from './kit/remote/remote-server.js';
-export { writeReport } from './kit/report/reported.js';
+export { writeReport } from './kit/report/failure-report.js';
 export { checkDeterminism } from './kit/simulation/check-determinism.js';
 export type { Violation } from './kit/simulation/invariants/violations.js';
 export { simulate, type Workload } from './kit/simulation/simulate.js';
@@ -210,6 +210,6 @@ export type { SentinelNode } from './kit/topologies/sentinel/sentinel-node.js';
 export { Server } from './kit/topologies/standalone/server.js';
 export type { TlsMaterial } from './server/io/tls-material.js';
 export type { ModuleName } from './server/modules/index.js';
-export type { NodeEvent } from './server/node/ports.js';
+export type { NodeEvent } from './server/node/node-host.js';
 export { REDIS_VERSIONS, type RedisVersion } from './server/releases/releases.js';
 export type { Random } from './server/time/random.js';

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 /** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
-import { readSwitch, variable } from './base/environment.js';
+import { parseBooleanText, readEnvVariable } from './base/environment.js';
 import { RedisTestClusterError } from './base/error.js';
 import { CommandLineError, UsageError } from './cli/command-line-error.js';
 import { chooseVersion } from './server/io/choose-version.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from './server/modules/index.js';
-import { namesImageWithModules, versionProblem } from './server/releases/read-version.js';
+import { isImageWithModules, versionProblem } from './server/releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from './server/releases/releases.js';
 
 async function main([verb, ...args]: readonly string[]): Promise<number> {
@@ -48,18 +48,18 @@ async function help(exitCode: number): Promise<number> {
 
 /** Never in company: a node that is a process ends it. */
 async function server(argv: readonly string[]): Promise<number> {
-  const given = variable('REDIS_TEST_CLUSTER_VERSION') ?? DEFAULT_VERSION;
+  const given = readEnvVariable('REDIS_TEST_CLUSTER_VERSION') ?? DEFAULT_VERSION;
   const version = chooseVersion(given);
   if (version === undefined)
     throw new CommandLineError(`REDIS_TEST_CLUSTER_VERSION ${versionProblem(given)}`);
-  const modules = serverModules(version, namesImageWithModules(given));
+  const modules = serverModules(version, isImageWithModules(given));
   const { runServer } = await import('./server/redis-server/run-server.js');
   process.exit(await runServer(argv, version, modules));
 }
 
 function serverModules(version: RedisVersion, byDefault: boolean): readonly ModuleName[] {
-  const given = variable('REDIS_TEST_CLUSTER_MODULES') ?? String(byDefault);
-  const isOn = readSwitch(given);
+  const given = readEnvVariable('REDIS_TEST_CLUSTER_MODULES') ?? String(byDefault);
+  const isOn = parseBooleanText(given);
   if (isOn === false) return [];
   const words = isOn === true ? MODULE_NAMES : given.split(',').map((word) => word.trim());
   const names = MODULE_NAMES.filter((name) => words.includes(name));

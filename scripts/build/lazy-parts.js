@@ -31,8 +31,8 @@ export const LAZY_PARTS = {
   'named-layout': ['project/named-layout'],
   'option-checks': ['project/option-checks', 'api/file-time-options'],
   variables: within('kit/addresses', 'environment own-servers'),
-  'with-nodes': within('kit/virtual-time', 'destinations unsent-commands'),
-  'database-protocols': within('kit/waiting/databases', 'conversation statements'),
+  'with-nodes': within('kit/virtual-time', 'sockets/destinations driver/unsent-commands'),
+  'database-protocols': within('kit/waiting/databases', 'connection-tracker statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
   connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector memory-socket'),
   'other-starts': ['kit/simulation/simulation-options', 'kit/start/attach-options'],
@@ -50,8 +50,8 @@ export const LAZY_PARTS = {
   ],
   'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
   remedies: ['kit/testkit/time/remedies'],
-  'outside-clients': ['kit/waiting/outside-clients'],
-  subscriptions: ['kit/virtual-time/subscriptions'],
+  'real-time-clients': ['kit/waiting/real-time-clients'],
+  subscriptions: ['kit/virtual-time/sockets/subscriptions'],
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'slot-maps': ['kit/testkit/lifecycle/slot-maps'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
@@ -65,7 +65,7 @@ export const LAZY_PARTS = {
     COMMAND_GROUPS.split(' ').map((group) => [group, [`server/commands/${group}/index`]]),
   ),
   ...Object.fromEntries(MODULES.map((name) => [name, [`server/modules/${name}/index`]])),
-  everyday: ['server/commands/server/everyday'],
+  'common-commands': ['server/commands/server/common-commands'],
   'older-releases': within('server', 'releases/log-before-72 resp/errors/before-70'),
   administration: within(
     'server',
@@ -74,11 +74,11 @@ export const LAZY_PARTS = {
   'nodes-conf-reader': ['server/cluster/nodes-conf/nodes-conf-reader'],
   'blocking-connections': [
     'server/io/blocking-sockets',
-    ...within('server/virtual-network', 'blocking-connection silent-target'),
+    ...within('server/virtual-network', 'blocking-connection unresponsive-target'),
   ],
-  'outside-streams': within('server/io', 'neighbour-wire outside-stream socket-wire'),
+  'outside-streams': within('server/io', 'in-memory-dialer outside-stream socket-dialer'),
   // Linux never needs it.
-  'loopback-marker': ['server/io/loopback-marker'],
+  'loopback-probe': ['server/io/loopback-probe'],
   // Otherwise every import of the package would load Grisu, together with the formatting of numbers.
   grisu: ['server/resp/grisu'],
   'long-double': ['server/resp/long-double'],
@@ -152,6 +152,6 @@ export const CLUSTER_START = [
 
 /** The commands that clients and Sentinels send when they connect. */
 export const FIRST_COMMANDS = [
-  ...LAZY_PARTS.everyday,
+  ...LAZY_PARTS['common-commands'],
   ...within('server/commands', 'connection/index pubsub/index'),
 ];

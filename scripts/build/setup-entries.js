@@ -39,7 +39,7 @@ export = setUp;
 `,
   // NODE_OPTIONS preloads this file in the child processes of a test, and of `redis-test-cluster run`.
   'setup-child.cjs': `require('./loader.cjs').withThreadFiles(__dirname, (load) =>
-  load('guard.cjs').followParent((link) => load('member.cjs').joinLauncher(link)),
+  load('guard.cjs').inheritRedirects((link) => load('member.cjs').joinLauncher(link)),
 );
 `,
   // It runs in place of the file of a worker thread whose class was saved before the entry: see src/kit/processes/workers.ts.

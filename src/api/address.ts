@@ -2,4 +2,4 @@
 export const ADDRESS_VARIABLE = 'REDIS_TEST_CLUSTER_ADDRESS';
 
 /** The scheme of an address. The secret, host and port follow. */
-export const ADDRESS_FORM = 'redis-test-cluster://';
+export const ADDRESS_SCHEME = 'redis-test-cluster://';

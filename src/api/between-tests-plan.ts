@@ -3,7 +3,7 @@ export interface BetweenTestsPlan {
   /** A function repairs the nodes. It has seen them before the test, so it can undo only what the test has done. */
   readonly nodes: 'keep' | 'reset' | (() => Promise<void>);
   /** A reset deletes or replaces the data. */
-  readonly data: 'keep' | 'delete' | TestData;
+  readonly data: 'keep' | 'delete' | TestDataLoader;
   /** A reset sets the date back to the present, or to `startTime`. */
   readonly rewinds: boolean;
   /** The longest wait for clients to reconnect. */
@@ -13,10 +13,14 @@ export interface BetweenTestsPlan {
 }
 
 /** Fills built-in nodes that have just been reset, at one instant. */
-export type TestData = () => void;
+export type TestDataLoader = () => void;
 
 /** The plan of a hook or a fixture. */
-export function planOf(how: 'flush' | 'reset', waitMs: number, isVirtual = false): BetweenTestsPlan {
+export function betweenTestsPlanOf(
+  how: 'flush' | 'reset',
+  waitMs: number,
+  isVirtual = false,
+): BetweenTestsPlan {
   return {
     nodes: how === 'reset' ? 'reset' : 'keep',
     data: 'delete',
@@ -27,4 +31,4 @@ export function planOf(how: 'flush' | 'reset', waitMs: number, isVirtual = false
 }
 
 /** The limit of `reset({ waitForClients: true })`. Mocha gives a hook two seconds. */
-export const SHORT_WAIT_MS = 1000;
+export const DEFAULT_CLIENT_WAIT_MS = 1000;

@@ -66,7 +66,7 @@ export const PERMISSIONS = [
 ] as const;
 
 /** What a backend can do and may do. Every call of a handle is checked against it before it has any effect. */
-export interface Abilities {
+export interface BackendAbilities {
   readonly kind: BackendKind;
   readonly capabilities: ReadonlySet<Capability>;
   /** Null: everything is allowed. */

@@ -3,19 +3,26 @@
  * that takes time gets its owner.
  */
 
-import { invalid } from '../base/arguments.js';
-import { traced, tracedAsync } from '../base/call-site.js';
+import { throwInvalidArgument } from '../base/arguments.js';
+import { withCallSite, withCallSiteAsync } from '../base/call-site.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { PendingCalls } from './calls/pending-calls.js';
 import type { TopologyKind } from './capabilities.js';
-import { checkValue, expectationOf } from './check-value.js';
-import { argumentsOf, type Method, type Params, paramsOf, type Requirements, signatureOf } from './method.js';
+import { checkValue, describeExpected } from './check-value.js';
+import {
+  type Method,
+  type MethodParams,
+  methodSchemasOf,
+  type Requirements,
+  toNamedParams,
+  toPositionalArguments,
+} from './method.js';
 import { methodOf } from './methods/index.js';
 import { node } from './schema.js';
-import { mapKinds } from './structure.js';
+import { mapValuesByKind } from './schema-walk.js';
 import { TOPOLOGIES } from './topologies.js';
 
-export interface Demands extends Requirements {
+export interface CallRequirements extends Requirements {
   /** It may wait for sockets. Commands and reads do not. */
   readonly isAsync: boolean;
   readonly worksStopped: boolean;
@@ -26,7 +33,7 @@ export interface CallTarget {
   readonly topology: { readonly kind: TopologyKind };
   readonly members: readonly object[];
   /** @throws RedisTestClusterError STOPPED, FAKED_TIMERS, UNSUPPORTED, NOT_ALLOWED */
-  admit(call: string, demands: Demands): void;
+  admit(call: string, demands: CallRequirements): void;
 }
 
 /**
@@ -56,18 +63,19 @@ export function checkCalls<Handle extends object>(
         if (declared.effect !== 'none') calls.beforeChange?.();
         const target = targetOf?.(this);
         const method = methodOf(prefix + key, target?.topology.kind) ?? declared;
-        const params = paramsOf(call, method, args);
+        const params = toNamedParams(call, method, args);
         checkCall(call, method, params, target);
         // Omitted options are passed as an empty object.
-        const hasOptions = args[signatureOf(method).positional.length] != null;
-        const result: unknown = body.apply(this, hasOptions ? args : argumentsOf(method, params));
+        const hasOptions = args[methodSchemasOf(method).positional.length] != null;
+        const result: unknown = body.apply(this, hasOptions ? args : toPositionalArguments(method, params));
         const mayOutliveStop = method.form === undefined && !method.isVariadic && !method.worksStopped;
         return target !== undefined && mayOutliveStop && result instanceof Promise
           ? result.catch((error: unknown) => rethrow(call, target, error))
           : result;
       };
-      if (declared.form !== 'sync') return tracedAsync(call, checked, (site) => calls.run(call, site, run));
-      return traced(call, checked, () => {
+      if (declared.form !== 'sync')
+        return withCallSiteAsync(call, checked, (site) => calls.run(call, site, run));
+      return withCallSite(call, checked, () => {
         if (!isHarmless) calls.admit();
         return run();
       });
@@ -84,10 +92,10 @@ function rethrow(call: string, target: CallTarget, error: unknown): never {
 }
 
 /** @throws RedisTestClusterError if the call must not run. */
-function checkCall(call: string, method: Method, params: Params, target?: CallTarget): void {
+function checkCall(call: string, method: Method, params: MethodParams, target?: CallTarget): void {
   const { needs = [], allow = [], cases = [], worksStopped = false } = method;
   if (target !== undefined) checkTopology(call, method, target.topology.kind);
-  const { schema } = signatureOf(method);
+  const { schema } = methodSchemasOf(method);
   const { noun } = TOPOLOGIES[target?.topology.kind ?? 'cluster'];
   const aNode = `a node of this ${noun}`;
   try {
@@ -95,7 +103,7 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
   } catch (error) {
     // All topologies share the schemas.
     if (error instanceof RedisTestClusterError)
-      error.message = error.message.replaceAll(expectationOf(node()), aNode);
+      error.message = error.message.replaceAll(describeExpected(node()), aNode);
     throw error;
   }
   if (target === undefined) return;
@@ -113,7 +121,7 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
   });
   // The condition of a wait may call nodeForKey() after every timer, and only an object can be a node.
   if (method.isVariadic || Object.values(params).every((value) => typeof value !== 'object')) return;
-  mapKinds(schema, params, (kind, value, path) => {
+  mapValuesByKind(schema, params, (kind, value, path) => {
     const nodes =
       kind === 'weights' ? (value as Map<object, number>).keys() : kind === 'node' ? [value as object] : [];
     for (const given of nodes)
@@ -121,7 +129,10 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
         !target.members.includes(given) &&
         !(method.acceptsRemovedNodes && Reflect.get(given, 'state') === 'stopped')
       )
-        invalid(call, `${path} must be ${aNode}, got one that was removed or belongs to another ${noun}`);
+        throwInvalidArgument(
+          call,
+          `${path} must be ${aNode}, got one that was removed or belongs to another ${noun}`,
+        );
   });
 }
 

@@ -1,9 +1,9 @@
 /** Filters and prints cluster hazards, for the matcher and the command line. */
 
 import * as v from 'valibot';
-import { escaped } from '../base/arguments.js';
+import { escapeControlCharacters } from '../base/arguments.js';
 import { checkValue } from './check-value.js';
-import { list, noted, nullish, oneOf, optional, text } from './schema.js';
+import { list, nullish, oneOf, optional, text, withMetadata } from './schema.js';
 import { type AcceptedHazard, type ClusterHazard, HAZARD_KINDS } from './types/hazards.js';
 
 function acceptedHazard() {
@@ -21,11 +21,11 @@ function acceptedHazard() {
     }),
     v.check((given) => (given.command ?? given.kind) !== undefined),
   );
-  return v.union([kind, noted(rule, { expects: 'an object with a kind or a command' })]);
+  return v.union([kind, withMetadata(rule, { expects: 'an object with a kind or a command' })]);
 }
 
 /** @returns a filter that keeps the hazards which are not accepted. @throws RedisTestClusterError INVALID_ARGUMENT */
-export function unaccepted(
+export function unacceptedHazardFilter(
   call: string,
   accept: readonly AcceptedHazard[],
 ): (hazard: ClusterHazard) => boolean {
@@ -47,8 +47,8 @@ export function hazardTable(hazards: readonly ClusterHazard[]): string {
   return [
     row('KIND', 'COMMAND', 'COUNT', 'EXAMPLE KEYS'),
     ...hazards.flatMap(({ kind, command, count, keys, remedy }) => [
-      row(kind, command, String(count), keys.map((key) => escaped(key)).join(', ')),
-      `  ${escaped(remedy)}`,
+      row(kind, command, String(count), keys.map((key) => escapeControlCharacters(key)).join(', ')),
+      `  ${escapeControlCharacters(remedy)}`,
     ]),
   ].join('\n');
 }

@@ -3,11 +3,11 @@ import * as v from 'valibot';
 import { checkOptions, isPlainObject } from '../base/arguments.js';
 import type { AttachPermission, Capability, TopologyKind } from './capabilities.js';
 import { checkValue } from './check-value.js';
-import type { Entries, Schema } from './schema.js';
-import { formsOf, isOptional } from './structure.js';
+import type { FieldSchemas, Schema } from './schema.js';
+import { alternativesOf, isOptional } from './schema-walk.js';
 
 /** Positional arguments and options in one object, as they are sent to another process. */
-export type Params = Readonly<Record<string, unknown>>;
+export type MethodParams = Readonly<Record<string, unknown>>;
 
 export interface Requirements {
   /** What the backend must be able to do. */
@@ -22,9 +22,9 @@ export interface Method extends Requirements {
   /** For help texts, OpenAPI and Python docstrings. */
   readonly summary: string;
   /** The positional arguments, in order. */
-  readonly params?: () => Entries;
+  readonly params?: () => FieldSchemas;
   /** The fields of the options object that follows them. */
-  readonly options?: () => Entries;
+  readonly options?: () => FieldSchemas;
   /** Default: it returns nothing. */
   readonly result?: () => Schema;
   /** Its form in process. Default: a method that returns a promise. */
@@ -54,7 +54,7 @@ export interface Method extends Requirements {
   /** Further requirements of some arguments. `label` shows them in messages and tables. */
   readonly cases?: readonly (Requirements & {
     readonly label: string;
-    readonly when: (params: Params) => boolean;
+    readonly when: (params: MethodParams) => boolean;
   })[];
 }
 
@@ -63,13 +63,13 @@ export type Methods = Readonly<Record<string, Method>>;
 interface Signature {
   readonly positional: readonly string[];
   readonly optionNames: readonly string[];
-  readonly schema: Schema & { readonly entries: Entries };
+  readonly schema: Schema & { readonly entries: FieldSchemas };
 }
 
 const signatures = new Map<Method, Signature>();
 
 /** Builds a method's schemas on first use. */
-export function signatureOf(method: Method): Signature {
+export function methodSchemasOf(method: Method): Signature {
   let signature = signatures.get(method);
   if (signature === undefined) {
     const params = method.params?.() ?? {};
@@ -82,8 +82,8 @@ export function signatureOf(method: Method): Signature {
 }
 
 /** Names the arguments of a call. @throws RedisTestClusterError INVALID_ARGUMENT for unknown options. */
-export function paramsOf(call: string, method: Method, args: readonly unknown[]): Params {
-  const { positional, optionNames, schema } = signatureOf(method);
+export function toNamedParams(call: string, method: Method, args: readonly unknown[]): MethodParams {
+  const { positional, optionNames, schema } = methodSchemasOf(method);
   const params: Record<string, unknown> = {};
   let next = 0;
   for (const name of positional) {
@@ -93,7 +93,7 @@ export function paramsOf(call: string, method: Method, args: readonly unknown[])
     const isSkipped =
       optionNames.length > 0 &&
       isOptional(entry) &&
-      formsOf(entry)[0]?.type === 'array' &&
+      alternativesOf(entry)[0]?.type === 'array' &&
       isPlainObject(args[next]);
     if (!isSkipped) params[name] = args[next++];
   }
@@ -115,9 +115,9 @@ function without(value: unknown, names: readonly string[], levels: number): unkn
   return Object.fromEntries(kept.map(([name, item]) => [name, without(item, names, levels - 1)]));
 }
 
-/** The inverse of paramsOf(). */
-export function argumentsOf(method: Method, params: Params): readonly unknown[] {
-  const { positional, optionNames } = signatureOf(method);
+/** The inverse of toNamedParams(). */
+export function toPositionalArguments(method: Method, params: MethodParams): readonly unknown[] {
+  const { positional, optionNames } = methodSchemasOf(method);
   const args = positional.map((name) => params[name]);
   if (method.isVariadic) return args[0] as readonly unknown[];
   const options = Object.entries(params).filter(([name]) => optionNames.includes(name));
@@ -125,7 +125,7 @@ export function argumentsOf(method: Method, params: Params): readonly unknown[] 
 }
 
 /** `node.kill` is written `kill`. */
-export function shortName(name: string): string {
+export function unprefixedMethodName(name: string): string {
   return name.slice(name.indexOf('.') + 1);
 }
 
@@ -134,6 +134,6 @@ type EntriesOf<Declared, Key extends string> =
 
 /** The type of a method's named parameters. */
 export type ParamsOf<Declared> = EntriesOf<Declared, 'params'> &
-  EntriesOf<Declared, 'options'> extends infer All extends Entries
+  EntriesOf<Declared, 'options'> extends infer All extends FieldSchemas
   ? v.InferInput<v.StrictObjectSchema<All, undefined>>
   : unknown;

@@ -1,13 +1,13 @@
 /** Looks up nodes, both in this process and on a shared cluster. */
 
 import { slotForKey } from '../../fixtures/keys.js';
-import { escaped, show } from '../base/arguments.js';
+import { describeValue, escapeControlCharacters } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { redactText } from '../base/secrets.js';
 import { findNode, type NamedNode } from './node-names.js';
 import type { SlotRanges } from './types/nodes.js';
 
-export interface ListedNode extends NamedNode {
+export interface DirectoryNode extends NamedNode {
   readonly uri: string;
   readonly isRunning: boolean;
   readonly role: 'master' | 'replica';
@@ -24,7 +24,7 @@ export interface SlotClaims<Node> {
   ownerByGossip(slot: number): Node | undefined;
 }
 
-export class NodeDirectory<Node extends ListedNode> {
+export class NodeDirectory<Node extends DirectoryNode> {
   readonly nodes: readonly Node[];
   readonly #claims: SlotClaims<Node>;
   readonly #all: readonly Node[];
@@ -103,7 +103,7 @@ export class NodeDirectory<Node extends ListedNode> {
     return (
       found ??
       noSuchNode(
-        `this ${this.#noun} has no node ${typeof which === 'string' ? escaped(redactText(which.slice(0, 200))) : show(which)}; it has ${this.#all.map(({ name }) => name).join(', ')}`,
+        `this ${this.#noun} has no node ${typeof which === 'string' ? escapeControlCharacters(redactText(which.slice(0, 200))) : describeValue(which)}; it has ${this.#all.map(({ name }) => name).join(', ')}`,
       )
     );
   }

@@ -16,15 +16,15 @@ import type { RedisVersion } from '../server/releases/releases.js';
 import type { TopologyKind } from './capabilities.js';
 
 /** Increases when older clients would no longer work. */
-export const PROTOCOL_VERSION = 1;
+export const CONTROL_PROTOCOL_VERSION = 1;
 
-export interface Request {
+export interface ControlRequest {
   readonly id: number;
   readonly method: string;
   readonly params?: Readonly<Record<string, unknown>>;
 }
 
-export interface Answer {
+export interface ControlResponse {
   readonly id: number;
   readonly result?: unknown;
   readonly error?: WireError;
@@ -95,7 +95,7 @@ export interface NodeStateMessage {
 }
 
 /** The result of `hello`. */
-export interface Welcome {
+export interface HelloResult {
   readonly version: number;
   readonly seed: number;
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;

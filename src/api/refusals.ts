@@ -1,7 +1,7 @@
 /** Refuses what a backend cannot do or may not do, and suggests what to do instead. */
 
 import { RedisTestClusterError } from '../base/error.js';
-import type { Abilities, BackendKind, Capability } from './capabilities.js';
+import type { BackendAbilities, BackendKind, Capability } from './capabilities.js';
 import type { Requirements } from './method.js';
 
 /** The error prefix of a command that must not reach an attached cluster. */
@@ -29,12 +29,16 @@ const REMEDIES: Readonly<Record<Capability, string>> = {
     "Pause the node with your orchestrator, or make its clients wait with inject({ hold: 'command' }).",
 };
 
-export function lacking(call: string, kind: BackendKind, capability: Capability): RedisTestClusterError {
-  return unsupported(call, REMEDIES[capability], kind);
+export function missingCapabilityError(
+  call: string,
+  kind: BackendKind,
+  capability: Capability,
+): RedisTestClusterError {
+  return unsupportedError(call, REMEDIES[capability], kind);
 }
 
 /** A refusal that depends on the state of real servers. Those that depend only on the call are declared in methods/. */
-export function unsupported(
+export function unsupportedError(
   call: string,
   remedy: string,
   kind: BackendKind = 'process',
@@ -43,13 +47,13 @@ export function unsupported(
 }
 
 /** @param call appears in the message only. @throws RedisTestClusterError UNSUPPORTED, NOT_ALLOWED */
-export function assertAble(
+export function assertBackendSupports(
   call: string,
-  { kind, capabilities, permissions }: Abilities,
+  { kind, capabilities, permissions }: BackendAbilities,
   { needs = [], allow = [], remedy }: Requirements,
 ): void {
   const lacked = needs.find((capability) => !capabilities.has(capability));
-  if (lacked !== undefined) throw unsupported(call, remedy ?? REMEDIES[lacked], kind);
+  if (lacked !== undefined) throw unsupportedError(call, remedy ?? REMEDIES[lacked], kind);
   const missing = allow.filter((permission) => permissions?.has(permission) === false);
   if (missing.length === 0) return;
   const list = missing.map((permission) => `'${permission}'`).join(', ');

@@ -6,20 +6,20 @@ import { SLOT_COUNT } from '../../fixtures/key-slot.js';
 import { DURATION_FORMS, type Duration, parseDuration } from '../base/duration.js';
 import type { ErrorCode } from '../base/error.js';
 import { parseIsoTime } from '../base/iso-time.js';
-import { servingVersion } from '../server/releases/read-version.js';
+import { resolveVersion } from '../server/releases/read-version.js';
 import { REDIS_VERSIONS } from '../server/releases/releases.js';
 
 export type Schema<T = unknown> = v.GenericSchema<T>;
-export type Entries = Readonly<Record<string, Schema>>;
+export type FieldSchemas = Readonly<Record<string, Schema>>;
 
 /** Values with a meaning of their own. They decide the JSON form, and what property tests generate. */
-export type Kind =
+export type ValueKind =
   | ('node' | 'place' | 'reporter' | 'weights' | 'handle' | 'snapshot' | 'version' | 'address')
   | ('duration' | 'signed-duration' | 'time' | 'slot' | 'key' | 'pattern' | 'command' | 'argument')
   | ('reply' | 'bytes-reply' | 'function' | 'timers' | 'data' | 'entries');
 
-export type Notes = {
-  readonly kind?: Kind;
+export type SchemaMetadata = {
+  readonly kind?: ValueKind;
   /** Completes "... must be". */
   readonly expects?: string;
   /** A sentence that ends the error for a wrong string. */
@@ -34,35 +34,42 @@ export type Notes = {
   readonly about?: string;
 };
 
-export function noted<S extends Schema>(schema: S, notes: Notes): S & { readonly notes: Notes } {
-  return { ...schema, notes: { ...notesOf(schema), ...notes } };
+export function withMetadata<S extends Schema>(
+  schema: S,
+  notes: SchemaMetadata,
+): S & { readonly notes: SchemaMetadata } {
+  return { ...schema, notes: { ...metadataOf(schema), ...notes } };
 }
 
-export function notesOf(schema: object): Notes {
-  return (schema as { readonly notes?: Notes }).notes ?? {};
+export function metadataOf(schema: object): SchemaMetadata {
+  return (schema as { readonly notes?: SchemaMetadata }).notes ?? {};
 }
 
-export function leaf<T>(kind: Kind, expects: string, accepts: (value: unknown) => boolean): Schema<T> {
-  return noted(v.custom<T>(accepts), { kind, expects });
+export function customSchema<T>(
+  kind: ValueKind,
+  expects: string,
+  accepts: (value: unknown) => boolean,
+): Schema<T> {
+  return withMetadata(v.custom<T>(accepts), { kind, expects });
 }
 
-export const optional = <T>(schema: Schema<T>, about = '') => noted(v.optional(schema), { about });
+export const optional = <T>(schema: Schema<T>, about = '') => withMetadata(v.optional(schema), { about });
 /** Optional, and null means the default too. */
-export const nullish = <T>(schema: Schema<T>, about = '') => noted(v.nullish(schema), { about });
-export const named = <T>(name: string, schema: Schema<T>): Schema<T> => noted(schema, { name });
-export const flag = (): Schema<boolean> => noted(v.boolean(), { expects: 'true or false' });
+export const nullish = <T>(schema: Schema<T>, about = '') => withMetadata(v.nullish(schema), { about });
+export const named = <T>(name: string, schema: Schema<T>): Schema<T> => withMetadata(schema, { name });
+export const flag = (): Schema<boolean> => withMetadata(v.boolean(), { expects: 'true or false' });
 export const flagOrLatest = (): Schema<boolean | 'latest'> =>
-  noted(v.union([flag(), oneOf('latest')]), { expects: "true or false, or 'latest'" });
-export const text = (): Schema<string> => noted(v.string(), { expects: 'a string' });
+  withMetadata(v.union([flag(), oneOf('latest')]), { expects: "true or false, or 'latest'" });
+export const text = (): Schema<string> => withMetadata(v.string(), { expects: 'a string' });
 
 export function integer(min: number, max = Number.MAX_SAFE_INTEGER): Schema<number> {
   const expects = `an integer ${max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`}`;
-  return noted(v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max)), { expects });
+  return withMetadata(v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max)), { expects });
 }
 
 export function number(min: number, max = Number.MAX_VALUE): Schema<number> {
   const expects = `a number ${max === Number.MAX_VALUE ? `of at least ${min}` : `from ${min} to ${max}`}`;
-  return noted(v.pipe(v.number(), v.minValue(min), v.maxValue(max)), { expects });
+  return withMetadata(v.pipe(v.number(), v.minValue(min), v.maxValue(max)), { expects });
 }
 
 export const oneOf = <const T extends string>(...words: readonly T[]): Schema<T> => v.picklist(words);
@@ -81,21 +88,21 @@ function isNode(value: unknown): value is NodeLike {
   return typeof (value as NodeLike | null)?.port === 'number' && typeof (value as NodeLike).host === 'string';
 }
 
-export const node = () => leaf<NodeLike>('node', 'a node of this cluster', isNode);
+export const node = () => customSchema<NodeLike>('node', 'a node of this cluster', isNode);
 
-export const place = () =>
-  leaf<NodeLike | string>('place', "a node or an address such as '127.0.0.1:7000'", (value) =>
+export const nodeOrAddress = () =>
+  customSchema<NodeLike | string>('place', "a node or an address such as '127.0.0.1:7000'", (value) =>
     typeof value === 'string' ? /:\d+$/.test(value) : isNode(value),
   );
 
 export const slot = (): Schema<number> =>
-  noted(integer(0, SLOT_COUNT - 1), { kind: 'slot', code: 'INVALID_SLOT', name: 'Slot' });
+  withMetadata(integer(0, SLOT_COUNT - 1), { kind: 'slot', code: 'INVALID_SLOT', name: 'Slot' });
 
 export const duration = () =>
-  leaf<Duration>('duration', DURATION_FORMS, (value) => parseDuration(value) !== null);
+  customSchema<Duration>('duration', DURATION_FORMS, (value) => parseDuration(value) !== null);
 
 export const time = () =>
-  leaf<number | Date>('time', 'Unix milliseconds or a Date', (value) =>
+  customSchema<number | Date>('time', 'Unix milliseconds or a Date', (value) =>
     Number.isFinite(
       types.isDate(value) || (typeof value === 'string' && value !== '') ? Number(value) : value,
     ),
@@ -103,43 +110,47 @@ export const time = () =>
 
 /** A time that may also be ISO 8601 text. The text needs a zone, or its value would depend on the machine. */
 export const timeOrIsoText = () =>
-  noted(
+  withMetadata(
     v.custom<number | Date | string>((value) => parseIsoTime(value) !== null || v.is(time(), value)),
     {
-      ...notesOf(time()),
+      ...metadataOf(time()),
       textHint: "A string must be an ISO 8601 time with a zone, such as '2030-01-01T12:00:00Z'",
     },
   );
 
 export const key = () =>
-  leaf<string | Uint8Array>(
+  customSchema<string | Uint8Array>(
     'key',
     'a string or bytes',
     (value) => typeof value === 'string' || ArrayBuffer.isView(value),
   );
 
 export const pattern = () =>
-  leaf<string | RegExp>(
+  customSchema<string | RegExp>(
     'pattern',
     'a string or a regular expression',
     (value) => typeof value === 'string' || types.isRegExp(value),
   );
 
 export const callback = () =>
-  leaf<(...args: never[]) => unknown>('function', 'a function', (value) => typeof value === 'function');
+  customSchema<(...args: never[]) => unknown>(
+    'function',
+    'a function',
+    (value) => typeof value === 'function',
+  );
 
 export const version = () =>
-  leaf<string | number>(
+  customSchema<string | number>(
     'version',
     `one of ${REDIS_VERSIONS.join(', ')}`,
-    (value) => servingVersion(value) !== undefined,
+    (value) => resolveVersion(value) !== undefined,
   );
 
 /** The three names of a wait's timeout. */
-export const timeouts = (about: string) => ({
+export const timeoutOptionSchemas = (about: string) => ({
   timeout: optional(duration(), about),
   limit: optional(duration(), 'Alias of timeout.'),
   timeoutMs: optional(duration(), 'Alias of timeout.'),
 });
 
-export const realTimeouts = () => timeouts('Real time to wait. Default 5s.');
+export const realTimeoutOptionSchemas = () => timeoutOptionSchemas('Real time to wait. Default 5s.');

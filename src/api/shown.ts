@@ -1,6 +1,6 @@
 /** How clusters and nodes are printed and compared: in failed assertions, console.log and snapshots. */
-import { rangeText, shortRanges } from '../base/slot-text.js';
-import { originalOfCopy, supportCopies } from './diff-copies.js';
+import { abbreviateSlotRanges, slotRangeText } from '../base/slot-text.js';
+import { originalOfCopy, supportDiffCopies } from './diff-copies.js';
 import type { SlotRanges } from './types/nodes.js';
 
 /** The symbol that Node.js and assertion libraries use to format an object. */
@@ -38,7 +38,7 @@ export abstract class ShownNode {
       host: { enumerable: true, get: () => address().host },
       port: { enumerable: true, get: () => address().port },
     });
-    supportCopies(this);
+    supportDiffCopies(this);
   }
 
   /** A short description: `127.0.0.1:7000 (master)`. Assertion libraries truncate after 40 characters. */
@@ -48,7 +48,14 @@ export abstract class ShownNode {
 
   toJSON(): NodeSummary {
     const { name, id, role, state, slots: ranges, master } = originalOfCopy(this);
-    return { name, id, role, state, slots: ranges.map(rangeText).join(' '), master: master?.name ?? null };
+    return {
+      name,
+      id,
+      role,
+      state,
+      slots: ranges.map(slotRangeText).join(' '),
+      master: master?.name ?? null,
+    };
   }
 
   [INSPECT](): string {
@@ -67,7 +74,7 @@ export abstract class ShownCluster {
   abstract get nodes(): readonly ShownNode[];
 
   constructor() {
-    supportCopies(this);
+    supportDiffCopies(this);
   }
 
   /** One line for each node: `127.0.0.1:7000  master of 0-5460`. */
@@ -88,6 +95,6 @@ export abstract class ShownCluster {
 
 function describeNode({ name, role, state, slots, master }: NodeSummary): string {
   const whose =
-    role === 'replica' ? (master ?? 'an unknown node') : shortRanges(slots.split(' ')) || 'no slots';
+    role === 'replica' ? (master ?? 'an unknown node') : abbreviateSlotRanges(slots.split(' ')) || 'no slots';
   return `  ${name}  ${role} of ${whose}${state === 'running' ? '' : `, ${state}`}`;
 }

@@ -5,8 +5,8 @@ import { SLOT_COUNT } from '../../fixtures/key-slot.js';
 import { MODULE_NAMES } from '../server/modules/index.js';
 import { DEFAULT_VERSION } from '../server/releases/releases.js';
 import { PERMISSIONS } from './capabilities.js';
-import { address } from './methods/clients.js';
-import { hostname } from './methods/hostnames.js';
+import { addressSchema } from './methods/clients.js';
+import { hostnameSchema } from './methods/hostnames.js';
 import {
   callback,
   duration,
@@ -15,7 +15,6 @@ import {
   integer,
   list,
   nonEmpty,
-  noted,
   nullish,
   oneOf,
   optional,
@@ -23,6 +22,7 @@ import {
   text,
   timeOrIsoText,
   version,
+  withMetadata,
 } from './schema.js';
 
 export const MAX_NODES = 2000;
@@ -30,16 +30,16 @@ export const MAX_NODES = 2000;
 export const MAX_REPLICAS = 100;
 export const MAX_SENTINELS = 50;
 
-const name = (expects: string) => noted(v.pipe(v.string(), v.minLength(1)), { expects });
+const name = (expects: string) => withMetadata(v.pipe(v.string(), v.minLength(1)), { expects });
 
 const dictionary = (example: string) =>
-  noted(
+  withMetadata(
     v.custom((value) => typeof value === 'object' && value !== null && !Array.isArray(value)),
     { expects: `an object such as ${example}`, isSecret: true },
   );
 
 const engine = () =>
-  noted(
+  withMetadata(
     v.union([
       text(),
       v.pipe(
@@ -58,12 +58,16 @@ const engine = () =>
   );
 
 function layout() {
-  const range = noted(pair(integer(0, SLOT_COUNT - 1)), { expects: 'a range of slots, such as [0, 5460]' });
+  const range = withMetadata(pair(integer(0, SLOT_COUNT - 1)), {
+    expects: 'a range of slots, such as [0, 5460]',
+  });
   const shard = v.strictObject({
-    slots: nullish(noted(list(range), { expects: 'an array of ranges, such as [[0, 99], [200, 200]]' })),
+    slots: nullish(
+      withMetadata(list(range), { expects: 'an array of ranges, such as [[0, 99], [200, 200]]' }),
+    ),
     replicas: nullish(integer(0, MAX_NODES)),
   });
-  return noted(v.union([nonEmpty(shard), text()]), {
+  return withMetadata(v.union([nonEmpty(shard), text()]), {
     expects:
       'an array with an entry for each master, such as [{ replicas: 2 }, { replicas: 1 }], or the text of CLUSTER NODES as a string',
   });
@@ -74,7 +78,7 @@ export const startOptions = () => ({
   replicas: nullish(integer(0, MAX_NODES), 'Replicas per master. Default 1.'),
   layout: nullish(layout(), 'Copy the shards in this file: CLUSTER NODES, a nodes.conf, or a JSON array.'),
   host: nullish(
-    noted(text(), { expects: "an IP address of this machine, such as '127.0.0.1'" }),
+    withMetadata(text(), { expects: "an IP address of this machine, such as '127.0.0.1'" }),
     'Address to listen on. Default 127.0.0.1.',
   ),
   port: optional(integer(1, 65_535), 'Port of the first node; the others follow. Default: free ports.'),
@@ -92,13 +96,13 @@ export const startOptions = () => ({
   bus: nullish(oneOf('memory', 'tcp'), 'Transport of the cluster bus. Default memory.'),
   formed: nullish(flag(), 'Start the nodes without knowing each other. The default is --formed.'),
   password: nullish(
-    noted(text(), { isSecret: true }),
+    withMetadata(text(), { isSecret: true }),
     'Require this password: sets requirepass and masterauth.',
   ),
   tls: nullish(flag(), 'Use TLS, with a generated certificate.'),
   version: nullish(version(), `The release to emulate. Default ${DEFAULT_VERSION}.`),
   modules: nullish(
-    noted(v.union([list(oneOf(...MODULE_NAMES)), flag()]), {
+    withMetadata(v.union([list(oneOf(...MODULE_NAMES)), flag()]), {
       expects: `true, false or a list of ${MODULE_NAMES.map((each) => `'${each}'`).join(' and ')}`,
     }),
     `Load modules of Redis 8: all, or some of ${MODULE_NAMES.join(', ')}, separated by commas.`,
@@ -114,7 +118,7 @@ export const startOptions = () => ({
     "A file to copy to each node's disk, as path or name=path. Repeatable.",
   ),
   mapAddresses: nullish(
-    v.union([list(address()), callback()]),
+    v.union([list(addressSchema()), callback()]),
     'Addresses to report to clients, separated by commas.',
   ),
   hazards: nullish(flag(), 'Record what clients do that breaks on a cluster, and print it at the end.'),
@@ -123,7 +127,7 @@ export const startOptions = () => ({
 });
 
 /** These too are options of startCluster(). They need the test's own clients in virtual time, so no command, exploration or simulation takes them. */
-export const testOptions = () => ({ ownAddresses: nullish(flag()) });
+export const virtualTimeStartOptions = () => ({ ownAddresses: nullish(flag()) });
 
 /** The options that only startSentinel() has. */
 export const sentinelOptions = () => ({
@@ -133,7 +137,9 @@ export const sentinelOptions = () => ({
     'With --sentinel: how many must agree that the primary is down. Default: a majority.',
   ),
   name: optional(
-    noted(v.pipe(v.string(), v.regex(/^[\w.:-]+$/)), { expects: 'a name of letters, digits and . : _ -' }),
+    withMetadata(v.pipe(v.string(), v.regex(/^[\w.:-]+$/)), {
+      expects: 'a name of letters, digits and . : _ -',
+    }),
     'With --sentinel: the name of the primary. Default mymaster.',
   ),
   downAfter: optional(
@@ -157,14 +163,14 @@ export const sentinelAddressOptions = () => ({
     'With --sentinel: port of the first Sentinel; the others follow. Default: after the data nodes.',
   ),
   domain: optional(
-    hostname(200),
+    hostnameSchema(200),
     'With --sentinel: the members announce the hostnames redis-N.<domain> and sentinel-N.<domain>.',
   ),
 });
 
 export function attachOptions() {
   const { host, onLog, hazards, strict } = startOptions();
-  const secret = nullish(noted(text(), { isSecret: true }));
+  const secret = nullish(withMetadata(text(), { isSecret: true }));
   return {
     username: secret,
     password: secret,

@@ -3,8 +3,8 @@
  * in real time. So a pending answer counts as false while the nodes need time, and otherwise gets real time until the timeout.
  */
 
-import { isPromise } from '../base/at-once.js';
-import { holdProcessFor, realNowMs, startClientTimer } from '../runtime/natives.js';
+import { isPromise } from '../base/sync-callback.js';
+import { keepProcessAliveUntil, realNowMs, startClientTimer } from '../runtime/natives.js';
 import { unlessCancelled } from './calls/cancellation.js';
 
 type Answer = boolean | Promise<boolean>;
@@ -70,7 +70,7 @@ class PendingAnswer {
       this.#wake = resolve;
     });
     const timer = startClientTimer(Math.min(limitMs, LONGEST_MS), this.#wake);
-    await holdProcessFor(unlessCancelled(woken)).finally(() => timer.cancel());
+    await keepProcessAliveUntil(unlessCancelled(woken)).finally(() => timer.cancel());
   }
 }
 
@@ -118,7 +118,7 @@ export class UserCondition {
     const endMs = this.#startedAtMs + Math.min(this.#limitMs, CLIENT_REPLY_TIMEOUT_MS);
     do {
       if (this.#pending === null)
-        await holdProcessFor(new Promise<void>((resolve) => startClientTimer(QUICK_MS, resolve)));
+        await keepProcessAliveUntil(new Promise<void>((resolve) => startClientTimer(QUICK_MS, resolve)));
       else await this.#pending.wait(Math.max(endMs - realNowMs(), SLOW_MS - this.#pending.ageMs));
       if (await this.holds()) return true;
     } while (realNowMs() < endMs);
@@ -166,12 +166,15 @@ export class UserCondition {
 }
 
 /** Binds a condition that is a function to its cluster. Any other condition is returned as it is. */
-export function asked<Handle, Answer>(condition: (cluster: Handle) => Answer, cluster: Handle): () => Answer;
-export function asked<Handle, Answer, Word extends string | object>(
+export function bindCondition<Handle, Answer>(
+  condition: (cluster: Handle) => Answer,
+  cluster: Handle,
+): () => Answer;
+export function bindCondition<Handle, Answer, Word extends string | object>(
   condition: ((cluster: Handle) => Answer) | Word,
   cluster: Handle,
 ): (() => Answer) | Word;
-export function asked<Handle>(
+export function bindCondition<Handle>(
   condition: ((cluster: Handle) => unknown) | string | object,
   cluster: Handle,
 ): unknown {

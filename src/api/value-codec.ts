@@ -4,14 +4,14 @@ import { RedisTestClusterError } from '../base/error.js';
 import { asBuffer } from '../server/resp/byte-string.js';
 
 /** Replaces an object that exists in only one process with a reference to it. Returns undefined for any other object. */
-export type Encode = (value: object) => unknown;
-export type Decode = (tag: string, value: unknown) => unknown;
+export type ReferenceEncoder = (value: object) => unknown;
+export type ReferenceDecoder = (tag: string, value: unknown) => unknown;
 
 /**
  * @param call appears in the error.
  * @throws RedisTestClusterError NOT_SERIALIZABLE for a function.
  */
-export function toJson(call: string, value: unknown, special: Encode, path = ''): unknown {
+export function toJson(call: string, value: unknown, special: ReferenceEncoder, path = ''): unknown {
   switch (typeof value) {
     case 'string':
     case 'boolean':
@@ -31,7 +31,7 @@ export function toJson(call: string, value: unknown, special: Encode, path = '')
   }
 }
 
-function objectToJson(call: string, value: object, special: Encode, path: string): unknown {
+function objectToJson(call: string, value: object, special: ReferenceEncoder, path: string): unknown {
   const known = special(value);
   if (known !== undefined) return known;
   const inner = (item: unknown, name: string | number): unknown =>
@@ -52,7 +52,7 @@ function objectToJson(call: string, value: object, special: Encode, path: string
 }
 
 /** The inverse of toJson(). @throws RedisTestClusterError INVALID_ARGUMENT for an unknown `$` name. */
-export function fromJson(value: unknown, special: Decode): unknown {
+export function fromJson(value: unknown, special: ReferenceDecoder): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((item) => fromJson(item, special));
   const [tag, ...others] = Object.keys(value);
@@ -70,7 +70,7 @@ export function fromJson(value: unknown, special: Decode): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, fromJson(item, special)]));
 }
 
-function fromTag(tag: string, value: unknown, special: Decode): unknown {
+function fromTag(tag: string, value: unknown, special: ReferenceDecoder): unknown {
   switch (tag) {
     case '$number':
       return Number(value);

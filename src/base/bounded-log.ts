@@ -28,7 +28,7 @@ export class BoundedLog<Entry> {
   add(entry: Entry): void {
     const { entries, bytes } = this.#limits;
     this.#entries.push(entry);
-    this.#bytes += bytesOf(entry);
+    this.#bytes += stringBytesIn(entry);
     if (this.#entries.length >= 2 * entries) this.#drop(entries);
     if (this.#bytes > bytes) this.#truncate();
     while (this.#bytes > bytes) this.#drop(Math.ceil(this.#entries.length / 2));
@@ -45,14 +45,14 @@ export class BoundedLog<Entry> {
     if (truncate === undefined) return;
     for (const entry of this.#entries.splice(this.#firstWhole)) {
       const smaller = truncate(entry);
-      this.#bytes += bytesOf(smaller) - bytesOf(entry);
+      this.#bytes += stringBytesIn(smaller) - stringBytesIn(entry);
       this.#entries.push(smaller);
     }
     this.#firstWhole = this.#entries.length;
   }
 
   #drop(count: number): void {
-    for (const entry of this.#entries.slice(0, count)) this.#bytes -= bytesOf(entry);
+    for (const entry of this.#entries.slice(0, count)) this.#bytes -= stringBytesIn(entry);
     this.#entries = this.#entries.slice(count);
     this.#firstWhole = Math.max(0, this.#firstWhole - count);
   }
@@ -62,12 +62,12 @@ export class BoundedLog<Entry> {
 const STRING_OVERHEAD = 24;
 
 /** The size of the strings in plain data. Instances of classes, such as nodes, are shared and count as nothing. */
-export function bytesOf(value: unknown): number {
+export function stringBytesIn(value: unknown): number {
   if (typeof value === 'string') return STRING_OVERHEAD + value.length;
   if (typeof value !== 'object' || value === null) return 0;
   const isArray = Array.isArray(value);
   if (!isArray && value.constructor !== Object) return 0;
   let bytes = 0;
-  for (const item of isArray ? value : Object.values(value)) bytes += bytesOf(item);
+  for (const item of isArray ? value : Object.values(value)) bytes += stringBytesIn(item);
   return bytes;
 }

@@ -8,17 +8,21 @@ export interface CallSite {
   readonly stack?: string;
 }
 
-export function traced<T>(call: string, entry: Entry, run: () => T): T {
+export function withCallSite<T>(call: string, entry: Entry, run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw located(error, call, siteOf(entry));
+    throw located(error, call, captureCallSite(entry));
   }
 }
 
-export function tracedAsync<T>(call: string, entry: Entry, run: (site: CallSite) => T): Promise<Awaited<T>> {
+export function withCallSiteAsync<T>(
+  call: string,
+  entry: Entry,
+  run: (site: CallSite) => T,
+): Promise<Awaited<T>> {
   // After the first await the caller is no longer on the stack.
-  const site = siteOf(entry);
+  const site = captureCallSite(entry);
   let result: Promise<Awaited<T>> | undefined;
   const settle = async (): Promise<Awaited<T>> => {
     try {
@@ -43,7 +47,7 @@ export function isUsersFrame(frame: string): boolean {
   return !/^$|node_modules|[( ]node:|<anonymous>\)?$/.test(frame);
 }
 
-export function siteOf(entry: Entry): CallSite {
+export function captureCallSite(entry: Entry): CallSite {
   const site = {};
   Error.captureStackTrace?.(site, entry);
   return site;

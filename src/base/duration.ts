@@ -1,5 +1,5 @@
 /** Durations and times as tests write them: milliseconds, or a string such as '15s'; Unix milliseconds, or a Date. */
-import { invalid, show } from './arguments.js';
+import { describeValue, throwInvalidArgument } from './arguments.js';
 import { RedisTestClusterError } from './error.js';
 
 /**
@@ -52,7 +52,7 @@ export function toSignedMilliseconds(duration: Duration, name: string): number {
 function refuse(duration: unknown, name: string): never {
   throw new RedisTestClusterError(
     'INVALID_ARGUMENT',
-    `${name} must be ${DURATION_FORMS}, got ${show(duration)}`,
+    `${name} must be ${DURATION_FORMS}, got ${describeValue(duration)}`,
   );
 }
 
@@ -76,8 +76,12 @@ export function toUnixMs(call: string, name: string, moment: number | Date): num
   // A Date may be one of another realm.
   const isDate = Object.prototype.toString.call(moment) === '[object Date]';
   const ms = typeof moment === 'number' || isDate ? Number(moment) : Number.NaN;
-  if (!Number.isFinite(ms)) invalid(call, `${name} must be Unix milliseconds or a Date, got ${show(moment)}`);
+  if (!Number.isFinite(ms))
+    throwInvalidArgument(call, `${name} must be Unix milliseconds or a Date, got ${describeValue(moment)}`);
   if (!isDate && ms >= SECONDS[0] && ms < SECONDS[1])
-    invalid(call, `${name} must be Unix milliseconds, and ${ms} looks like seconds: ${ms * 1000}, or a Date`);
+    throwInvalidArgument(
+      call,
+      `${name} must be Unix milliseconds, and ${ms} looks like seconds: ${ms * 1000}, or a Date`,
+    );
   return ms;
 }

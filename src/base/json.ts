@@ -1,21 +1,21 @@
 /** Parses JSON from outside the process. */
-import { invalid } from './arguments.js';
+import { throwInvalidArgument } from './arguments.js';
 
 /** Far more than any call needs. JSON.parse() takes about a hundred times the memory of a deeply nested input. */
-export const MAX_LEVELS = 64;
+export const MAX_JSON_NESTING = 64;
 /** As many as 64 MiB can hold. Far more would exhaust the heap. */
-export const MAX_VALUES = 2 ** 25;
+export const MAX_JSON_VALUES = 2 ** 25;
 
 /** Accepts a byte order mark. @param what names the input. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function parseJson(call: string, what: string, text: string): unknown {
-  const excess = excessOf(text);
-  if (excess !== null) invalid(call, `${what} ${excess}`);
+  const excess = exceededJsonLimit(text);
+  if (excess !== null) throwInvalidArgument(call, `${what} ${excess}`);
   try {
     return JSON.parse(text.replace(/^\uFEFF/, ''));
   } catch (error) {
     // The parser's message quotes the input, which may hold a password.
     const [position = ''] = / at position \d+/.exec((error as Error).message) ?? [];
-    return invalid(call, `${what} is not valid JSON${position}`);
+    return throwInvalidArgument(call, `${what} is not valid JSON${position}`);
   }
 }
 
@@ -44,7 +44,7 @@ export function decodeText(bytes: Buffer): string {
 }
 
 /** Which limit a JSON text exceeds, as the end of a sentence; null for none. */
-export function excessOf(json: string): string | null {
+export function exceededJsonLimit(json: string): string | null {
   let level = 0;
   let values = 0;
   let isInString = false;
@@ -54,8 +54,9 @@ export function excessOf(json: string): string | null {
     else if (isInString) index += character === '\\' ? 1 : 0;
     else if (character === ']' || character === '}') level--;
     else if (character === '[' || character === '{' || character === ',') {
-      if (character !== ',' && ++level > MAX_LEVELS) return `nests more than ${MAX_LEVELS} levels deep`;
-      if (++values > MAX_VALUES) return `has more than ${MAX_VALUES} values`;
+      if (character !== ',' && ++level > MAX_JSON_NESTING)
+        return `nests more than ${MAX_JSON_NESTING} levels deep`;
+      if (++values > MAX_JSON_VALUES) return `has more than ${MAX_JSON_VALUES} values`;
     }
   }
   return null;

@@ -1,5 +1,5 @@
 /** The directives of a deployment: `config`, and those that the option `password` stands for. */
-export function configOf<Value>(options: {
+export function configWithPassword<Value>(options: {
   readonly config?: Readonly<Record<string, Value>> | undefined;
   readonly password?: string | undefined;
 }): Record<string, Value | string> {

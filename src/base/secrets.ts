@@ -2,7 +2,7 @@
  * Removes passwords and private keys from what the library records or prints. Callers redact when they record, so that no later
  * reader (a report, the web UI, an error) has to. What nodes reply to MONITOR and SLOWLOG follows Redis instead.
  */
-import { closest } from './spelling.js';
+import { closestSpelling } from './spelling.js';
 
 /** Takes the place of a secret. */
 export const REDACTED = '(redacted)';
@@ -27,7 +27,8 @@ export function isSecretName(name: string): boolean {
   const word = name.replace(/^-+/, '').slice(0, LONGEST_NAME);
   if (HARMLESS_NAME.test(word)) return false;
   return (
-    /pass|pwd|auth|secret|token/i.test(word) || closest(word, [...SECRET_DIRECTIVES, 'password']) !== null
+    /pass|pwd|auth|secret|token/i.test(word) ||
+    closestSpelling(word, [...SECRET_DIRECTIVES, 'password']) !== null
   );
 }
 

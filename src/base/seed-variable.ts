@@ -1,5 +1,5 @@
 /** The value of the variable that a failed test prints, and that repeats its file. */
-import { invalid, show } from './arguments.js';
+import { describeValue, throwInvalidArgument } from './arguments.js';
 
 const SEED_VARIABLE = 'REDIS_TEST_CLUSTER_SEED';
 
@@ -15,7 +15,7 @@ export interface TestDates {
   readonly importsMs?: number | undefined;
 }
 
-export interface Replay {
+export interface SeedAndDates {
   readonly seed: number;
   readonly dates: TestDates | null;
 }
@@ -23,14 +23,14 @@ export interface Replay {
 const FORM = /^(\d{1,15})(?:-([1-9]\d{8,14})-([\da-f]{8})-(\d{1,15})(?:-(\d{1,15}))?)?$/;
 
 /** @returns null if the variable is unset or empty. @throws RedisTestClusterError INVALID_ARGUMENT */
-export function readReplay(): Replay | null {
+export function readSeedVariable(): SeedAndDates | null {
   const text = process.env[SEED_VARIABLE]?.trim() ?? '';
   if (text === '') return null;
   const [, seed, anchor, test = '', lead, imports] =
     FORM.exec(text) ??
-    invalid(
+    throwInvalidArgument(
       SEED_VARIABLE,
-      `must be a whole number of up to 15 digits, or the complete value that a failed test has printed, got ${show(text)}`,
+      `must be a whole number of up to 15 digits, or the complete value that a failed test has printed, got ${describeValue(text)}`,
     );
   const dates = {
     anchorMs: Number(anchor),
@@ -42,7 +42,7 @@ export function readReplay(): Replay | null {
 }
 
 /** One shell word, which sets the variable. */
-export function assignmentOf({ seed, dates }: Replay): string {
+export function seedVariableAssignment({ seed, dates }: SeedAndDates): string {
   const rest = dates === null ? [] : [dates.anchorMs, dates.test.toString(16).padStart(8, '0'), dates.leadMs];
   if (dates?.importsMs !== undefined) rest.push(dates.importsMs);
   return `${SEED_VARIABLE}=${[seed, ...rest].join('-')}`;

@@ -4,7 +4,7 @@
 const LETTERS_A_SLIP = 3;
 
 /** The word that was probably meant: one that differs by a slip of the finger, or in capitals alone. */
-export function closest(word: string, words: Iterable<string>): string | null {
+export function closestSpelling(word: string, words: Iterable<string>): string | null {
   const wanted = word.toLowerCase();
   let best: string | null = null;
   let fewest = Number.POSITIVE_INFINITY;

@@ -1,6 +1,6 @@
 /** The option `strict`, which turns off the defaults that are kinder than production. */
-import { invalid, show } from './arguments.js';
-import { readSwitch, variable } from './environment.js';
+import { describeValue, throwInvalidArgument } from './arguments.js';
+import { parseBooleanText, readEnvVariable } from './environment.js';
 
 /** `true` keeps the effects that it was released with. New ones go to `'latest'`. */
 export type Strict = boolean | 'latest';
@@ -93,12 +93,12 @@ export const suiteOptions: { strict: Strict | undefined } = { strict: undefined 
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function resolveStrict(given?: Strict): Strict {
-  const text = variable(STRICT_VARIABLE) ?? '0';
+  const text = readEnvVariable(STRICT_VARIABLE) ?? '0';
   return (
     given ??
     suiteOptions.strict ??
-    (text.toLowerCase() === 'latest' ? 'latest' : readSwitch(text)) ??
-    invalid(STRICT_VARIABLE, `must be 1 or 0, or latest, got ${show(text)}`)
+    (text.toLowerCase() === 'latest' ? 'latest' : parseBooleanText(text)) ??
+    throwInvalidArgument(STRICT_VARIABLE, `must be 1 or 0, or latest, got ${describeValue(text)}`)
   );
 }
 

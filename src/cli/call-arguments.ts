@@ -1,19 +1,19 @@
 /** Turns the arguments of a subcommand into the parameters of its endpoint. */
 import { readFileSync } from 'node:fs';
-import type { Endpoint } from '../api/endpoints.js';
-import { type Entries, flag, notesOf, optional, type Schema, text } from '../api/schema.js';
-import { formsOf, isOptional } from '../api/structure.js';
-import { fromTexts, isJson } from '../api/text-value.js';
+import type { MethodEndpoint } from '../api/endpoints.js';
+import { type FieldSchemas, flag, metadataOf, optional, type Schema, text } from '../api/schema.js';
+import { alternativesOf, isOptional } from '../api/schema-walk.js';
+import { isJson, parseTextValues } from '../api/text-value.js';
 import { parseSignedDuration } from '../base/duration.js';
 import { decodeText, parseJson } from '../base/json.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
-import { type Arguments, flagOf, flagWithValue, showStray } from './flags.js';
+import { flagOf, flagWithValue, type ParsedArguments, quoteUnexpectedArgument } from './flags.js';
 
 /** A number and a unit, for each of five units. */
 const DURATION_WORDS = 10;
 
 /** Flags that the command line handles itself. */
-export function ownFlags(endpoint?: Endpoint): Entries {
+export function cliOnlyFlags(endpoint?: MethodEndpoint): FieldSchemas {
   return {
     ...(endpoint?.method.isVariadic && {
       stdin: optional(flag(), 'Read the last argument from standard input, as bytes.'),
@@ -29,7 +29,7 @@ export function ownFlags(endpoint?: Endpoint): Entries {
   };
 }
 
-export function usageOf(command: string, { entries }: Endpoint): string {
+export function usageOf(command: string, { entries }: MethodEndpoint): string {
   const parts = ordered(entries).map(([name, schema]) =>
     isOptional(schema) ? `[${flagWithValue(name, schema)}]` : `<${name}${isList(schema) ? '...' : ''}>`,
   );
@@ -37,7 +37,11 @@ export function usageOf(command: string, { entries }: Endpoint): string {
 }
 
 /** Words fill the parameters that have no flag, required ones first. An array takes all remaining words. */
-export function paramsFrom(command: string, endpoint: Endpoint, given: Arguments): Record<string, unknown> {
+export function paramsFromArguments(
+  command: string,
+  endpoint: MethodEndpoint,
+  given: ParsedArguments,
+): Record<string, unknown> {
   const { entries } = endpoint;
   const texts = new Map([...given.flags].filter(([name]) => name in entries));
   const open = ordered(entries).filter(
@@ -61,7 +65,7 @@ export function paramsFrom(command: string, endpoint: Endpoint, given: Arguments
     } else if (
       schema !== undefined &&
       words.length >= required &&
-      formsOf(schema).some(({ item }) => item !== undefined)
+      alternativesOf(schema).some(({ item }) => item !== undefined)
     )
       throw new UsageError(
         `${flagOf(after)} is followed by several values; separate them with commas, or repeat the flag`,
@@ -70,12 +74,12 @@ export function paramsFrom(command: string, endpoint: Endpoint, given: Arguments
   }
   for (const [name, schema] of open) {
     if (words.length === 0) break;
-    const takesAll = isList(schema) && !(formsOf(schema).length > 1 && isJson(words[0] ?? ''));
+    const takesAll = isList(schema) && !(alternativesOf(schema).length > 1 && isJson(words[0] ?? ''));
     texts.set(name, takesAll ? words.splice(0) : [words.splice(0, lengthOf(schema, words)).join(' ')]);
   }
   if (words[0] !== undefined)
     throw new UsageError(
-      `unexpected argument ${showStray(
+      `unexpected argument ${quoteUnexpectedArgument(
         words[0],
         given.words.map((word) => word.text),
       )}. Usage: ${usageOf(command, endpoint)}`,
@@ -87,8 +91,8 @@ export function paramsFrom(command: string, endpoint: Endpoint, given: Arguments
 
 function valueFrom(command: string, name: string, schema: Schema, texts: readonly string[]): unknown {
   const [path = ''] = texts;
-  if (notesOf(schema).kind !== 'snapshot' || path.trimStart().startsWith('{'))
-    return fromTexts(command, name, schema, texts);
+  if (metadataOf(schema).kind !== 'snapshot' || path.trimStart().startsWith('{'))
+    return parseTextValues(command, name, schema, texts);
   return parseJson(command, path, decodeText(readInput(path)));
 }
 
@@ -98,23 +102,23 @@ export function readInput(path: string): Buffer {
     return readFileSync(path === '-' ? 0 : path);
   } catch (cause) {
     throw new CommandLineError(
-      `cannot read ${showStray(path, [])}: ${(cause as NodeJS.ErrnoException).code}`,
+      `cannot read ${quoteUnexpectedArgument(path, [])}: ${(cause as NodeJS.ErrnoException).code}`,
       { cause },
     );
   }
 }
 
-function ordered(entries: Entries): [string, Schema][] {
+function ordered(entries: FieldSchemas): [string, Schema][] {
   return Object.entries(entries).sort(([, a], [, b]) => Number(isOptional(a)) - Number(isOptional(b)));
 }
 
 export function isList(schema: Schema): boolean {
-  return formsOf(schema)[0]?.item !== undefined;
+  return alternativesOf(schema)[0]?.item !== undefined;
 }
 
 /** How many words make up the next value. Only a duration can have several: `2 minutes`, `1h 30m`. */
 function lengthOf(schema: Schema, words: readonly string[]): number {
-  if (!formsOf(schema).some((form) => notesOf(form).kind?.endsWith('duration'))) return 1;
+  if (!alternativesOf(schema).some((form) => metadataOf(form).kind?.endsWith('duration'))) return 1;
   const first = words.slice(0, DURATION_WORDS);
   return (
     first.findLastIndex((_, last) => parseSignedDuration(first.slice(0, last + 1).join(' ')) !== null) + 1 ||

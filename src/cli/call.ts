@@ -1,13 +1,13 @@
 /** `redis-test-cluster <method>`: one call to a running cluster. */
 
 import type { TopologyKind } from '../api/capabilities.js';
-import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../api/endpoints.js';
+import { ENDPOINT_NAMES, endpointOf, type MethodEndpoint } from '../api/endpoints.js';
 import { TOPOLOGIES, TOPOLOGY_KINDS } from '../api/topologies.js';
-import { didYouMean, show } from '../base/arguments.js';
-import { ownFlags, paramsFrom, readInput } from './call-arguments.js';
+import { describeValue, didYouMean } from '../base/arguments.js';
+import { cliOnlyFlags, paramsFromArguments, readInput } from './call-arguments.js';
 import { UsageError } from './command-line-error.js';
-import { addressOf, post } from './control-client.js';
-import { camelCase, splitArguments } from './flags.js';
+import { controlUrlOf, post } from './control-client.js';
+import { camelCase, splitFlags } from './flags.js';
 import { helpOf, methodList } from './usage.js';
 
 export async function callMethod(command: string, args: readonly string[]): Promise<void> {
@@ -16,11 +16,13 @@ export async function callMethod(command: string, args: readonly string[]): Prom
   const cluster = endpointOf(name);
   if (cluster === undefined) {
     const meant = didYouMean(command, ['start', 'server', 'help', 'methods', ...ENDPOINT_NAMES]);
-    throw new UsageError(`there is no ${show(command)} subcommand; see redis-test-cluster --help${meant}`);
+    throw new UsageError(
+      `there is no ${describeValue(command)} subcommand; see redis-test-cluster --help${meant}`,
+    );
   }
   const others = TOPOLOGY_KINDS.map((kind) => ({
     kind,
-    endpoint: endpointOf(name, kind) as Endpoint,
+    endpoint: endpointOf(name, kind) as MethodEndpoint,
   })).filter(({ endpoint }) => endpoint.method !== cluster.method);
   if (args[0] === '-h' || args.find((arg) => arg === '--help' || arg === '--') === '--help') {
     const variants = others.map(
@@ -29,17 +31,18 @@ export async function callMethod(command: string, args: readonly string[]): Prom
     return print([helpOf(name, cluster), ...variants].join('\n\n'));
   }
 
-  const split = (...endpoints: Endpoint[]) =>
-    splitArguments(
+  const split = (...endpoints: MethodEndpoint[]) =>
+    splitFlags(
       name,
       args,
-      Object.assign({}, ...endpoints.map(({ entries }) => entries), ownFlags(cluster)),
+      Object.assign({}, ...endpoints.map(({ entries }) => entries), cliOnlyFlags(cluster)),
     );
   const { flags } = split(cluster, ...others.map(({ endpoint }) => endpoint));
   const isOn = (flag: string): boolean => flags.get(flag)?.at(-1) === 'true';
-  const address = addressOf(flags.get('at')?.at(-1));
-  const endpoint = others.length > 0 ? (endpointOf(name, await topologyAt(address)) as Endpoint) : cluster;
-  const params = paramsFrom(name, endpoint, split(endpoint));
+  const address = controlUrlOf(flags.get('at')?.at(-1));
+  const endpoint =
+    others.length > 0 ? (endpointOf(name, await topologyAt(address)) as MethodEndpoint) : cluster;
+  const params = paramsFromArguments(name, endpoint, split(endpoint));
   if (isOn('stdin'))
     params['args'] = [params['args'] ?? [], { $bytes: readInput('-').toString('base64') }].flat();
   const result = await post(address, name, params);

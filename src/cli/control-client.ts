@@ -2,17 +2,17 @@
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { show } from '../base/arguments.js';
-import { variable } from '../base/environment.js';
+import { describeValue } from '../base/arguments.js';
+import { readEnvVariable } from '../base/environment.js';
 import { CommandLineError } from './command-line-error.js';
 import { runningClusters } from './running-clusters.js';
 
 /** @param at a control address or its port. */
-export function addressOf(at = variable('REDIS_TEST_CLUSTER_CONTROL') ?? ''): URL {
+export function controlUrlOf(at = readEnvVariable('REDIS_TEST_CLUSTER_CONTROL') ?? ''): URL {
   if (/^http:/i.test(at) && URL.canParse(at)) return new URL(at);
   if (!/^\d*$/.test(at))
     throw new CommandLineError(
-      `a control address looks like http://127.0.0.1:41234/?token=..., or is the port alone; got ${show(at)}`,
+      `a control address looks like http://127.0.0.1:41234/?token=..., or is the port alone; got ${describeValue(at)}`,
     );
   const running = runningClusters().toSorted((a, b) => a.index - b.index);
   const found = running.map(({ address }) => new URL(address)).filter(({ port }) => at === '' || port === at);

@@ -9,27 +9,27 @@ import { TOPOLOGIES } from '../api/topologies.js';
 import { seedsOf } from '../kit/control/control-methods.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import type { Deployment } from '../kit/topologies/deployment.js';
-import type { Endings } from './ends.js';
-import { passSignals } from './signals.js';
+import type { ExitWatcher } from './exit-watcher.js';
+import { forwardSignals } from './signals.js';
 
 /** The address of the present primary, or of a cluster's first node. */
 export function dataAddressOf(cluster: Deployment): { readonly host: string; readonly port: number } {
-  const { endpoint } = cluster.parts.topology;
+  const { endpoint } = cluster.kit.topology;
   return endpoint === null ? seedsOf(cluster)[0]! : { host: endpoint.primary.host, port: endpoint.port };
 }
 
 /** @param config the directives that the cluster was started with. */
-export function environmentOf(
+export function execEnvironmentOf(
   cluster: Deployment,
   control: string,
   config: ClusterOptions['config'] = {},
 ): NodeJS.ProcessEnv {
   const { host, port } = dataAddressOf(cluster);
   return {
-    ...cluster.parts.topology.variables,
+    ...cluster.kit.topology.variables,
     REDIS_URL: `${cluster.tls === null ? 'redis' : 'rediss'}://${loginOf(config)}${host.includes(':') ? `[${host}]` : host}:${port}`,
     // Applications choose a cluster client when it is set.
-    REDIS_CLUSTER_NODES: TOPOLOGIES[cluster.parts.topology.kind].hasClusterMode
+    REDIS_CLUSTER_NODES: TOPOLOGIES[cluster.kit.topology.kind].hasClusterMode
       ? cluster.nodes.map(({ name }) => name).join(',')
       : undefined,
     REDIS_TEST_CLUSTER_CONTROL: control,
@@ -60,18 +60,18 @@ function loginOf(config: NonNullable<ClusterOptions['config']>): string {
 }
 
 /** @returns the exit code, as a shell reports it. */
-export async function exec(
+export async function execWithEnvironment(
   command: string,
   environment: NodeJS.ProcessEnv,
-  endings: Endings,
+  exitWatcher: ExitWatcher,
 ): Promise<number> {
   const child = spawn(command, { shell: true, stdio: 'inherit', env: { ...process.env, ...environment } });
-  return await exitCodeOf(child, endings);
+  return await exitCodeOf(child, exitWatcher);
 }
 
 /** Passes signals on to the child and its descendants until it exits. @returns the exit code, as a shell reports it. */
-export async function exitCodeOf(child: ChildProcess, endings: Endings): Promise<number> {
-  const stop = passSignals(child, endings);
+export async function exitCodeOf(child: ChildProcess, exitWatcher: ExitWatcher): Promise<number> {
+  const stop = forwardSignals(child, exitWatcher);
   const [code, signal] = (await once(child, 'exit').finally(stop)) as [number | null, NodeJS.Signals];
   return code ?? 128 + constants.signals[signal];
 }

@@ -4,23 +4,23 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { stripVTControlCharacters } from 'node:util';
-import { type Entries, list, nonEmpty, notesOf, oneOf, optional, text } from '../api/schema.js';
+import { type FieldSchemas, list, metadataOf, nonEmpty, oneOf, optional, text } from '../api/schema.js';
+import { isInProcessOnly } from '../api/schema-walk.js';
 import { sentinelOptions, startOptions } from '../api/start-options.js';
-import { isLocal } from '../api/structure.js';
-import { configOf } from '../base/password-option.js';
+import { configWithPassword } from '../base/password-option.js';
 import { ExplorationFailure } from '../kit/explore/exploration-failure.js';
-import { FAULT_NAMES, kindsIn } from '../kit/explore/faults.js';
-import { exploreOptions, planOf } from '../kit/explore/plan.js';
-import { FAULT_KINDS } from '../kit/explore/schedule.js';
+import { exploreOptionSchemas, resolveExploreOptions } from '../kit/explore/explore-options.js';
+import { FAULT_NAMES, faultKindsInSet } from '../kit/explore/faults.js';
+import { EXPLORE_FAULT_KINDS } from '../kit/explore/schedule.js';
 import type { ScenarioTools } from '../kit/explore/types.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import { UsageError } from './command-line-error.js';
-import { Endings } from './ends.js';
-import { environmentOf, writeCaFile } from './exec.js';
-import { showStray, splitArguments } from './flags.js';
+import { execEnvironmentOf, writeCaFile } from './exec.js';
+import { ExitWatcher } from './exit-watcher.js';
+import { quoteUnexpectedArgument, splitFlags } from './flags.js';
+import { signalTree } from './process-tree.js';
 import { flagValues } from './start-arguments.js';
-import { signalTree } from './starters.js';
-import { table } from './usage.js';
+import { flagTable } from './usage.js';
 
 /** As for `start --hazards`: the program passes, but the check found something. */
 const PROBLEMS_FOUND = 3;
@@ -29,8 +29,8 @@ const SHOWN_LINES = 15;
 /** A background process that the program left behind can keep its output open. */
 const OUTPUT_GRACE_MS = 500;
 
-function ownFlags(): Entries {
-  const options = exploreOptions();
+function ownFlags(): FieldSchemas {
+  const options = exploreOptionSchemas();
   return {
     exec: optional(
       text(),
@@ -40,11 +40,11 @@ function ownFlags(): Entries {
     ...sentinelOptions(),
     faults: optional(
       nonEmpty(oneOf('all', 'latest', ...FAULT_NAMES)),
-      `${notesOf(options.faults).about} Separate them with commas: ${FAULT_KINDS.join(', ')}, or all, or latest.`,
+      `${metadataOf(options.faults).about} Separate them with commas: ${EXPLORE_FAULT_KINDS.join(', ')}, or all, or latest.`,
     ),
     accept: optional(
       list(text()),
-      `${notesOf(options.accept).about} Separate them with commas: cause, cause:COMMAND or cause:COMMAND:key. With cause@id, only that failure matches, and with cause@id+fault+fault only under those faults. With cause:COMMAND+only:key|key, the command may use no other key.`,
+      `${metadataOf(options.accept).about} Separate them with commas: cause, cause:COMMAND or cause:COMMAND:key. With cause@id, only that failure matches, and with cause@id+fault+fault only under those faults. With cause:COMMAND+only:key|key, the command may use no other key.`,
     ),
   };
 }
@@ -55,7 +55,7 @@ function help(): string {
 Runs the command on a new cluster for each Redis command that it sends and each fault that can apply.
 To keep faults out of setup and assertions, send GET explore:start and GET explore:stop around the code under test.
 
-${table(ownFlags(), false)}
+${flagTable(ownFlags(), false)}
 
 The cluster takes the options of start, such as --masters, --replicas, --version, --config and --report.
 Exit code: 0 if nothing was found, ${PROBLEMS_FOUND} with findings, 1 if the command fails without faults or sends nothing,
@@ -70,17 +70,17 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
     return 0;
   }
   const { command, options } = parse(args);
-  const { exploreSubject } = await import('../kit/explore/exploration.js');
+  const { exploreCodeUnderTest } = await import('../kit/explore/exploration.js');
   const interruption = new AbortController();
-  const plan = planOf({ timeout: '10m', ...options, signal: interruption.signal }, true);
-  const endings = new Endings(true);
-  endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
+  const plan = resolveExploreOptions({ timeout: '10m', ...options, signal: interruption.signal }, true);
+  const exitWatcher = new ExitWatcher(true);
+  exitWatcher.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   try {
-    const { summary } = await exploreSubject(plan, {
+    const { summary } = await exploreCodeUnderTest(plan, {
       isProgram: true,
       run: async (handle, { defer }) => {
         const { address } = await handle.openControl();
-        const environment = environmentOf(handle, address, configOf(options as ClusterOptions));
+        const environment = execEnvironmentOf(handle, address, configWithPassword(options as ClusterOptions));
         await runProgram(command, { ...environment, REDIS_CA_FILE: writeCaFile(handle, defer) }, defer);
       },
     });
@@ -93,7 +93,7 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
     process.stdout.write(`${error.message}\n`);
     return PROBLEMS_FOUND;
   } finally {
-    endings.forget();
+    exitWatcher.forget();
   }
 }
 
@@ -102,17 +102,17 @@ function parse(args: readonly string[]): {
   readonly options: Record<string, unknown>;
 } {
   const entries = {
-    ...Object.fromEntries(Object.entries(startOptions()).filter(([, schema]) => !isLocal(schema))),
+    ...Object.fromEntries(Object.entries(startOptions()).filter(([, schema]) => !isInProcessOnly(schema))),
     ...ownFlags(),
   };
   const {
     words: [stray],
     flags,
-  } = splitArguments('explore', args, entries);
+  } = splitFlags('explore', args, entries);
   const { exec, faults, accept = [], ...options } = flagValues('explore', entries, flags);
   if (typeof exec !== 'string' || exec.trim() === '' || stray !== undefined)
     throw new UsageError(
-      `explore needs one quoted command, as in: explore --exec 'pytest test_charge.py'${stray === undefined ? '' : `; got ${showStray(stray.text, args)}`}`,
+      `explore needs one quoted command, as in: explore --exec 'pytest test_charge.py'${stray === undefined ? '' : `; got ${quoteUnexpectedArgument(stray.text, args)}`}`,
     );
   return {
     command: exec,
@@ -128,7 +128,9 @@ function parse(args: readonly string[]): {
 function setAmong(names: readonly unknown[]): string | undefined {
   const set = (['latest', 'all'] as const).find((one) => names.includes(one));
   if (set === undefined) return undefined;
-  const ignored = FAULT_KINDS.filter((kind) => names.includes(kind) && !kindsIn(set).includes(kind));
+  const ignored = EXPLORE_FAULT_KINDS.filter(
+    (kind) => names.includes(kind) && !faultKindsInSet(set).includes(kind),
+  );
   if (ignored.length > 0)
     process.stderr.write(
       `explore: the set ${set} cannot be combined with further faults, so these are not tried. Explore again with --faults ${ignored.join(',')}.\n`,
@@ -136,7 +138,7 @@ function setAmong(names: readonly unknown[]): string | undefined {
   return set;
 }
 
-/** planOf() checks the result. */
+/** resolveExploreOptions() checks the result. */
 function acceptedOf(given: string): object {
   const [start = '', word = '', ...key] = given.split(':');
   const command = word.replace(/\+only$/, '');

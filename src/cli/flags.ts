@@ -1,27 +1,27 @@
 /** Splits command-line arguments into words and flags, guided by the schemas of the flags. */
 
-import { type Entries, notesOf, type Schema } from '../api/schema.js';
-import { formsOf, wordsOf } from '../api/structure.js';
-import { didYouMean, show } from '../base/arguments.js';
+import { type FieldSchemas, metadataOf, type Schema } from '../api/schema.js';
+import { alternativesOf, enumValuesOf } from '../api/schema-walk.js';
+import { describeValue, didYouMean } from '../base/arguments.js';
 import { ownValue } from '../base/own-values.js';
 import { isSecretName, REDACTED } from '../base/secrets.js';
 import { CommandLineError } from './command-line-error.js';
 
-export interface Word {
+export interface PositionalArgument {
   readonly text: string;
   /** The flag whose value comes right before it. */
   readonly after?: string | undefined;
 }
 
-export interface Arguments {
-  readonly words: readonly Word[];
+export interface ParsedArguments {
+  readonly words: readonly PositionalArgument[];
   /** Every value of each flag, by its name in camel case. */
   readonly flags: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Reads `--name value`, `--name=value`, and for switches `--name` and `--no-name`. Everything after `--` is a word. */
-export function splitArguments(command: string, args: readonly string[], entries: Entries): Arguments {
-  const words: Word[] = [];
+export function splitFlags(command: string, args: readonly string[], entries: FieldSchemas): ParsedArguments {
+  const words: PositionalArgument[] = [];
   const flags = new Map<string, string[]>();
   const rest = [...args];
   let after: string | undefined;
@@ -55,25 +55,25 @@ function takeValue(name: string, schema: Schema, rest: string[]): string {
   if (isSwitch(schema)) {
     // In `start --modules 3 1`, the numbers are not its value.
     if (name === 'modules') return /^[a-z[]/i.test(next) ? (rest.shift() as string) : 'true';
-    const takesData = formsOf(schema).length > 1 && name !== 'strict';
+    const takesData = alternativesOf(schema).length > 1 && name !== 'strict';
     // Output switches never take a value: in `command 7000 SET key --json true`, true is data.
     const isValue = name !== 'json' && (takesData ? /^(?:true$|\{|\d+$)/ : /^(?:true|false)$/i).test(next);
     return isValue ? (rest.shift() as string) : 'true';
   }
   if (next.startsWith('--'))
-    throw new CommandLineError(`${flagOf(name)} needs a value. ${notesOf(schema).about ?? ''}`.trim());
+    throw new CommandLineError(`${flagOf(name)} needs a value. ${metadataOf(schema).about ?? ''}`.trim());
   return rest.shift() as string;
 }
 
 /** Whether the flag can be given without a value. */
 export function isSwitch(schema: Schema): boolean {
-  return formsOf(schema).some(({ type }) => type === 'boolean' || type === 'literal');
+  return alternativesOf(schema).some(({ type }) => type === 'boolean' || type === 'literal');
 }
 
 /** Quotes a stray word, unless the arguments name a secret: a missing quote or `=` leaves a password as such a word. */
-export function showStray(word: string, args: readonly string[]): string {
+export function quoteUnexpectedArgument(word: string, args: readonly string[]): string {
   const names = args.flatMap((arg) => arg.split(/[=\s]/, 2));
-  return names.some((name) => isSecretName(name) || /^user$/i.test(name)) ? REDACTED : show(word);
+  return names.some((name) => isSecretName(name) || /^user$/i.test(name)) ? REDACTED : describeValue(word);
 }
 
 export function camelCase(name: string): string {
@@ -109,10 +109,10 @@ export function flagWithValue(name: string, schema: Schema): string {
 }
 
 function valueNameOf(schema: Schema): string {
-  const forms = formsOf(schema);
-  const kind = forms.map((form) => notesOf(form).kind).find((each) => each !== undefined);
+  const forms = alternativesOf(schema);
+  const kind = forms.map((form) => metadataOf(form).kind).find((each) => each !== undefined);
   if (kind !== undefined) return kind.replace('signed-', '');
-  if (wordsOf(schema).length > 0) return 'choice';
+  if (enumValuesOf(schema).length > 0) return 'choice';
   if (forms.some(({ type }) => type === 'number')) return 'n';
   if (forms.some(({ item }) => item !== undefined)) return 'list';
   return forms.some(({ type }) => type === 'string') ? 'text' : 'json';

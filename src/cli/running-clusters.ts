@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isRunning } from './starters.js';
+import { isRunning } from './process-tree.js';
 
 export interface RunningCluster {
   readonly pid: number;
@@ -23,7 +23,7 @@ export interface RunningCluster {
 const OWNER_ONLY = 0o077;
 
 /** @returns a function that takes it off the list. */
-export function announceRunning(address: string, index = 0): () => void {
+export function registerRunningCluster(address: string, index = 0): () => void {
   const folder = folderOfOwn();
   if (folder === null) return () => undefined;
   const file = join(folder, `${process.pid}${index === 0 ? '' : `-${index}`}.json`);
@@ -33,7 +33,7 @@ export function announceRunning(address: string, index = 0): () => void {
     writeFileSync(file, JSON.stringify(running), { mode: 0o600, flag: 'wx' });
   } catch (error) {
     // Another process has just removed the empty folder.
-    if (Object(error).code === 'ENOENT') return announceRunning(address, index);
+    if (Object(error).code === 'ENOENT') return registerRunningCluster(address, index);
     throw error;
   }
   return () => {

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { REPORT_SIGNALS } from '../shell/helper-scripts.js';
-import type { Endings } from './ends.js';
-import { signalTree } from './starters.js';
+import type { ExitWatcher } from './exit-watcher.js';
+import { signalTree } from './process-tree.js';
 
 /** They would end this process, or start its inspector. What they mean is up to the command, so its descendants do not get them. */
 const OTHERS = process.platform === 'win32' ? [] : (['SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const);
@@ -16,7 +16,7 @@ const SAME_MS = 50;
 const REPEAT_MS = 10_000;
 
 /** @returns a function that ends this. */
-export function passSignals(child: ChildProcess, endings: Endings): () => void {
+export function forwardSignals(child: ChildProcess, exitWatcher: ExitWatcher): () => void {
   const witness = new Witness();
   const pending = new Set<NodeJS.Signals>();
   let lastMs = Number.NEGATIVE_INFINITY;
@@ -33,7 +33,7 @@ export function passSignals(child: ChildProcess, endings: Endings): () => void {
     pending.delete(signal);
     if (!hasArrived) send(signal, toAll);
   };
-  endings.onEnding(({ reason }) => {
+  exitWatcher.onEnding(({ reason }) => {
     if (reason === 'parent' && performance.now() < lastMs + REPEAT_MS) return;
     lastMs = performance.now();
     if (reason === 'parent') send('SIGTERM', true);

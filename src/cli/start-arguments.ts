@@ -4,25 +4,25 @@ import { basename } from 'node:path';
 import * as v from 'valibot';
 import type { TopologyKind } from '../api/capabilities.js';
 import { checkValue } from '../api/check-value.js';
-import { unaccepted } from '../api/hazard-report.js';
-import { type Entries, flag, integer, list, optional, type Schema, text } from '../api/schema.js';
+import { unacceptedHazardFilter } from '../api/hazard-report.js';
+import { type FieldSchemas, flag, integer, list, optional, type Schema, text } from '../api/schema.js';
+import { isInProcessOnly } from '../api/schema-walk.js';
 import { sentinelAddressOptions, sentinelOptions, startOptions } from '../api/start-options.js';
-import { isLocal } from '../api/structure.js';
-import { fromTexts } from '../api/text-value.js';
+import { parseTextValues } from '../api/text-value.js';
 import { TOPOLOGIES } from '../api/topologies.js';
 import type { AcceptedHazard } from '../api/types/hazards.js';
-import { readSwitch } from '../base/environment.js';
+import { parseBooleanText } from '../base/environment.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import { layoutOfFile } from '../kit/start/layout/layout-file.js';
 import { isList, readInput } from './call-arguments.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
-import { type Arguments, flagOf, showStray, splitArguments } from './flags.js';
-import { readVariable, type Variable } from './variables.js';
+import { flagOf, type ParsedArguments, quoteUnexpectedArgument, splitFlags } from './flags.js';
+import { parseEnvFlag, type VariableTemplate } from './variables.js';
 
 export interface StartArguments {
   readonly cluster: ClusterOptions;
   readonly topology: TopologyKind;
-  readonly isUnaccepted: ReturnType<typeof unaccepted>;
+  readonly isUnaccepted: ReturnType<typeof unacceptedHazardFilter>;
   readonly json: boolean;
   /** The port of the HTTP API: 0 for a free one, null for no API. */
   readonly control: number | null;
@@ -30,7 +30,7 @@ export interface StartArguments {
   readonly exec: string | null;
   readonly background: boolean;
   /** The variables of `--env`: each name with its template. */
-  readonly env: readonly Variable[];
+  readonly env: readonly VariableTemplate[];
 }
 
 /** Separates the arguments of one server or cluster from those of the next. */
@@ -43,9 +43,9 @@ const LINES = ['user', 'rename-command', 'sentinel'];
 /** Several values of these add up; an empty one clears the earlier ones. */
 const ADDED_UP = ['save', 'client-output-buffer-limit'];
 
-export function startFlags(): Entries {
+export function startFlags(): FieldSchemas {
   return {
-    ...Object.fromEntries(Object.entries(startOptions()).filter(([, schema]) => !isLocal(schema))),
+    ...Object.fromEntries(Object.entries(startOptions()).filter(([, schema]) => !isInProcessOnly(schema))),
     accept: optional(
       list(text()),
       'With --hazards: ignore these hazards, as kind or kind:COMMAND, separated by commas.',
@@ -102,12 +102,12 @@ export function parseDeployments(args: readonly string[]): [StartArguments, ...S
 /** The arguments of one server or cluster. @throws CommandLineError, RedisTestClusterError INVALID_ARGUMENT */
 export function parseStartArguments(args: readonly string[]): StartArguments {
   const entries = startFlags();
-  const { words, flags } = splitArguments('start', args, entries);
+  const { words, flags } = splitFlags('start', args, entries);
   const values = flagValues('start', entries, flags);
   const topology = topologyOf(values);
   for (const [index, { text: word }] of words.entries()) {
     const name = (TOPOLOGIES[topology].hasClusterMode ? ['masters', 'replicas'] : [])[index];
-    const got = `got ${showStray(word, args)}`;
+    const got = `got ${quoteUnexpectedArgument(word, args)}`;
     if (name === undefined)
       throw new UsageError(
         `start takes the number of masters and of replicas, as in: start 3 1, or start --standalone --replicas 1; ${got}`,
@@ -136,7 +136,7 @@ export function parseStartArguments(args: readonly string[]): StartArguments {
   if ('and' in values) throw new CommandLineError(`${AND} takes no value`);
   if ('accept' in values && values['hazards'] !== true)
     throw new CommandLineError('--accept needs --hazards');
-  const isUnaccepted = unaccepted('--accept', (accept as string[]).map(acceptedOf));
+  const isUnaccepted = unacceptedHazardFilter('--accept', (accept as string[]).map(parseAcceptedHazard));
   return {
     cluster,
     isUnaccepted,
@@ -164,8 +164,8 @@ function topologyOf(values: Record<string, unknown>): TopologyKind {
 
 export function flagValues(
   command: string,
-  entries: Entries,
-  flags: Arguments['flags'],
+  entries: FieldSchemas,
+  flags: ParsedArguments['flags'],
 ): Record<string, unknown> {
   return Object.fromEntries(
     [...flags].map(([name, texts]) => [name, valueFrom(command, name, entries[name] as Schema, texts)]),
@@ -174,26 +174,26 @@ export function flagValues(
 
 function valueFrom(command: string, name: string, schema: Schema, texts: readonly string[]): unknown {
   if (name === 'config' || name === 'sentinelConfig') return directivesOf(flagOf(name), texts);
-  if (name === 'env') return texts.map(readVariable);
+  if (name === 'env') return texts.map(parseEnvFlag);
   if (name === 'files') return Object.fromEntries(texts.map(fileOf));
   const last = texts.at(-1);
   if (name === 'layout') return layoutOfFile(command, 'the file of --layout', readInput(last ?? ''));
   if (name === 'modules') {
     // The Python client writes `yes` or `no`, and repeats the flag for a list.
-    const isOn = readSwitch(last ?? '');
+    const isOn = parseBooleanText(last ?? '');
     if (isOn !== undefined) return isOn;
     if (texts.length > 1)
       return valueFrom(command, name, schema, [
-        texts.filter((text) => readSwitch(text) === undefined).join(),
+        texts.filter((text) => parseBooleanText(text) === undefined).join(),
       ]);
   }
   // The last value wins, so that a script's defaults can be overridden.
-  const value = fromTexts(command, flagOf(name), schema, isList(schema) ? texts : texts.slice(-1));
+  const value = parseTextValues(command, flagOf(name), schema, isList(schema) ? texts : texts.slice(-1));
   checkValue(command, schema, value, flagOf(name));
   return value;
 }
 
-export function acceptedOf(given: string): AcceptedHazard {
+export function parseAcceptedHazard(given: string): AcceptedHazard {
   const [kind, command] = given.split(':');
   return { kind, ...(command && { command }) } as AcceptedHazard;
 }
@@ -211,7 +211,7 @@ function directivesOf(flagName: string, settings: readonly string[]): Config {
     const equals = setting.indexOf('=');
     if (!/^[^\s=]+=/.test(setting))
       throw new CommandLineError(
-        `${flagName} takes name=value, such as maxmemory=100mb, got ${showStray(setting, settings)}`,
+        `${flagName} takes name=value, such as maxmemory=100mb, got ${quoteUnexpectedArgument(setting, settings)}`,
       );
     const name = setting.slice(0, equals).toLowerCase();
     directives.set(name, [...(directives.get(name) ?? []), setting.slice(equals + 1)]);

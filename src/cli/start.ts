@@ -5,29 +5,29 @@ import type { TopologyKind } from '../api/capabilities.js';
 import { hazardTable } from '../api/hazard-report.js';
 import { TOPOLOGIES } from '../api/topologies.js';
 import type { ClusterHazard } from '../api/types/hazards.js';
-import { configOf } from '../base/password-option.js';
+import { configWithPassword } from '../base/password-option.js';
 import { seedsOf } from '../kit/control/control-methods.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import type { SentinelOptions } from '../kit/start/launch-sentinel.js';
 import { startCluster } from '../kit/start/start-cluster.js';
 import { startSentinel } from '../kit/start/start-sentinel.js';
 import { startServer } from '../kit/start/start-server.js';
-import { runOn } from '../kit/testkit/nodes/operator.js';
+import { runOnNode } from '../kit/testkit/nodes/admin-commands.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import type { Deployment } from '../kit/topologies/deployment.js';
 import { type warmUpForSuite, warmUpFully } from '../server/io/warm-up.js';
 import { NodeProcess } from '../server/virtual-network/node-process.js';
-import { Endings } from './ends.js';
-import { dataAddressOf, environmentOf, exec, writeCaFile } from './exec.js';
-import { announceRunning } from './running-clusters.js';
+import { dataAddressOf, execEnvironmentOf, execWithEnvironment, writeCaFile } from './exec.js';
+import { ExitWatcher } from './exit-watcher.js';
+import { registerRunningCluster } from './running-clusters.js';
 import { parseDeployments, type StartArguments } from './start-arguments.js';
-import { type Announced, variablesOf } from './variables.js';
+import { mergeServerVariables, type ServerVariables } from './variables.js';
 
 /** Set for the process that a cluster in the background runs in. */
 const IN_BACKGROUND = 'REDIS_TEST_CLUSTER_BACKGROUND';
 
 /** The exit code when the command of --exec succeeded but --hazards found something. */
-export const HAZARDS_FOUND = 3;
+export const HAZARDS_EXIT_CODE = 3;
 
 interface Kind {
   start(options: ClusterOptions): Promise<Deployment>;
@@ -59,8 +59,8 @@ export async function start(args: readonly string[]): Promise<number> {
   const [{ background, json, exec: command }] = all;
   if (background && process.env[IN_BACKGROUND] === undefined) return await startInBackground(args);
   const isForProgram = json || command !== null || all.some(({ control }) => control !== null);
-  const endings = new Endings(isForProgram && !background);
-  const cleanups = [() => endings.forget()];
+  const exitWatcher = new ExitWatcher(isForProgram && !background);
+  const cleanups = [() => exitWatcher.forget()];
   const defer = (cleanup: () => void): void => void cleanups.push(cleanup);
   const clusters: Deployment[] = [];
   try {
@@ -75,7 +75,7 @@ export async function start(args: readonly string[]): Promise<number> {
         : undefined;
       started.push({ cluster, given, control });
     }
-    return await serve(started, all[0], endings, defer);
+    return await serve(started, all[0], exitWatcher, defer);
   } finally {
     for (const cleanup of cleanups) cleanup();
     await Promise.all(clusters.map((cluster) => cluster.stop()));
@@ -85,7 +85,9 @@ export async function start(args: readonly string[]): Promise<number> {
 /** Real servers have nothing to load. */
 export function warmUp(cluster: Deployment, load: typeof warmUpForSuite): void {
   const nodes = cluster.nodes
-    .flatMap(({ instance }) => (instance instanceof NodeProcess && instance.isRunning ? instance.node : []))
+    .flatMap(({ backendNode }) =>
+      backendNode instanceof NodeProcess && backendNode.isRunning ? backendNode.node : [],
+    )
     .filter(({ isReplica }) => !isReplica);
   if (nodes[0] !== undefined) load(nodes[0].version, nodes);
 }
@@ -93,23 +95,27 @@ export function warmUp(cluster: Deployment, load: typeof warmUpForSuite): void {
 async function serve(
   started: readonly Started[],
   { exec: command, background }: StartArguments,
-  endings: Endings,
+  exitWatcher: ExitWatcher,
   defer: (cleanup: () => void) => void,
 ): Promise<number> {
   // They were started together, so stopping one stops all.
   const stopped = new Promise<void>((resolve) => {
-    for (const { cluster } of started) cluster.parts.life.onStop(() => Promise.resolve(resolve()));
-    endings.onEnding(() => resolve());
+    for (const { cluster } of started) cluster.kit.lifecycle.onStop(() => Promise.resolve(resolve()));
+    exitWatcher.onEnding(() => resolve());
   });
   const servers = started.map((one, index) => {
-    if (one.control !== undefined) defer(announceRunning(one.control, index));
+    if (one.control !== undefined) defer(registerRunningCluster(one.control, index));
     return { ...one, caFile: writeCaFile(one.cluster, defer) };
   });
   const reportAll = (): boolean =>
     servers.map(({ cluster, given }) => reportHazards(cluster, given)).includes(true);
   if (command !== null) {
-    const code = await exec(command, variablesOf(servers.map(announced)), endings);
-    return reportAll() && code === 0 ? HAZARDS_FOUND : code;
+    const code = await execWithEnvironment(
+      command,
+      mergeServerVariables(servers.map(announced)),
+      exitWatcher,
+    );
+    return reportAll() && code === 0 ? HAZARDS_EXIT_CODE : code;
   }
   // The caller of --background was interrupted, so it would never learn of this cluster.
   if (background && process.connected === false) return 1;
@@ -119,8 +125,8 @@ async function serve(
   return 0;
 }
 
-function announced({ cluster, given, control = '', caFile = '' }: Served): Announced {
-  const standard = environmentOf(cluster, control, configOf(given.cluster));
+function announced({ cluster, given, control = '', caFile = '' }: Served): ServerVariables {
+  const standard = execEnvironmentOf(cluster, control, configWithPassword(given.cluster));
   const { host, port } = dataAddressOf(cluster);
   const nodes = cluster.nodes.map(({ name }) => name).join(',');
   const sentinels = standard['REDIS_SENTINELS'] ?? '';
@@ -146,7 +152,7 @@ export function reportHazards(
   ofStandIns: readonly ClusterHazard[] = [],
 ): boolean {
   if (given.cluster.hazards !== true) return false;
-  const hazards = [...cluster.parts.clients.hazards().sinceStart, ...ofStandIns].filter(given.isUnaccepted);
+  const hazards = [...cluster.kit.clients.hazards().sinceStart, ...ofStandIns].filter(given.isUnaccepted);
   process.stderr.write(`${hazards.length > 0 ? hazardTable(hazards) : 'No cluster hazards to report.'}\n`);
   return hazards.some(({ advice }) => advice !== true);
 }
@@ -174,7 +180,7 @@ async function describe({ cluster, given: { json, topology }, control, caFile }:
   ];
   const lines = [
     hasClusterMode
-      ? await runOn(cluster.nodes[0] as TestNode, cluster.parts.pump, 'CLUSTER', 'NODES')
+      ? await runOnNode(cluster.nodes[0] as TestNode, cluster.kit.clockController, 'CLUSTER', 'NODES')
       : String(cluster),
     `redis-cli ${flags.filter(Boolean).join(' ')}`,
     control,

@@ -1,16 +1,16 @@
 /** Help texts, derived from the declarations. */
-import { expectationOf } from '../api/check-value.js';
-import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../api/endpoints.js';
-import { type Entries, type Kind, notesOf, type Schema } from '../api/schema.js';
-import { formsOf, isLocal, isOptional, wordsOf } from '../api/structure.js';
-import { ownFlags, usageOf } from './call-arguments.js';
+import { describeExpected } from '../api/check-value.js';
+import { ENDPOINT_NAMES, endpointOf, type MethodEndpoint } from '../api/endpoints.js';
+import { type FieldSchemas, metadataOf, type Schema, type ValueKind } from '../api/schema.js';
+import { alternativesOf, enumValuesOf, isInProcessOnly, isOptional } from '../api/schema-walk.js';
+import { cliOnlyFlags, usageOf } from './call-arguments.js';
 import { flagWithValue, isSwitch } from './flags.js';
 import { startFlags } from './start-arguments.js';
 
 const LABEL_WIDTH = 24;
 const NODE = "a node's port, host:port or id";
 /** Where a value is typed differently on the command line than in JavaScript. */
-const AS_TYPED: Partial<Record<Kind, string>> = {
+const AS_TYPED: Partial<Record<ValueKind, string>> = {
   node: NODE,
   reporter: NODE,
   duration: 'a duration such as 250ms, 15s or 1h30m',
@@ -42,10 +42,10 @@ export function usage(): string {
 The manual begins at node_modules/redis-test-cluster/README.md. Its pages are in docs/ beside that file.
 
 Options of start:
-${table(startFlags(), false)}
+${flagTable(startFlags(), false)}
 
 Options of every method:
-${table(ownFlags(), false)}
+${flagTable(cliOnlyFlags(), false)}
   --help                   Describe the method and its options.
 `;
 }
@@ -55,18 +55,18 @@ export function methodList(): string {
   return `Methods of a running cluster (redis-test-cluster <method> --help describes one):\n${lines.join('\n')}`;
 }
 
-export function helpOf(command: string, endpoint: Endpoint): string {
-  const options = [table(endpoint.entries, true), table(ownFlags(endpoint), false)]
+export function helpOf(command: string, endpoint: MethodEndpoint): string {
+  const options = [flagTable(endpoint.entries, true), flagTable(cliOnlyFlags(endpoint), false)]
     .filter(Boolean)
     .join('\n');
   return `${usageOf(command, endpoint)}\n\n${endpoint.summary}\n\n${options}`;
 }
 
-export function table(entries: Entries, showsTypes: boolean): string {
+export function flagTable(entries: FieldSchemas, showsTypes: boolean): string {
   const rows = Object.entries(entries).map(([name, schema]) => {
-    const hasChoices = wordsOf(schema).length > 0 || name === 'version';
+    const hasChoices = enumValuesOf(schema).length > 0 || name === 'version';
     const values = (showsTypes || hasChoices) && !isSwitch(schema) ? `Takes ${valuesOf(schema)}.` : '';
-    const lines = `${notesOf(schema).about ?? ''} ${values}`.match(/\S.{0,76}(?= |$)/g) ?? [];
+    const lines = `${metadataOf(schema).about ?? ''} ${values}`.match(/\S.{0,76}(?= |$)/g) ?? [];
     const label = isOptional(schema) ? flagWithValue(name, schema) : `<${name}>`;
     const newLine = `\n${' '.repeat(LABEL_WIDTH + 3)}`;
     const start = label.length > LABEL_WIDTH ? label + newLine : label.padEnd(LABEL_WIDTH + 1);
@@ -76,21 +76,22 @@ export function table(entries: Entries, showsTypes: boolean): string {
 }
 
 function valuesOf(schema: Schema): string {
-  const forms = formsOf(schema).filter((form) => !isLocal(form));
+  const forms = alternativesOf(schema).filter((form) => !isInProcessOnly(form));
   const objects = forms.filter(({ type }) => type === 'strict_object');
   const others = forms
     .filter((form) => !objects.includes(form))
     .map((form) => {
-      if (form.item !== undefined && expectationOf(form).startsWith('a pair'))
+      if (form.item !== undefined && describeExpected(form).startsWith('a pair'))
         return `two values separated by a comma${forms.includes(form.item) ? '' : `, each ${valuesOf(form.item)}`}`;
       if (form.item?.type === 'unknown') return 'the items of an array';
       if (form.item !== undefined)
         return forms.includes(form.item)
           ? 'several, separated by commas'
           : `several values, each ${valuesOf(form.item)}`;
-      return AS_TYPED[notesOf(form).kind as Kind] ?? expectationOf(form);
+      return AS_TYPED[metadataOf(form).kind as ValueKind] ?? describeExpected(form);
     });
-  return [...others, ...(objects.length > 0 ? [`JSON: ${objects.map(expectationOf).join(', ')}`] : [])].join(
-    ', or ',
-  );
+  return [
+    ...others,
+    ...(objects.length > 0 ? [`JSON: ${objects.map(describeExpected).join(', ')}`] : []),
+  ].join(', or ');
 }

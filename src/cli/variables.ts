@@ -1,5 +1,5 @@
 /** The variables that tell the command of `--exec` where its servers are. */
-import { didYouMean, show } from '../base/arguments.js';
+import { describeValue, didYouMean } from '../base/arguments.js';
 import { CommandLineError } from './command-line-error.js';
 
 const PLACEHOLDERS = ['url', 'host', 'port', 'nodes', 'sentinels', 'control', 'caFile'] as const;
@@ -7,13 +7,13 @@ const PLACEHOLDER = /\{(\w+)\}/g;
 
 export type Placeholders = Readonly<Record<(typeof PLACEHOLDERS)[number], string>>;
 
-export interface Variable {
+export interface VariableTemplate {
   readonly name: string;
   readonly template: string;
 }
 
 /** @param given `NAME` or `NAME=template`, the value of `--env`. */
-export function readVariable(given: string): Variable {
+export function parseEnvFlag(given: string): VariableTemplate {
   const [, name, template = '{url}'] = /^([a-z_][\w.-]*)(?:=(.*))?$/is.exec(given) ?? [];
   // The value is not shown, because it may contain a password.
   if (name === undefined)
@@ -22,21 +22,21 @@ export function readVariable(given: string): Variable {
   const unknown = template.match(PLACEHOLDER)?.find((placeholder) => !known.includes(placeholder));
   if (unknown !== undefined)
     throw new CommandLineError(
-      `--env ${name} has the unknown placeholder ${show(unknown)}; there are ${known.join(', ')}${didYouMean(unknown, known)}`,
+      `--env ${name} has the unknown placeholder ${describeValue(unknown)}; there are ${known.join(', ')}${didYouMean(unknown, known)}`,
     );
   return { name, template };
 }
 
-export interface Announced {
+export interface ServerVariables {
   /** REDIS_URL and the other variables that every server gets. */
   readonly standard: NodeJS.ProcessEnv;
-  readonly own: readonly Variable[];
+  readonly own: readonly VariableTemplate[];
   /** Only `own` needs them. */
   readonly placeholders?: Placeholders;
 }
 
 /** The first server has the standard names. Of several servers, each also has them with its number. `--env` overrides both. */
-export function variablesOf(servers: readonly Announced[]): NodeJS.ProcessEnv {
+export function mergeServerVariables(servers: readonly ServerVariables[]): NodeJS.ProcessEnv {
   const numbered = servers.flatMap(({ standard }, index) =>
     Object.entries(standard).map(([name, value]) => [`${name}_${index + 1}`, value]),
   );

@@ -1,14 +1,14 @@
 /** The deployments behind a fixture. Each running test has its own, and tests that run one after the other reuse the first. */
 
-import { type BetweenTestsPlan, planOf } from '../api/between-tests-plan.js';
-import { BY_RESET } from '../api/calls/cancelled-error.js';
+import { type BetweenTestsPlan, betweenTestsPlanOf } from '../api/between-tests-plan.js';
+import { CANCELLED_BY_RESET } from '../api/calls/cancelled-error.js';
 import { checkValue } from '../api/check-value.js';
 import { oneOf } from '../api/schema.js';
 import { type Deployment, RedisTestClusterError } from '../index.js';
 import { outsideTests } from '../runners/fixture-lifetime.js';
 import { type RunningTest, stopAfterCalls } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
-import { LostSetUp } from '../session/lost-set-up.js';
+import { UndoneSetUpWarning } from '../session/lost-set-up.js';
 import { Rollback } from '../session/rollback.js';
 import { betweenFixtureTests } from '../session/test-setup.js';
 
@@ -24,7 +24,7 @@ export function checkPoolOptions({ betweenTests }: PoolOptions): void {
   if (betweenTests !== 'reset') checkValue(CALL, oneOf('reset', 'rollback'), betweenTests, 'betweenTests');
 }
 
-export interface Reservation<Handle> {
+export interface PooledDeployment<Handle> {
   /** Resolves when the deployment has been reset. */
   readonly handle: Promise<Handle>;
   release(): void;
@@ -64,7 +64,7 @@ export class DeploymentPool<Handle extends Deployment> {
    * @param isSingle whether concurrent tests take turns on the first deployment.
    * @param timeoutMs the test's timeout.
    */
-  reserve(isSingle: boolean, timeoutMs?: number, test?: RunningTest): Reservation<Handle> {
+  reserve(isSingle: boolean, timeoutMs?: number, test?: RunningTest): PooledDeployment<Handle> {
     const entry = this.#entries.find(({ users }) => users === 0 || isSingle) ?? this.#addEntry();
     const handle = outsideTests(() => entry.free.then(() => this.#prepare(entry, timeoutMs, test)));
     let release = (): void => undefined;
@@ -117,11 +117,15 @@ export class DeploymentPool<Handle extends Deployment> {
   }
 
   async #prepare(entry: PoolEntry<Handle>, timeoutMs?: number, test?: RunningTest): Promise<Handle> {
-    const plan = planOf('reset', Math.min(clientWaitMs(), clientWaitMs(timeoutMs)), this.#options.isVirtual);
+    const plan = betweenTestsPlanOf(
+      'reset',
+      Math.min(clientWaitMs(), clientWaitMs(timeoutMs)),
+      this.#options.isVirtual,
+    );
     const used = await entry.handle?.catch(() => undefined);
     if (used !== undefined) {
       try {
-        used.parts.calls.cancelAll(BY_RESET);
+        used.kit.calls.cancelAll(CANCELLED_BY_RESET);
         await betweenFixtureTests(used, () => this.#clean(entry, used, plan, test));
         return used;
       } catch (error) {
@@ -151,10 +155,10 @@ export class DeploymentPool<Handle extends Deployment> {
     plan: BetweenTestsPlan,
     test?: RunningTest,
   ): Promise<void> {
-    if (entry.file !== this.#file) LostSetUp.beginFile(CALL, handle);
+    if (entry.file !== this.#file) UndoneSetUpWarning.beginFile(CALL, handle);
     entry.file = this.#file;
     if (this.#options.betweenTests === 'reset') return await handle.betweenTests(plan);
-    handle.parts.assertRunning();
+    handle.kit.assertRunning();
     if (entry.start?.file !== this.#file) {
       const rollback = entry.start?.rollback ?? new Rollback(CALL, [handle]);
       const keepsData = this.hasWorkerFixture && entry.start !== undefined;

@@ -1,12 +1,12 @@
 /** The global setup of a test run: starts a deployment of any kind, shares it, and publishes its address. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { variable } from '../base/environment.js';
+import { readEnvVariable } from '../base/environment.js';
 import { ADDRESS_VARIABLE, type Deployment, shareCluster } from '../index.js';
-import { publishSeedOf } from '../session/repeat-note.js';
+import { publishSeedOf } from '../session/repeat-hint.js';
 
 /** The key of the address in vitest's `provide` and `inject`. */
-export const PROVIDED = 'redis-test-cluster';
+export const VITEST_PROVIDE_KEY = 'redis-test-cluster';
 
 /** The functions of a global setup. Export them under the names that your runner expects. */
 export interface SharedClusterSetup {
@@ -67,12 +67,12 @@ export function globalSetup(
       const one = { request, project, address, stop: () => deployment.stop() };
       started.add(one);
       own.push(one);
-      if (variable(ADDRESS_VARIABLE) === undefined) process.env[ADDRESS_VARIABLE] = address;
+      if (readEnvVariable(ADDRESS_VARIABLE) === undefined) process.env[ADDRESS_VARIABLE] = address;
     }
-    project?.provide(PROVIDED, address);
+    project?.provide(VITEST_PROVIDE_KEY, address);
     // The environment variable has the first vitest project's address, so it is overridden for this project's
     // workers.
-    if (project?.config !== undefined && address !== variable(ADDRESS_VARIABLE))
+    if (project?.config !== undefined && address !== readEnvVariable(ADDRESS_VARIABLE))
       project.config.env = { ...project.config.env, [ADDRESS_VARIABLE]: address };
     return teardown;
   };
@@ -84,7 +84,7 @@ function addressToReuse(
   request: unknown,
   project: VitestProject | undefined,
 ): string | undefined {
-  const address = variable(ADDRESS_VARIABLE);
+  const address = readEnvVariable(ADDRESS_VARIABLE);
   const first = [...started].find((one) => one.address === address);
   // Nothing is shared yet, or a parent process shares it, as `start --exec` does.
   if (first === undefined) return address;

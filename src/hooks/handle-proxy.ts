@@ -1,5 +1,5 @@
 /** The proxy that the hooks return before there is a cluster. */
-import { ORIGINAL } from '../api/diff-copies.js';
+import { ORIGINAL_PROPERTY } from '../api/diff-copies.js';
 import { RedisTestClusterError } from '../index.js';
 
 /**
@@ -11,7 +11,7 @@ export function handleProxy<C extends object>(call: string, prototype: C, curren
     const running = current();
     if (running !== null) return running;
     // Runners and consoles read these properties on every value.
-    if (typeof property === 'symbol' || ['then', 'toJSON', ORIGINAL].includes(property)) return {};
+    if (typeof property === 'symbol' || ['then', 'toJSON', ORIGINAL_PROPERTY].includes(property)) return {};
     throw new RedisTestClusterError(
       'NOT_STARTED',
       `${call}: '${property}' was read while nothing is running. Use the handle only in tests, and in hooks after beforeAll. If your application needs its address on import, see "Test your application" in node_modules/redis-test-cluster/docs/applications.md.`,
@@ -19,7 +19,7 @@ export function handleProxy<C extends object>(call: string, prototype: C, curren
   };
   // The own property makes vitest's copy for a diff refer to the current cluster. It has a getter, because the
   // trap could not replace a value after Object.freeze().
-  const own = { [ORIGINAL]: { get: () => undefined, configurable: true } };
+  const own = { [ORIGINAL_PROPERTY]: { get: () => undefined, configurable: true } };
   return new Proxy(Object.create(prototype, own) as C, {
     get: (_target, property) => {
       const running = cluster(property);

@@ -1,9 +1,9 @@
 /** Assertions about clusters for `expect.extend()` of vitest and Jest. */
 
-import { hazardTable, unaccepted } from '../api/hazard-report.js';
+import { hazardTable, unacceptedHazardFilter } from '../api/hazard-report.js';
 import type { AcceptedHazard, ClusterHazard } from '../api/types/hazards.js';
 import { checkOptions } from '../base/arguments.js';
-import { rangeText, shortRanges } from '../base/slot-text.js';
+import { abbreviateSlotRanges, slotRangeText } from '../base/slot-text.js';
 import { type RemoteNode, slotForKey, type TestNode } from '../index.js';
 
 /** A node in this process, or a node of a shared cluster. */
@@ -67,7 +67,7 @@ export const clusterMatchers: {
   toBeClusterSafe: (received, options = {}) => {
     const call = 'toBeClusterSafe()';
     checkOptions(call, options, ['accept']);
-    const isNew = unaccepted(call, options.accept ?? []);
+    const isNew = unacceptedHazardFilter(call, options.accept ?? []);
     const handle = received as { clusterHazards?(): ClusterHazard[] | Promise<ClusterHazard[]> } | null;
     const hazards = handle?.clusterHazards?.();
     if (hazards === undefined) throw new TypeError(`${call} expects a server or a cluster`);
@@ -108,8 +108,8 @@ function oneView(problem: string | null): MatcherResult {
 
 function ownership(node: AnyNode, slot: number, what: string): MatcherResult {
   const pass = node.isRunning && node.slots.some(([first, last]) => first <= slot && slot <= last);
-  const ranges = node.slots.map(rangeText);
-  const serves = ranges.length === 0 ? 'it serves none' : `it serves ${shortRanges(ranges)}`;
+  const ranges = node.slots.map(slotRangeText);
+  const serves = ranges.length === 0 ? 'it serves none' : `it serves ${abbreviateSlotRanges(ranges)}`;
   return verdict(pass, node.name, `to serve ${what}`, node.isRunning ? serves : 'it is not running');
 }
 

@@ -18,9 +18,9 @@ import {
   startSentinel,
   startServer,
 } from '../index.js';
-import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from '../session/test-hooks.js';
+import { areHooks, type BetweenTests, optionsBesideHooks, type TestHooks } from '../session/test-hooks.js';
 import { globalSetup, type SharedClusterSetup } from './global-setup.js';
-import { type Connect, type Remote, takeLease } from './shared-lease.js';
+import { type Connect, type SharedDeployment, takeLease } from './shared-lease.js';
 import { resetsBetweenTests, useDeployment } from './use-deployment.js';
 
 /** Real time for which a file waits for its lease. */
@@ -163,7 +163,7 @@ export function useSharedSentinel(...given: HooksAndOptions): RemoteSentinelGrou
 
 type HooksAndOptions = readonly (object | undefined)[];
 
-function useShared<Handle extends Remote>(
+function useShared<Handle extends SharedDeployment>(
   call: string,
   prototype: Handle,
   connect: Connect<Handle>,
@@ -171,7 +171,7 @@ function useShared<Handle extends Remote>(
 ): Handle {
   const hooks = given.find(areHooks);
   const own: object = given.find((one) => one !== undefined && one !== hooks) ?? {};
-  const beside = optionsAmong(hooks, Object.keys(sharedOptions()));
+  const beside = optionsBesideHooks(hooks, Object.keys(sharedOptions()));
   for (const part of [own, beside]) checkFields(call, sharedOptions(), part);
   const options: UseSharedClusterOptions = { ...beside, ...own };
   const { turn = 'exclusive', address } = options;

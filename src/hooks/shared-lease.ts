@@ -10,13 +10,13 @@ import {
   type RemoteSentinelGroup,
   type RemoteServer,
 } from '../index.js';
-import { endCallsOf } from '../runners/running-test.js';
+import { endPendingCalls } from '../runners/running-test.js';
 
-export type Remote = RemoteCluster | RemoteServer | RemoteSentinelGroup;
-export type Connect<Handle extends Remote> = (address: string | undefined) => Promise<Handle>;
+export type SharedDeployment = RemoteCluster | RemoteServer | RemoteSentinelGroup;
+export type Connect<Handle extends SharedDeployment> = (address: string | undefined) => Promise<Handle>;
 
 interface Lease {
-  readonly cluster: Promise<Remote>;
+  readonly cluster: Promise<SharedDeployment>;
   /** The number of running test files that share this lease. */
   users: number;
 }
@@ -29,7 +29,7 @@ const LEASES_KEY = Symbol.for('redis-test-cluster.turns');
 const shared = globalThis as { [LEASES_KEY]?: Map<string, Lease> };
 
 /** Resolves when this process has the lease. `end` gives up this file's share of it. */
-export async function takeLease<Handle extends Remote>(
+export async function takeLease<Handle extends SharedDeployment>(
   connect: Connect<Handle>,
   given: string | undefined,
   kind: LeaseKind,
@@ -45,7 +45,7 @@ export async function takeLease<Handle extends Remote>(
     if (--lease.users > 0) return;
     leases.delete(name);
     const cluster = await lease.cluster;
-    await endCallsOf(cluster);
+    await endPendingCalls(cluster);
     await cluster.close();
   };
   try {
@@ -56,7 +56,11 @@ export async function takeLease<Handle extends Remote>(
   }
 }
 
-async function begin(connecting: Promise<Remote>, kind: LeaseKind, handover: HandoverMode): Promise<Remote> {
+async function begin(
+  connecting: Promise<SharedDeployment>,
+  kind: LeaseKind,
+  handover: HandoverMode,
+): Promise<SharedDeployment> {
   const cluster = await connecting;
   try {
     await cluster.acquire(kind, handover);

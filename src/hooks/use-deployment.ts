@@ -1,21 +1,26 @@
 /** Registers the hooks behind useCluster(), useServer() and their shared forms. */
 
 import * as v from 'valibot';
-import { planOf } from '../api/between-tests-plan.js';
+import { betweenTestsPlanOf } from '../api/between-tests-plan.js';
 import { checkValue } from '../api/check-value.js';
-import { noted, oneOf, text } from '../api/schema.js';
-import { startOptions, testOptions } from '../api/start-options.js';
+import { oneOf, text, withMetadata } from '../api/schema.js';
+import { startOptions, virtualTimeStartOptions } from '../api/start-options.js';
 import { isInConcurrentJestTest } from '../runners/jest.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { explainFailedHook } from '../session/failed-hook.js';
-import { FileTime, type FileTimeOptions } from '../session/file-time.js';
-import { LostSetUp } from '../session/lost-set-up.js';
+import { type FileTimeOptions, FileVirtualTime } from '../session/file-time.js';
+import { UndoneSetUpWarning } from '../session/lost-set-up.js';
 import { watchForOtherServers } from '../session/other-servers.js';
 import { type Resettable, resetAndRestore } from '../session/reset-and-restore.js';
 import { Rollback } from '../session/rollback.js';
 import { SuiteLifecycle } from '../session/suite-lifecycle.js';
-import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from '../session/test-hooks.js';
+import {
+  type BetweenTests,
+  optionsBesideHooks,
+  resolveTestHooks,
+  type TestHooks,
+} from '../session/test-hooks.js';
 import { handleProxy } from './handle-proxy.js';
 
 /** The options that useCluster(), useServer() and useSentinel() have besides `betweenTests` and those of the start. */
@@ -42,10 +47,10 @@ interface Usage<Handle> {
 /** The options of useCluster() or useServer(), including those that were written beside the hooks. */
 export function startOptionsOf(hooks: TestHooks | undefined, given: unknown): object {
   return {
-    ...optionsAmong(hooks, [
+    ...optionsBesideHooks(hooks, [
       'betweenTests',
       'virtualTime',
-      ...Object.keys({ ...startOptions(), ...testOptions() }),
+      ...Object.keys({ ...startOptions(), ...virtualTimeStartOptions() }),
     ]),
     ...(given as object),
   };
@@ -63,15 +68,15 @@ export function useDeployment<Handle extends Resettable>(
   prototype: Handle,
   { hooks, betweenTests, virtualTime, example, timeoutMs, begin, end }: Usage<Handle>,
 ): Handle {
-  const snapshot = noted(v.looseObject({ format: text() }), { expects: 'a snapshot' });
+  const snapshot = withMetadata(v.looseObject({ format: text() }), { expects: 'a snapshot' });
   checkValue(
     call,
     v.union([oneOf('reset', 'flush', 'nothing', 'rollback'), snapshot]),
     betweenTests,
     'betweenTests',
   );
-  const time = FileTime.of(call, virtualTime);
-  const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
+  const time = FileVirtualTime.of(call, virtualTime);
+  const { around, beforeEach } = resolveTestHooks(call, example, hooks, betweenTests);
   let current: Handle | null = null;
   let lifecycle: SuiteLifecycle | null = null;
   // Whether to omit the warning about a failed `beforeAll`, which a suite gets if it ends before any test
@@ -89,7 +94,7 @@ export function useDeployment<Handle extends Resettable>(
     current = handle;
     endWatch = watchForOtherServers(call);
     const how = betweenTests === 'flush' ? 'flush' : 'reset';
-    const plan = () => planOf(how, clientWaitMs(), time !== null);
+    const plan = () => betweenTestsPlanOf(how, clientWaitMs(), time !== null);
     const cleanUp = (): Promise<void> => handle.betweenTests(plan());
     const rollback = betweenTests === 'rollback' ? new Rollback(call, [handle]) : null;
     const prepare = (test: RunningTest): Promise<void> =>
@@ -103,7 +108,7 @@ export function useDeployment<Handle extends Resettable>(
       endsOutages: resetsBetweenTests(betweenTests),
     });
     if (!resetsBetweenTests(betweenTests)) return;
-    LostSetUp.beginFile(call, handle);
+    UndoneSetUpWarning.beginFile(call, handle);
     // Reset the nodes now if earlier tests have used them. That happens with a shared cluster, which all
     // suites of this process use under one lease.
     await lifecycle.resetGuard.cleanUpAfterEarlier(cleanUp);

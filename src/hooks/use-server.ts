@@ -11,7 +11,7 @@ import {
   startServer,
 } from '../index.js';
 import { stopAfterCalls } from '../runners/running-test.js';
-import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from '../session/test-hooks.js';
+import { areHooks, type BetweenTests, optionsBesideHooks, type TestHooks } from '../session/test-hooks.js';
 import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
 
 export interface UseServerOptions extends ServerOptions, UseOptions {
@@ -80,7 +80,7 @@ function usePrimary<Handle extends Server | SentinelGroup>(
     virtualTime,
     ...options
   }: UseServerOptions = {
-    ...optionsAmong(hooks, ownOptions),
+    ...optionsBesideHooks(hooks, ownOptions),
     ...startOptionsOf(
       hooks,
       given.find((one) => one !== hooks),

@@ -11,7 +11,7 @@ import { watchForOtherServers } from '../session/other-servers.js';
 import { SuiteLifecycle } from '../session/suite-lifecycle.js';
 import { beginFixtureTest } from '../session/test-setup.js';
 import { checkPoolOptions, DeploymentPool, type PoolOptions } from './deployment-pool.js';
-import { afterHooksOf, internals } from './vitest-internals.js';
+import { internals, runAfterSuiteHooks } from './vitest-internals.js';
 
 interface TestReservation<Handle> {
   readonly handle: Promise<Handle>;
@@ -54,9 +54,9 @@ export class DeploymentProvider<Handle extends Deployment> {
     const pool = this.workerPool ?? this.#createPool();
     this.#pools.set(owner, pool);
     if (pool === this.workerPool) pool.beginFile();
-    else afterHooksOf(owner, pool.retain());
+    else runAfterSuiteHooks(owner, pool.retain());
     const endWatch = watchForOtherServers('the fixture');
-    afterHooksOf(owner, async () => endWatch());
+    runAfterSuiteHooks(owner, async () => endWatch());
     return pool;
   }
 

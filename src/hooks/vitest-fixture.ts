@@ -3,13 +3,13 @@
 import { randomUUID } from 'node:crypto';
 import { test as base, type TestAPI, type TestContext } from 'vitest';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
-import { interceptExtend, withSource } from '../runners/fixture-definitions.js';
-import { isLatest, withFixtureTime } from '../session/test-setup.js';
+import { interceptExtend, withSourceText } from '../runners/fixture-definitions.js';
+import { isStrictLatest, withFixtureTime } from '../session/test-setup.js';
 import type { DeploymentPool } from './deployment-pool.js';
 import type { TestWithNodes } from './vitest-builder-types.js';
 import { DeploymentProvider } from './vitest-deployment-provider.js';
 import { allowScopedDependents } from './vitest-scoped-fixtures.js';
-import { testInVirtualTime, withAdoptedFixtures } from './vitest-virtual-time.js';
+import { testInVirtualTime, withFixturesInVirtualTime } from './vitest-virtual-time.js';
 
 type Use<Value> = (value: Value) => Promise<void>;
 
@@ -46,7 +46,7 @@ export function withDeployment<
     betweenTests,
   });
   provider.isSingle = Boolean(given.port || given.sentinelPort);
-  provider.hasVirtualSetUp = virtualTime !== false && isLatest(given.strict);
+  provider.hasVirtualSetUp = virtualTime !== false && isStrictLatest(given.strict);
   const ofWorker = provider.workerPool === undefined ? {} : fixtureThatOwns(provider.workerPool);
   const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {
     const reservation = provider.reservationOf(context);
@@ -57,12 +57,15 @@ export function withDeployment<
   };
   const source = `({ ${Object.keys(ofWorker)} }, use) => {}`;
   // The fixtures are defined in the object form of test.extend(), which also works in vitest 3.
-  const fixtures = { ...ofWorker, [name]: [withSource(source, provide), { auto: virtualTime !== false }] };
+  const fixtures = {
+    ...ofWorker,
+    [name]: [withSourceText(source, provide), { auto: virtualTime !== false }],
+  };
   const root =
     virtualTime === false ? base : testInVirtualTime(name, provider, virtualTime === true ? {} : virtualTime);
   const extended = (api as TestAPI | undefined)?.extend<object>(fixtures) ?? extendFlatly(root, fixtures);
   const test = allowScopedDependents(extended as TestAPI, name, provider);
-  return (virtualTime === false ? test : withAdoptedFixtures(test, name)) as never;
+  return (virtualTime === false ? test : withFixturesInVirtualTime(test, name)) as never;
 }
 
 /**

@@ -49,7 +49,7 @@ export function currentTask(): RunnerTask | undefined {
 }
 
 /** Runs `stop` after the suite's own afterAll() hooks. Unlike afterAll(), it works while tests run. */
-export function afterHooksOf(suite: RunnerTestSuite, stop: () => Promise<void>): void {
+export function runAfterSuiteHooks(suite: RunnerTestSuite, stop: () => Promise<void>): void {
   const { afterAll } = internals.hooksOf(suite);
   const hook = ensureTeardown(suite, stop);
   if (vitestWorker()?.config.sequence?.hooks === 'stack') afterAll.unshift(hook);

@@ -8,22 +8,24 @@ import type { Deployment } from '../index.js';
 import { FixtureLifetime, watchScopedFixtures } from '../runners/fixture-lifetime.js';
 import { stopAfterCalls } from '../runners/running-test.js';
 import {
-  beforeVitestFunctions,
-  ownVitestFunctions,
+  beforeVitestTestListeners,
   reportVitestFailure,
   vitestTestOf,
+  wrapVitestTestFunctions,
 } from '../runners/vitest-adapter.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
-import { useInTest } from '../session/failure-report.js';
-import { afterHooksOf, currentTask, internals } from './vitest-internals.js';
+import { attachToTest } from '../session/failure-report.js';
+import { currentTask, internals, runAfterSuiteHooks } from './vitest-internals.js';
 
-ownVitestFunctions(internals.Runner, internals.functionOf);
+wrapVitestTestFunctions(internals.Runner, internals.functionOf);
 watchScopedFixtures(vitest.test);
 
 type Started = Promise<Deployment | null>;
 
 /** Calls `start` and arranges the stop. The owner is determined first, because other tests begin and end meanwhile. */
-export async function startOwned<Handle extends Deployment>(start: () => Promise<Handle>): Promise<Handle> {
+export async function startWithAutoStop<Handle extends Deployment>(
+  start: () => Promise<Handle>,
+): Promise<Handle> {
   const file = currentTask()?.file;
   if (file?.result?.startTime === undefined) {
     // Vitest is still collecting the tests.
@@ -41,7 +43,7 @@ export async function startOwned<Handle extends Deployment>(start: () => Promise
 }
 
 async function useIn(context: TestContext, deployment: Deployment): Promise<void> {
-  await useInTest(vitestTestOf(context), deployment);
+  await attachToTest(vitestTestOf(context), deployment);
 }
 
 async function stop(started: Started): Promise<void> {
@@ -87,7 +89,7 @@ async function stopWithTests(callers: readonly RunnerTestCase[], started: Starte
   });
   if (tests.length === 0) return false;
   const deployment = await started;
-  if (deployment !== null) for (const test of tests) await useInTest(test, deployment);
+  if (deployment !== null) for (const test of tests) await attachToTest(test, deployment);
   return true;
 }
 
@@ -102,14 +104,14 @@ async function stopWithFixture(
   // Attach the deployment to each later test just before its function runs. A hook would not do: a
   // worker-scoped fixture also serves later files, whose hooks do not exist yet.
   const use = (context: object): Promise<void> => useIn(context as TestContext, deployment);
-  beforeVitestFunctions.add(use);
-  fixture.onEnd(async () => void beforeVitestFunctions.delete(use));
+  beforeVitestTestListeners.add(use);
+  fixture.onEnd(async () => void beforeVitestTestListeners.delete(use));
   // A calling test may have ended while the deployment was starting.
   for (const { context, result } of callers) if (result?.state === 'run') await use(context);
 }
 
 async function stopWithFile(file: RunnerTestFile, started: Started): Promise<void> {
-  afterHooksOf(file, () => stop(started));
+  runAfterSuiteHooks(file, () => stop(started));
   const deployment = await started;
   if (deployment !== null)
     internals.hooksOf(file).beforeEach.unshift((context) => useIn(context, deployment));
@@ -122,7 +124,7 @@ function stopWithSuite(deployment: Deployment): void {
   vitest.afterAll(() => (isMoved ? undefined : stopAfterCalls(deployment)));
   const { suite } = internals.currentCollector();
   vitest.beforeEach(({ task }) => {
-    if (!isMoved) afterHooksOf(suite ?? task.file, () => stopAfterCalls(deployment));
+    if (!isMoved) runAfterSuiteHooks(suite ?? task.file, () => stopAfterCalls(deployment));
     isMoved = true;
     return useIn(task.context, deployment);
   });

@@ -4,7 +4,12 @@
  */
 import type { RunnerTask, TestAPI } from 'vitest';
 import { type Deployment, RedisTestClusterError } from '../index.js';
-import { type Fixture, interceptExtend, mapFixtures, withSource } from '../runners/fixture-definitions.js';
+import {
+  type Fixture,
+  interceptExtend,
+  mapFixtures,
+  withSourceText,
+} from '../runners/fixture-definitions.js';
 import { FixtureLifetime } from '../runners/fixture-lifetime.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { currentTask } from './vitest-internals.js';
@@ -30,7 +35,7 @@ export function allowScopedDependents(
   let provided: Deployment | undefined;
   const withDeployment = (fixture: Fixture): Fixture =>
     // The dependency on the deployment is replaced by `task`, which vitest accepts in every scope.
-    withSource(String(fixture).replace(dependency, '$1task'), async (context, helpers) => {
+    withSourceText(String(fixture).replace(dependency, '$1task'), async (context, helpers) => {
       const pool = provider.poolOf(currentTask() as RunnerTask);
       FixtureLifetime.current()?.onEnd(pool.retain());
       provided = await pool.first();
@@ -39,12 +44,12 @@ export function allowScopedDependents(
   // Passes the deployment to a fixture that depends on it only indirectly, so that it can join virtual time.
   // Vitest has already set up the fixtures in between.
   const withIndirectDeployment = (fixture: Fixture): Fixture =>
-    withSource(String(fixture), (context, helpers) =>
+    withSourceText(String(fixture), (context, helpers) =>
       provided !== undefined && reachesNodes(String(fixture))
         ? setUpOn(provided, name, fixture, context, helpers)
         : fixture(context, helpers),
     );
-  const reset = withSource(`({ ${name} }, use) => {}`, (_context: object, use: () => unknown) => use());
+  const reset = withSourceText(`({ ${name} }, use) => {}`, (_context: object, use: () => unknown) => use());
   return interceptExtend(api, (args, extend) => {
     let hasDependent = false;
     const definitions = mapFixtures(args, (fixture, { name: own, scope }) => {
@@ -87,7 +92,7 @@ async function setUpOn(
   helpers: unknown,
 ): Promise<unknown> {
   const ready = <Value>(value: Value): Value => {
-    handle.parts.clients.returning.noteKept();
+    handle.kit.clients.reconnecting.noteKept();
     return value;
   };
   const given = typeof helpers === 'function' ? (value: unknown) => helpers(ready(value)) : helpers;

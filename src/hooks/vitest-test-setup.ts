@@ -1,7 +1,7 @@
 /** Hands the clients and timers of a test's beforeEach hooks and fixtures to its virtual time. */
 import type { RunnerTestSuite } from 'vitest';
 import type { Deployment } from '../index.js';
-import { mapFixtures, withSource } from '../runners/fixture-definitions.js';
+import { mapFixtures, withSourceText } from '../runners/fixture-definitions.js';
 import { setUpForVirtualTime, watchSubscriptionsOf } from '../session/test-setup.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { currentTask, internals } from './vitest-internals.js';
@@ -15,9 +15,9 @@ const wrappedSuites = new WeakSet<RunnerTestSuite>();
  * @param args the arguments of test.extend().
  * @param name the name of the deployment's fixture.
  */
-export function adoptFixtures(args: readonly unknown[], name: string): unknown[] {
+export function wrapFixturesInVirtualTime(args: readonly unknown[], name: string): unknown[] {
   return mapFixtures(args, (fixture) =>
-    withSource(String(fixture), (context, helpers) => {
+    withSourceText(String(fixture), (context, helpers) => {
       // A file- or worker-scoped fixture has the deployment in its context only if it depends on it, directly
       // or through other fixtures.
       const handle = Reflect.get(context, name) as Deployment | undefined;
@@ -31,7 +31,7 @@ export function adoptFixtures(args: readonly unknown[], name: string): unknown[]
 }
 
 /** Makes the clients and timers of beforeEach hooks join virtual time, for the test that was declared last. */
-export function adoptHooks(provider: DeploymentProvider<Deployment>): void {
+export function wrapHooksInVirtualTime(provider: DeploymentProvider<Deployment>): void {
   const collector = internals.currentCollector();
   providers.set(collector.tasks.at(-1) as object, provider);
   const file = currentTask()?.file;

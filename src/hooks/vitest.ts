@@ -25,7 +25,7 @@ import {
   startServer as startUnmanagedServer,
 } from '../index.js';
 import { exploreTimeoutMs } from './explore-timeout.js';
-import { PROVIDED } from './global-setup.js';
+import { VITEST_PROVIDE_KEY } from './global-setup.js';
 import { type ClusterMatchers, clusterMatchers } from './matchers.js';
 import {
   type UseSharedClusterOptions,
@@ -33,7 +33,7 @@ import {
   useSharedSentinel as useSharedSentinelWith,
   useSharedServer as useSharedServerWith,
 } from './shared-cluster.js';
-import type { Remote } from './shared-lease.js';
+import type { SharedDeployment } from './shared-lease.js';
 import { type UseClusterOptions, useCluster as use } from './use-cluster.js';
 import {
   type UseSentinelOptions,
@@ -44,7 +44,7 @@ import {
 import type { TestWithNodes } from './vitest-builder-types.js';
 import { withDeployment } from './vitest-fixture.js';
 import { hooks } from './vitest-internals.js';
-import { startOwned } from './vitest-lifetime.js';
+import { startWithAutoStop } from './vitest-lifetime.js';
 
 export * from '../index.js';
 export {
@@ -89,7 +89,7 @@ export function startCluster(
 ): Promise<Cluster>;
 export function startCluster(options: OptionsInput<ClusterOptions>): Promise<Cluster>;
 export async function startCluster(...args: readonly unknown[]): Promise<Cluster> {
-  return await startOwned(() => start(...(args as [number, number, ClusterOptions])));
+  return await startWithAutoStop(() => start(...(args as [number, number, ClusterOptions])));
 }
 
 /**
@@ -97,7 +97,7 @@ export async function startCluster(...args: readonly unknown[]): Promise<Cluster
  * It stops automatically at the end of the test or, outside of one, of the file.
  */
 export async function startServer(options?: OptionsInput<ServerOptions>): Promise<Server> {
-  return await startOwned(() => startUnmanagedServer(options));
+  return await startWithAutoStop(() => startUnmanagedServer(options));
 }
 
 /**
@@ -105,7 +105,7 @@ export async function startServer(options?: OptionsInput<ServerOptions>): Promis
  * Your timers stay real. The group stops automatically at the end of the test or, outside of one, of the file.
  */
 export async function startSentinel(options?: OptionsInput<SentinelOptions>): Promise<SentinelGroup> {
-  return await startOwned(() => startUnmanagedSentinel(options));
+  return await startWithAutoStop(() => startUnmanagedSentinel(options));
 }
 
 /**
@@ -171,11 +171,11 @@ export function useSharedSentinel(options: OptionsInput<UseSharedClusterOptions>
   return useProvided((all) => useSharedSentinelWith(hooks, all), options);
 }
 
-function useProvided<Handle extends Remote>(
+function useProvided<Handle extends SharedDeployment>(
   useRemote: (options: OptionsInput<UseSharedClusterOptions>) => Handle,
   options: OptionsInput<UseSharedClusterOptions>,
 ): Handle {
-  const { address = inject(PROVIDED), ...others } = { ...options };
+  const { address = inject(VITEST_PROVIDE_KEY), ...others } = { ...options };
   return useRemote({ address, ...others });
 }
 

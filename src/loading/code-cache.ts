@@ -16,7 +16,7 @@ import { createRequire } from 'node:module';
 import { join, resolve, sep } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
-import { readSwitch } from '../base/environment.js';
+import { parseBooleanText } from '../base/environment.js';
 import { unstubbedFs } from '../runtime/unstubbed-fs.js';
 
 /**
@@ -31,7 +31,7 @@ const WRAPPER_END = Buffer.from('\n})');
 
 /** Kinds of work that run different functions. The first process that does one adds its functions to the entries. */
 const USES = ['server', 'cluster', 'clients', 'failover', 'advance', 'sentinel', 'run', 'entry'] as const;
-export type CodeUse = (typeof USES)[number];
+export type CacheMilestone = (typeof USES)[number];
 
 interface CompiledFile {
   readonly script: Script;
@@ -103,7 +103,7 @@ export class CodeCache {
     return [...this.#modules].map(([name, { exports }]) => [this.#sources + sep + name, exports]);
   }
 
-  noteUse(use: CodeUse): void {
+  noteUse(use: CacheMilestone): void {
     this.#uses |= 1 << USES.indexOf(use);
     this.thread?.noteUse(use);
   }
@@ -200,7 +200,7 @@ export function openCodeCache(entries: string): CodeCache | null {
 
 /** @param part the folder in `entries` whose files it loads. */
 export function codeCacheOf(entries: string, part: 'shared' | 'thread'): CodeCache | null {
-  if (readSwitch(process.env['REDIS_TEST_CLUSTER_CODE_CACHE']?.trim() ?? '') === false) return null;
+  if (parseBooleanText(process.env['REDIS_TEST_CLUSTER_CODE_CACHE']?.trim() ?? '') === false) return null;
   // Node.js 21, 22.0 and 22.1 lack it.
   if (typeof crc32 !== 'function') return null;
   const at = entries.indexOf(`${sep}node_modules${sep}`);
@@ -215,7 +215,7 @@ export function codeCacheOf(entries: string, part: 'shared' | 'thread'): CodeCac
   return new CodeCache(join(entries, part), part === 'shared' ? folder : join(folder, part));
 }
 
-export function noteCodeUse(use: CodeUse): void {
+export function recordCacheMilestone(use: CacheMilestone): void {
   cache?.noteUse(use);
 }
 

@@ -2,33 +2,33 @@
 import type { Deployment, Server, ServerOptions } from '../index.js';
 import {
   type AddressBook,
-  keyOf,
-  NOWHERE,
-  nodeAt,
-  type Place,
-  REAL,
-  reasonFor,
-  SENTINELS,
-  USUAL,
+  addressKeyOf,
+  DEFAULT_NODES,
+  nodeOfTarget,
+  PASS_THROUGH,
+  REFUSED_ADDRESSES,
+  type RedirectTarget,
+  redirectReasonOf,
+  SENTINEL_NODES,
 } from '../kit/addresses/address-book.js';
-import { addressesIn, type Variables } from '../kit/addresses/environment.js';
-import type { NamesData, Nodes, NodesData } from '../kit/addresses/nodes.js';
-import type { Boundary } from '../kit/guard/boundary.js';
+import { addressesInEnvironment, type Variables } from '../kit/addresses/environment.js';
+import type { RedirectNodes, SerializedDns, SerializedNodes } from '../kit/addresses/nodes.js';
+import type { Redirector } from '../kit/guard/redirector.js';
 import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
-import { NOWHERE_ADDRESS } from '../kit/processes/inheritance.js';
-import { type Address, canonicalHost, isName, isSame } from '../kit/routing/hosts.js';
-import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
-import { ADDRESS_BLOCK } from '../kit/start/cluster-options.js';
-import type { Relocations } from '../kit/testkit/names/relocations.js';
+import { CLOSED_ADDRESS } from '../kit/processes/inheritance.js';
+import { type Address, canonicalHost, isSameAddress, needsLookup } from '../kit/routing/hosts.js';
+import type { RedirectedTlsMode, RoutingRule } from '../kit/routing/rule.js';
+import { ADDRESS_BLOCK_OPTION } from '../kit/start/cluster-options.js';
+import type { RescheduleLog } from '../kit/testkit/names/reschedules.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
-import { CLOSED_PORT, SILENT_ADDRESS } from '../server/virtual-network/resolver.js';
-import type { Surroundings } from '../server/virtual-network/surroundings.js';
-import { StandIns } from './exploration-nodes.js';
-import { Logins } from './logins.js';
-import { namesOf } from './names-data.js';
+import type { RedirectHooks } from '../server/virtual-network/redirect-hooks.js';
+import { BLACKHOLE_ADDRESS, CLOSED_PORT } from '../server/virtual-network/resolver.js';
+import { ExploreNodeOverrides } from './exploration-nodes.js';
+import { EnvironmentLogins } from './logins.js';
 import type { SetupAddresses, SetupOptions } from './options.js';
+import { serializeDns } from './serialized-dns.js';
 
 const ANNOUNCED = 'announced';
 /** Begins the name of a list that assign() has made. */
@@ -49,13 +49,13 @@ interface Planned {
   start(library: typeof import('../index.js'), index: number): Promise<Started>;
 }
 
-export class Deployments implements Nodes {
+export class Deployments implements RedirectNodes {
   readonly runInThisThread = true;
   readonly handles: Deployment[] = [];
   readonly startOptions = new Map<Deployment, object>();
-  readonly standIns = new StandIns();
+  readonly standIns = new ExploreNodeOverrides();
   /** Called for each connection to an address of the book. */
-  onRedirect: ((address: Address, place: Place) => void) | undefined;
+  onRedirect: ((address: Address, target: RedirectTarget) => void) | undefined;
   /** Set while the server waits for its first use. Called before a connection or a child needs the nodes. */
   onFirstUse: (() => void) | null = null;
   /** False if the nodes have only the users and passwords of their own configuration, as Compose services do. */
@@ -64,7 +64,7 @@ export class Deployments implements Nodes {
   readonly lackingPassword = new Set<Deployment>();
   readonly #book: AddressBook;
   readonly #onNamesChanged: () => void;
-  readonly #socketAt: Surroundings['socketAt'];
+  readonly #socketAt: RedirectHooks['socketAt'];
   readonly #onEvent: () => void;
   readonly #planned: readonly Planned[];
   /** Those that the addresses without a deployment of their own lead to. */
@@ -74,19 +74,19 @@ export class Deployments implements Nodes {
   readonly #usualLists: (() => readonly TestNode[])[] = [];
   /** The deployments that the file's own code has started, and has not stopped. */
   readonly #userStarted = new Set<Deployment>();
-  #knownLogins: Logins | undefined;
+  #knownLogins: EnvironmentLogins | undefined;
   #isInTest = false;
 
   /** Enters the addresses of the options in the book, so that they are guarded while the nodes start. */
-  constructor(boundary: Boundary, options: SetupOptions) {
-    const { book } = boundary;
+  constructor(redirector: Redirector, options: SetupOptions) {
+    const { book } = redirector;
     const [servers, others] = plan(options);
     const planned = [...servers, ...others];
     const unaddressed = servers.filter((one) => one.options.addresses === undefined);
     this.#book = book;
-    this.#onNamesChanged = () => boundary.announceNames();
-    this.#socketAt = (clientPort, nodePort) => boundary.socketNotes?.find(clientPort, nodePort);
-    this.#onEvent = oncePerTick(() => boundary.announceNodes());
+    this.#onNamesChanged = () => redirector.announceNames();
+    this.#socketAt = (clientPort, nodePort) => redirector.socketNotes?.find(clientPort, nodePort);
+    this.#onEvent = oncePerTick(() => redirector.announceNodes());
     this.#planned = planned;
     this.#usual = unaddressed.length > 0 ? unaddressed : planned.slice(0, 1);
     book.data.hasSentinels = options.sentinel !== undefined;
@@ -94,14 +94,14 @@ export class Deployments implements Nodes {
       book.list(own.addresses, list);
       book.list(own.replicaAddresses, replicasOf(list));
     }
-    book.list(options.addresses, planned[0]?.list === SENTINELS ? SENTINELS : USUAL);
-    book.list(options.unreachable, NOWHERE);
-    book.list(options.passThrough, REAL);
+    book.list(options.addresses, planned[0]?.list === SENTINEL_NODES ? SENTINEL_NODES : DEFAULT_NODES);
+    book.list(options.unreachable, REFUSED_ADDRESSES);
+    book.list(options.passThrough, PASS_THROUGH);
     const secure = planned.filter((one) => Boolean(one.options.tls));
     // The guard outlives this file's sandbox, so it gets no array of it.
-    boundary.expectTls(
+    redirector.expectTls(
       ...secure.flatMap(({ list }) => [list, replicasOf(list)]),
-      ...(secure.includes(this.#usual[0] as Planned) ? [USUAL] : []),
+      ...(secure.includes(this.#usual[0] as Planned) ? [DEFAULT_NODES] : []),
     );
   }
 
@@ -124,9 +124,9 @@ export class Deployments implements Nodes {
   /** Its hostnames apply to the whole file, until it stops. */
   addUserStarted(handle: Deployment): void {
     this.#userStarted.add(handle);
-    handle.parts.hostnames.onChange = this.#onNamesChanged;
+    handle.kit.hostnames.onChange = this.#onNamesChanged;
     this.#onNamesChanged();
-    handle.parts.life.onStop(() => {
+    handle.kit.lifecycle.onStop(() => {
       this.#userStarted.delete(handle);
       this.#onNamesChanged();
       return Promise.resolve();
@@ -135,11 +135,11 @@ export class Deployments implements Nodes {
 
   #add(one: Planned, [handle, listed, forUsual = listed]: Started): void {
     this.handles.push(handle);
-    const tables = this.handles.map(({ parts }) => parts.hostnames);
+    const tables = this.handles.map(({ kit }) => kit.hostnames);
     for (const table of tables) table.shared = tables;
-    handle.parts.hostnames.onChange = this.#onNamesChanged;
-    handle.parts.log.onEvent(this.#onEvent);
-    handle.parts.network.surroundings = {
+    handle.kit.hostnames.onChange = this.#onNamesChanged;
+    handle.kit.log.onEvent(this.#onEvent);
+    handle.kit.network.redirectHooks = {
       redirect: (host, port) =>
         this.#ofMadeUp(host, port) ?? this.#targetFor(handle, canonicalHost(host), port),
       redirectBus: (ip, busPort) => this.#busAt(ip, busPort),
@@ -154,7 +154,7 @@ export class Deployments implements Nodes {
     this.startOptions.set(handle, one.options);
     this.#lists.set(one.list, listed).set(replicasOf(one.list), () => handle.replicas);
     if (this.#usual.includes(one)) this.#usualLists.push(forUsual);
-    this.#lists.set(USUAL, () => this.#usualLists.flatMap((nodes) => nodes()));
+    this.#lists.set(DEFAULT_NODES, () => this.#usualLists.flatMap((nodes) => nodes()));
   }
 
   /** Where a node of this deployment connects for MIGRATE or REPLICAOF. */
@@ -162,8 +162,8 @@ export class Deployments implements Nodes {
     const address = { host: this.#book.nameOf(host), port };
     const route = this.#find(address)?.route;
     if (route === undefined) return undefined;
-    if (route === 'refused') return NOWHERE_ADDRESS;
-    if (this.#isOutdated(address, route, this.#book.relocationOf(host))) return SILENT_ADDRESS;
+    if (route === 'refused') return CLOSED_ADDRESS;
+    if (this.#isOutdated(address, route, this.#book.relocationOf(host))) return BLACKHOLE_ADDRESS;
     // The connecting node is in the middle of a command, and cannot run others.
     if (this.#handleOf(route) !== from) this.#allow(route, address, process.env);
     return { host: route.host, port: route.port };
@@ -171,9 +171,9 @@ export class Deployments implements Nodes {
 
   /** The same for the made-up IP address of a node in any deployment. */
   #ofMadeUp(ip: string, port: number): Address | undefined {
-    const [route] = this.handles.flatMap(({ parts }) => parts.hostnames.route(ip, port) ?? []);
-    if (typeof route !== 'object') return route && SILENT_ADDRESS;
-    return route.port === CLOSED_PORT ? NOWHERE_ADDRESS : { host: route.ip, port: route.port };
+    const [route] = this.handles.flatMap(({ kit }) => kit.hostnames.route(ip, port) ?? []);
+    if (typeof route !== 'object') return route && BLACKHOLE_ADDRESS;
+    return route.port === CLOSED_PORT ? CLOSED_ADDRESS : { host: route.ip, port: route.port };
   }
 
   /** Where a node connects after CLUSTER MEET with the IP address of a redirected name. */
@@ -182,14 +182,14 @@ export class Deployments implements Nodes {
     const route = address.host === ip ? undefined : this.#find(address)?.route;
     if (typeof route !== 'object') return undefined;
     if (this.#isOutdated(address, route, this.#book.relocationOf(ip)))
-      return { ip: SILENT_ADDRESS.host, busPort };
-    return route.instance.addressForNodes;
+      return { ip: BLACKHOLE_ADDRESS.host, busPort };
+    return route.backendNode.addressForNodes;
   }
 
   /** Whether a redirected name still stands for the address that its node had before reschedule(). */
   #isOutdated({ host }: Address, node: TestNode, relocation: number | undefined): boolean {
     const relocations = this.#relocationsOf(node);
-    return isName(host) && (relocation ?? relocations.publishedOf(node)) < relocations.latestOf(node);
+    return needsLookup(host) && (relocation ?? relocations.publishedOf(node)) < relocations.latestOf(node);
   }
 
   handleAt(address: Address): Deployment | undefined {
@@ -218,12 +218,12 @@ export class Deployments implements Nodes {
   /** A client may take its login from a URL, and reach the same nodes at another address. */
   expectLogins(variables: Variables): void {
     if (!this.takesLogins) return;
-    for (const { login, isOfSentinel, ...address } of addressesIn(variables)) {
+    for (const { login, isOfSentinel, ...address } of addressesInEnvironment(variables)) {
       if (login === null || isOfSentinel || this.#book.isMeantAsReal(address)) continue;
       // Asking for the node of an address would give it a place in the book before its first connection.
-      const list = this.#book.listOf(address) ?? USUAL;
+      const list = this.#book.listOf(address) ?? DEFAULT_NODES;
       const [only, other] = this.#planned.filter((one) =>
-        list === USUAL ? this.#usual.includes(one) : [one.list, replicasOf(one.list)].includes(list),
+        list === DEFAULT_NODES ? this.#usual.includes(one) : [one.list, replicasOf(one.list)].includes(list),
       );
       const handle = only && this.handles[this.#planned.indexOf(only)];
       if (handle !== undefined && other === undefined) this.#logins.expect(handle, login);
@@ -232,11 +232,11 @@ export class Deployments implements Nodes {
 
   // Nodes
 
-  get rules(): Rule[] {
+  get rules(): RoutingRule[] {
     // The file's own deployments come last, because their made-up IP addresses can equal those of others.
     return [
-      ...this.handles.flatMap(({ parts }) => parts.rules),
-      ...[...this.#userStarted].map(({ parts }) => parts.nameTable),
+      ...this.handles.flatMap(({ kit }) => kit.rules),
+      ...[...this.#userStarted].map(({ kit }) => kit.dnsTable),
     ];
   }
 
@@ -244,12 +244,12 @@ export class Deployments implements Nodes {
     const { places } = this.#book.data;
     const known = [
       ...Object.keys(places),
-      ...[...this.#book.named, ...this.#announced().map(([one]) => one)].map(keyOf),
+      ...[...this.#book.named, ...this.#announced().map(([one]) => one)].map(addressKeyOf),
     ];
     const ports = known.flatMap((key) =>
       key.startsWith(`${name}:`) ? Number(key.slice(name.length + 1)) : [],
     );
-    const all = this.#withStandIn.flatMap(({ parts }) => parts.members);
+    const all = this.#withStandIn.flatMap(({ kit }) => kit.members);
     const published = (node: TestNode | 'refused' = 'refused'): number =>
       node === 'refused' ? 0 : this.#relocationsOf(node).publishedOf(node);
     // Asking for the node of an address would give it a place in the book before its first connection.
@@ -263,11 +263,11 @@ export class Deployments implements Nodes {
     address: Address,
     relocation?: number,
     environment: Variables = process.env,
-  ): ReturnType<Nodes['routeOf']> {
+  ): ReturnType<RedirectNodes['routeOf']> {
     const found = this.#find(address);
     if (found === undefined) return undefined;
-    const { route, place } = found;
-    if (place !== undefined) this.onRedirect?.(address, place);
+    const { route, target } = found;
+    if (target !== undefined) this.onRedirect?.(address, target);
     if (route !== 'refused') {
       // Each read of process.env searches the whole environment, and a spread reads each variable several times.
       const names = Object.getOwnPropertyNames(environment);
@@ -280,7 +280,10 @@ export class Deployments implements Nodes {
       return { route: 'swallowed', why: 'this is the address that the node had before reschedule()' };
     return {
       route,
-      why: place === undefined ? 'the nodes announce it, or have had it' : reasonFor(place, address.port),
+      why:
+        target === undefined
+          ? 'the nodes announce it, or have had it'
+          : redirectReasonOf(target, address.port),
     };
   }
 
@@ -288,17 +291,17 @@ export class Deployments implements Nodes {
     return this.#announced().some(([{ host }]) => host === name);
   }
 
-  tlsAt(host: string, port: number): TlsShortcut | undefined {
-    const handle = this.#withStandIn.find(({ parts }) =>
-      parts.members.some((node) => isSame(node, { host, port })),
+  tlsAt(host: string, port: number): RedirectedTlsMode | undefined {
+    const handle = this.#withStandIn.find(({ kit }) =>
+      kit.members.some((node) => isSameAddress(node, { host, port })),
     );
     if (handle === undefined) return undefined;
-    const { members, hostnames } = handle.parts;
+    const { members, hostnames } = handle.kit;
     const checksName = members.some((node) => node.port === port && hostnames.certificates.isChosen(node));
     return handle.tls === null ? 'plain' : { ca: handle.tls.ca, checksName };
   }
 
-  describe(environment?: Variables): NodesData {
+  describe(environment?: Variables): SerializedNodes {
     this.onFirstUse?.();
     if (environment !== undefined) this.#allowLogins(environment);
     const announced = this.#announced();
@@ -307,14 +310,14 @@ export class Deployments implements Nodes {
       lists: Object.fromEntries(
         lists.map(([name, nodes]) => [name, nodes().map((node) => this.#addressOf(node, name))]),
       ),
-      deployments: this.#withStandIn.map(({ tls, parts: { members, topology } }) => ({
+      deployments: this.#withStandIn.map(({ tls, kit: { members, topology } }) => ({
         ca: tls?.ca ?? null,
         ports: [...members, ...(topology.endpoint === null ? [] : [topology.endpoint])].map(
           ({ port }) => port,
         ),
       })),
       announced: Object.fromEntries(
-        announced.map(([address], index) => [keyOf(address), [ANNOUNCED, index, 'option']]),
+        announced.map(([address], index) => [addressKeyOf(address), [ANNOUNCED, index, 'option']]),
       ),
     };
   }
@@ -323,13 +326,13 @@ export class Deployments implements Nodes {
     return this.standIns.handle !== null;
   }
 
-  describeNames(): NamesData {
-    return namesOf([...this.handles, ...this.#userStarted]);
+  describeNames(): SerializedDns {
+    return serializeDns([...this.handles, ...this.#userStarted]);
   }
 
-  get #logins(): Logins {
+  get #logins(): EnvironmentLogins {
     // Its code is loaded with that of the nodes.
-    this.#knownLogins ??= new Logins();
+    this.#knownLogins ??= new EnvironmentLogins();
     return this.#knownLogins;
   }
 
@@ -339,9 +342,9 @@ export class Deployments implements Nodes {
 
   /** The client of a Sentinel may take its login from a URL such as `redis://app:secret@mymaster`, and never connects to that address. */
   #allowBehindSentinel(node: TestNode, variables: Variables): void {
-    const dataNodes = this.#handleOf(node).parts.nodes.nodes;
+    const dataNodes = this.#handleOf(node).kit.nodes.nodes;
     if (dataNodes.includes(node)) return;
-    for (const address of addressesIn(variables)) {
+    for (const address of addressesInEnvironment(variables)) {
       const route = this.#find(address)?.route ?? 'refused';
       if (route !== 'refused' && dataNodes.includes(route)) this.#allow(route, address, variables);
     }
@@ -352,14 +355,16 @@ export class Deployments implements Nodes {
     return handle === null ? this.handles : [...this.handles, handle];
   }
 
-  #find(address: Address): { readonly route: TestNode | 'refused'; readonly place?: Place } | undefined {
-    const [, announced] = this.#announced().find(([one]) => isSame(one, address)) ?? [];
+  #find(
+    address: Address,
+  ): { readonly route: TestNode | 'refused'; readonly target?: RedirectTarget } | undefined {
+    const [, announced] = this.#announced().find(([one]) => isSameAddress(one, address)) ?? [];
     if (announced !== undefined) return { route: this.standIns.inPlaceOf(announced) };
-    const place = this.#book.placeOf(address);
-    if (place !== undefined) {
+    const target = this.#book.placeOf(address);
+    if (target !== undefined) {
       this.onFirstUse?.();
-      const node = nodeAt(place, this.#lists.get(place[0])?.());
-      return { route: node === 'refused' ? node : this.standIns.inPlaceOf(node), place };
+      const node = nodeOfTarget(target, this.#lists.get(target[0])?.());
+      return { route: node === 'refused' ? node : this.standIns.inPlaceOf(node), target };
     }
     const isListening = this.#book.own.stateOf(address) === 'open';
     const route = address.host === 'localhost' ? this.standIns.atPort(address.port, isListening) : undefined;
@@ -369,37 +374,37 @@ export class Deployments implements Nodes {
   /** A child connects without this thread's router, so its logins have to exist before it starts. */
   #allowLogins(environment: Variables): void {
     // Its code may have a fixed address, and take only the password from a variable.
-    for (const node of this.#lists.get(USUAL)?.() ?? [])
+    for (const node of this.#lists.get(DEFAULT_NODES)?.() ?? [])
       this.#allow(node, { host: '', port: -1 }, environment);
-    for (const address of addressesIn(environment)) {
+    for (const address of addressesInEnvironment(environment)) {
       const route = this.#find(address)?.route ?? 'refused';
       if (route !== 'refused') this.#allow(route, address, environment);
     }
   }
 
-  #relocationsOf(node: TestNode): Relocations {
-    return this.#handleOf(node).parts.hostnames.relocations;
+  #relocationsOf(node: TestNode): RescheduleLog {
+    return this.#handleOf(node).kit.hostnames.relocations;
   }
 
   #handleOf(node: TestNode): Deployment {
-    return this.#withStandIn.find(({ parts }) => parts.members.includes(node)) as Deployment;
+    return this.#withStandIn.find(({ kit }) => kit.members.includes(node)) as Deployment;
   }
 
   /** For a child. A primary is reached through its server's endpoint, which follows a failover, unless the address names that very node. */
   #addressOf(own: TestNode, list: string): Address | null {
     const node = this.standIns.inPlaceOf(own);
     if (node === 'refused') return null;
-    const { endpoint } = this.#handleOf(node).parts.topology;
+    const { endpoint } = this.#handleOf(node).kit.topology;
     const follows = list !== ANNOUNCED && !list.startsWith(ASSIGNED);
     return { host: node.host, port: follows && endpoint?.primary === node ? endpoint.port : node.port };
   }
 
   /** The addresses of `mapAddresses`, which clients learn from the nodes. */
   #announced(): [Address, TestNode][] {
-    return this.handles.flatMap(({ parts }) =>
-      Object.entries(parts.addresses.natMap).flatMap(([address, real]): [Address, TestNode][] => {
+    return this.handles.flatMap(({ kit }) =>
+      Object.entries(kit.addresses.natMap).flatMap(([address, real]): [Address, TestNode][] => {
         const [, host = '', port] = /^(.*):(\d+)$/.exec(address) ?? [];
-        const node = parts.members.find((member) => member.port === real.port);
+        const node = kit.members.find((member) => member.port === real.port);
         return node === undefined ? [] : [[{ host: canonicalHost(host), port: Number(port) }, node]];
       }),
     );
@@ -424,7 +429,7 @@ function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Plann
   if (sentinel !== undefined)
     others.push({
       options: sentinel,
-      list: SENTINELS,
+      list: SENTINEL_NODES,
       start: ({ startSentinel }, block) =>
         startSentinel(forStart(sentinel, block)).then((handle) => [
           handle,
@@ -469,7 +474,7 @@ function forStart<Options extends SetupAddresses>(
   options: Options,
   block: number,
 ): Omit<Options, keyof SetupAddresses> {
-  return { ...withoutAddresses(options), [ADDRESS_BLOCK]: block };
+  return { ...withoutAddresses(options), [ADDRESS_BLOCK_OPTION]: block };
 }
 
 function withoutAddresses<Options extends SetupAddresses>(

@@ -5,7 +5,7 @@ import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 /** Finds the corresponding node in a deployment, by its role or its index. */
 type NodeLookup = (handle: Deployment) => TestNode | undefined;
 
-export class StandIns {
+export class ExploreNodeOverrides {
   /** Null: there is no run at the moment, and connections are refused. */
   handle: Deployment | null = null;
   #replaced: Deployment | null = null;
@@ -15,7 +15,7 @@ export class StandIns {
   replace(own: Deployment, handle: Deployment | null): void {
     this.#replaced = own;
     this.handle = handle;
-    const { members, topology } = (handle ?? own).parts;
+    const { members, topology } = (handle ?? own).kit;
     for (const node of members) this.#ports.set(node.port, { own, findNode: lookupOf(handle ?? own, node) });
     if (topology.kind === 'standalone' && topology.endpoint !== null)
       this.#ports.set(topology.endpoint.port, { own, findNode: primaryOf });
@@ -29,7 +29,7 @@ export class StandIns {
   /** Where an address leads that would lead to this node. Such addresses follow the roles. */
   inPlaceOf(node: TestNode): TestNode | 'refused' {
     const own = this.#replaced;
-    if (own === null || !own.parts.members.includes(node)) return node;
+    if (own === null || !own.kit.members.includes(node)) return node;
     const findNode = node === primaryOf(own) ? primaryOf : lookupOf(own, node);
     return (this.handle && findNode(this.handle)) ?? 'refused';
   }
@@ -41,21 +41,21 @@ export class StandIns {
     const { own, findNode } = known;
     if (own !== this.#replaced) return isListening ? undefined : findNode(own);
     const isOwn =
-      own.parts.members.some((node) => node.port === port) || own.parts.topology.endpoint?.port === port;
-    if (!isOwn && (isListening || this.handle?.parts.members.some((node) => node.port === port)))
+      own.kit.members.some((node) => node.port === port) || own.kit.topology.endpoint?.port === port;
+    if (!isOwn && (isListening || this.handle?.kit.members.some((node) => node.port === port)))
       return undefined;
     return (this.handle && findNode(this.handle)) ?? 'refused';
   }
 }
 
-function primaryOf({ parts }: Deployment): TestNode | undefined {
-  return parts.topology.endpoint?.primary;
+function primaryOf({ kit }: Deployment): TestNode | undefined {
+  return kit.topology.endpoint?.primary;
 }
 
 function lookupOf(handle: Deployment, node: TestNode): NodeLookup {
   const isData = handle.nodes.includes(node);
-  const peersIn = ({ nodes, parts }: Deployment): readonly TestNode[] =>
-    parts.members.filter((member) => nodes.includes(member) === isData);
+  const peersIn = ({ nodes, kit }: Deployment): readonly TestNode[] =>
+    kit.members.filter((member) => nodes.includes(member) === isData);
   const index = peersIn(handle).indexOf(node);
   return (other) => {
     const peers = peersIn(other);

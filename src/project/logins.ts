@@ -1,11 +1,15 @@
 /** Makes the nodes accept the users and passwords that the environment gives for an address, as the real server does. */
 import type { Deployment } from '../index.js';
-import { keyOf } from '../kit/addresses/address-book.js';
-import { addressesIn, separateLoginsIn, type Variables } from '../kit/addresses/environment.js';
+import { addressKeyOf } from '../kit/addresses/address-book.js';
+import {
+  addressesInEnvironment,
+  loginsInOwnVariables,
+  type Variables,
+} from '../kit/addresses/environment.js';
 import { type Login, REDIS_PORT } from '../kit/addresses/urls.js';
-import { meaningOf } from '../kit/addresses/variable-names.js';
-import { type Address, isSame, textOf } from '../kit/routing/hosts.js';
-import { pipelineOn } from '../kit/testkit/nodes/operator.js';
+import { variableRoleOf } from '../kit/addresses/variable-names.js';
+import { type Address, formatAddress, isSameAddress } from '../kit/routing/hosts.js';
+import { pipelineOnNode } from '../kit/testkit/nodes/admin-commands.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import type { AccessControl } from '../server/commands/acl/access-control.js';
@@ -24,7 +28,7 @@ type Added = Set<string> | null;
 
 /** The passwords that a user of one process has got for an address. */
 interface Grant {
-  readonly parts: Deployment['parts'];
+  readonly kit: Deployment['kit'];
   readonly node: TestNode;
   readonly server: object;
   readonly address: Address;
@@ -32,7 +36,7 @@ interface Grant {
   readonly passwords: readonly string[];
 }
 
-export class Logins {
+export class EnvironmentLogins {
   /** By process, because a restart forgets them. Each user is added once, so that a test can change or delete it. */
   readonly #added = new WeakMap<object, Map<string, Added>>();
   /** The logins that each process has got for each address. */
@@ -43,58 +47,60 @@ export class Logins {
   #grants: Grant[] = [];
 
   /** Call it before a connection to the address is accepted. A user that the options or a test have set up is left alone. */
-  allow({ parts }: Deployment, address: Address, variables: Variables, isInTest: boolean): void {
+  allow({ kit }: Deployment, address: Address, variables: Variables, isInTest: boolean): void {
     // Sentinels would lose the nodes without a password of their own.
-    const mayRequire = parts.nodes.nodes.length === parts.members.length;
+    const mayRequire = kit.nodes.nodes.length === kit.members.length;
     const given: Wanted[] = [
-      ...addressesIn(variables).flatMap(({ login, isCertain, ...named }) =>
-        login !== null && isSame(named, address) ? [{ ...login, isRequired: isCertain && mayRequire }] : [],
+      ...addressesInEnvironment(variables).flatMap(({ login, isCertain, ...named }) =>
+        login !== null && isSameAddress(named, address)
+          ? [{ ...login, isRequired: isCertain && mayRequire }]
+          : [],
       ),
-      ...separateLoginsIn(variables).map((login) => ({ ...login, isRequired: false })),
+      ...loginsInOwnVariables(variables).map((login) => ({ ...login, isRequired: false })),
       ...(mayRequire ? [] : usersOfSentinelsIn(variables)),
     ];
     // A URL may have only the name, while the password is in a variable of its own.
     const hasPassword = (name: string): boolean =>
       given.some((one) => one.username === name && one.password !== '');
     const logins = given.filter(({ username, password }) => password !== '' || !hasPassword(username));
-    if (logins.length === 0) this.#warnOfPassword(parts, address, variables);
-    else this.#give(parts, address, logins, isInTest);
+    if (logins.length === 0) this.#warnOfPassword(kit, address, variables);
+    else this.#give(kit, address, logins, isInTest);
   }
 
   /** Accepts a login without requiring it. Its user is created only when it logs in, so that a test can still set that user up. */
-  expect({ parts }: Pick<Deployment, 'parts'>, login: Login): void {
-    if (parts.isStopped || login.password === '') return;
-    this.#watchStarts(parts);
-    this.#expected.set(parts, (this.#expected.get(parts) ?? new Map()).set(login.username, login));
-    for (const node of parts.nodes.nodes)
+  expect({ kit }: Pick<Deployment, 'kit'>, login: Login): void {
+    if (kit.isStopped || login.password === '') return;
+    this.#watchStarts(kit);
+    this.#expected.set(kit, (this.#expected.get(kit) ?? new Map()).set(login.username, login));
+    for (const node of kit.nodes.nodes)
       serverOf(node)?.acl.expectLogin(toByteString(login.username), toByteString(login.password));
   }
 
   /** A restarted or added node needs the logins of the others before any client connects, or it cannot replicate. */
-  #watchStarts(parts: Deployment['parts']): void {
-    if (this.#watched.has(parts)) return;
-    this.#watched.add(parts);
+  #watchStarts(kit: Deployment['kit']): void {
+    if (this.#watched.has(kit)) return;
+    this.#watched.add(kit);
     const share = (): void => {
-      for (const login of this.#expected.get(parts)?.values() ?? []) this.expect({ parts }, login);
-      const servers = parts.isStopped ? [] : parts.members.flatMap((node) => serverOf(node) ?? []);
+      for (const login of this.#expected.get(kit)?.values() ?? []) this.expect({ kit }, login);
+      const servers = kit.isStopped ? [] : kit.members.flatMap((node) => serverOf(node) ?? []);
       const given = new Map(servers.flatMap((server) => [...(this.#given.get(server) ?? [])]));
       for (const [address, logins] of given.values()) {
-        const isOfTest = this.#grants.some((grant) => isSame(grant.address, address));
-        this.#give(parts, address, logins, isOfTest);
+        const isOfTest = this.#grants.some((grant) => isSameAddress(grant.address, address));
+        this.#give(kit, address, logins, isOfTest);
       }
     };
     // The node takes no commands while it emits the event.
-    parts.log.onEvent(({ event }) => event.kind === 'started' && Promise.resolve().then(share));
+    kit.log.onEvent(({ event }) => event.kind === 'started' && Promise.resolve().then(share));
   }
 
-  #give(parts: Deployment['parts'], address: Address, logins: readonly Wanted[], isInTest: boolean): void {
-    this.#watchStarts(parts);
-    for (const node of parts.members) {
+  #give(kit: Deployment['kit'], address: Address, logins: readonly Wanted[], isInTest: boolean): void {
+    this.#watchStarts(kit);
+    for (const node of kit.members) {
       const server = serverOf(node);
       if (server === undefined) continue;
       const added = this.#added.get(server) ?? new Map<string, Added>();
       this.#added.set(server, added);
-      const isData = parts.nodes.nodes.includes(node);
+      const isData = kit.nodes.nodes.includes(node);
       const usable = logins.filter(({ username, isForSentinels }) =>
         isForSentinels ? !isData : isData || username === 'default',
       );
@@ -107,17 +113,17 @@ export class Logins {
             : furtherPasswords(server.acl, name, own, addresses, address);
         // A password that is only accepted may still become required.
         if (found !== null && addresses === undefined)
-          added.set(name, found.length > 0 ? new Set([keyOf(address)]) : null);
+          added.set(name, found.length > 0 ? new Set([addressKeyOf(address)]) : null);
         const passwords = own.filter(({ isRequired }) => isRequired).map(({ password }) => password);
         if (isInTest && found?.length && passwords.length > 0)
-          this.#grants.push({ parts, node, server, address, name, passwords });
+          this.#grants.push({ kit, node, server, address, name, passwords });
         return found ?? [];
       });
       const given = this.#given.get(server) ?? new Map();
-      if (commands.length > 0 || !given.has(keyOf(address)))
-        this.#given.set(server, given.set(keyOf(address), [address, logins]));
+      if (commands.length > 0 || !given.has(addressKeyOf(address)))
+        this.#given.set(server, given.set(addressKeyOf(address), [address, logins]));
       // If the node refuses, the client's own login fails and shows why.
-      if (commands.length > 0) pipelineOn(node, parts.pump, commands).catch(() => undefined);
+      if (commands.length > 0) pipelineOnNode(node, kit.clockController, commands).catch(() => undefined);
     }
   }
 
@@ -127,52 +133,61 @@ export class Logins {
    * @param isFinal the remaining ones stay.
    */
   withdraw(variables: Variables, isFinal: boolean): void {
-    const named = this.#grants.length === 0 ? [] : addressesIn(variables);
+    const named = this.#grants.length === 0 ? [] : addressesInEnvironment(variables);
     const isPresent = ({ address, name, passwords }: Grant): boolean =>
       named.some(
         (one) =>
-          isSame(one, address) && one.login?.username === name && passwords.includes(one.login.password),
+          isSameAddress(one, address) &&
+          one.login?.username === name &&
+          passwords.includes(one.login.password),
       );
     for (const grant of this.#grants) if (!isPresent(grant)) this.#revoke(grant);
     this.#grants = isFinal ? [] : this.#grants.filter(isPresent);
   }
 
-  #revoke({ parts, node, server: granter, address, name, passwords }: Grant): void {
-    const server = parts.isStopped ? undefined : serverOf(node);
+  #revoke({ kit, node, server: granter, address, name, passwords }: Grant): void {
+    const server = kit.isStopped ? undefined : serverOf(node);
     const added = this.#added.get(granter);
     const addresses = added?.get(name);
-    addresses?.delete(keyOf(address));
-    this.#given.get(granter)?.delete(keyOf(address));
+    addresses?.delete(addressKeyOf(address));
+    this.#given.get(granter)?.delete(addressKeyOf(address));
     if (server !== granter || name !== 'default' || addresses?.size !== 0) return;
     // The test has set a password of its own since then.
     if (!passwords.map(toByteString).includes(server.config.values.requirepass)) return;
     added?.delete(name);
     for (const password of passwords) server.acl.optionalPasswords.add(toByteString(password));
-    pipelineOn(node, parts.pump, requiring('')).catch(() => undefined);
+    pipelineOnNode(node, kit.clockController, requiring('')).catch(() => undefined);
   }
 
-  #warnOfPassword({ members }: Deployment['parts'], address: Address, variables: Variables): void {
-    const server = members.find(({ state }) => state === 'running')?.instance.builtIn?.node;
+  #warnOfPassword({ members }: Deployment['kit'], address: Address, variables: Variables): void {
+    const server = members.find(({ state }) => state === 'running')?.backendNode.builtIn?.node;
     const addresses = server?.acl.authRequired ? this.#added.get(server)?.get('default') : undefined;
     const [other] = addresses ?? [];
-    if (other === undefined || addresses?.has(keyOf(address))) return;
-    const isNamed = addressesIn(variables).some((named) => named.isCertain && isSame(named, address));
-    if (isNamed || isSame(address, { host: 'localhost', port: REDIS_PORT }))
+    if (other === undefined || addresses?.has(addressKeyOf(address))) return;
+    const isNamed = addressesInEnvironment(variables).some(
+      (named) => named.isCertain && isSameAddress(named, address),
+    );
+    if (isNamed || isSameAddress(address, { host: 'localhost', port: REDIS_PORT }))
       warnOnce(
-        `The environment has a password for ${other} and none for ${textOf(address)}, but both lead to one server, which requires the password. To give each address a server of its own, add "redisTestCluster": { "servers": 2 } to package.json, or a higher number if there are more addresses.`,
+        `The environment has a password for ${other} and none for ${formatAddress(address)}, but both lead to one server, which requires the password. To give each address a server of its own, add "redisTestCluster": { "servers": 2 } to package.json, or a higher number if there are more addresses.`,
       );
   }
 }
 
 function usersOfSentinelsIn(all: Variables): Wanted[] {
-  const variables = Object.fromEntries(Object.entries(all).filter(([name]) => meaningOf(name)?.isOfSentinel));
-  return [...addressesIn(variables).flatMap(({ login }) => login ?? []), ...separateLoginsIn(variables)]
+  const variables = Object.fromEntries(
+    Object.entries(all).filter(([name]) => variableRoleOf(name)?.isOfSentinel),
+  );
+  return [
+    ...addressesInEnvironment(variables).flatMap(({ login }) => login ?? []),
+    ...loginsInOwnVariables(variables),
+  ]
     .filter(({ username }) => username !== 'default')
     .map((login) => ({ ...login, isRequired: false, isForSentinels: true }));
 }
 
 function serverOf(node: TestNode): Node | undefined {
-  return node.state === 'running' ? node.instance.builtIn?.node : undefined;
+  return node.state === 'running' ? node.backendNode.builtIn?.node : undefined;
 }
 
 /** Two servers of the application may be one node here. Another password for a known address stays wrong. */
@@ -185,8 +200,9 @@ function furtherPasswords(
 ): string[][] {
   const passwords = logins.filter(({ isRequired }) => isRequired).map(({ password }) => `>${password}`);
   const isOpen = name === 'default' ? !acl.authRequired : !acl.userOf(toByteString(name));
-  if (passwords.length === 0 || isOpen || addresses === null || addresses.has(keyOf(address))) return [];
-  addresses.add(keyOf(address));
+  if (passwords.length === 0 || isOpen || addresses === null || addresses.has(addressKeyOf(address)))
+    return [];
+  addresses.add(addressKeyOf(address));
   return [['ACL', 'SETUSER', name, ...passwords]];
 }
 

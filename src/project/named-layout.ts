@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { invalid, show } from '../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../base/arguments.js';
 import type { ClusterOptions } from '../index.js';
 import { layoutOfFile } from '../kit/start/layout/layout-file.js';
-import { systemWords } from '../server/io/system-words.js';
+import { strerror } from '../server/io/strerror.js';
 
 /** The text of CLUSTER NODES has a line break, or at least a node id before further fields. */
 const TABLE = /[\r\n]|[\da-f]{40}\s/;
@@ -27,10 +27,10 @@ export function withLayoutFromFile<Options extends ClusterOptions>(
   try {
     bytes = readFileSync(resolve(folder, layout));
   } catch (error) {
-    return invalid(
+    return throwInvalidArgument(
       source,
-      `cannot read the file ${show(layout)} of layout: ${systemWords(error)}. Give its path relative to that package.json, or the text that "redis-cli cluster nodes" prints.`,
+      `cannot read the file ${describeValue(layout)} of layout: ${strerror(error)}. Give its path relative to that package.json, or the text that "redis-cli cluster nodes" prints.`,
     );
   }
-  return { ...cluster, layout: layoutOfFile(source, `the file ${show(layout)} of layout`, bytes) };
+  return { ...cluster, layout: layoutOfFile(source, `the file ${describeValue(layout)} of layout`, bytes) };
 }

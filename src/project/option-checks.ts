@@ -2,8 +2,18 @@
 import * as v from 'valibot';
 import { checkFields } from '../api/check-value.js';
 import { fileTimeOptions } from '../api/file-time-options.js';
-import { flag, flagOrLatest, integer, list, nonEmpty, noted, oneOf, optional, text } from '../api/schema.js';
-import { invalid } from '../base/arguments.js';
+import {
+  flag,
+  flagOrLatest,
+  integer,
+  list,
+  nonEmpty,
+  oneOf,
+  optional,
+  text,
+  withMetadata,
+} from '../api/schema.js';
+import { throwInvalidArgument } from '../base/arguments.js';
 import { SOCKET_PATH } from '../kit/addresses/address-book.js';
 
 const MAX_SERVERS = 100;
@@ -17,9 +27,11 @@ function setupOptions() {
   const expects =
     "an address such as 'cache.internal:6380' or '*:7000' (a host and a port, not a URL), or the path of a Unix socket";
   // A URL that is given by mistake may have a password.
-  const addresses = optional(list(noted(v.pipe(text(), v.check(isAddress)), { expects, isSecret: true })));
+  const addresses = optional(
+    list(withMetadata(v.pipe(text(), v.check(isAddress)), { expects, isSecret: true })),
+  );
   // The start functions check the rest.
-  const started = noted(
+  const started = withMetadata(
     v.pipe(
       v.custom((given) => !Array.isArray(given)),
       v.looseObject({}),
@@ -72,14 +84,14 @@ export function mergeOptions(sources: readonly [string, unknown][]): object {
 function checkRewind(source: string, options: Record<string, unknown>): void {
   const { betweenTests = 'repair' } = options;
   if (betweenTests !== 'reset' && betweenTests !== 'rollback')
-    invalid(
+    throwInvalidArgument(
       source,
       `rewind sets the date back at each reset, but betweenTests: '${betweenTests}' does not reset the nodes. Set betweenTests to 'reset' or 'rollback'`,
     );
   const named = DEPLOYMENTS.filter((name) => name in options);
   for (const name of named.length > 0 ? named : ['server'])
     if ([options[name]].flat().some((one) => Object(one).startTime === undefined))
-      invalid(
+      throwInvalidArgument(
         source,
         `rewind sets the date back to startTime, which is missing in ${name}. Give each deployment a startTime in Unix milliseconds, as in {"startTime":1893499200000}, or as an ISO 8601 time such as "2030-01-01T12:00:00Z"`,
       );

@@ -2,9 +2,9 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { invalid, show } from '../base/arguments.js';
-import { variable } from '../base/environment.js';
-import { closest } from '../base/spelling.js';
+import { describeValue, throwInvalidArgument } from '../base/arguments.js';
+import { readEnvVariable } from '../base/environment.js';
+import { closestSpelling } from '../base/spelling.js';
 import type {
   ClusterOptions,
   FindingCause,
@@ -17,7 +17,7 @@ import type { FileTimeOptions } from '../session/file-time.js';
 import { withLayoutFromFile } from './named-layout.js';
 import { mergeOptions } from './option-checks.js';
 
-export const ENTRY = 'redis-test-cluster/setup';
+export const SETUP_ENTRY_NAME = 'redis-test-cluster/setup';
 const VARIABLE = 'REDIS_TEST_CLUSTER_SETUP';
 const FIELD = 'redisTestCluster';
 
@@ -109,14 +109,14 @@ export function readOptions(given: unknown, folders: readonly string[]): SetupOp
 }
 
 /** The options of `run` in this folder as the user wrote them, with the name of a layout's file, for advice that repeats them. */
-export function writtenOptions(folder: string): SetupOptions {
+export function rawProjectOptions(folder: string): SetupOptions {
   return merged(nearestPackage([folder]), undefined);
 }
 
 function merged({ source, options }: Package, given: unknown): SetupOptions {
   const sources: [string, unknown][] = [
     [source, options],
-    [VARIABLE, parse(VARIABLE, variable(VARIABLE) ?? '{}')],
+    [VARIABLE, parse(VARIABLE, readEnvVariable(VARIABLE) ?? '{}')],
     ['setUpTests()', given],
   ];
   return sources.every(([, value = {}]) => isEmpty(value)) ? {} : mergeOptions(sources);
@@ -150,7 +150,7 @@ function warnOfMisspeltField(file: string, content: string): void {
     // The file may be that of another project, further up.
     return;
   }
-  const isMeant = (name: string): boolean => closest(name.replace(/[-_ ]/g, ''), [FIELD]) !== null;
+  const isMeant = (name: string): boolean => closestSpelling(name.replace(/[-_ ]/g, ''), [FIELD]) !== null;
   const nested = fields.filter(([name]) => ['jest', 'config', 'mocha', 'vitest', 'ava'].includes(name));
   const misspelt = [
     ...fields.map(([name]) => name).filter(isMeant),
@@ -162,7 +162,7 @@ function warnOfMisspeltField(file: string, content: string): void {
   ];
   for (const name of misspelt)
     warnOnce(
-      `${show(name)} in ${file} is ignored. The options of the setup entry belong in "${FIELD}", at the top level of the file.`,
+      `${describeValue(name)} in ${file} is ignored. The options of the setup entry belong in "${FIELD}", at the top level of the file.`,
     );
 }
 
@@ -171,6 +171,9 @@ function parse(source: string, json: string): unknown {
     return JSON.parse(json);
   } catch {
     // The parser's message quotes the text, which may have a password.
-    return invalid(source, 'is not valid JSON. Write the options as in {"cluster":{"masters":3}}');
+    return throwInvalidArgument(
+      source,
+      'is not valid JSON. Write the options as in {"cluster":{"masters":3}}',
+    );
   }
 }

@@ -7,7 +7,7 @@ import type { RunningTest } from './running-test.js';
 export type MochaHooks = Record<'beforeAll' | 'beforeEach' | 'afterAll', (() => Promise<void>)[]>;
 
 /** The runner that has loaded the setup entry. No test file has been loaded yet. */
-export interface Runner {
+export interface TestRunnerInfo {
   readonly hooks: TestHooks;
   /** The folders from which the project's options are searched for upwards, in this order. */
   readonly folders: readonly string[];
@@ -48,7 +48,7 @@ export interface Runner {
 }
 
 /** The kind of a timer that the runner itself has set: the timeout of a test or hook, or any other. */
-export type RunnerTimer = 'timeout' | 'other';
+export type RunnerTimerKind = 'timeout' | 'other';
 
 export interface RunnerAdapter {
   /** The timeout of a hook of the present test. Undefined in another runner. */
@@ -77,7 +77,7 @@ export interface RunnerAdapter {
    * @param mochaHooks gets the hooks that are registered for Mocha.
    * @returns 'launcher' in a process that only starts test files, and undefined if this is not the runner.
    */
-  find?(given: TestHooks | undefined, mochaHooks: MochaHooks): Runner | 'launcher' | undefined;
+  find?(given: TestHooks | undefined, mochaHooks: MochaHooks): TestRunnerInfo | 'launcher' | undefined;
   /**
    * Finds the running test from the `this` and the first argument of a beforeEach hook; undefined in another
    * runner.

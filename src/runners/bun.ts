@@ -27,7 +27,7 @@ export function defineLastInBun(define: () => void): void {
  * Tracks running tests by counting their beginnings and ends, because Bun does not tell a hook which test it
  * runs for.
  */
-export function countedTests(
+export function trackTestsByCount(
   afterEach: TestHooks['afterEach'],
   defineLast: (define: () => void) => void,
 ): () => RunningTest {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { captureCallSites, isOutsideNode } from '../runtime/call-sites.js';
+import { captureCallSites, isUserlandFrame } from '../runtime/call-sites.js';
 import { jestTestPath } from './jest-state.js';
 import { vitestWorker } from './vitest-worker.js';
 
@@ -35,7 +35,7 @@ export function boundToCallingFile<Result>(hook: () => Result): () => Result {
 }
 
 /** A file's path within its package, which depends neither on the checkout nor on the working directory. */
-export function portableNameOf(file: string): string {
+export function packageRelativePath(file: string): string {
   const name = names.get(file) ?? pathInPackage(file);
   names.set(file, name);
   return name;
@@ -49,7 +49,7 @@ function pathInPackage(file: string): string {
 
 function outermostUserFile(): string {
   const file = captureCallSites(outermostUserFile, FRAMES)
-    .filter(isOutsideNode)
+    .filter(isUserlandFrame)
     .map((site) => site.getFileName() ?? '')
     .findLast((name) => !/[\\/]node_modules[\\/]/.test(name));
   return file?.startsWith('file:') ? fileURLToPath(file) : (file ?? '');

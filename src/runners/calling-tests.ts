@@ -1,6 +1,6 @@
 /** Tells for which tests the running code works, and how they end, as far as the runner lets us know. */
 import { currentCaller } from '../api/calls/caller.js';
-import type { Owner } from '../api/calls/pending-call.js';
+import type { TestCaller } from '../api/calls/pending-call.js';
 import { type JestTest, stateOfJest } from './jest-state.js';
 import { RunningTest } from './running-test.js';
 import { afterVitestTest, type VitestTask } from './test-endings.js';
@@ -14,7 +14,7 @@ export interface CallingTest {
   readonly onEnd?: ((run: () => void) => void) | undefined;
 }
 
-export interface Callers {
+export interface CallingTests {
   /** Empty in a `beforeAll` hook, and wherever the runner does not tell. */
   readonly tests: readonly CallingTest[];
   /** False if the code may belong to a hook or a fixture. */
@@ -22,7 +22,7 @@ export interface Callers {
 }
 
 /** @param users the running tests that use the nodes in question. The code of a hook works for those. */
-export function findCallers(users: Iterable<Owner>): Callers {
+export function findCallingTests(users: Iterable<TestCaller>): CallingTests {
   let caller = currentCaller();
   while (caller?.kind === 'call') caller = caller.outer;
   const own = caller?.kind === 'test' ? RunningTest.ofOwner(caller) : undefined;

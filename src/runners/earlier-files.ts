@@ -14,7 +14,7 @@ if (isInSandbox) sandboxes.add(own);
  * @param callback the timer's callback. A sleep of node:timers/promises has none of its own, so the running
  * promise identifies its file.
  */
-export function isOfEarlierFile(callback: unknown): boolean {
+export function isFromEarlierTestFile(callback: unknown): boolean {
   const sandbox = isInSandbox ? sandboxOf([callback, executionAsyncResource()]) : undefined;
   return sandbox !== undefined && sandbox !== own && sandboxes.has(sandbox);
 }

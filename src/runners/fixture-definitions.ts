@@ -44,7 +44,7 @@ function hasOptions(value: unknown): value is [unknown, object] {
 /**
  * Makes a wrapper's toString() return `source`, from which vitest reads the fixtures that a function needs.
  */
-export function withSource<Callable extends object>(source: string, wrapper: Callable): Callable {
+export function withSourceText<Callable extends object>(source: string, wrapper: Callable): Callable {
   return Object.assign(wrapper, { toString: () => source });
 }
 

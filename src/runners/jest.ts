@@ -80,7 +80,7 @@ export function whenJestHasHooks(hooks: TestHooks, run: () => void): void {
 }
 
 /** Subscribes to Jest's events. Call it before the tests begin. @returns false outside of Jest 30. */
-export function followJest(): boolean {
+export function subscribeToJestEvents(): boolean {
   const handlers: unknown = Reflect.get(globalThis, Symbol.for('EVENT_HANDLERS'));
   if (!Array.isArray(handlers)) return false;
   if (!handlers.includes(onEvent)) handlers.push(onEvent);
@@ -95,7 +95,7 @@ function currentJestTest(): RunningTest | undefined {
 /** Moves an after-hook behind the others of its block, which Jest runs in the order of their definition. */
 export function runLastInJest(hook: object): void {
   lastHooks.add(hook);
-  if (followJest()) return;
+  if (subscribeToJestEvents()) return;
   const block = stateOfJest()?.currentDescribeBlock;
   if (block === undefined) return;
   block.hooks.push = (...added) => {
@@ -108,7 +108,7 @@ export function runLastInJest(hook: object): void {
  * Tracks the running test with hooks in Jest 29, whose events cannot be subscribed to.
  * @returns a function that gives a beforeEach hook its test; undefined in other runners.
  */
-export function followJest29(
+export function trackJest29Tests(
   afterEach: (hook: () => Promise<void>) => unknown,
 ): (() => RunningTest | undefined) | undefined {
   if (stateOfJest() === undefined) return undefined;
@@ -187,7 +187,8 @@ async function begin(entry: JestTest): Promise<void> {
   const test = new RunningTest();
   test.name = nameOf(entry);
   test.expectsFailure = entry.failing === true;
-  test.watchSuiteHooks = () => followJest() || watchSuitesOfJest29(stateOfJest()?.rootDescribeBlock);
+  test.watchSuiteHooks = () =>
+    subscribeToJestEvents() || watchSuitesOfJest29(stateOfJest()?.rootDescribeBlock);
   const { fn } = entry;
   tests.set(entry, { test, fn });
   // A Proxy keeps the function's length and kind, which Jest inspects.

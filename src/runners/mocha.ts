@@ -5,7 +5,7 @@ import { sep } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import { runAs } from '../api/calls/caller.js';
 import { Patches } from '../runtime/patches.js';
-import type { Handler } from '../runtime/registry.js';
+import type { PatchHandler } from '../runtime/registry.js';
 import type { MochaHooks, RunnerAdapter } from './adapter.js';
 import { addToError } from './add-to-error.js';
 import { mainFile } from './main-file.js';
@@ -46,7 +46,7 @@ let latest: { readonly runnable: Runnable; readonly test: RunningTest } | undefi
 const roots = new WeakSet<MochaSuite>();
 const timed = new WeakSet<object>();
 
-export const mocha: RunnerAdapter = {
+export const mochaAdapter: RunnerAdapter = {
   hookTimeoutMs: () => hookTimeoutMs,
   // Mocha runs parallel files through workerpool.
   files: /[\\/]node_modules[\\/](mocha[-\d]*[\\/]lib|workerpool)[\\/]/,
@@ -70,12 +70,12 @@ export function isMochaContext(given: unknown): given is MochaContext {
  * timer anew, but a test or a hook still fails at its end if it has taken longer as a whole. Mocha measures
  * that on the real clock.
  */
-export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
+export function measureMochaRunnables({ test: hook }: MochaContext): void {
   let prototype: Runnable | null = Object.getPrototypeOf(hook);
   while (prototype !== null && !Object.hasOwn(prototype, 'run')) prototype = Object.getPrototypeOf(prototype);
   if (prototype === null || timed.has(prototype)) return;
   timed.add(prototype);
-  const timing: Handler = (run, self, args) => {
+  const timing: PatchHandler = (run, self, args) => {
     const [runnable, done] = [self as Runnable, args[0] as Done];
     const stopwatch = [...stopwatches].at(-1);
     if (stopwatch === undefined) return run.call(runnable, done);
@@ -95,7 +95,7 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
       );
     });
   };
-  const waiting: Handler = (run, self, args) =>
+  const waiting: PatchHandler = (run, self, args) =>
     void afterDueWork(self as Runnable, () => timing(run, self, args));
   new Patches().intercept('Runnable.run', waiting, prototype);
 }

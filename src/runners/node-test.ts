@@ -9,8 +9,8 @@ import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
 import { importModule } from '../runtime/internals/import-module.js';
 import { Patches } from '../runtime/patches.js';
-import type { Handler } from '../runtime/registry.js';
-import type { Runner, RunnerAdapter } from './adapter.js';
+import type { PatchHandler } from '../runtime/registry.js';
+import type { RunnerAdapter, TestRunnerInfo } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { mainFile } from './main-file.js';
 import { RunningTest } from './running-test.js';
@@ -55,7 +55,7 @@ const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
 /** Matches an `await` in a line that is not indented, or before a test. */
 const TOP_LEVEL_AWAIT = /^(\S.*)?\bawait\b|\bawait\s+(test|it|describe|suite)\b/m;
 
-export const nodeTest: RunnerAdapter = {
+export const nodeTestAdapter: RunnerAdapter = {
   // The files of mock.timers are excluded, because their timers are not the runner's.
   files: /^node:internal\/test_runner\/(?!mock)/,
   startsTimeout: /(^|\.)stopTest$/,
@@ -70,7 +70,7 @@ export const nodeTest: RunnerAdapter = {
     if (context === undefined && !hasTestFlag && !importsNodeTest(mainFile())) return undefined;
     // node:test is loaded now, so that it captures the real timers and clocks.
     const hooks = given ?? (process.getBuiltinModule('node:test') as TestHooks);
-    const afterTests: Runner['afterTests'] = (watch) => {
+    const afterTests: TestRunnerInfo['afterTests'] = (watch) => {
       // In watch mode, the parent process does not wait for this one to exit.
       if ('WATCH_REPORT_DEPENDENCIES' in process.env) return;
       (hooks.afterAll ?? hooks.after)?.(() => {
@@ -96,7 +96,7 @@ export function fileTimeoutOfNodeTest(): number | null {
 }
 
 /** Exits with a message, as the parent process would end this one after `--test-timeout`. */
-export function endFileOfNodeTest(timeoutMs: number): void {
+export function exitOnNodeTestTimeout(timeoutMs: number): void {
   writeSync(
     2,
     `redis-test-cluster: the test file timed out after ${timeoutMs} ms of virtual time (--test-timeout).\n`,
@@ -206,7 +206,7 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
  * At the top of a file, node:test starts a before() hook when it is defined, without waiting for the previous one. This makes the
  * hooks that are defined meanwhile wait. Call it in a hook, before the first `await`.
  */
-export function holdingNodeTestHooks(start: () => Promise<void>): Promise<void> {
+export function withNodeTestHooksHeld(start: () => Promise<void>): Promise<void> {
   const prototype = hookPrototype();
   const starting = start();
   if (prototype !== undefined && heldHooks === null) holdHooks(prototype, starting);
@@ -261,7 +261,7 @@ function holdHooks(prototype: NodeTest, starting: Promise<unknown>): void {
     heldHooks = null;
     patches.undo();
   });
-  const holding: Handler = (run, self, args) => {
+  const holding: PatchHandler = (run, self, args) => {
     if (heldHooks === null || (self as NodeTest).hookType !== 'before') return run.apply(self, args);
     const ran = previous.then(() => run.apply(self, args));
     previous = ran.catch(() => undefined);
@@ -283,7 +283,7 @@ function ownFunctions(): void {
   const inherited = Object.getPrototypeOf(ofTests) as NodeTest;
   // Newer releases of Node.js override runInAsyncScope(), to find the test that an uncaught error belongs to.
   const isOverridden = Object.hasOwn(ofTests, 'runInAsyncScope');
-  const owning: Handler = (next, resource, given) => {
+  const owning: PatchHandler = (next, resource, given) => {
     const [fn, self, ...args] = given as [Callable, unknown, ...unknown[]];
     const runTest = Object.getPrototypeOf(resource) === ofTests ? functions.get(Object(self)) : undefined;
     const run = runTest === undefined ? fn : () => runTest(resource as NodeTest, () => fn.apply(self, args));

@@ -13,7 +13,7 @@ export function noteSkippedTest(): void {
 }
 
 /** @param vitestFile the task of the test file, in vitest. */
-export function leavesTestsOut(vitestFile: VitestSuite | undefined): boolean {
+export function isPartialRun(vitestFile: VitestSuite | undefined): boolean {
   if (vitestFile !== undefined) return hasSkipped(vitestFile);
   return (
     hasSkippedTest ||

@@ -1,6 +1,6 @@
 /** The timeouts of Playwright Test under `run`. Our hooks and the setup entry do not support that runner. */
 import { createRequire } from 'node:module';
-import type { RunnerDeadline } from '../runtime/clocks/timeout-holders.js';
+import type { RunnerDeadline } from '../runtime/clocks/timeout-extenders.js';
 
 const WORKER = /[\\/]node_modules[\\/]playwright[\\/]lib[\\/]/;
 

@@ -1,15 +1,15 @@
 /** Registers hooks so that they behave alike in every runner: the nodes start before the user's later hooks and stop after all. */
 
 import { AsyncResource } from 'node:async_hooks';
-import { countedTests, defineLastInBun, isInBun } from './bun.js';
+import { defineLastInBun, isInBun, trackTestsByCount } from './bun.js';
 import { boundToCallingFile } from './calling-file.js';
-import { followJest, followJest29, onConcurrentJestTest, runLastInJest } from './jest.js';
+import { onConcurrentJestTest, runLastInJest, subscribeToJestEvents, trackJest29Tests } from './jest.js';
 import { isInJest } from './jest-state.js';
-import { isMochaContext, runLastInMocha, timeRunnablesOfMocha } from './mocha.js';
-import { endAfterNodeTests, holdingNodeTestHooks, isInNodeTestHook } from './node-test.js';
-import { testOf } from './runners.js';
+import { isMochaContext, measureMochaRunnables, runLastInMocha } from './mocha.js';
+import { endAfterNodeTests, isInNodeTestHook, withNodeTestHooksHeld } from './node-test.js';
+import { runningTestOf } from './runners.js';
 import type { RunningTest } from './running-test.js';
-import { callsCleanupsOf, ownFunctionsOfGlobalVitest, vitestSuiteAmong } from './vitest-adapter.js';
+import { vitestSuiteAmong, willRunSuiteCleanups, wrapGlobalVitestTests } from './vitest-adapter.js';
 import { ensureTeardown } from './vitest-suites.js';
 
 type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
@@ -27,7 +27,7 @@ interface RunnerHooks {
   readonly isLikeJest: boolean;
 }
 
-export interface FoundHooks {
+export interface HookRegistrar {
   /**
    * Runs `begin` before the tests of the file or suite, and `end` after its other after-hooks.
    * @param timeoutMs replaces the runner's timeout for `begin`.
@@ -42,9 +42,9 @@ export interface FoundHooks {
 
 // Wraps a runner's hooks so that they behave alike everywhere. The registered functions declare no parameter:
 // Jest and Mocha would pass `done`, and vitest would look for fixtures in it.
-export function registrationOf(hooks: RunnerHooks): FoundHooks {
-  const isJest = hooks.isLikeJest && followJest();
-  ownFunctionsOfGlobalVitest();
+export function hookRegistrarOf(hooks: RunnerHooks): HookRegistrar {
+  const isJest = hooks.isLikeJest && subscribeToJestEvents();
+  wrapGlobalVitestTests();
   const isBun = hooks.isLikeJest && !isJest && isInBun();
   const defineLast = (define: () => void): void => (isBun ? defineLastInBun(define) : define());
   const afterHooks: (() => void)[] = [];
@@ -58,8 +58,8 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
       const { beforeEach } = hooks;
       if (beforeEach === undefined) return;
       const { afterEach } = hooks;
-      const ofJest29 = isJest || afterEach === undefined ? undefined : followJest29(afterEach);
-      const counted = countedTests(
+      const ofJest29 = isJest || afterEach === undefined ? undefined : trackJest29Tests(afterEach);
+      const counted = trackTestsByCount(
         isJest || ofJest29 !== undefined || !hooks.isLikeJest ? undefined : afterEach,
         defineLast,
       );
@@ -71,7 +71,7 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
         if (isFirst && isInNodeTestHook()) for (const defineAgain of afterHooks) defineAgain();
         isFirst = false;
         // biome-ignore lint/complexity/noArguments: a declared parameter would be taken for `done`.
-        return run(ofJest29?.() ?? testOf(this, arguments[0]) ?? counted(), true);
+        return run(ofJest29?.() ?? runningTestOf(this, arguments[0]) ?? counted(), true);
       });
     },
   };
@@ -97,7 +97,7 @@ function registerAround(
     const own = ++latestHook;
     const hook = async function (this: unknown): Promise<void> {
       // biome-ignore lint/complexity/noArguments: a declared parameter would be taken for `done`.
-      if (own !== latestHook || callsCleanupsOf(vitestSuiteAmong([...arguments]))) return;
+      if (own !== latestHook || willRunSuiteCleanups(vitestSuiteAmong([...arguments]))) return;
       if (isInNodeTestHook()) await endAfterNodeTests(end, defineAfterHook);
       else if (!(isMochaContext(this) && runLastInMocha(this, end))) await end();
     };
@@ -111,12 +111,12 @@ function registerAround(
     // Mocha takes the timeout through `this`. node:test needs none, since it has no default timeout.
     if (timeoutMs !== undefined && !isLikeJest && typeof this?.timeout === 'function')
       this.timeout(timeoutMs);
-    if (isMochaContext(this)) timeRunnablesOfMocha(this);
+    if (isMochaContext(this)) measureMochaRunnables(this);
     const isNodeTest = isInNodeTestHook();
     // biome-ignore lint/complexity/noArguments: a declared parameter would be taken for `done`.
     const vitestSuite = vitestSuiteAmong([...arguments]);
     if (vitestSuite !== undefined) end = ensureTeardown(vitestSuite, teardown);
-    await holdingNodeTestHooks(begin);
+    await withNodeTestHooksHeld(begin);
     if (isNodeTest) defineAfterHook();
     return vitestSuite === undefined ? undefined : end;
   };

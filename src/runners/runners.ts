@@ -1,17 +1,17 @@
 /** The list of runner adapters, and the functions that ask them for the current runner, test and timers. */
 import { RedisTestClusterError } from '../base/error.js';
 import { type CallSites, captureCallSites } from '../runtime/call-sites.js';
-import type { RunnerFrames } from '../runtime/clocks/timeout-holders.js';
-import { filesWith } from '../runtime/libraries.js';
-import type { MochaHooks, Runner, RunnerAdapter, RunnerTimer } from './adapter.js';
+import type { RunnerStackChecks } from '../runtime/clocks/timeout-extenders.js';
+import { filePatternForRole } from '../runtime/libraries.js';
+import type { MochaHooks, RunnerAdapter, RunnerTimerKind, TestRunnerInfo } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { jestAdapter } from './jest.js';
-import { mocha } from './mocha.js';
-import { nodeTest } from './node-test.js';
+import { mochaAdapter } from './mocha.js';
+import { nodeTestAdapter } from './node-test.js';
 import type { RunningTest } from './running-test.js';
-import { vitest } from './vitest-adapter.js';
+import { vitestAdapter } from './vitest-adapter.js';
 
-const ADAPTERS: readonly RunnerAdapter[] = [vitest, jestAdapter, mocha, nodeTest];
+const ADAPTERS: readonly RunnerAdapter[] = [vitestAdapter, jestAdapter, mochaAdapter, nodeTestAdapter];
 
 /**
  * Matches the files of the stack frames between the caller of setTimeout() and our hook. vitest 5 keeps its
@@ -19,7 +19,7 @@ const ADAPTERS: readonly RunnerAdapter[] = [vitest, jestAdapter, mocha, nodeTest
  */
 const TIMER_INTERNALS =
   /^node:(internal\/(async_hooks|timers|per_context)|timers)|[\\/]node_modules[\\/]vitest[\\/]dist[\\/]chunks[\\/]spy\./;
-const BROWSERS = filesWith('browser');
+const BROWSERS = filePatternForRole('browser');
 /** The most stack frames between a call of setTimeout() and the runner's function that starts a timeout. */
 const NEAR_FRAMES = 3;
 /**
@@ -40,9 +40,9 @@ export function findRunner(
   given: TestHooks | undefined,
   mochaHooks: MochaHooks,
   isChild: () => boolean,
-): Runner | 'child' | 'launcher' | null {
+): TestRunnerInfo | 'child' | 'launcher' | null {
   for (const adapter of ADAPTERS) {
-    if (adapter === nodeTest && isChild()) return 'child';
+    if (adapter === nodeTestAdapter && isChild()) return 'child';
     const found = adapter.find?.(given, mochaHooks);
     if (found !== undefined) return found;
   }
@@ -52,7 +52,7 @@ export function findRunner(
 /**
  * Finds the running test from the `this` and the first argument of a beforeEach hook, in any known runner.
  */
-export function testOf(self: unknown, context: unknown): RunningTest | undefined {
+export function runningTestOf(self: unknown, context: unknown): RunningTest | undefined {
   for (const adapter of ADAPTERS) {
     const test = adapter.testOf?.(self, context);
     if (test !== undefined) return test;
@@ -70,7 +70,7 @@ export function hookTimeoutMs(): number {
  * @param sites the callers of our async hook.
  * @returns null for a timer of the test or the application.
  */
-export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
+export function runnerTimerKindOf(sites: CallSites): RunnerTimerKind | null {
   const first = sites.findIndex(
     (site) => fileOf(site) !== '' && !TIMER_INTERNALS.test(fileOf(site)) && !BROWSERS.test(fileOf(site)),
   );
@@ -91,8 +91,8 @@ export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   return isWait && !waits?.isOwnCall(near) ? null : 'other';
 }
 
-export const RUNNER_FRAMES: RunnerFrames = {
-  startsTimeout: (sites) => runnerTimerOf(sites) === 'timeout',
+export const RUNNER_STACK_CHECKS: RunnerStackChecks = {
+  startsTimeout: (sites) => runnerTimerKindOf(sites) === 'timeout',
   checksDuration: (sites) =>
     sites
       .filter((site) => !TIMER_INTERNALS.test(fileOf(site)) && !BROWSERS.test(fileOf(site)))

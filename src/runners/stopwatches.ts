@@ -4,7 +4,7 @@
  */
 
 /** The virtual time that a test or a hook has taken, beside its timeout. */
-export interface Timing {
+export interface TestTiming {
   readonly timeoutMs: number;
   readonly tookMs: number;
   /** The part of `tookMs` in which commands and replies were on their way. */
@@ -19,7 +19,7 @@ export interface Stopwatch {
    * Reports a test or hook that passed, but took more virtual time than its timeout.
    * @returns true if it has to fail.
    */
-  onOverrun(timing: Timing, hookTitle?: string): boolean;
+  onOverrun(timing: TestTiming, hookTitle?: string): boolean;
   /** Drops the warning that the timeout's timer has recorded for the test or hook that has just ended. */
   forgetOverrun(timeoutMs: number): void;
 }

@@ -20,7 +20,7 @@ const MAX_CONTEXTS = 1000;
  * Maps calls to the test files that have loaded the setup entry.
  * @template Guarded the state that is kept for each such file.
  */
-export class TestFiles<Guarded> {
+export class TestFileRegistry<Guarded> {
   /** The state of the last file that loaded the setup entry. */
   latest: Guarded | undefined;
   readonly #patches: Patches;

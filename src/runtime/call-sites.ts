@@ -28,7 +28,7 @@ export function stackOf(sites: CallSites): string {
 }
 
 /** False for the frames of Node.js and of the engine. */
-export function isOutsideNode(site: NodeJS.CallSite): boolean {
+export function isUserlandFrame(site: NodeJS.CallSite): boolean {
   return !/^(node:|$)/.test(site.getFileName() ?? '');
 }
 
@@ -37,7 +37,7 @@ const FACTS =
   'getFileName getScriptNameOrSourceURL getLineNumber getColumnNumber getEnclosingLineNumber getEnclosingColumnNumber getFunctionName getMethodName getTypeName getEvalOrigin getPromiseIndex isAsync isConstructor isEval isNative isPromiseAll isToplevel toString';
 
 /** A frame keeps its `this` from being collected, and this copy does not. Libraries clone a frame by the methods of its prototype. */
-export function detached(site: NodeJS.CallSite): NodeJS.CallSite {
+export function copyCallSite(site: NodeJS.CallSite): NodeJS.CallSite {
   const methods = FACTS.split(' ').map((name) => {
     const value: unknown = Reflect.get(site, name)?.call(site);
     return [name, returning(value)];
@@ -45,7 +45,7 @@ export function detached(site: NodeJS.CallSite): NodeJS.CallSite {
   return Object.create(Object.fromEntries(methods));
 }
 
-/** A closure within detached() would keep the frame. */
+/** A closure within copyCallSite() would keep the frame. */
 function returning(value: unknown): () => unknown {
   return () => value;
 }

@@ -1,11 +1,11 @@
 /** Recognises the files of the Redis clients that libraries.ts lists. */
 import { readFileSync } from 'node:fs';
-import { filesWith, packagesWith } from './libraries.js';
+import { filePatternForRole, packagesWithRole } from './libraries.js';
 import { withRealFiles } from './real-files.js';
 
-const CLIENTS = packagesWith('client');
-const PARSERS = packagesWith('parser');
-const CLIENT_FILES = filesWith('client');
+const CLIENTS = packagesWithRole('client');
+const PARSERS = packagesWithRole('parser');
+const CLIENT_FILES = filePatternForRole('client');
 /** The scopes in which clients publish their parts, such as `@redis/json`. */
 const CLIENT_SCOPE = /^@(ioredis|node-redis|redis|valkey)[\\/]/;
 /** The end of the name of a second release, such as `redis-v3`. */
@@ -27,7 +27,7 @@ export function isClientFile(file: string): boolean {
 }
 
 /** The same, with the packages that a client is made of. */
-export function isPartOfClient(file: string): boolean {
+export function isClientOrDependencyFile(file: string): boolean {
   const name = PACKAGE_FOLDER.exec(file)?.[1] ?? '';
   return isClientFile(file) || CLIENT_SCOPE.test(name) || PARSERS.includes(name);
 }
@@ -43,4 +43,4 @@ function packageNameIn(folder: string): string {
 }
 
 /** A cheap first test for a file that is being loaded. A client under an alias matches by its dependencies, such as redis-errors. */
-export const NEAR_CLIENT = /[\\/]node_modules[\\/](?!redis-test-cluster)[^\\/]*(?:redis|valkey)/;
+export const POSSIBLE_CLIENT_PATH = /[\\/]node_modules[\\/](?!redis-test-cluster)[^\\/]*(?:redis|valkey)/;

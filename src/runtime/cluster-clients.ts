@@ -8,14 +8,14 @@ import { CLUSTER_FILES, LIBRARIES } from './libraries.js';
 import { isNextTickFaked, isSetImmediateFaked } from './natives.js';
 import { isSpy, type Patches } from './patches.js';
 import { perRealm } from './realm-state.js';
-import type { Handler } from './registry.js';
+import type { PatchHandler } from './registry.js';
 
 interface Address {
   readonly host?: string;
   readonly port?: number;
 }
 
-export type IsNode = (address: Address) => boolean;
+export type NodeAddressPredicate = (address: Address) => boolean;
 
 export interface ClusterClient {
   isClosed(): boolean;
@@ -23,9 +23,9 @@ export interface ClusterClient {
    * Whether the client can ask one of these nodes for the slots now. Fake timers can prevent that: the reload
    * would never end, and the client would begin no other.
    */
-  canReload(isNode: IsNode): boolean;
+  canReload(isNode: NodeAddressPredicate): boolean;
   /** Settles when the client has its new slot map, or has failed to get one. */
-  reload(isNode: IsNode): Promise<unknown>;
+  reload(isNode: NodeAddressPredicate): Promise<unknown>;
 }
 
 interface IoredisCluster {
@@ -95,14 +95,14 @@ export function watchClusterClients(
     const refresh = methods[LIBRARIES.ioredis.reloadSlots];
     const rediscover = methods[LIBRARIES['@redis/client'].reloadSlots];
     if (areOriginal(refresh, methods.emit)) {
-      const onEvent: Handler = (emit, self, args) => {
+      const onEvent: PatchHandler = (emit, self, args) => {
         const cluster = self as IoredisCluster;
         if (args[0] === 'refresh' || args[0] === '-node') onChange(cluster, ioredisClient(cluster, refresh));
         return emit.apply(self, args);
       };
       patches.intercept('Cluster.prototype.emit', onEvent, Class);
     } else if (areOriginal(rediscover, methods.connect)) {
-      const onDiscovery: Handler = (discover, self, args) => {
+      const onDiscovery: PatchHandler = (discover, self, args) => {
         const slots = self as NodeRedisSlots;
         onChange(slots, nodeRedisClient(slots, rediscover));
         strategies.save(args[0] as NodeRedisConnection | undefined);
@@ -141,7 +141,7 @@ function ioredisClient(cluster: IoredisCluster, refresh: Method): ClusterClient 
 
 function nodeRedisClient(slots: NodeRedisSlots, rediscover: Method): ClusterClient {
   // node-redis emits an error if the node that it asks does not answer.
-  const reachableMaster = (isNode: IsNode): NodeRedisMaster | undefined =>
+  const reachableMaster = (isNode: NodeAddressPredicate): NodeRedisMaster | undefined =>
     slots.masters?.find?.(({ client }) => client?.isReady && isNode(client.options?.socket ?? {})) ??
     slots.masters?.find?.((master) => master.client === undefined && isNode(master));
   return {

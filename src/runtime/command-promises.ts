@@ -6,6 +6,6 @@ import { COMMAND_FILES } from './libraries.js';
 const FRAMES = 4;
 
 /** Costs a stack trace. @param init the promise hook that is running. */
-export function isCreatingCommand(init: (...args: never[]) => unknown): boolean {
+export function isCreatingCommandPromise(init: (...args: never[]) => unknown): boolean {
   return captureCallSites(init, FRAMES).some((site) => COMMAND_FILES.test(site.getFileName() ?? ''));
 }

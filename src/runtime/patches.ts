@@ -1,11 +1,17 @@
 /** Changes to targets of the catalogue that end together. */
 import { syncBuiltinESMExports } from 'node:module';
-import { isOfNode, lateModulesOf, locate, type Target } from './catalogue.js';
-import { addHandler, addReplacement, type Handler, renewWrapper, whenLoaded } from './registry.js';
+import { isNodeJsInternal, lazyModulesOf, locatePatchTarget, type PatchTarget } from './catalogue.js';
+import {
+  addPatchHandler,
+  addReplacement,
+  type PatchHandler,
+  reinstallWrapper,
+  whenLoaded,
+} from './registry.js';
 
 export class Patches {
   readonly #undo: (() => void)[] = [];
-  readonly #wrapped: { readonly target: Target; readonly owner: object; readonly name: string }[] = [];
+  readonly #wrapped: { readonly target: PatchTarget; readonly owner: object; readonly name: string }[] = [];
 
   /** Runs `patch`, and updates the named exports that ES modules have imported from Node.js. So does undo(). */
   apply(patch: (patches: Patches) => void): this {
@@ -16,39 +22,39 @@ export class Patches {
   }
 
   /** @param root stands for the first name of the target. */
-  intercept(target: Target, handler: Handler, root?: object): void {
+  intercept(target: PatchTarget, handler: PatchHandler, root?: object): void {
     this.whenReachable(target, () => {
-      const { owner, names } = locate(target, root);
+      const { owner, names } = locatePatchTarget(target, root);
       for (const name of names) {
-        this.onUndo(addHandler(owner, name, handler));
+        this.onUndo(addPatchHandler(owner, name, handler));
         this.#wrapped.push({ target, owner, name });
       }
     });
   }
 
   /** Runs `patch` at once, or if the target's module is slow to load, when other code loads it before undo(). */
-  whenReachable(target: Target, patch: () => void): void {
-    const modules = lateModulesOf(target);
+  whenReachable(target: PatchTarget, patch: () => void): void {
+    const modules = lazyModulesOf(target);
     if (modules === undefined) patch();
     else this.onUndo(whenLoaded(modules, patch));
   }
 
   /** Wraps again where other code has put Node.js's own function back. @param bypassed a target whose wrapper is known to be missed. */
-  renew(bypassed?: Target): void {
+  renew(bypassed?: PatchTarget): void {
     for (const { target, owner, name } of this.#wrapped)
-      renewWrapper(owner, name, (present) => target === bypassed || isOfNode(present));
+      reinstallWrapper(owner, name, (present) => target === bypassed || isNodeJsInternal(present));
   }
 
   /** Like intercept(), but a spy that the test has put there stays in place. */
-  interceptUnlessSpied(target: Target, handler: Handler): void {
+  interceptUnlessSpied(target: PatchTarget, handler: PatchHandler): void {
     this.whenReachable(target, () => {
-      const { owner, names } = locate(target);
+      const { owner, names } = locatePatchTarget(target);
       if (!names.some((name) => isSpy(Reflect.get(owner, name)))) this.intercept(target, handler);
     });
   }
 
-  replace(target: Target, descriptor: PropertyDescriptor, root?: object): void {
-    const { owner, names } = locate(target, root);
+  replace(target: PatchTarget, descriptor: PropertyDescriptor, root?: object): void {
+    const { owner, names } = locatePatchTarget(target, root);
     for (const name of names) this.onUndo(addReplacement(owner, name, descriptor));
   }
 
@@ -69,7 +75,7 @@ export function isSpy(value: unknown): boolean {
 }
 
 /** Gives what the calling code uses in place of a part of Node.js; undefined for code that is to get the original. */
-export type Source<Part> = () => Part | undefined;
+export type ReplacementLookup<Part> = () => Part | undefined;
 
 export type Substitute<Part> = (
   part: Part,
@@ -77,7 +83,10 @@ export type Substitute<Part> = (
   real: (...args: unknown[]) => unknown,
 ) => unknown;
 
-export function substituting<Part>(source: Source<Part>, substitute: Substitute<Part>): Handler {
+export function substitutingHandler<Part>(
+  source: ReplacementLookup<Part>,
+  substitute: Substitute<Part>,
+): PatchHandler {
   return (real, self, args) => {
     const part = source();
     return part === undefined ? real.apply(self, args) : substitute(part, args, real.bind(self));

@@ -1,12 +1,12 @@
 /** Replaces the random functions of Node.js for the code that has a seeded source. Other code gets the originals. */
 
-import { builtin, type Target } from './catalogue.js';
-import type { Clock } from './clocks/clock.js';
-import { nextTurn } from './natives.js';
-import { type Patches, type Source, type Substitute, substituting } from './patches.js';
+import { type PatchTarget, requireBuiltin } from './catalogue.js';
+import type { PatchedClock } from './clocks/clock.js';
+import { realSetImmediate } from './natives.js';
+import { type Patches, type ReplacementLookup, type Substitute, substitutingHandler } from './patches.js';
 
-export interface Seeded {
-  readonly clock: Clock;
+export interface SeededSource {
+  readonly clock: PatchedClock;
   readonly random: {
     fraction(): number;
     fill(bytes: Uint8Array): void;
@@ -16,19 +16,19 @@ export interface Seeded {
 }
 
 /** Each function calls the real one first, which checks the arguments. A spy from before the call stays in place. */
-export function patchRandomness(patches: Patches, source: Source<Seeded>): void {
+export function patchRandomness(patches: Patches, source: ReplacementLookup<SeededSource>): void {
   patches.interceptUnlessSpied(
     'Math.random',
-    substituting(source, ({ random }) => random.fraction()),
+    substitutingHandler(source, ({ random }) => random.fraction()),
   );
   patches.whenReachable('crypto.randomFillSync', () => patchCrypto(patches, source));
 }
 
-function patchCrypto(patches: Patches, source: Source<Seeded>): void {
-  const wrap = (target: Target, substitute: Substitute<Seeded>): void =>
-    patches.interceptUnlessSpied(target, substituting(source, substitute));
-  const { randomFillSync } = builtin('node:crypto');
-  const fillRange: Substitute<Seeded> = ({ random }, args) => {
+function patchCrypto(patches: Patches, source: ReplacementLookup<SeededSource>): void {
+  const wrap = (target: PatchTarget, substitute: Substitute<SeededSource>): void =>
+    patches.interceptUnlessSpied(target, substitutingHandler(source, substitute));
+  const { randomFillSync } = requireBuiltin('node:crypto');
+  const fillRange: Substitute<SeededSource> = ({ random }, args) => {
     const [target, offset = 0, size] = args as [NodeJS.ArrayBufferView, number?, number?];
     randomFillSync(target, offset, size);
     const unit = 'BYTES_PER_ELEMENT' in target ? target.BYTES_PER_ELEMENT : 1;
@@ -37,12 +37,12 @@ function patchCrypto(patches: Patches, source: Source<Seeded>): void {
     );
     return target;
   };
-  const fillAll: Substitute<Seeded> = ({ random }, args, real) => {
+  const fillAll: Substitute<SeededSource> = ({ random }, args, real) => {
     const target = real(...args) as NodeJS.ArrayBufferView;
     random.fill(bytesOf(target));
     return target;
   };
-  const uuid: Substitute<Seeded> = ({ random }, args, real) => {
+  const uuid: Substitute<SeededSource> = ({ random }, args, real) => {
     real(...args);
     return random.uuid();
   };
@@ -72,9 +72,9 @@ function patchCrypto(patches: Patches, source: Source<Seeded>): void {
 
 /** Adds the form with a callback as last argument to a synchronous function. */
 function withCallback(
-  inside: Substitute<Seeded>,
+  inside: Substitute<SeededSource>,
   defer = (run: () => void): void => process.nextTick(run),
-): Substitute<Seeded> {
+): Substitute<SeededSource> {
   return (seeded, args, real) => {
     const done = args.at(-1);
     if (typeof done !== 'function') return inside(seeded, args, real);
@@ -85,7 +85,7 @@ function withCallback(
 
 /** Real bytes come from another thread, so neither a tick nor one setImmediate() is sure to see them. */
 function afterThreadPool(run: () => void): void {
-  nextTurn(() => nextTurn(run));
+  realSetImmediate(() => realSetImmediate(run));
 }
 
 function bytesOf(target: ArrayBufferView | ArrayBuffer): Uint8Array {

@@ -11,8 +11,8 @@ export function withRealFiles<Result>(run: () => Result): Result {
 }
 
 /** These two run for each jump of the clock. They are saved by value, so no stub has to be set aside. */
-export const readReal = pastMockFs(readSync);
-export const writeReal = pastMockFs(writeSync);
+export const realReadSync = pastMockFs(readSync);
+export const realWriteSync = pastMockFs(writeSync);
 
 function pastMockFs<Call extends (...args: never[]) => number>(call: Call): Call {
   return ((...args) => withoutMockFs(() => call(...args))) as Call;

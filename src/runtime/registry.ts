@@ -2,14 +2,14 @@
  * Replaces properties of Node.js, and puts the originals back. A property has one wrapper, however many handlers use it. They
  * leave in any order, and the last one restores the property. The package loads this file outside the sandboxes of test runners.
  */
-import { originalOf, originals, perThread } from './thread.js';
+import { perThread, unpatchedFunctions, unpatchedOf } from './thread.js';
 
 export { whenLoaded } from './internals/builtin-loads.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
 /** @param next the handler that was added before this one, or the original function. */
-export type Handler = (next: Callable, self: unknown, args: unknown[]) => unknown;
+export type PatchHandler = (next: Callable, self: unknown, args: unknown[]) => unknown;
 
 interface Wrapping {
   readonly real: Callable;
@@ -17,9 +17,9 @@ interface Wrapping {
   /** Undefined if the function was inherited. */
   readonly original: PropertyDescriptor | undefined;
   /** Oldest first. Each is in an object of its own, since one function can be added twice. */
-  readonly uses: { readonly handler: Handler }[];
+  readonly uses: { readonly handler: PatchHandler }[];
   /** The newest handler, and what it calls. */
-  first: Handler | undefined;
+  first: PatchHandler | undefined;
   next: Callable;
 }
 
@@ -41,7 +41,7 @@ const { wrappings, replacements } = perThread('registry', () => ({
  * handler must also work after it has left.
  * @returns a function that makes it leave.
  */
-export function addHandler(owner: object, name: string, handler: Handler): () => void {
+export function addPatchHandler(owner: object, name: string, handler: PatchHandler): () => void {
   const present: unknown = Reflect.get(owner, name);
   if (typeof present !== 'function') return nothing;
   const entries = entriesOf(wrappings, owner);
@@ -71,7 +71,7 @@ export function addHandler(owner: object, name: string, handler: Handler): () =>
  * function that it had found.
  * @param bypassesWrapper whether the function that is there now does not call the wrapper, as a spy would.
  */
-export function renewWrapper(
+export function reinstallWrapper(
   owner: object,
   name: string,
   bypassesWrapper: (present: Callable) => boolean,
@@ -114,7 +114,7 @@ export function addReplacement(owner: object, name: string, given: PropertyDescr
 function wrappingOf(owner: object, name: string, present: Callable): Wrapping {
   const own = Object.getOwnPropertyDescriptor(owner, name);
   // A spy has put back a wrapper whose handlers had left meanwhile.
-  const real = own === undefined ? present : originalOf(present);
+  const real = own === undefined ? present : unpatchedOf(present);
   function wrapped(this: unknown, ...args: unknown[]): unknown {
     const { first, next } = wrapping;
     return first === undefined ? next.apply(this, args) : first(next, this, args);
@@ -125,7 +125,7 @@ function wrappingOf(owner: object, name: string, present: Callable): Wrapping {
   for (const key of Reflect.ownKeys(real))
     if (key !== 'arguments' && key !== 'caller')
       Object.defineProperty(wrapped, key, Object.getOwnPropertyDescriptor(real, key) as PropertyDescriptor);
-  originals.set(wrapped, real);
+  unpatchedFunctions.set(wrapped, real);
   return wrapping;
 }
 

@@ -1,5 +1,5 @@
 /** Finds the contexts of node:vm, each of which has globals of its own. */
-import { builtin } from './catalogue.js';
+import { requireBuiltin } from './catalogue.js';
 import type { Patches } from './patches.js';
 
 /**
@@ -11,7 +11,7 @@ export function watchRealms(
   onRealm: (realm: typeof globalThis) => void,
   seen = new WeakSet<object>(),
 ): void {
-  const { isContext, Script } = builtin('node:vm');
+  const { isContext, Script } = requireBuiltin('node:vm');
   const look = (context: object): void => {
     if (seen.has(context)) return;
     seen.add(context);
@@ -35,7 +35,9 @@ export function watchRealms(
 /** jsdom copies the classes of a window's context to the object behind it. */
 function hasOwnDate(realm: typeof globalThis, context: object): boolean {
   const found: unknown = Reflect.get(context, 'Date');
-  const ofRealm = new (builtin('node:vm').Script)('Object.getPrototypeOf(() => {})').runInContext(context);
+  const ofRealm = new (requireBuiltin('node:vm').Script)('Object.getPrototypeOf(() => {})').runInContext(
+    context,
+  );
   return (
     typeof found === 'function' &&
     found === realm.Date &&

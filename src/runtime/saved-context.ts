@@ -1,7 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 
 /** The async context of a callback, with the stores of all AsyncLocalStorages. */
-export class SavedContext extends AsyncResource {
+export class SavedAsyncContext extends AsyncResource {
   /** It stands for a connection that keeps the process alive. */
   holdsProcess = false;
 

@@ -16,9 +16,9 @@ export function perThread<State>(name: string, create: (realm: Realm) => State):
 }
 
 /** For each wrapper of the registry, the function that it has replaced. */
-export const originals = perThread('originals', (realm) => new realm.WeakMap<object, unknown>());
+export const unpatchedFunctions = perThread('originals', (realm) => new realm.WeakMap<object, unknown>());
 
 /** The function that a wrapper of ours has replaced, or else the function itself. */
-export function originalOf<Callable extends object>(callable: Callable): Callable {
-  return (originals.get(callable) as Callable | undefined) ?? callable;
+export function unpatchedOf<Callable extends object>(callable: Callable): Callable {
+  return (unpatchedFunctions.get(callable) as Callable | undefined) ?? callable;
 }

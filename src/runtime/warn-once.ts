@@ -2,7 +2,7 @@ import { perThread, threadGlobals } from './thread.js';
 import { warn } from './warning.js';
 
 /** What a user can do about code that the setup entry comes too late for. */
-export const USE_RUN =
+export const USE_RUN_ADVICE =
   'To cover every process from its start, use "npx redis-test-cluster run -- npm test" in place of the setup entry.';
 
 const given = perThread('warnings', (realm) => new realm.Set<string>());

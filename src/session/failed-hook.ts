@@ -3,19 +3,19 @@
  * no test whose error could say what the nodes saw.
  */
 import type { Kit } from '../kit/testkit/kit.js';
-import { latestErrors, section } from '../kit/testkit/lifecycle/waiting-report.js';
-import type { WithCalls } from '../runners/running-test.js';
+import { latestErrors, reportSection } from '../kit/testkit/lifecycle/waiting-report.js';
+import type { HandleWithKit } from '../runners/running-test.js';
 import { warn } from '../runtime/warning.js';
 
 /**
  * Prints the nodes' latest error replies as a warning. Call it at the end of a file or suite in which no test
  * has begun.
  */
-export function explainFailedHook(call: string, { parts }: WithCalls): void {
+export function explainFailedHook(call: string, { kit }: HandleWithKit): void {
   // Shared nodes keep their replies in another process.
-  const errors = 'clients' in parts ? latestErrors(parts as Kit) : [];
+  const errors = 'clients' in kit ? latestErrors(kit as Kit) : [];
   if (errors.length > 0)
     warn(
-      `${call}: no test has run. If a hook has failed, this may be why.\n${section('latest error replies', errors)}`,
+      `${call}: no test has run. If a hook has failed, this may be why.\n${reportSection('latest error replies', errors)}`,
     );
 }

@@ -6,13 +6,13 @@ import { checkFileTime } from '../api/file-time-options.js';
 import type { OutsidePeers } from '../api/types/time.js';
 import type { Duration } from '../base/duration.js';
 import type { Kit } from '../kit/testkit/kit.js';
-import type { FileScope } from '../kit/virtual-time/file-scope.js';
+import type { FileScope } from '../kit/virtual-time/runners/file-scope.js';
 import type { LazyDeployment } from '../kit/virtual-time/scope.js';
 import { watchNodeTestHooks } from '../runners/node-test.js';
-import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';
-import { noteRun } from './repeat-note.js';
-import { TimeoutNotes } from './timeout-notes.js';
+import { addRunToRepeatHint } from './repeat-hint.js';
+import { TimeoutWarnings } from './timeout-warnings.js';
 
 /** How the clock moves while the hooks and tests of a file are in virtual time. */
 export interface FileTimeOptions {
@@ -35,28 +35,28 @@ export interface FileTimeOptions {
   readonly outsidePeers?: OutsidePeers;
 }
 
-/** What FileTime needs to know of the setup entry. @internal */
+/** What FileVirtualTime needs to know of the setup entry. @internal */
 interface SetupEntry {
   /** Whether the setup entry resets or rolls back the nodes between tests. */
   readonly resets: boolean;
 }
 
 /** @internal The virtual time of one test file or suite. */
-export class FileTime {
+export class FileVirtualTime {
   readonly #options: FileTimeOptions;
   readonly #entry: SetupEntry | undefined;
   #scope: FileScope | null = null;
-  #notes: TimeoutNotes | undefined;
+  #notes: TimeoutWarnings | undefined;
 
   /**
-   * Creates the FileTime for a hook such as useServer().
+   * Creates the FileVirtualTime for a hook such as useServer().
    * @param given the option `virtualTime`.
    * @returns null if it is off.
    * @throws RedisTestClusterError INVALID_ARGUMENT
    */
-  static of(call: string, given: boolean | FileTimeOptions = false): FileTime | null {
+  static of(call: string, given: boolean | FileTimeOptions = false): FileVirtualTime | null {
     if (typeof given !== 'boolean') checkFileTime(call, given);
-    return given === false ? null : new FileTime(given === true ? {} : given);
+    return given === false ? null : new FileVirtualTime(given === true ? {} : given);
   }
 
   /** @param entry the setup entry's settings; undefined for a hook such as useServer(). */
@@ -78,22 +78,22 @@ export class FileTime {
    * @param handles the deployments, which run in this process.
    * @param lazyDeployment without handles, the clock and the seed of a deployment that will join() later.
    */
-  async open(handles: readonly WithCalls[], lazyDeployment?: LazyDeployment): Promise<void> {
-    const { FileScope } = await import('../kit/virtual-time/file-scope.js');
+  async open(handles: readonly HandleWithKit[], lazyDeployment?: LazyDeployment): Promise<void> {
+    const { FileScope } = await import('../kit/virtual-time/runners/file-scope.js');
     const { timeouts, roundTrip, timeout, maxHold, outsidePeers } = this.#options;
     const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
-    const kits = handles.map(({ parts }) => parts) as [Kit, ...Kit[]];
+    const kits = handles.map(({ kit }) => kit) as [Kit, ...Kit[]];
     const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));
     this.#scope =
       lazyDeployment === undefined
         ? await FileScope.open(kits, options)
         : FileScope.openAhead(lazyDeployment, options);
     if (this.#entry?.resets) this.#scope.run.recommendRewind();
-    this.#notes = new TimeoutNotes(this.#scope, timeouts === undefined);
+    this.#notes = new TimeoutWarnings(this.#scope, timeouts === undefined);
   }
 
-  join({ parts }: WithCalls): void {
-    this.#scope?.join(parts as Kit);
+  join({ kit }: HandleWithKit): void {
+    this.#scope?.join(kit as Kit);
   }
 
   /** Lets the clock jump. Call it from a hook of the runner, before any `await`. */
@@ -119,7 +119,7 @@ export class FileTime {
     test.onEnd(() => scope?.endTest());
     this.#notes?.beginTest(test);
     test.noteOnFailure((error) => scope?.noteOnFailure(error) ?? '');
-    if (scope !== null) noteRun(test, scope.run);
+    if (scope !== null) addRunToRepeatHint(test, scope.run);
   }
 
   /**

@@ -5,7 +5,7 @@
 import { TOPOLOGIES } from '../api/topologies.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
-import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { LIBRARIES } from '../runtime/libraries.js';
 
 interface Failure {
@@ -56,10 +56,10 @@ const CAUSES: readonly Cause[] = [
 const kitsByTest = new WeakMap<RunningTest, Set<Kit>>();
 
 /** Includes a deployment in the search for the cause, should the test fail. Shared nodes are left out. */
-export function noteLikelyCause(test: RunningTest, { parts }: WithCalls): void {
-  if (!('life' in parts)) return;
+export function explainFailureOf(test: RunningTest, { kit }: HandleWithKit): void {
+  if (!('lifecycle' in kit)) return;
   const known = kitsByTest.get(test);
-  const kits = (known ?? new Set()).add(parts as Kit);
+  const kits = (known ?? new Set()).add(kit as Kit);
   if (known !== undefined) return;
   kitsByTest.set(test, kits);
   test.noteOnFailure((error, causes) =>
@@ -104,7 +104,7 @@ function hasRedirectedClusterClient(kit: Kit, error: string): boolean {
   // node-redis 6 retries a MULTI, and reloads its slot map before each attempt. On a real server, a MULTI
   // looks like any other pipeline.
   if (hasMoved && error.includes(TOO_MANY_REDIRECTIONS))
-    return batch.isTransaction || batch.node.instance.builtIn === null;
+    return batch.isTransaction || batch.node.backendNode.builtIn === null;
   // A client that reloads its slot map and reports only EXECABORT is ioredis, which has no name before Redis 7.2.
   return !hasSlotMapChanged(kit) && (batch.isOnEveryMaster || (hasMoved && batch.hasReloadedSlotMap()));
 }
@@ -130,8 +130,8 @@ function unfollowedRedirect(kit: Kit, { error }: Failure): string | undefined {
   // A cluster client can pass on a MOVED too, for example in a pipeline, if its slot map is outdated.
   if (hasSlotMapChanged(kit) && clients.counters.topologyRequests > 0) return undefined;
   // Only a built-in replica shows whether it has redirected node.command(), in its count of errors.
-  const mayHaveRedirected = ({ isRunning, instance }: TestNode): boolean =>
-    isRunning && (instance.builtIn?.node.stats.errors.has('MOVED') ?? true);
+  const mayHaveRedirected = ({ isRunning, backendNode }: TestNode): boolean =>
+    isRunning && (backendNode.builtIn?.node.stats.errors.has('MOVED') ?? true);
   const replica = owner.replicas.find(members.some(hasRedirected) ? hasRedirected : mayHaveRedirected);
   const use = replica
     ? `To read from its replica ${replica.name}, send READONLY there first. Otherwise use`
@@ -163,14 +163,14 @@ function restartedMaster(kit: Kit, { error }: Failure): string | undefined {
 }
 
 /** Whether a node was in the delay that follows its restart. That delay begins when it has loaded its data. */
-function wasRestarting({ log }: Kit, { name, instance }: TestNode, atMs: number): boolean {
+function wasRestarting({ log }: Kit, { name, backendNode }: TestNode, atMs: number): boolean {
   const before = log.entries.filter((entry) => entry.node === name && entry.atMs <= atMs);
   const last = before.findLast(
     ({ event }) =>
       ['stopped', 'started', 'loaded'].includes(event.kind) || (event.kind === 'state-changed' && event.ok),
   );
   if (last === undefined || last.event.kind === 'state-changed') return false;
-  const startMs = last.event.kind === 'stopped' ? instance.startedAtMs : last.atMs;
+  const startMs = last.event.kind === 'stopped' ? backendNode.startedAtMs : last.atMs;
   if (startMs === undefined) return false;
   return atMs - startMs <= RESTART_DELAY_MS && before.some(({ event }) => event.kind === 'stopped');
 }
@@ -201,8 +201,8 @@ function hasNodeRedisFollowed({ members, clients, log }: Kit): boolean {
 /** Whether node-redis waits in a command such as BLPOP on a running node, which explains a timeout by itself. */
 function isNodeRedisBlocked({ members }: Kit): boolean {
   return members.some(
-    ({ isRunning, instance }) =>
-      isRunning && instance.node.blockedOnKeys.waiters.some(({ session }) => isNodeRedis(session.libName)),
+    ({ isRunning, backendNode }) =>
+      isRunning && backendNode.node.blockedOnKeys.waiters.some(({ session }) => isNodeRedis(session.libName)),
   );
 }
 

@@ -2,8 +2,8 @@
  * Tells a failed test that the reset has deleted what setData() stored in `beforeAll`. It watches built-in
  * nodes only.
  */
-import { bytesOfText, nameOfText, type Text, textOfBytes } from '../api/data/text.js';
-import { show } from '../base/arguments.js';
+import { bytesOfText, type StringOrBytes, textOfBytes, toPropertyName } from '../api/data/text.js';
+import { describeValue } from '../base/arguments.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import type { RunningTest } from '../runners/running-test.js';
 import type { Node } from '../server/node/node.js';
@@ -14,7 +14,7 @@ const MAX_NAMED = 3;
 /** The names of keys, by the index of their database. */
 type Keys = Map<number, Set<ByteString>>;
 
-export class LostData {
+export class DeletedDataHint {
   readonly #kit: Kit;
   /** What `beforeAll` hooks have stored since the last test. */
   #stored: Keys = new Map();
@@ -34,7 +34,7 @@ export class LostData {
     this.#blocks = [];
   }
 
-  add(dbIndex: number, entries: readonly { readonly key: Text }[]): void {
+  add(dbIndex: number, entries: readonly { readonly key: StringOrBytes }[]): void {
     const names = this.#stored.get(dbIndex) ?? new Set();
     for (const { key } of entries) names.add(bytesOfText(key));
     this.#stored.set(dbIndex, names);
@@ -75,7 +75,9 @@ export class LostData {
   }
 
   get #nodes(): Node[] {
-    return this.#kit.members.flatMap(({ instance: { builtIn } }) => (builtIn?.isRunning ? builtIn.node : []));
+    return this.#kit.members.flatMap(({ backendNode: { builtIn } }) =>
+      builtIn?.isRunning ? builtIn.node : [],
+    );
   }
 }
 
@@ -101,7 +103,7 @@ function hasAny(nodes: readonly Node[], keys: Keys): boolean {
 function noteOn(lost: ReadonlySet<Keys>, first: Keys): string {
   const names = [...lost].flatMap((keys) => [...keys.values()]).flatMap((ofDatabase) => [...ofDatabase]);
   if (names.length === 0) return '';
-  const named = names.slice(0, MAX_NAMED).map((name) => show(nameOfText(textOfBytes(name))));
+  const named = names.slice(0, MAX_NAMED).map((name) => describeValue(toPropertyName(textOfBytes(name))));
   const others = names.length > MAX_NAMED ? ' and others' : '';
   const strict = [...lost].every((keys) => keys === first) ? '' : " and strict: 'latest'";
   return `redis-test-cluster: the reset between tests has deleted what setData() stored in beforeAll: ${named.join(', ')}${others}. If this test needs that data, store it in beforeEach, or set betweenTests: 'rollback'${strict}.`;

@@ -4,22 +4,22 @@
  * Lost data gets a note only if a test fails, because a hook may store it just for a snapshot().
  */
 import { TOPOLOGIES } from '../api/topologies.js';
-import { markChecked } from '../kit/testkit/faults/checked-faults.js';
+import { markFaultChecked } from '../kit/testkit/faults/checked-faults.js';
 import type { Kit } from '../kit/testkit/kit.js';
-import { section } from '../kit/testkit/lifecycle/waiting-report.js';
+import { reportSection } from '../kit/testkit/lifecycle/waiting-report.js';
 import { jestTestPath } from '../runners/jest-state.js';
-import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook, type SuiteHook } from '../runners/suite-hooks.js';
 import { vitestWorker } from '../runners/vitest-worker.js';
 import { warn } from '../runtime/warning.js';
-import { LostData } from './lost-data.js';
+import { DeletedDataHint } from './lost-data.js';
 
 const LAYOUT = ' To start every test with other slots or nodes, use the option layout.';
 
-const watches = new WeakMap<object, LostSetUp>();
+const watches = new WeakMap<object, UndoneSetUpWarning>();
 const warnedFiles = new Set<string | undefined>();
 
-export class LostSetUp {
+export class UndoneSetUpWarning {
   readonly #call: string;
   readonly #kit: Kit;
   /** While `beforeAll` hooks run: what was in effect before the first of them. Otherwise null. */
@@ -30,7 +30,7 @@ export class LostSetUp {
   readonly #ofHooks = new Set<unknown>();
   /** What the reset has undone of that, until the next test has shown whether it is set up again. */
   readonly #undone: { readonly identity: unknown; readonly words: string; readonly isLayout: boolean }[] = [];
-  readonly #data: LostData;
+  readonly #data: DeletedDataHint;
   /** The file of the latest test, if the nodes serve several files. */
   #sharedFile: string | undefined;
 
@@ -39,10 +39,10 @@ export class LostSetUp {
    * ignores shared nodes, whose state is in another process.
    * @param call names the hook, fixture or setup entry in the warning.
    */
-  static beginFile(call: string, { parts }: WithCalls): void {
-    if (!('life' in parts)) return;
-    const watch = watches.get(parts) ?? new LostSetUp(call, parts as Kit);
-    watches.set(parts, watch);
+  static beginFile(call: string, { kit }: HandleWithKit): void {
+    if (!('lifecycle' in kit)) return;
+    const watch = watches.get(kit) ?? new UndoneSetUpWarning(call, kit as Kit);
+    watches.set(kit, watch);
     watch.#ofHooks.clear();
     watch.#data.beginFile();
     watch.#onHook('beforeAll');
@@ -50,26 +50,26 @@ export class LostSetUp {
   }
 
   /** Notes that the suite's hooks have ended. It does nothing for nodes that are not watched. */
-  static beginTest({ parts }: WithCalls, test: RunningTest): void {
-    const watch = watches.get(parts);
+  static beginTest({ kit }: HandleWithKit, test: RunningTest): void {
+    const watch = watches.get(kit);
     if (watch !== undefined) watch.#onTest(test);
   }
 
   /** Call it when the nodes have been reset for the test, before its `beforeEach` hooks. */
-  static afterReset({ parts }: WithCalls, test: RunningTest): void {
-    const watch = watches.get(parts);
+  static afterReset({ kit }: HandleWithKit, test: RunningTest): void {
+    const watch = watches.get(kit);
     if (watch !== undefined) watch.#data.afterReset(test);
   }
 
   private constructor(call: string, kit: Kit) {
     this.#call = call;
     this.#kit = kit;
-    this.#data = new LostData(kit);
-    kit.life.beforeResetBetweenTests = () => this.#beforeReset();
-    kit.life.afterSetData = (dbIndex, entries) => {
+    this.#data = new DeletedDataHint(kit);
+    kit.lifecycle.beforeResetBetweenTests = () => this.#beforeReset();
+    kit.lifecycle.afterSetData = (dbIndex, entries) => {
       if (this.#beforeHooks !== null) this.#data.add(dbIndex, entries);
     };
-    kit.life.onLastUse(() => {
+    kit.lifecycle.onLastUse(() => {
       beforeSuiteHook.watchers.delete(this);
       this.#warnOfLosses();
     });
@@ -83,7 +83,7 @@ export class LostSetUp {
       this.#sinceEvent = this.#kit.log.total;
       this.#beforeHooks = this.#inEffect;
       // The end of an outage closes the test's migrations, or lets them finish. That is not the hook's doing.
-      if (this.#kit.life.hasOpenMigration)
+      if (this.#kit.lifecycle.hasOpenMigration)
         return () => {
           this.#beforeHooks = this.#inEffect;
           return Promise.resolve();
@@ -117,7 +117,7 @@ export class LostSetUp {
     // A fixture resets its nodes before its test begins.
     this.#collect();
     if (this.#ofHooks.size === 0) return;
-    const layout = this.#kit.life.layoutChanges();
+    const layout = this.#kit.lifecycle.layoutChanges();
     for (const [identity, words] of this.#inEffect)
       if (this.#ofHooks.has(identity)) this.#undone.push({ identity, words, isLayout: layout.has(identity) });
     this.#ofHooks.clear();
@@ -128,7 +128,7 @@ export class LostSetUp {
     if (this.#undone.length === 0) return;
     const again = new Set(this.#inEffect.values());
     const lost = this.#undone.splice(0).filter(({ words }) => !again.has(words));
-    for (const { identity } of lost) markChecked(identity);
+    for (const { identity } of lost) markFaultChecked(identity);
     const file = vitestWorker()?.filepath ?? jestTestPath() ?? this.#sharedFile;
     if (lost.length === 0 || warnedFiles.has(file)) return;
     warnedFiles.add(file);
@@ -137,12 +137,14 @@ export class LostSetUp {
     const hasLayout =
       TOPOLOGIES[this.#kit.topology.kind].hasClusterMode && lost.some(({ isLayout }) => isLayout);
     warn(
-      `${this.#call}: the reset between tests has undone what beforeAll had set up, so tests run without it. Set it up in beforeEach, which runs after the reset.${hasLayout ? LAYOUT : ''}\n${section(file === undefined ? 'undone' : `undone in ${file}`, lines)}`,
+      `${this.#call}: the reset between tests has undone what beforeAll had set up, so tests run without it. Set it up in beforeEach, which runs after the reset.${hasLayout ? LAYOUT : ''}\n${reportSection(file === undefined ? 'undone' : `undone in ${file}`, lines)}`,
     );
   }
 
   get #inEffect(): ReadonlyMap<unknown, string> {
-    const { isStopped, life } = this.#kit;
-    return new Map(isStopped ? [] : [...life.undoneByReset(this.#sinceEvent), ...life.layoutChanges()]);
+    const { isStopped, lifecycle } = this.#kit;
+    return new Map(
+      isStopped ? [] : [...lifecycle.undoneByReset(this.#sinceEvent), ...lifecycle.layoutChanges()],
+    );
   }
 }

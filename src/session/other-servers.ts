@@ -5,9 +5,9 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
-import { beginsCommand, isCalledByRedisClient } from '../kit/guard/clients.js';
+import { isCalledByRedisClient, startsWithRedisCommand } from '../kit/guard/clients.js';
 import { bytesOfWrite, hostnameOf } from '../runtime/internals/sockets.js';
-import { nodeSockets, nodesOfThread, portsOfHandles } from '../runtime/natives.js';
+import { localNodeUsage, nodeSockets, remoteNodePorts } from '../runtime/natives.js';
 import { Patches } from '../runtime/patches.js';
 import { warnOnce } from '../runtime/warn-once.js';
 
@@ -19,17 +19,17 @@ const MAX_NAMED = 3;
  * @returns a function that ends the watch, and warns if they all went elsewhere.
  */
 export function watchForOtherServers(call: string): () => void {
-  const commandsBefore = nodesOfThread.commandCount;
+  const commandsBefore = localNodeUsage.commandCount;
   const addresses = new Set<string>();
   const checked = new WeakSet<Socket>();
   const patches = new Patches();
   let hasOwnPort = false;
-  const usesNodes = (): boolean => hasOwnPort || nodesOfThread.commandCount !== commandsBefore;
+  const usesNodes = (): boolean => hasOwnPort || localNodeUsage.commandCount !== commandsBefore;
 
   const note = (socket: Socket, ip: string | undefined, port: number | undefined): void => {
     const host = hostnameOf(socket) ?? ip ?? 'a Unix socket';
     if (port === undefined) addresses.add(host);
-    else if (nodesOfThread.ports.has(port) || portsOfHandles.has(port)) hasOwnPort = true;
+    else if (localNodeUsage.ports.has(port) || remoteNodePorts.has(port)) hasOwnPort = true;
     else addresses.add(`${host.includes(':') ? `[${host}]` : host}:${port}`);
   };
 
@@ -39,7 +39,7 @@ export function watchForOtherServers(call: string): () => void {
     if (usesNodes()) patches.undo();
     else if (!socket.connecting && !checked.has(socket)) {
       checked.add(socket);
-      if (isOutgoing(socket) && beginsCommand(Buffer.concat(bytesOfWrite(args))))
+      if (isOutgoing(socket) && startsWithRedisCommand(Buffer.concat(bytesOfWrite(args))))
         note(socket, socket.remoteAddress, socket.remotePort);
     }
     return real.apply(self, args);

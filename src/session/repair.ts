@@ -4,8 +4,8 @@ import type { Kit } from '../kit/testkit/kit.js';
 import { clockOffsetOf, keepingClockOffset } from '../kit/testkit/lifecycle/clock-offset.js';
 import { importsFromReplacedMaster } from '../kit/testkit/lifecycle/unfinished-migrations.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
-import { isHeldBack } from '../kit/topologies/replication.js';
-import { runningFakeTicks } from '../server/io/fake-timers.js';
+import { isLaggingByFault } from '../kit/topologies/replication.js';
+import { withFakeTicksFlushed } from '../server/io/fake-timers.js';
 import { clientWaitMs } from './client-wait.js';
 
 /** The limit of a recovery. It is longer than a failover with the default timeouts, which a restart may have to wait for. */
@@ -36,83 +36,83 @@ export type Repairer = (waitMs?: number) => Promise<void>;
  * healthy.
  */
 export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) => void): Repairer {
-  const { parts } = handle;
-  const disturbances = parts.life.watchDisturbances();
-  const hadFaults = parts.faults.active.length > 0;
-  const members = new Set(parts.members);
+  const { kit } = handle;
+  const disturbances = kit.lifecycle.watchDisturbances();
+  const hadFaults = kit.faults.active.length > 0;
+  const members = new Set(kit.members);
   // Do not wait for a replica whose replication is blocked, if faults were already active before the test. It
   // may never catch up.
-  const mayLag = (node: TestNode): boolean => hadFaults && isHeldBack(parts.links, node);
-  const formerProblem = parts.isStopped ? 'stopped' : problemAtStart(parts, mayLag);
-  const currentProblem = (): string | null => parts.topology.problem('ok', mayLag);
+  const mayLag = (node: TestNode): boolean => hadFaults && isLaggingByFault(kit.links, node);
+  const formerProblem = kit.isStopped ? 'stopped' : problemAtStart(kit, mayLag);
+  const currentProblem = (): string | null => kit.topology.problem('ok', mayLag);
   const healthy = hadFaults ? () => currentProblem() === null : 'ok';
-  const wasConverged = formerProblem === null && parts.topology.problem('converged') === null;
-  const events = parts.log.total;
-  const offsetMs = clockOffsetOf(parts);
-  const tilting = watchTilts(parts);
-  const isBusy = (): boolean => isFailingOver(parts) || isSleeping(parts);
+  const wasConverged = formerProblem === null && kit.topology.problem('converged') === null;
+  const events = kit.log.total;
+  const offsetMs = clockOffsetOf(kit);
+  const tilting = watchTilts(kit);
+  const isBusy = (): boolean => isFailingOver(kit) || isSleeping(kit);
   let problem: string | null = null;
   const untilHealthy = async (): Promise<void> => {
     if (tilting().length > 0) {
-      await parts.time.runUntil(() => tilting().length === 0, { timeout: TILT_RECOVERY });
-      parts.pump.input(() => {
+      await kit.time.runUntil(() => tilting().length === 0, { timeout: TILT_RECOVERY });
+      kit.clockController.input(() => {
         for (const process of tilting()) process.deliver(() => process.node.sentinel?.endTilt());
       });
     }
     // A test may have changed roles or slots for good, so nodes that do not recover cause no error.
     if (formerProblem === null) {
       const options = { timeout: handle.hasVirtualTime ? MAX_RECOVERY : '30s' } as const;
-      if (isBusy()) await parts.time.runUntil(() => !isBusy(), options);
-      const isOk = await parts.time.runUntil(healthy, options);
+      if (isBusy()) await kit.time.runUntil(() => !isBusy(), options);
+      const isOk = await kit.time.runUntil(healthy, options);
       problem = isOk ? null : currentProblem();
       // A cluster is 'ok' while some nodes still flag a replica as failed, and leave it out of CLUSTER SLOTS.
-      if (isOk && wasConverged && parts.topology.problem('converged') !== null) {
-        if (!(await parts.time.runUntil('converged', options))) problem = parts.topology.problem('converged');
-        await parts.time.runUntil(healthy, options);
+      if (isOk && wasConverged && kit.topology.problem('converged') !== null) {
+        if (!(await kit.time.runUntil('converged', options))) problem = kit.topology.problem('converged');
+        await kit.time.runUntil(healthy, options);
       }
     } else {
-      await parts.time.runUntil(healthy, { timeout: REJOIN });
+      await kit.time.runUntil(healthy, { timeout: REJOIN });
       const isAsBefore = (): boolean => [null, formerProblem].includes(currentProblem());
-      await parts.time.runUntil(isAsBefore, { timeout: MAX_UNCERTAIN_RECOVERY });
+      await kit.time.runUntil(isAsBefore, { timeout: MAX_UNCERTAIN_RECOVERY });
     }
   };
   const recover = async (): Promise<void> => {
-    await keepingClockOffset(parts, untilHealthy);
+    await keepingClockOffset(kit, untilHealthy);
     // A hostname from followPrimary() may have got another delayed DNS change during the recovery.
     await disturbances.undo(['delayedNames']);
   };
   const repair = async (): Promise<void> => {
     // If the test has left the clock paused, resume it and add the time that it has lost. No reset follows
     // that would correct the date.
-    if (offsetMs !== null && parts.pump.mode === 'manual' && !parts.pump.hasOwner) {
-      parts.time.resume();
-      parts.pump.shift(Math.max(0, offsetMs - (clockOffsetOf(parts) ?? offsetMs)));
+    if (offsetMs !== null && kit.clockController.mode === 'manual' && !kit.clockController.hasOwner) {
+      kit.time.resume();
+      kit.clockController.shift(Math.max(0, offsetMs - (clockOffsetOf(kit) ?? offsetMs)));
     }
     const needsRecovery = await disturbances.undo();
 
     // Wait for the nodes to recover between the repairs below: each needs healthy nodes, and can make them
     // unhealthy again.
-    if (importsFromReplacedMaster(parts)) await disturbances.undo(['migrations']);
-    const isUnsettled = isBusy() || (parts.log.total !== events && currentProblem() !== null);
+    if (importsFromReplacedMaster(kit)) await disturbances.undo(['migrations']);
+    const isUnsettled = isBusy() || (kit.log.total !== events && currentProblem() !== null);
     if (needsRecovery || isUnsettled) await recover();
     if (tilting().length > 0) await recover();
     if (await disturbances.undo(['migrations'])) await recover();
-    if (await attachOrphanedReplicas(parts, members)) await recover();
-    for (const process of parts.builtIn) if (process.isRunning) process.node.sentinel?.endFailoverDelays();
+    if (await attachOrphanedReplicas(kit, members)) await recover();
+    for (const process of kit.builtIn) if (process.isRunning) process.node.sentinel?.endFailoverDelays();
     if (problem !== null) onUnhealthy?.(problem);
   };
-  parts.clients.returning.noteKept();
+  kit.clients.reconnecting.noteKept();
   return async (waitMs = clientWaitMs()) => {
-    if (parts.isStopped) return;
+    if (kit.isStopped) return;
     const plan = { nodes: repair, data: 'keep', rewinds: false, waitMs } as const;
-    await runningFakeTicks(parts.life.betweenTests(plan));
+    await withFakeTicksFlushed(kit.lifecycle.betweenTests(plan));
   };
 }
 
 /** Why the nodes are not 'ok', apart from writes that are still on their way to the replicas. */
 function problemAtStart({ topology, links }: Kit, mayLag: (node: TestNode) => boolean): string | null {
   const isCatchingUp = (node: TestNode): boolean =>
-    node.isRunning && node.instance.node.replication.isMasterLinkUp() && !isHeldBack(links, node);
+    node.isRunning && node.backendNode.node.replication.isMasterLinkUp() && !isLaggingByFault(links, node);
   return topology.problem('ok', (node) => isCatchingUp(node) || mayLag(node));
 }
 
@@ -121,17 +121,19 @@ function problemAtStart({ topology, links }: Kit, mayLag: (node: TestNode) => bo
  * replica has caught up, and so after the nodes are 'ok'.
  */
 function isFailingOver({ topology }: Kit): boolean {
-  return topology.dataNodes.some(({ state, instance }) => {
+  return topology.dataNodes.some(({ state, backendNode }) => {
     if (state !== 'running') return false;
-    if ((instance.node.cluster?.state.manualFailover.endMs ?? 0) !== 0) return true;
-    const failover = instance.builtIn?.node.replication.failover;
-    return failover ? failover.state !== 'no-failover' : instance.node.replication.isFailingOver?.();
+    if ((backendNode.node.cluster?.state.manualFailover.endMs ?? 0) !== 0) return true;
+    const failover = backendNode.builtIn?.node.replication.failover;
+    return failover ? failover.state !== 'no-failover' : backendNode.node.replication.isFailingOver?.();
   });
 }
 
 /** Whether a node is in DEBUG SLEEP, where it counts as running but answers nobody. */
-function isSleeping({ builtIn, pump }: Kit): boolean {
-  return builtIn.some(({ isRunning, frozenUntilMs }) => isRunning && frozenUntilMs > pump.clock.nowMs());
+function isSleeping({ builtIn, clockController }: Kit): boolean {
+  return builtIn.some(
+    ({ isRunning, frozenUntilMs }) => isRunning && frozenUntilMs > clockController.clock.nowMs(),
+  );
 }
 
 /**
@@ -139,16 +141,16 @@ function isSleeping({ builtIn, pump }: Kit): boolean {
  * @returns whether there was one.
  */
 async function attachOrphanedReplicas(
-  { topology, pump }: Kit,
+  { topology, clockController }: Kit,
   earlier: ReadonlySet<object>,
 ): Promise<boolean> {
   const orphans = topology.dataNodes.filter(
     (node) => !earlier.has(node) && node.state === 'running' && node.master?.role === 'replica',
   );
   if (topology.endpoint === null || orphans.length === 0) return false;
-  const { runOn } = await import('../kit/testkit/nodes/operator.js');
-  const { ip, port } = topology.endpoint.primary.instance.addressForNodes;
-  for (const node of orphans) await runOn(node, pump, 'REPLICAOF', ip, port);
+  const { runOnNode } = await import('../kit/testkit/nodes/admin-commands.js');
+  const { ip, port } = topology.endpoint.primary.backendNode.addressForNodes;
+  for (const node of orphans) await runOnNode(node, clockController, 'REPLICAOF', ip, port);
   return true;
 }
 
@@ -157,7 +159,7 @@ function watchTilts(kit: Kit): () => Kit['builtIn'] {
   const tilting = () => kit.builtIn.filter((one) => one.isRunning && one.node.sentinel?.isTilting === true);
   const earlier = new Set(tilting());
   // Ignore the Sentinels that were paused before the test, because the test has not caused their TILT mode.
-  for (const { state, instance } of kit.members)
-    if (state === 'paused' && instance.builtIn !== null) earlier.add(instance.builtIn);
+  for (const { state, backendNode } of kit.members)
+    if (state === 'paused' && backendNode.builtIn !== null) earlier.add(backendNode.builtIn);
   return () => tilting().filter((process) => !earlier.has(process));
 }

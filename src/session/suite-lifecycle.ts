@@ -1,9 +1,9 @@
 /** The nodes, the clock and the tests of one file or suite. The setup entry, the hooks and the fixtures each configure one. */
 import type { LazyDeployment } from '../kit/virtual-time/scope.js';
-import type { RunningTest, WithCalls } from '../runners/running-test.js';
-import { useInTest } from './failure-report.js';
-import type { FileTime } from './file-time.js';
-import { LostSetUp } from './lost-set-up.js';
+import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
+import { attachToTest } from './failure-report.js';
+import type { FileVirtualTime } from './file-time.js';
+import { UndoneSetUpWarning } from './lost-set-up.js';
 import { endOutageAfter } from './outages.js';
 import { ResetGuard } from './reset-guard.js';
 
@@ -11,7 +11,7 @@ export interface SuiteLifecycleOptions {
   /** The name that warnings use for the setup entry, hook or fixture, such as `useServer()`. */
   readonly call: string;
   /** Puts the hooks and tests in virtual time. */
-  readonly time?: FileTime | null;
+  readonly time?: FileVirtualTime | null;
   /**
    * The clock and the seed of a deployment that starts at its first use. It is set only in virtual time,
    * while no deployment has started.
@@ -28,8 +28,8 @@ export interface SuiteLifecycleOptions {
   readonly aroundTests?: () => () => Promise<void>;
 }
 
-type Handle = WithCalls & {
-  readonly parts: { readonly isStopped?: boolean; readonly life?: { endUse(): void } };
+type Handle = HandleWithKit & {
+  readonly kit: { readonly isStopped?: boolean; readonly lifecycle?: { endUse(): void } };
 };
 
 export class SuiteLifecycle {
@@ -67,7 +67,7 @@ export class SuiteLifecycle {
   join(handle: Handle): void {
     this.#handles.push(handle);
     this.#options.time?.join(handle);
-    for (const test of this.#tests) void useInTest(test, handle);
+    for (const test of this.#tests) void attachToTest(test, handle);
   }
 
   /** Lets the virtual clock jump from now on. Call it from a hook of the runner, before any `await`. */
@@ -84,15 +84,15 @@ export class SuiteLifecycle {
     const { call, time, prepare, aroundTests, endsOutages } = this.#options;
     for (const earlier of this.#unfinished) if (earlier.isAbandoned) await earlier.end();
     time?.beginTest(test);
-    for (const handle of this.#handles) LostSetUp.beginTest(handle, test);
+    for (const handle of this.#handles) UndoneSetUpWarning.beginTest(handle, test);
     if (this.#handles.length === 0 && test.willEnd) {
       this.#tests.add(test);
       test.onEnd(() => this.#tests.delete(test));
     }
-    for (const handle of this.#handles) if (handle.parts.isStopped !== true) await useInTest(test, handle);
+    for (const handle of this.#handles) if (handle.kit.isStopped !== true) await attachToTest(test, handle);
     if (endsOutages) for (const handle of this.#handles) endOutageAfter(test, handle);
     if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, () => prepare(test));
-    for (const handle of this.#handles) LostSetUp.afterReset(handle, test);
+    for (const handle of this.#handles) UndoneSetUpWarning.afterReset(handle, test);
     await time?.handOver(test, prepare !== undefined);
     if (!test.willEnd) return;
     if (this.#runningTests++ === 0) this.#afterTests = aroundTests?.();
@@ -113,7 +113,7 @@ export class SuiteLifecycle {
 
   /** Tells the deployments that the file's last test has ended. They may keep running for its clients. */
   endUse(): void {
-    for (const { parts } of this.#handles) parts.life?.endUse();
+    for (const { kit } of this.#handles) kit.lifecycle?.endUse();
   }
 
   /** Leaves virtual time, so that timers are real again. The nodes keep running. */

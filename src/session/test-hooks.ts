@@ -1,9 +1,9 @@
 /** Finds the hooks of a test runner, whose names differ between runners. */
-import { invalid } from '../base/arguments.js';
+import { throwInvalidArgument } from '../base/arguments.js';
 import type { ClusterSnapshot } from '../index.js';
 import { hooksOfBun } from '../runners/bun.js';
 import type { TestHooks } from '../runners/hook-functions.js';
-import { type FoundHooks, registrationOf } from '../runners/registration.js';
+import { type HookRegistrar, hookRegistrarOf } from '../runners/registration.js';
 
 export type { TestHooks };
 
@@ -19,7 +19,7 @@ export function areHooks(given: unknown): given is TestHooks {
 }
 
 /** The options in an object such as `{ beforeAll, afterAll, version }`. Whatever else a runner's module exports is ignored. */
-export function optionsAmong(hooks: TestHooks | undefined, names: readonly string[]): object {
+export function optionsBesideHooks(hooks: TestHooks | undefined, names: readonly string[]): object {
   if (typeof hooks !== 'object' || hooks === globalThis) return {};
   return Object.fromEntries(
     names.filter((name) => Object.hasOwn(hooks, name)).map((name) => [name, Reflect.get(hooks, name)]),
@@ -32,24 +32,24 @@ export function optionsAmong(hooks: TestHooks | undefined, names: readonly strin
  * @param hooks the hooks that the user has passed. The default is the global ones.
  * @throws RedisTestClusterError INVALID_ARGUMENT when some are missing.
  */
-export function hooksOf(
+export function resolveTestHooks(
   call: string,
   example: string,
   hooks: TestHooks | undefined,
   betweenTests: BetweenTests,
-): FoundHooks {
+): HookRegistrar {
   const found = hooks ?? hooksOfBun() ?? (globalThis as TestHooks);
   const { beforeEach } = found;
   const before = found.beforeAll ?? found.before;
   const after = found.afterAll ?? found.after;
   if (typeof before !== 'function' || typeof after !== 'function')
-    invalid(
+    throwInvalidArgument(
       call,
       `no test hooks: call it at the top of a test file, or pass your runner's hooks, as in ${example} with { beforeAll, afterAll, beforeEach }`,
     );
   if (betweenTests !== 'nothing' && typeof beforeEach !== 'function')
-    invalid(call, "no beforeEach among the hooks. Pass it, or use betweenTests: 'nothing'");
-  return registrationOf({
+    throwInvalidArgument(call, "no beforeEach among the hooks. Pass it, or use betweenTests: 'nothing'");
+  return hookRegistrarOf({
     before,
     after,
     beforeEach: typeof beforeEach === 'function' ? beforeEach : undefined,

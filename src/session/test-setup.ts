@@ -4,14 +4,14 @@
  */
 import { resolveStrict, type Strict } from '../base/strict.js';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
-import type { FixtureTime, SetUp } from '../kit/virtual-time/fixture-time.js';
-import { watchAllWrites } from '../kit/virtual-time/subscriptions.js';
+import type { FixtureClock, SetUpFunction } from '../kit/virtual-time/runners/fixture-time.js';
+import { watchForSubscriptions } from '../kit/virtual-time/sockets/subscriptions.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
 
 /** The function that stops tracking clients' subscriptions, for each vitest file. */
 const watches = new Map<object, () => void>();
-const times = new WeakMap<Deployment, FixtureTime>();
+const times = new WeakMap<Deployment, FixtureClock>();
 
 /**
  * Prepares virtual time for a deployment that a fixture has just started.
@@ -24,13 +24,13 @@ export async function withFixtureTime<Handle extends Deployment>(
   // Real servers pass here, because inVirtualTime() later throws an error that explains why they cannot be
   // used.
   if (options === false || !handle.hasVirtualTime) return handle;
-  const { FixtureTime } = await import('../kit/virtual-time/fixture-time.js');
-  times.set(handle, new FixtureTime(handle.parts, options === true ? {} : options));
+  const { FixtureClock } = await import('../kit/virtual-time/runners/fixture-time.js');
+  times.set(handle, new FixtureClock(handle.kit, options === true ? {} : options));
   return handle;
 }
 
 /** Whether a fixture runs with `strict: 'latest'`, by its own option, the setup entry or the environment. */
-export function isLatest(given: Strict | undefined): boolean {
+export function isStrictLatest(given: Strict | undefined): boolean {
   return resolveStrict(given) === 'latest';
 }
 
@@ -40,7 +40,7 @@ export function watchSubscriptionsOf(file: object): void {
   // Earlier files' watches end here, because vitest reports no end for a file that is skipped or fails to
   // load.
   endWatches();
-  watches.set(file, watchAllWrites());
+  watches.set(file, watchForSubscriptions());
   ensureTeardown(file, async () => endWatches());
 }
 
@@ -71,7 +71,7 @@ export function beginFixtureTest(handle: Deployment, test: RunningTest): void {
  * Runs a hook or a fixture, so that the clients and timers it creates join the deployment's next
  * inVirtualTime() call.
  */
-export async function setUpForVirtualTime(handle: Deployment, setUp: SetUp): Promise<unknown> {
+export async function setUpForVirtualTime(handle: Deployment, setUp: SetUpFunction): Promise<unknown> {
   return await (times.get(handle)?.setUp(setUp) ?? setUp(async () => undefined));
 }
 

@@ -2,9 +2,13 @@
 import type { TopologyKind } from '../api/capabilities.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { Deployment } from '../index.js';
-import { type ExplorationHost, type Redirection, setUpDeployments } from '../kit/start/current-deployment.js';
+import {
+  type ExplorationHost,
+  type ExploreRedirect,
+  setupEntryDeployments,
+} from '../kit/start/current-deployment.js';
 import type { Deployments } from '../project/deployments.js';
-import type { FileTime } from '../session/file-time.js';
+import type { FileVirtualTime } from '../session/file-time.js';
 
 /** What the application may rely on. Ports, the clock and the seed belong to each run. */
 const INHERITED = new Set([
@@ -16,12 +20,12 @@ const INHERITED = new Set([
 
 export class SetupExplorationHost implements ExplorationHost {
   readonly #deployments: Deployments;
-  readonly #time: FileTime;
+  readonly #time: FileVirtualTime;
   /** Settles when every redirection so far has ended. */
   #returned: Promise<void> = Promise.resolve();
   #cancellation = new AbortController();
 
-  constructor(deployments: Deployments, time: FileTime) {
+  constructor(deployments: Deployments, time: FileVirtualTime) {
     this.#deployments = deployments;
     this.#time = time;
   }
@@ -33,7 +37,7 @@ export class SetupExplorationHost implements ExplorationHost {
     return { ...Object.fromEntries(inherited), virtualTime: this.#time.scope !== null };
   }
 
-  async redirect(kind: TopologyKind, withClock: boolean): Promise<Redirection> {
+  async redirect(kind: TopologyKind, withClock: boolean): Promise<ExploreRedirect> {
     const { signal } = this.#cancellation;
     const earlier = this.#returned;
     let giveBack = (): void => undefined;
@@ -43,16 +47,16 @@ export class SetupExplorationHost implements ExplorationHost {
     await earlier;
     const own = this.#handleOf(kind) as Deployment;
     const deployments = this.#deployments;
-    const index = setUpDeployments.indexOf(own);
-    const connections = own.parts.members.reduce((sum, node) => sum + node.connectionCount, 0);
+    const index = setupEntryDeployments.indexOf(own);
+    const connections = own.kit.members.reduce((sum, node) => sum + node.connectionCount, 0);
     const use = (handle: Deployment | null): void => {
       deployments.standIns.replace(own, handle);
-      setUpDeployments[index] = handle ?? own;
+      setupEntryDeployments[index] = handle ?? own;
     };
     use(null);
     // A test may have stopped it.
-    if (!own.parts.isStopped) own.resetConnections();
-    const clock = withClock ? (this.#time.scope?.handOverClock(own.parts) ?? null) : null;
+    if (!own.kit.isStopped) own.resetConnections();
+    const clock = withClock ? (this.#time.scope?.handOverClock(own.kit) ?? null) : null;
     return {
       signal,
       clock,
@@ -77,6 +81,6 @@ export class SetupExplorationHost implements ExplorationHost {
 
   #handleOf(kind: TopologyKind): Deployment | undefined {
     this.#deployments.onFirstUse?.();
-    return this.#deployments.handles.find(({ parts }) => parts.topology.kind === kind);
+    return this.#deployments.handles.find(({ kit }) => kit.topology.kind === kind);
   }
 }

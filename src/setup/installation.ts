@@ -1,31 +1,35 @@
 /** What the setup entry installs for a file: the guard, the deployments behind it, and a SuiteLifecycle. */
-import { type BetweenTestsPlan, planOf } from '../api/between-tests-plan.js';
+import { type BetweenTestsPlan, betweenTestsPlanOf } from '../api/between-tests-plan.js';
 import { isStrict, suiteOptions } from '../base/strict.js';
-import { within } from '../kit/backends/process/real-time.js';
-import type { Boundary } from '../kit/guard/boundary.js';
+import { withRealTimeout } from '../kit/backends/process/real-time.js';
+import { warnOfOpenSockets } from '../kit/guard/early-connections.js';
 import { guardFile } from '../kit/guard/guard.js';
-import { warnOfOpenSockets } from '../kit/guard/too-late.js';
-import { runningEntries, setUpDeployments, setUpFile } from '../kit/start/current-deployment.js';
-import { type Reservation, reserveServer } from '../kit/start/reservation.js';
-import { startReserved } from '../kit/start/start-reserved.js';
-import { noteCodeUse, saveCodeCache } from '../loading/code-cache.js';
+import type { Redirector } from '../kit/guard/redirector.js';
+import {
+  runningSetupEntries,
+  setupEntryDeployments,
+  setupEntryHooks,
+} from '../kit/start/current-deployment.js';
+import { reserveServer, type ServerReservation } from '../kit/start/reservation.js';
+import { startReservedServer } from '../kit/start/start-reserved.js';
+import { recordCacheMilestone, saveCodeCache } from '../loading/code-cache.js';
 import { Deployments } from '../project/deployments.js';
-import { ENTRY, type SetupOptions } from '../project/options.js';
-import { endCallsOf, type RunningTest, stopAfterCalls } from '../runners/running-test.js';
-import { keepFromJest } from '../runtime/clocks/date.js';
+import { SETUP_ENTRY_NAME, type SetupOptions } from '../project/options.js';
+import { endPendingCalls, type RunningTest, stopAfterCalls } from '../runners/running-test.js';
+import { protectDateFromJest } from '../runtime/clocks/date.js';
 import { nextLoopTurn, outsideVirtualTime, realNowMs } from '../runtime/natives.js';
 import { warn } from '../runtime/warning.js';
 import { remediesForFakedTicks } from '../server/io/faked-ticks.js';
 import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
 import { clientWaitMs } from '../session/client-wait.js';
-import { FileTime } from '../session/file-time.js';
-import { LostSetUp } from '../session/lost-set-up.js';
+import { FileVirtualTime } from '../session/file-time.js';
+import { UndoneSetUpWarning } from '../session/lost-set-up.js';
 import { type Repairer, repairerOf } from '../session/repair.js';
 import { Rollback } from '../session/rollback.js';
 import { SuiteLifecycle } from '../session/suite-lifecycle.js';
 import { SetupExplorationHost } from './exploration-host.js';
-import { RedirectNotes } from './redirect-notes.js';
+import { RedirectWarnings } from './redirect-warnings.js';
 
 /** In real time. A client that is still busy after this is not closing, and a longer wait could use up the timeout of the last hook. */
 const MAX_CLOSING_MS = 500;
@@ -35,14 +39,14 @@ const MOVED =
 
 export class Installation {
   readonly options: SetupOptions;
-  readonly boundary: Boundary;
-  readonly #time: FileTime;
+  readonly redirector: Redirector;
+  readonly #time: FileVirtualTime;
   readonly #deployments: Deployments;
   readonly #explorationHost: SetupExplorationHost;
-  readonly #redirectNotes: RedirectNotes;
+  readonly #redirectNotes: RedirectWarnings;
   #lifecycle: SuiteLifecycle | undefined;
   /** The port of a server that starts at its first use. */
-  #reservation: Reservation | null = null;
+  #reservation: ServerReservation | null = null;
   /** The repairs that follow the running tests. */
   #repairers: Repairer[] | null = null;
   #rollback: Rollback | null = null;
@@ -52,14 +56,14 @@ export class Installation {
   constructor(options: SetupOptions) {
     this.options = options;
     suiteOptions.strict = options.strict;
-    this.boundary = guardFile(globalThis);
-    this.boundary.book.data.isStrict = isStrict();
-    this.#time = new FileTime(options, { resets: this.#resets });
-    this.#deployments = new Deployments(this.boundary, options);
+    this.redirector = guardFile(globalThis);
+    this.redirector.book.data.isStrict = isStrict();
+    this.#time = new FileVirtualTime(options, { resets: this.#resets });
+    this.#deployments = new Deployments(this.redirector, options);
     this.#explorationHost = new SetupExplorationHost(this.#deployments, this.#time);
-    this.#redirectNotes = new RedirectNotes(this.boundary.book);
-    this.#deployments.onRedirect = (address, place) => this.#redirectNotes.onRedirect(address, place);
-    warnOfOpenSockets(this.boundary.book);
+    this.#redirectNotes = new RedirectWarnings(this.redirector.book);
+    this.#deployments.onRedirect = (address, target) => this.#redirectNotes.onRedirect(address, target);
+    warnOfOpenSockets(this.redirector.book);
   }
 
   /** Only after start(). */
@@ -79,16 +83,16 @@ export class Installation {
       if (onlyServer !== undefined && !this.#resets) this.#reservation = await reserveServer(onlyServer);
       const reservation = this.#reservation;
       if (reservation === null) await deployments.start();
-      if (betweenTests === 'rollback') this.#rollback = new Rollback(ENTRY, handles);
+      if (betweenTests === 'rollback') this.#rollback = new Rollback(SETUP_ENTRY_NAME, handles);
       const { virtualTime = handles.every(({ hasVirtualTime }) => hasVirtualTime) } = this.options;
       // Nodes that follow fake timers read Date, also after the file if a client was left open.
-      if (!virtualTime) keepFromJest(Date);
+      if (!virtualTime) protectDateFromJest(Date);
       const lazyDeployment =
         reservation !== null && virtualTime
           ? { clock: new VirtualClock(realNowMs()), seed: reservation.seed, strict: reservation.strict }
           : undefined;
       this.#lifecycle = await SuiteLifecycle.open(handles, {
-        call: ENTRY,
+        call: SETUP_ENTRY_NAME,
         time: virtualTime ? this.#time : null,
         lazyDeployment,
         prepare: this.#resets || betweenTests === 'flush' ? (test) => this.#prepare(test) : undefined,
@@ -100,34 +104,34 @@ export class Installation {
       await this.close();
       throw error;
     }
-    setUpDeployments.push(...handles);
-    runningEntries().add(setUpFile);
-    setUpFile.explorationHost = this.#explorationHost;
-    setUpFile.startNodes = () => {
+    setupEntryDeployments.push(...handles);
+    runningSetupEntries().add(setupEntryHooks);
+    setupEntryHooks.explorationHost = this.#explorationHost;
+    setupEntryHooks.startNodes = () => {
       deployments.onFirstUse?.();
       deployments.expectLogins(process.env);
     };
-    setUpFile.onStarted = (handle, isFlowing) => {
+    setupEntryHooks.onStarted = (handle, isFlowing) => {
       deployments.addUserStarted(handle);
-      if (isFlowing) this.#time.scope?.lead(handle.parts);
+      if (isFlowing) this.#time.scope?.lead(handle.kit);
     };
-    this.boundary.serve(deployments);
+    this.redirector.serve(deployments);
   }
 
-  #startReserved(reservation: Reservation, clock: VirtualClock | undefined): void {
+  #startReserved(reservation: ServerReservation, clock: VirtualClock | undefined): void {
     // If its code cannot be loaded, as under a mock of node:fs, the next use tries again.
-    const server = outsideVirtualTime(() => startReserved(reservation, clock));
+    const server = outsideVirtualTime(() => startReservedServer(reservation, clock));
     this.#reservation = null;
     this.#deployments.onFirstUse = null;
     this.#deployments.addServer(server);
     this.session.join(server);
-    setUpDeployments.push(server);
+    setupEntryDeployments.push(server);
     this.#repairers?.push(repairerOf(server, this.#onUnhealthy));
   }
 
   readonly #onUnhealthy = (problem: string): void => {
     if (this.#resets) return;
-    const hasMoved = this.#deployments.handles.some(({ parts }) => parts.hostnames.addresses.hasMoved);
+    const hasMoved = this.#deployments.handles.some(({ kit }) => kit.hostnames.addresses.hasMoved);
     warn(
       `The nodes are not healthy after the repair between tests: ${problem}. The repair does not undo changes of roles, slots or membership. Undo them in the test, or set betweenTests: 'reset'.${hasMoved ? MOVED : ''}`,
     );
@@ -135,7 +139,8 @@ export class Installation {
 
   /** Call it after start(), before the `beforeAll` hooks of each file. */
   beginFile(): void {
-    if (this.#resets) for (const handle of this.#running) LostSetUp.beginFile(ENTRY, handle);
+    if (this.#resets)
+      for (const handle of this.#running) UndoneSetUpWarning.beginFile(SETUP_ENTRY_NAME, handle);
   }
 
   /** Another file may use the same nodes. @param isSetUpAgain the entry runs anew for that file. */
@@ -145,7 +150,7 @@ export class Installation {
 
   /** No further test of this file runs. */
   endUse(): void {
-    noteCodeUse('entry');
+    recordCacheMilestone('entry');
     this.session.endUse();
     if (this.#reservation !== null) saveCodeCache();
   }
@@ -168,17 +173,17 @@ export class Installation {
   /** Whether a client is connected, or is connecting, that has not been told to close. */
   async hasClients(): Promise<boolean> {
     const isConnected = (): boolean =>
-      this.#running.some(({ parts }) => parts.members.some((node) => node.connectionCount > 0));
+      this.#running.some(({ kit }) => kit.members.some((node) => node.connectionCount > 0));
     // A command that the last hook did not await connects in a later tick.
     await nextLoopTurn();
-    if (this.boundary.hasConnecting) return true;
+    if (this.redirector.hasConnecting) return true;
     if (isConnected() || this.#time.scope?.application.connections.hasPending)
-      await within(MAX_CLOSING_MS, this.#settle());
+      await withRealTimeout(MAX_CLOSING_MS, this.#settle());
     return isConnected();
   }
 
   async #settle(): Promise<void> {
-    for (const { parts } of this.#running) await parts.time.settle();
+    for (const { kit } of this.#running) await kit.time.settle();
   }
 
   /** @param keepsNodes for clients that were left open, which would otherwise try to reconnect for good. */
@@ -187,23 +192,23 @@ export class Installation {
     const reservation = this.#reservation;
     this.#reservation = null;
     this.#deployments.onFirstUse = null;
-    this.boundary.close();
-    if (setUpFile.explorationHost === this.#explorationHost) {
-      setUpDeployments.splice(0);
-      runningEntries().delete(setUpFile);
-      setUpFile.explorationHost = null;
-      setUpFile.startNodes = null;
-      setUpFile.onStarted = null;
+    this.redirector.close();
+    if (setupEntryHooks.explorationHost === this.#explorationHost) {
+      setupEntryDeployments.splice(0);
+      runningSetupEntries().delete(setupEntryHooks);
+      setupEntryHooks.explorationHost = null;
+      setupEntryHooks.startNodes = null;
+      setupEntryHooks.onStarted = null;
     }
     this.#rollback?.close();
     await this.#lifecycle?.close();
     if (reservation !== null) await releasePort(reservation.port);
-    await Promise.all(this.#deployments.handles.map(keepsNodes ? endCallsOf : stopAfterCalls));
+    await Promise.all(this.#deployments.handles.map(keepsNodes ? endPendingCalls : stopAfterCalls));
   }
 
   /** Stops the heartbeats of nodes that only answer the clients of a finished file, so that they use no CPU time. */
   stopCrons(): void {
-    const processes = this.#running.flatMap(({ parts }) => parts.builtIn);
+    const processes = this.#running.flatMap(({ kit }) => kit.builtIn);
     for (const { node } of processes.filter(({ isRunning }) => isRunning)) {
       node.cron.stop();
       node.sentinel?.suspend();
@@ -211,7 +216,7 @@ export class Installation {
   }
 
   get #running(): Deployments['handles'] {
-    return this.#deployments.handles.filter(({ parts }) => !parts.isStopped);
+    return this.#deployments.handles.filter(({ kit }) => !kit.isStopped);
   }
 
   get #resets(): boolean {
@@ -221,7 +226,7 @@ export class Installation {
   /** The deployments share the timeout of one hook. The application lives on, so the date goes back only on request. */
   get #plan(): BetweenTestsPlan {
     return {
-      ...planOf(this.#resets ? 'reset' : 'flush', clientWaitMs() / this.#running.length),
+      ...betweenTestsPlanOf(this.#resets ? 'reset' : 'flush', clientWaitMs() / this.#running.length),
       rewinds: this.options.rewind === true,
     };
   }
@@ -245,7 +250,7 @@ export class Installation {
       if (this.#repairers === repairers) this.#repairers = null;
       await this.#explorationHost.cancel();
       // The deployments that have lost clients share the timeout of one hook.
-      const waiting = this.#running.filter(({ parts }) => parts.clients.returning.areExpected).length;
+      const waiting = this.#running.filter(({ kit }) => kit.clients.reconnecting.areExpected).length;
       for (const repair of repairers ?? []) await repair(clientWaitMs() / Math.max(1, waiting));
       endLogins();
     };

@@ -3,22 +3,22 @@ import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { RedisTestClusterError } from '../base/error.js';
 import {
-  followParent,
   guardFile,
-  releaseClientsAfter,
-  releaseClientsWhile,
-  retainClients,
+  inheritRedirects,
+  refClientsAgain,
+  unrefClientsAfter,
+  unrefClientsWhile,
 } from '../kit/guard/guard.js';
-import { ENTRY, readOptions, type SetupOptions } from '../project/options.js';
-import type { MochaHooks, Runner } from '../runners/adapter.js';
+import { readOptions, SETUP_ENTRY_NAME, type SetupOptions } from '../project/options.js';
+import type { MochaHooks, TestRunnerInfo } from '../runners/adapter.js';
 import { whenJestHasHooks } from '../runners/jest.js';
 import { stateOfJest } from '../runners/jest-state.js';
 import { findRunner } from '../runners/runners.js';
-import { setFakesAside } from '../runtime/clocks/left-fakes.js';
+import { suspendLeftoverFakeTimers } from '../runtime/clocks/leftover-fake-timers.js';
 import { startRealTimer } from '../runtime/natives.js';
 import { perThread } from '../runtime/thread.js';
 import { warnOnce } from '../runtime/warn-once.js';
-import { hooksOf, type TestHooks } from '../session/test-hooks.js';
+import { resolveTestHooks, type TestHooks } from '../session/test-hooks.js';
 import { fileWithUncalledExport } from './early-use/default-exports.js';
 import { warnOfGlobalSetup } from './early-use/global-setups.js';
 import { Installation } from './installation.js';
@@ -58,7 +58,7 @@ export async function setUp(
   if (installed?.pending && installed.pending.file === file)
     throw new RedisTestClusterError(
       'IN_USE',
-      `${ENTRY}: it has run for this file already. Use either the entry or your own setup file with setUpTests().`,
+      `${SETUP_ENTRY_NAME}: it has run for this file already. Use either the entry or your own setup file with setUpTests().`,
     );
   // Without isolation, the application's clients and timers live on into the next file.
   const isKept =
@@ -68,11 +68,11 @@ export async function setUp(
   own.pending = { file };
   if (own !== installed) {
     if (runner !== null) warnOfGlobalSetup(runner, own.installation, caller);
-    const bringFakesBack = isLaterFile ? setFakesAside() : undefined;
+    const bringFakesBack = isLaterFile ? suspendLeftoverFakeTimers() : undefined;
     await install(own, runner?.endsWithFile === true).finally(bringFakesBack);
   }
   if (runner === null) return mochaHooks;
-  if (runner.setsExitCode !== undefined) releaseClientsAfter(runner.setsExitCode);
+  if (runner.setsExitCode !== undefined) unrefClientsAfter(runner.setsExitCode);
   const { folders } = runner;
   const join = (): void => register(runner, own, given, folders);
   if (runner.whenReady === undefined) join();
@@ -101,7 +101,7 @@ export function guardUntilCalled(hooks: TestHooks | undefined, isCalled: () => b
   refuseUntilCalled(
     hooks,
     isCalled,
-    `${ENTRY}/jest was loaded but not run, so there are no nodes. Name it in setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29), or let your own setup file export it: module.exports = require('${ENTRY}/jest'). In a native ES module, write await setUpTests().`,
+    `${SETUP_ENTRY_NAME}/jest was loaded but not run, so there are no nodes. Name it in setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29), or let your own setup file export it: module.exports = require('${SETUP_ENTRY_NAME}/jest'). In a native ES module, write await setUpTests().`,
   );
 }
 
@@ -134,16 +134,16 @@ function refuseUntilCalled(hooks: TestHooks | undefined, isCalled: () => boolean
 }
 
 function isChild(): boolean {
-  const follows = followParent();
+  const follows = inheritRedirects();
   if (follows !== 'missed') return follows;
   throw new RedisTestClusterError(
     'UNSUPPORTED',
-    `${ENTRY}: this thread cannot learn where the test's nodes are, because it was started with a class Worker that was imported before the entry. Load the entry first.`,
+    `${SETUP_ENTRY_NAME}: this thread cannot learn where the test's nodes are, because it was started with a class Worker that was imported before the entry. Load the entry first.`,
   );
 }
 
 /** If this fails, the runner may still load the application, or has loaded it beside the entry. */
-function optionsFor(runner: Runner | 'launcher' | null, given: unknown): SetupOptions {
+function optionsFor(runner: TestRunnerInfo | 'launcher' | null, given: unknown): SetupOptions {
   try {
     const options = readOptions(
       given,
@@ -152,7 +152,7 @@ function optionsFor(runner: Runner | 'launcher' | null, given: unknown): SetupOp
     if (runner !== null || options.virtualTime === false) return forThisEnvironment(options);
     throw new RedisTestClusterError(
       'UNSUPPORTED',
-      `${ENTRY}: this test runner is not recognised, so its timeouts would run in virtual time. The entry knows vitest (setupFiles), Mocha (--require), node:test (node --import ... --test) and Jest (${ENTRY}/jest in setupFilesAfterEnv, or in setupFiles with Jest 29). Elsewhere set virtualTime: false, which only redirects the addresses.`,
+      `${SETUP_ENTRY_NAME}: this test runner is not recognised, so its timeouts would run in virtual time. The entry knows vitest (setupFiles), Mocha (--require), node:test (node --import ... --test) and Jest (${SETUP_ENTRY_NAME}/jest in setupFilesAfterEnv, or in setupFiles with Jest 29). Elsewhere set virtualTime: false, which only redirects the addresses.`,
     );
   } catch (error) {
     if (installed === null) guardFile(globalThis).close();
@@ -167,7 +167,9 @@ function forThisEnvironment(options: SetupOptions): SetupOptions {
     Object.getOwnPropertyDescriptor(globalThis, 'Date')?.configurable !== false
   )
     return options;
-  warnOnce(`${ENTRY}: this test environment does not let Date be replaced, so the file runs in real time.`);
+  warnOnce(
+    `${SETUP_ENTRY_NAME}: this test environment does not let Date be replaced, so the file runs in real time.`,
+  );
   return { ...options, virtualTime: false };
 }
 
@@ -189,11 +191,16 @@ async function install(own: Installed, endsWithFile: boolean): Promise<void> {
   });
 }
 
-function register(runner: Runner, own: Installed, given: unknown, folders: readonly string[]): void {
+function register(runner: TestRunnerInfo, own: Installed, given: unknown, folders: readonly string[]): void {
   const { hooks, endsWithFile, afterTests } = runner;
   const { installation } = own;
   const { session } = installation;
-  const { around, beforeEach } = hooksOf(ENTRY, 'setUpTests(options, hooks)', hooks, 'reset');
+  const { around, beforeEach } = resolveTestHooks(
+    SETUP_ENTRY_NAME,
+    'setUpTests(options, hooks)',
+    hooks,
+    'reset',
+  );
   // In `setupFiles`, Jest does not say yet which file is going to run.
   const lacksOptions = (): boolean =>
     folders.length < runner.folders.length &&
@@ -205,7 +212,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
       await Promise.reject(
         new RedisTestClusterError(
           'UNSUPPORTED',
-          `${ENTRY}/jest: in setupFiles it cannot find the options in the package.json of this Jest project. Start Jest in the project's folder, pass the options to setUpTests(), or use setupFilesAfterEnv with Jest 30.`,
+          `${SETUP_ENTRY_NAME}/jest: in setupFiles it cannot find the options in the package.json of this Jest project. Start Jest in the project's folder, pass the options to setUpTests(), or use setupFilesAfterEnv with Jest 30.`,
         ),
       );
   };
@@ -214,7 +221,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
     if (!endsWithFile) await installation.endFile(runner.file !== undefined);
     session.endTests();
     installation.endUse();
-    installation.boundary.releaseChildren();
+    installation.redirector.releaseChildren();
     // Mocha and node:test wait for the process to run out of work.
     if (!endsWithFile && runner.file === undefined)
       startRealTimer(LINGERING_MS, () => own.pending === null && installation.warnOfLeftTimers());
@@ -222,12 +229,12 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
     // Clients that were left open keep their nodes.
     await ((await installation.hasClients()) ? session.close() : closeLatest());
   };
-  afterTests?.(releaseClientsWhile);
+  afterTests?.(unrefClientsWhile);
   around(begin, end);
   runner.afterFile?.(end);
   beforeEach((test, isInHook) => {
     if (!endsWithFile) test.sharedFile ??= runner.file;
-    if (afterTests !== undefined) retainClients();
+    if (afterTests !== undefined) refClientsAgain();
     return installation.beginTest(test, isInHook);
   });
 }

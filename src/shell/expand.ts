@@ -14,7 +14,7 @@ import type {
 
 export type Expansion<Result> = Generator<ParsedScript, Result, string>;
 
-export interface Scope {
+export interface ExpansionScope {
   readonly args: readonly string[];
   /** Whether `{1..3}` and `{a,b}` stand for several words. */
   readonly hasBraces: boolean;
@@ -41,16 +41,16 @@ const OPERATORS: Readonly<Record<string, (left: number, right: number) => number
   '%': (left, right) => left % right,
 };
 
-export function partsOf(word: Word): readonly WordPart[] {
+export function wordPartsOf(word: Word): readonly WordPart[] {
   const { text, value, pos, end, parts } = word;
   return parts ?? [{ type: 'Literal', text, value, pos, end }];
 }
 
 /** Expands a shell word into the arguments that it stands for. */
-export function* fieldsOf(word: Word, scope: Scope): Expansion<string[]> {
+export function* expandWord(word: Word, scope: ExpansionScope): Expansion<string[]> {
   /** The arguments so far. Text is appended to the last entry, which is null until an argument has begun. */
   const fields: (string | null)[] = [];
-  for (const parts of scope.hasBraces ? alternativesOf(partsOf(word)) : [partsOf(word)])
+  for (const parts of scope.hasBraces ? alternativesOf(wordPartsOf(word)) : [wordPartsOf(word)])
     for (const piece of [null, ...(yield* piecesOf(parts, scope, false))]) {
       if (piece === null) fields.push(null);
       else if (!piece.isSplit) fields.push((fields.pop() ?? '') + piece.text);
@@ -64,21 +64,27 @@ export function* fieldsOf(word: Word, scope: Scope): Expansion<string[]> {
 }
 
 /** The value of a word that is not split, as in an assignment. */
-export function* textOf(parts: readonly WordPart[], scope: Scope): Expansion<string> {
+export function* expandWithoutSplitting(
+  parts: readonly WordPart[],
+  scope: ExpansionScope,
+): Expansion<string> {
   return (yield* piecesOf(parts, scope, true)).map((piece) => piece?.text ?? ' ').join('');
 }
 
-export function* documentOf({ operator, delimiter, body }: HereDoc, scope: Scope): Expansion<string> {
+export function* expandHereDoc(
+  { operator, delimiter, body }: HereDoc,
+  scope: ExpansionScope,
+): Expansion<string> {
   const plain = delimiter?.quoted ? body.text : body.text.replace(/\\(?:([$`\\])|\n)/g, '$1');
-  const text = body.parts === undefined ? plain : yield* textOf(body.parts, scope);
+  const text = body.parts === undefined ? plain : yield* expandWithoutSplitting(body.parts, scope);
   return operator === '<<-' ? text.replace(/^\t+/gm, '') : text;
 }
 
 /** Converts a shell pattern, as in `case`, to a regular expression that matches a whole string. */
-export function* patternOf(word: Word, scope: Scope): Expansion<RegExp> {
+export function* shellPatternToRegExp(word: Word, scope: ExpansionScope): Expansion<RegExp> {
   let source = '';
-  for (const part of partsOf(word))
-    if (part.type !== 'Glob') source += (yield* textOf([part], scope)).replace(/\W/g, '\\$&');
+  for (const part of wordPartsOf(word))
+    if (part.type !== 'Glob') source += (yield* expandWithoutSplitting([part], scope)).replace(/\W/g, '\\$&');
     else if (part.kind !== 'bracket') source += part.kind === 'star' ? '.*' : '.';
     else
       source += /^\[!?(a-z|A-Z|[01]-9|[\w.])+\]$/.test(part.text)
@@ -88,7 +94,7 @@ export function* patternOf(word: Word, scope: Scope): Expansion<RegExp> {
 }
 
 /** Returns the numbers from `first` to `last`, or null if the range is empty or longer than MAX_RANGE. */
-export function rangeOf(first: number, last: number): string[] | null {
+export function expandNumberRange(first: number, last: number): string[] | null {
   const length = last - first + 1;
   return length > 0 && length <= MAX_RANGE
     ? Array.from({ length }, (_, index) => String(first + index))
@@ -100,7 +106,7 @@ function alternativesOf(parts: readonly WordPart[]): (readonly WordPart[])[] {
   const braces = parts.find(({ type }) => type === 'BraceExpansion');
   const [, first, last, list] =
     /^\{(?:(0|[1-9]\d*)\.\.(\d+)|([\w:/-]*,[\w.:/,-]*))\}$/.exec(braces?.text ?? '') ?? [];
-  const values = list?.split(',') ?? rangeOf(Number(first), Number(last));
+  const values = list?.split(',') ?? expandNumberRange(Number(first), Number(last));
   const withValue = (value: string): WordPart[] =>
     parts.map((part) =>
       part === braces ? { type: 'Literal', pos: part.pos, end: part.end, text: value, value } : part,
@@ -108,7 +114,7 @@ function alternativesOf(parts: readonly WordPart[]): (readonly WordPart[])[] {
   return values?.map(withValue) ?? [parts];
 }
 
-function* piecesOf(parts: readonly WordPart[], scope: Scope, isQuoted: boolean): Expansion<Piece[]> {
+function* piecesOf(parts: readonly WordPart[], scope: ExpansionScope, isQuoted: boolean): Expansion<Piece[]> {
   const pieces: Piece[] = [];
   const add = (text: string, isSplit = !isQuoted): unknown => pieces.push({ text, isSplit });
   for (const part of parts)
@@ -149,7 +155,7 @@ function* piecesOf(parts: readonly WordPart[], scope: Scope, isQuoted: boolean):
   return pieces;
 }
 
-function* parameterOf(part: WordPart, scope: Scope, isQuoted: boolean): Expansion<Piece[]> {
+function* parameterOf(part: WordPart, scope: ExpansionScope, isQuoted: boolean): Expansion<Piece[]> {
   const {
     parameter: name = part.text.slice(1),
     prefix,
@@ -167,7 +173,7 @@ function* parameterOf(part: WordPart, scope: Scope, isQuoted: boolean): Expansio
     return one(
       without(
         value ?? scope.missing(name, false),
-        yield* patternOf(operation.operand, scope),
+        yield* shellPatternToRegExp(operation.operand, scope),
         operation.operator,
       ),
     );
@@ -176,13 +182,13 @@ function* parameterOf(part: WordPart, scope: Scope, isQuoted: boolean): Expansio
   const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'));
   if (isSet !== operator.endsWith('+')) return one(isSet ? value : '');
   if (operator.endsWith('?')) return one(scope.missing(name, true));
-  if (!operator.endsWith('=')) return yield* piecesOf(partsOf(operand), scope, isQuoted);
-  const assigned = yield* textOf(partsOf(operand), scope);
+  if (!operator.endsWith('=')) return yield* piecesOf(wordPartsOf(operand), scope, isQuoted);
+  const assigned = yield* expandWithoutSplitting(wordPartsOf(operand), scope);
   scope.set(name, assigned);
   return one(assigned);
 }
 
-function variableOf(name: string, scope: Scope): string | undefined {
+function variableOf(name: string, scope: ExpansionScope): string | undefined {
   if (name === '#') return String(scope.args.length);
   if (name === '@' || name === '*') return scope.args.join(' ');
   return /^[1-9]/.test(name) ? scope.args[Number(name) - 1] : scope.get(name);
@@ -203,7 +209,7 @@ function without(value: string, pattern: RegExp, operator: string): string {
 }
 
 /** Evaluates shell arithmetic with + - * / % on decimal numbers and variables. Anything else gives NaN. */
-function numberOf(node: ArithmeticExpression | undefined, scope: Scope): number {
+function numberOf(node: ArithmeticExpression | undefined, scope: ExpansionScope): number {
   if (node?.type === 'ArithmeticGroup') return numberOf(node.expression, scope);
   if (node?.type === 'ArithmeticBinary')
     return OPERATORS[node.operator]?.(numberOf(node.left, scope), numberOf(node.right, scope)) ?? Number.NaN;

@@ -15,11 +15,31 @@ import type {
   While,
   Word,
 } from 'unbash';
-import { show } from '../base/arguments.js';
-import { documentOf, type Expansion, fieldsOf, partsOf, patternOf, type Scope, textOf } from './expand.js';
-import { invocationOf, parseScript } from './parse.js';
-import { checked, isNegated, lacksSyntax, operatorOf, wordsOf } from './supported-syntax.js';
-import { type Files, type Program, type Streams, TOOLS, write } from './tools.js';
+import { describeValue } from '../base/arguments.js';
+import {
+  type Expansion,
+  type ExpansionScope,
+  expandHereDoc,
+  expandWithoutSplitting,
+  expandWord,
+  shellPatternToRegExp,
+  wordPartsOf,
+} from './expand.js';
+import { parseScript, parseShellFlags } from './parse.js';
+import {
+  checkSupportedSyntax,
+  commandWordsOf,
+  isNegated,
+  redirectionOperatorOf,
+  unsupportedSyntaxError,
+} from './supported-syntax.js';
+import {
+  type ContainerFiles,
+  EMULATED_TOOLS,
+  type EmulatedProgram,
+  type StdioStreams,
+  writeFileOrReport,
+} from './tools.js';
 import { UnsupportedContainer } from './unsupported.js';
 
 const SHELLS = /^(sh|bash|ash|dash)$/;
@@ -53,12 +73,12 @@ class Jump {
 }
 
 /** The streams of a command. With `isTested`, its exit code is a condition, so `set -e` does not apply. */
-type Context = Streams & { readonly isTested?: boolean };
+type Context = StdioStreams & { readonly isTested?: boolean };
 
 export class Shell {
-  readonly files: Files;
+  readonly files: ContainerFiles;
   folder: string;
-  readonly #programs: Readonly<Record<string, Program>>;
+  readonly #programs: Readonly<Record<string, EmulatedProgram>>;
   #variables: Map<string, string>;
   #exported: Set<string>;
   #args: readonly string[];
@@ -73,10 +93,10 @@ export class Shell {
 
   /** @param programs the programs that scripts can run besides the standard tools, keyed by name. */
   constructor(
-    files: Files,
+    files: ContainerFiles,
     variables: Iterable<readonly [string, string]>,
     folder: string,
-    programs: Readonly<Record<string, Program>>,
+    programs: Readonly<Record<string, EmulatedProgram>>,
     {
       args = [],
       depth = 0,
@@ -90,7 +110,7 @@ export class Shell {
     this.#variables = new Map(variables);
     this.#exported = new Set(this.#variables.keys());
     this.folder = folder;
-    this.#programs = { ...TOOLS, ...programs };
+    this.#programs = { ...EMULATED_TOOLS, ...programs };
   }
 
   /** The exported variables, which form the environment of the programs that this shell runs. */
@@ -104,11 +124,11 @@ export class Shell {
 
   /** Checks a script without running it. @throws UnsupportedContainer */
   assertCanRun(script: string): void {
-    const nodes = checked(parse(script));
+    const nodes = checkSupportedSyntax(parse(script));
     const functions = nodes.flatMap((node) => (node.type === 'Function' ? node.name.value : []));
     for (const node of nodes.filter((one) => one.type === 'Command')) {
       const program =
-        wordsOf(node).find(({ value }) => !/^\w+=/.test(value) && !PREFIXES.test(value))?.value ?? ':';
+        commandWordsOf(node).find(({ value }) => !/^\w+=/.test(value) && !PREFIXES.test(value))?.value ?? ':';
       const name = posix.basename(program);
       const isKnown =
         Object.hasOwn(this.#programs, name) ||
@@ -123,7 +143,7 @@ export class Shell {
    * Runs a program and returns its exit code. It throws UnsupportedContainer for an unknown program or
    * syntax.
    */
-  async run([program = ':', ...args]: readonly string[], streams: Streams): Promise<number> {
+  async run([program = ':', ...args]: readonly string[], streams: StdioStreams): Promise<number> {
     const name = posix.basename(program);
     const own = this.files.read(this.pathOf(program));
     if (own !== null && program.includes('/')) {
@@ -131,11 +151,11 @@ export class Shell {
       return await this.run([shell, flag, program, ...args], streams);
     }
     if (Object.hasOwn(this.#programs, name))
-      return await (this.#programs[name] as Program)(args, streams, this);
+      return await (this.#programs[name] as EmulatedProgram)(args, streams, this);
     if (PREFIXES.test(name))
       return await this.run(args, name === 'exec' ? { ...streams, isFollowed: false } : streams);
     if (!SHELLS.test(name)) throw lacksProgram(program);
-    const { flags, isInline } = invocationOf(args);
+    const { flags, isInline } = parseShellFlags(args);
     const [first = '', ...rest] = args.slice(flags.length);
     const script = isInline ? first : this.files.read(this.pathOf(first));
     if (script === null) throw lacksProgram(first || program);
@@ -146,7 +166,7 @@ export class Shell {
     });
     shell.#set(flags);
     const tree = parse(script);
-    checked(tree);
+    checkSupportedSyntax(tree);
     return await shell.#inSubshell(() => shell.#runNode(tree, { ...streams, isTested: false }));
   }
 
@@ -224,7 +244,7 @@ export class Shell {
       case 'TestCommand':
         return Number(!(await this.#test(node.expression, context)));
       default:
-        throw lacksSyntax(node.type.startsWith('Arithmetic') ? '((' : node.type.toLowerCase());
+        throw unsupportedSyntaxError(node.type.startsWith('Arithmetic') ? '((' : node.type.toLowerCase());
     }
   }
 
@@ -298,8 +318,12 @@ export class Shell {
     else {
       // A loop that starts servers is refused, because an emulated container could run only the first of
       // them.
-      if (checked(node.body).some((one) => one.type === 'Command' && SERVER.test(one.name?.value ?? '')))
-        throw lacksSyntax('for');
+      if (
+        checkSupportedSyntax(node.body).some(
+          (one) => one.type === 'Command' && SERVER.test(one.name?.value ?? ''),
+        )
+      )
+        throw unsupportedSyntaxError('for');
       for (const value of node.wordlist === undefined
         ? this.#args
         : await this.#fieldsOf(node.wordlist, context)) {
@@ -316,7 +340,7 @@ export class Shell {
       case 'TestUnary':
         return (await this.run(['test', node.operator, await text(node.operand)], context)) === 0;
       case 'TestBinary':
-        if (!/^[=!]?=$/.test(node.operator)) throw lacksSyntax(node.operator);
+        if (!/^[=!]?=$/.test(node.operator)) throw unsupportedSyntaxError(node.operator);
         return (await this.#matches(await text(node.left), node.right, context)) !== (node.operator === '!=');
       case 'TestNot':
         return (await this.#test(node.operand, context)) === (node.negations.length % 2 === 0);
@@ -332,13 +356,13 @@ export class Shell {
   async #runCommand(node: Command, context: Context): Promise<number> {
     this.#substituted = 0;
     // Arguments are expanded before assignments take effect, so `A=1 echo $A` prints the old value.
-    const [program, ...args] = await this.#fieldsOf(wordsOf(node), context);
+    const [program, ...args] = await this.#fieldsOf(commandWordsOf(node), context);
     const streams = await this.#redirected(node.redirects, context);
     if (streams === null) return 1;
     const before = [new Map(this.#variables), new Set(this.#exported)] as const;
     for (const one of [...node.prefix, ...node.args]) {
       if (one.type !== 'Assignment') continue;
-      if (one.value.type !== 'Word' || one.index !== undefined) throw lacksSyntax(one.text);
+      if (one.value.type !== 'Word' || one.index !== undefined) throw unsupportedSyntaxError(one.text);
       const start = (one.append && this.#variables.get(one.name)) || '';
       this.#variables.set(one.name, start + (await this.#textOf(one.value, context)));
       if (program !== undefined || this.#options.has('allexport')) this.#exported.add(one.name);
@@ -363,12 +387,12 @@ export class Shell {
     }
   }
 
-  #runBuiltIn(program: string, args: readonly string[], streams: Streams): number {
+  #runBuiltIn(program: string, args: readonly string[], streams: StdioStreams): number {
     const [first] = args;
     if (program === 'exit' || program === 'return')
       throw new Jump(program, Number(first ?? this.#status) % 256);
     if (program === 'break' || program === 'continue')
-      throw first === undefined ? new Jump(program, 0) : lacksSyntax(`${program} ${first}`);
+      throw first === undefined ? new Jump(program, 0) : unsupportedSyntaxError(`${program} ${first}`);
     if (program === 'cd') return this.#enter(first ?? '/', streams);
     if (program === 'set') this.#args = this.#set(args) ?? this.#args;
     if (program === 'shift') this.#args = this.#args.slice(Number(first ?? 1));
@@ -380,7 +404,7 @@ export class Shell {
     return 0;
   }
 
-  #enter(folder: string, { printError }: Streams): number {
+  #enter(folder: string, { printError }: StdioStreams): number {
     const isMissing = this.files.hasFolder?.(this.pathOf(folder)) === false;
     if (isMissing) printError(`sh: cd: can't cd to ${folder}\n`);
     else this.folder = this.pathOf(folder);
@@ -393,15 +417,15 @@ export class Shell {
     for (const one of redirections) {
       const text =
         one.type === 'HereDoc'
-          ? await this.#expand((scope) => documentOf(one, scope), context)
+          ? await this.#expand((scope) => expandHereDoc(one, scope), context)
           : await this.#textOf(one.target as Word, context);
-      if (!this.#redirect(streams, operatorOf(one), text)) return null;
+      if (!this.#redirect(streams, redirectionOperatorOf(one), text)) return null;
     }
     return streams;
   }
 
   /** Applies one I/O redirection to `streams`, and returns false if its file cannot be opened. */
-  #redirect(streams: Streams, operator: string, text: string): boolean {
+  #redirect(streams: StdioStreams, operator: string, text: string): boolean {
     const path = this.pathOf(text);
     if (operator.startsWith('<')) {
       const input = operator === '<' ? this.files.read(path) : text;
@@ -411,7 +435,7 @@ export class Shell {
     }
     const isFile = !operator.includes('>&') && path !== '/dev/null';
     const kept = (operator.endsWith('>>') && this.files.read(path)) || '';
-    if (isFile && !write('sh', text, kept, streams, this)) return false;
+    if (isFile && !writeFileOrReport('sh', text, kept, streams, this)) return false;
     const toFile = (more: string): void => {
       if (isFile) this.files.write(path, (this.files.read(path) ?? '') + more);
     };
@@ -425,25 +449,28 @@ export class Shell {
     return true;
   }
 
-  async #fieldsOf(words: readonly Word[], streams: Streams): Promise<string[]> {
+  async #fieldsOf(words: readonly Word[], streams: StdioStreams): Promise<string[]> {
     const fields: string[] = [];
     for (const word of words) {
       if (FILE_PATTERN.test(word.text) && !/^ch(mod|own)$/.test(fields[0] ?? ''))
-        throw lacksSyntax(word.text);
-      fields.push(...(await this.#expand((scope) => fieldsOf(word, scope), streams)));
+        throw unsupportedSyntaxError(word.text);
+      fields.push(...(await this.#expand((scope) => expandWord(word, scope), streams)));
     }
     return fields;
   }
 
-  #textOf(word: Word, streams: Streams): Promise<string> {
-    return this.#expand((scope) => textOf(partsOf(word), scope), streams);
+  #textOf(word: Word, streams: StdioStreams): Promise<string> {
+    return this.#expand((scope) => expandWithoutSplitting(wordPartsOf(word), scope), streams);
   }
 
-  async #matches(value: string, pattern: Word, streams: Streams): Promise<boolean> {
-    return (await this.#expand((scope) => patternOf(pattern, scope), streams)).test(value);
+  async #matches(value: string, pattern: Word, streams: StdioStreams): Promise<boolean> {
+    return (await this.#expand((scope) => shellPatternToRegExp(pattern, scope), streams)).test(value);
   }
 
-  async #expand<Result>(begin: (scope: Scope) => Expansion<Result>, streams: Streams): Promise<Result> {
+  async #expand<Result>(
+    begin: (scope: ExpansionScope) => Expansion<Result>,
+    streams: StdioStreams,
+  ): Promise<Result> {
     const expansion = begin({
       args: this.#args,
       hasBraces: this.#isBash,
@@ -456,7 +483,7 @@ export class Shell {
         throw new Jump('exit', this.#isBash ? 1 : 2);
       },
       unsupported({ text }) {
-        throw lacksSyntax(text);
+        throw unsupportedSyntaxError(text);
       },
     });
     let next = expansion.next('');
@@ -464,9 +491,9 @@ export class Shell {
     return next.value;
   }
 
-  async #outputOf(script: SyntaxNode, streams: Streams): Promise<string> {
+  async #outputOf(script: SyntaxNode, streams: StdioStreams): Promise<string> {
     const output: string[] = [];
-    checked(script);
+    checkSupportedSyntax(script);
     this.#substituted = await this.#inSubshell(() => {
       if (this.#isBash) this.#options.delete('errexit');
       return this.#runNode(script, {
@@ -497,5 +524,5 @@ function parse(script: string): SyntaxNode {
 }
 
 function lacksProgram(program: string): UnsupportedContainer {
-  return new UnsupportedContainer(`it runs ${show(program)}`);
+  return new UnsupportedContainer(`it runs ${describeValue(program)}`);
 }

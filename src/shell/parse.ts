@@ -5,10 +5,10 @@ import { parseBash } from './bash-parser.js';
 /** Matches a script that is one program with plain arguments, like most scripts in package.json. */
 const PLAIN_WORDS = /^(?!coproc )[\w@./-]+( [\w@%+:,./= -]*)?$/;
 /** Matches the shell built-ins whose arguments are assignments. */
-export const DECLARATION = /^(export|local|readonly|declare|typeset)( |$)/;
+export const DECLARATION_BUILTINS = /^(export|local|readonly|declare|typeset)( |$)/;
 
 export function parseScript(text: string): ParsedScript {
-  if (!PLAIN_WORDS.test(text) || DECLARATION.test(text)) return parseBash(text);
+  if (!PLAIN_WORDS.test(text) || DECLARATION_BUILTINS.test(text)) return parseBash(text);
   // The tree of a plain command is built here, because loading the parser would add 10 ms to the spawn.
   const [name, ...args] = [...text.matchAll(/\S+/g)].map(
     ({ 0: value, index: pos }): Word => ({ type: 'Word', text: value, value, pos, end: pos + value.length }),
@@ -27,7 +27,7 @@ export function parseScript(text: string): ParsedScript {
  * Returns the leading flags in a shell's arguments, and whether an inline script (-c) follows instead of a
  * file.
  */
-export function invocationOf(args: readonly string[]): {
+export function parseShellFlags(args: readonly string[]): {
   readonly flags: readonly string[];
   readonly isInline: boolean;
 } {
@@ -37,7 +37,10 @@ export function invocationOf(args: readonly string[]): {
 }
 
 /** The words of each program in a command of cmd.exe, which has only double quotes. */
-export function splitCmd(text: string): { readonly commands: string[][]; readonly hasPipe: boolean } {
+export function splitWindowsCommand(text: string): {
+  readonly commands: string[][];
+  readonly hasPipe: boolean;
+} {
   const tokens: string[] = text.match(/\d?>&\d|&&|\|\||[&|()\n]|(?:"[^"]*"|\^.|[^\s&|()"])+/g) ?? [];
   const commands: string[][] = [[]];
   for (const token of tokens)

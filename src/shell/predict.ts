@@ -8,33 +8,41 @@ import type { Assignment as AssignmentNode, Case, Command, SyntaxNode, Word, Wor
 import { ownValue, setOwnValue } from '../base/own-values.js';
 import { childrenOf } from './bash-parser.js';
 import {
-  assignmentsOf,
-  type Field,
-  fieldOfArgument,
-  fixedField,
-  type Insert,
-  insertInto,
-  leavesOf,
-  READ_ONLY,
+  type ExpandedWord,
+  flattenQuotedParts,
+  formatAssignments,
+  inserterFor,
+  NO_INSERTION,
+  readOnlyWord,
+  type TextInserter,
+  wordOfArgument,
 } from './edits.js';
-import { type Expansion, fieldsOf, partsOf, patternOf, rangeOf, type Scope, textOf } from './expand.js';
-import { DECLARATION, invocationOf, parseScript, splitCmd } from './parse.js';
-import { quote } from './quote.js';
+import {
+  type Expansion,
+  type ExpansionScope,
+  expandNumberRange,
+  expandWithoutSplitting,
+  expandWord,
+  shellPatternToRegExp,
+  wordPartsOf,
+} from './expand.js';
+import { DECLARATION_BUILTINS, parseScript, parseShellFlags, splitWindowsCommand } from './parse.js';
 import {
   type Assignment,
-  assignmentIn,
-  callOf,
+  CALL_ORIGINS,
   nameOfProgram,
-  ORIGINS,
-  type Setting,
-  type Step,
-  UNKNOWN,
-} from './step.js';
+  type ProgramCall,
+  parseAssignment,
+  type ScriptContext,
+  UNKNOWN_TEXT,
+  unwrapProgramCall,
+} from './program-call.js';
+import { quote } from './quote.js';
 
 type Variables = Record<string, string | undefined>;
 
 /** A script that a command runs, but whose text is not on the command line. */
-export interface Script extends Pick<Setting, 'origin' | 'file'> {
+export interface Script extends Pick<ScriptContext, 'origin' | 'file'> {
   readonly text: string;
   readonly isCmd?: boolean;
 }
@@ -45,9 +53,9 @@ export interface PredictionEnvironment {
   /**
    * Returns the scripts that a command runs. `file` is the script file, if the command passes one to a shell.
    */
-  scriptsOf(step: Step, file: Field | undefined): readonly Script[];
+  scriptsOf(step: ProgramCall, file: ExpandedWord | undefined): readonly Script[];
   /** Returns the output of a command substitution that makes these program calls, if it is known. */
-  outputOf?(steps: readonly Step[]): string | undefined;
+  outputOf?(steps: readonly ProgramCall[]): string | undefined;
 }
 
 /** What a script can change in its shell. */
@@ -59,9 +67,9 @@ interface State {
 
 interface Context {
   readonly state: State;
-  readonly setting: Setting;
+  readonly setting: ScriptContext;
   /** Creates the edits that insert text into the script that is being read. */
-  readonly insert: Insert;
+  readonly insert: TextInserter;
   readonly depth: number;
 }
 
@@ -83,12 +91,15 @@ const MAX_VALUE = 32_768;
  * Returns the program calls that a command line may make.
  * @param argv the program and its arguments. The `arg` of each edit is an index into this array.
  */
-export function predictSteps(argv: readonly string[], environment: PredictionEnvironment): Step[] {
+export function predictProgramCalls(
+  argv: readonly string[],
+  environment: PredictionEnvironment,
+): ProgramCall[] {
   return new Prediction(environment).read(argv);
 }
 
 class Prediction {
-  readonly #steps: Step[] = [];
+  readonly #steps: ProgramCall[] = [];
   readonly #environment: PredictionEnvironment;
   readonly #functions = new Map<
     string,
@@ -102,13 +113,13 @@ class Prediction {
     this.#environment = environment;
   }
 
-  read(argv: readonly string[]): Step[] {
+  read(argv: readonly string[]): ProgramCall[] {
     const { variables, folder } = this.#environment;
     const state = { variables: { ...variables }, folder, args: [] };
-    this.#call(argv.map(fieldOfArgument), [], {
+    this.#call(argv.map(wordOfArgument), [], {
       state,
       setting: { origin: 'command' },
-      insert: READ_ONLY,
+      insert: NO_INSERTION,
       depth: 0,
     });
     for (const { body, context, isCalled } of this.#functions.values())
@@ -125,8 +136,8 @@ class Prediction {
       case 'Script':
         // A syntax error counts as a call of an unknown program, because the unparsed text could run
         // anything.
-        if (node.errors?.length) this.#call([{ ...fixedField(UNKNOWN), text: 'sh' }], [], context);
-        return all(node.commands, node.source === undefined ? context : { ...context, insert: READ_ONLY });
+        if (node.errors?.length) this.#call([{ ...readOnlyWord(UNKNOWN_TEXT), text: 'sh' }], [], context);
+        return all(node.commands, node.source === undefined ? context : { ...context, insert: NO_INSERTION });
       case 'Statement':
         return all([node.command], node.background ? inSubshell(context, { isInBackground: true }) : context);
       case 'Command':
@@ -134,7 +145,7 @@ class Prediction {
       case 'Pipeline':
         if (node.commands.length < 2) return all(node.commands);
         for (const one of node.commands) this.#walk(one, inSubshell(context, { isInPipeline: true }));
-        return UNKNOWN;
+        return UNKNOWN_TEXT;
       case 'AndOr': {
         const end = node.operators.indexOf('||') + 1 || node.commands.length;
         const output = all(node.commands.slice(0, end));
@@ -144,15 +155,15 @@ class Prediction {
       case 'If':
         this.#walk(node.clause, context);
         for (const one of childrenOf(node).slice(1)) this.#branch(one, context);
-        return UNKNOWN;
+        return UNKNOWN_TEXT;
       case 'Case':
         this.#case(node, context);
-        return UNKNOWN;
+        return UNKNOWN_TEXT;
       case 'For': {
         const values =
           node.wordlist?.flatMap((word) => this.#fields(word, context).map(({ value }) => value)) ??
           context.state.args;
-        return (values.length === 0 || this.#nodes > MAX_NODES ? [UNKNOWN] : values)
+        return (values.length === 0 || this.#nodes > MAX_NODES ? [UNKNOWN_TEXT] : values)
           .map((value) => {
             setOwnValue(context.state.variables, node.name.value, value);
             return this.#walk(node.body, context);
@@ -163,7 +174,7 @@ class Prediction {
       case 'ArithmeticFor':
         // The loop is read like a conditional branch, because the number of its iterations is unknown.
         for (const one of childrenOf(node)) this.#branch(one, context);
-        return UNKNOWN;
+        return UNKNOWN_TEXT;
       case 'Function':
         this.#functions.set(node.name.value, { body: node.body, context, isCalled: false });
         return '';
@@ -185,14 +196,15 @@ class Prediction {
     this.#walk(node, inner);
     const { variables } = context.state;
     for (const [name, value] of Object.entries(inner.state.variables))
-      if (ownValue(variables, name) !== value) setOwnValue(variables, name, UNKNOWN);
+      if (ownValue(variables, name) !== value) setOwnValue(variables, name, UNKNOWN_TEXT);
   }
 
   #case({ word, items }: Case, context: Context): void {
     const scope = this.#scopeOf(context);
-    const value = this.#expand(textOf(partsOf(word), scope), context);
+    const value = this.#expand(expandWithoutSplitting(wordPartsOf(word), scope), context);
     const matches = (pattern: Word): boolean =>
-      !value.includes(UNKNOWN) && this.#expand(patternOf(pattern, scope), context).test(value);
+      !value.includes(UNKNOWN_TEXT) &&
+      this.#expand(shellPatternToRegExp(pattern, scope), context).test(value);
     const taken = items.find(({ pattern }) => pattern.some(matches));
     for (const item of items)
       if (taken === undefined) this.#branch(item.body, context);
@@ -206,46 +218,50 @@ class Prediction {
       one.type === 'Assignment' ? this.#assignment(one, context) : [],
     );
     for (const redirect of node.redirects) this.#walk(redirect, context);
-    if (DECLARATION.test(fields[0]?.value ?? '')) assignments.push(...fields.flatMap(assignmentIn));
+    if (DECLARATION_BUILTINS.test(fields[0]?.value ?? ''))
+      assignments.push(...fields.flatMap(parseAssignment));
     return this.#call(fields, assignments, context, node);
   }
 
   #call(
-    fields: readonly Field[],
+    fields: readonly ExpandedWord[],
     assignments: readonly Assignment[],
     context: Context,
     node?: Command,
   ): string {
     const { state, setting, insert } = context;
-    const call = callOf(fields, assignments);
+    const call = unwrapProgramCall(fields, assignments);
     const words = call.fields.map(({ value }) => value);
     const [program = '', ...args] = words;
     const assigned = Object.fromEntries(call.assignments.map(({ name, value }) => [name, value]));
     const variables: Variables = { ...(call.removal?.names !== 'all' && state.variables), ...assigned };
     const name = nameOfProgram(program);
     const defined = this.#functions.get(program);
-    const step: Step = {
+    const step: ProgramCall = {
       ...call,
       ...setting,
       // A call of a shell function gets no words, so that it is not mistaken for a program.
       words: defined === undefined ? words : [],
-      name: name.includes(UNKNOWN) ? nameOfProgram(call.fields[0]?.text ?? '') : name,
+      name: name.includes(UNKNOWN_TEXT) ? nameOfProgram(call.fields[0]?.text ?? '') : name,
       folder: state.folder,
       path: variables['PATH'],
       hasInner: false,
       descendants: [],
-      assignBefore: (added) => (node ? insert(node.pos, `${assignmentsOf(added)} `) : []),
+      assignBefore: (added) => (node ? insert(node.pos, `${formatAssignments(added)} `) : []),
       exportAfter: (added) =>
-        node ? [...insert(node.pos, '{ '), ...insert(node.end, `; export${assignmentsOf(added)}; }`)] : [],
+        node
+          ? [...insert(node.pos, '{ '), ...insert(node.end, `; export${formatAssignments(added)}; }`)]
+          : [],
     };
     const next = this.#steps.push(step);
-    if (program === '' || DECLARATION.test(program)) state.variables = variables;
+    if (program === '' || DECLARATION_BUILTINS.test(program)) state.variables = variables;
     else if (program === 'unset' || program === 'read')
-      for (const one of args) setOwnValue(state.variables, one, program === 'read' ? UNKNOWN : undefined);
+      for (const one of args)
+        setOwnValue(state.variables, one, program === 'read' ? UNKNOWN_TEXT : undefined);
     else if (program === 'cd' || program === 'pushd')
-      state.folder = resolve(state.folder, args.at(-1) ?? UNKNOWN);
+      state.folder = resolve(state.folder, args.at(-1) ?? UNKNOWN_TEXT);
     else if (program === 'shift') state.args = state.args.slice(Number(args[0] ?? 1));
-    else if (context.depth >= MAX_DEPTH || this.#nodes > MAX_NODES) return UNKNOWN;
+    else if (context.depth >= MAX_DEPTH || this.#nodes > MAX_NODES) return UNKNOWN_TEXT;
     else if (defined !== undefined) {
       defined.isCalled = true;
       return this.#walk(defined.body, {
@@ -266,11 +282,11 @@ class Prediction {
   }
 
   /** Follows the scripts and nested commands that a program call runs. */
-  #enter(step: Step, outer: Context): void {
+  #enter(step: ProgramCall, outer: Context): void {
     const { state } = outer;
     const [{ name }, [, ...args], [, ...fields]] = [step, step.words, step.fields];
-    const within = ({ origin, file = step.file }: Omit<Script, 'text'>, insert = READ_ONLY): Context => {
-      const isFarther = ORIGINS.indexOf(origin) > ORIGINS.indexOf(step.origin);
+    const within = ({ origin, file = step.file }: Omit<Script, 'text'>, insert = NO_INSERTION): Context => {
+      const isFarther = CALL_ORIGINS.indexOf(origin) > CALL_ORIGINS.indexOf(step.origin);
       return {
         state,
         insert,
@@ -278,12 +294,12 @@ class Prediction {
         setting: { ...outer.setting, file, origin: isFarther ? origin : step.origin },
       };
     };
-    const run = (script: Script, insert?: Insert): void => {
+    const run = (script: Script, insert?: TextInserter): void => {
       step.hasInner ||= script.origin === 'command' || script.origin === 'inner';
       this.#script(script, within(script, insert));
     };
     const origin = outer.depth === 0 && step.prefixes.length === 0 ? 'command' : 'inner';
-    const { flags, isInline } = invocationOf(args);
+    const { flags, isInline } = parseShellFlags(args);
     const first = fields[flags.length];
     const isShell = SHELL.test(name);
     const resetsPath = isShell
@@ -316,7 +332,7 @@ class Prediction {
         ? flags.length
         : args.map(nameOfProgram).findIndex((one) => one === 'env' || SHELL.test(one));
       if (at >= 0 && !RUNS_NOTHING.test(name))
-        this.#call([fixedField('exec'), ...fields.slice(at)], [], within({ origin: 'guess' }));
+        this.#call([readOnlyWord('exec'), ...fields.slice(at)], [], within({ origin: 'guess' }));
     }
   }
 
@@ -325,44 +341,44 @@ class Prediction {
       this.#walk(parseScript(text), context);
       return;
     }
-    const { commands, hasPipe } = splitCmd(text);
+    const { commands, hasPipe } = splitWindowsCommand(text);
     for (const words of commands) {
       const setting = {
         ...context.setting,
         isInPipeline: hasPipe,
         isInBackground: /^start$/i.test(words[0] ?? ''),
       };
-      this.#call(words.map(fixedField), [], { ...context, setting });
+      this.#call(words.map(readOnlyWord), [], { ...context, setting });
     }
   }
 
-  #fields(word: Word, context: Context): Field[] {
-    const values = this.#expand(fieldsOf(word, this.#scopeOf(context)), context);
+  #fields(word: Word, context: Context): ExpandedWord[] {
+    const values = this.#expand(expandWord(word, this.#scopeOf(context)), context);
     return values.map((value) =>
-      this.#field(word, value, values.length === 1 ? context : { ...context, insert: READ_ONLY }),
+      this.#field(word, value, values.length === 1 ? context : { ...context, insert: NO_INSERTION }),
     );
   }
 
   #assignment({ name, value: word, append, text }: AssignmentNode, context: Context): Assignment {
     if (word.type !== 'Word' || append) {
       this.#walk(word, context);
-      return { ...fixedField(UNKNOWN), name, text, isLiteral: false };
+      return { ...readOnlyWord(UNKNOWN_TEXT), name, text, isLiteral: false };
     }
-    const value = this.#expand(textOf(partsOf(word), this.#scopeOf(context)), context);
+    const value = this.#expand(expandWithoutSplitting(wordPartsOf(word), this.#scopeOf(context)), context);
     return { ...this.#field(word, value, context), name };
   }
 
-  #field(word: Word, value: string, context: Context): Field {
-    const scope = { ...this.#scopeOf(context), unsupported: () => UNKNOWN };
+  #field(word: Word, value: string, context: Context): ExpandedWord {
+    const scope = { ...this.#scopeOf(context), unsupported: () => UNKNOWN_TEXT };
     const lengthOf = (part: WordPart): number =>
-      finish(textOf([part], scope), (script) => this.#outputs.get(script) ?? '').length;
-    const insert = insertInto(partsOf(word), context.insert, lengthOf);
+      finish(expandWithoutSplitting([part], scope), (script) => this.#outputs.get(script) ?? '').length;
+    const insert = inserterFor(wordPartsOf(word), context.insert, lengthOf);
     return {
       value,
       text: word.text,
-      isLiteral: leavesOf(partsOf(word)).every(([part]) => 'value' in part),
+      isLiteral: flattenQuotedParts(wordPartsOf(word)).every(([part]) => 'value' in part),
       insert: (offset, text) => (offset === 0 ? context.insert(word.pos, quote(text)) : insert(offset, text)),
-      assign: (variables) => context.insert(word.end, assignmentsOf(variables)),
+      assign: (variables) => context.insert(word.end, formatAssignments(variables)),
     };
   }
 
@@ -370,13 +386,13 @@ class Prediction {
     return finish(expansion, (script) => {
       const start = this.#steps.length;
       const printed = this.#walk(script, inSubshell(context, { isSubstituted: true }));
-      const output = this.#environment.outputOf?.(this.#steps.slice(start)) ?? (printed || UNKNOWN);
+      const output = this.#environment.outputOf?.(this.#steps.slice(start)) ?? (printed || UNKNOWN_TEXT);
       this.#outputs.set(script, output);
       return output;
     });
   }
 
-  #scopeOf(context: Context): Scope {
+  #scopeOf(context: Context): ExpansionScope {
     const { state } = context;
     return {
       args: state.args,
@@ -385,16 +401,16 @@ class Prediction {
         const value = name === 'PWD' ? state.folder : ownValue(state.variables, name);
         return value === undefined || (typeof value === 'string' && value.length < MAX_VALUE)
           ? value
-          : UNKNOWN;
+          : UNKNOWN_TEXT;
       },
       set(name, value) {
         setOwnValue(state.variables, name, value);
       },
       // An unset variable is unknown instead of empty, because a sourced file may have set it.
-      missing: () => UNKNOWN,
+      missing: () => UNKNOWN_TEXT,
       unsupported: (part) => {
         this.#walk(part, context);
-        return UNKNOWN;
+        return UNKNOWN_TEXT;
       },
     };
   }
@@ -406,7 +422,7 @@ function finish<Result>(expansion: Expansion<Result>, substitute: (script: Synta
   return next.value;
 }
 
-function inSubshell(context: Context, setting: Partial<Setting>): Context {
+function inSubshell(context: Context, setting: Partial<ScriptContext>): Context {
   const { state } = context;
   return {
     ...context,
@@ -416,11 +432,12 @@ function inSubshell(context: Context, setting: Partial<Setting>): Context {
 }
 
 /** Predicts the output of the programs with which scripts compute paths and ports, such as pwd and seq. */
-function outputOf({ name, words: [, ...args], folder }: Step): string {
+function outputOf({ name, words: [, ...args], folder }: ProgramCall): string {
   const last = args.at(-1) ?? '';
   if (name === 'pwd') return `${folder}\n`;
-  if (name === 'dirname' && !last.includes(UNKNOWN)) return `${dirname(last)}\n`;
+  if (name === 'dirname' && !last.includes(UNKNOWN_TEXT)) return `${dirname(last)}\n`;
   if (name === 'which' || (name === 'command' && args[0] === '-v')) return `${last}\n`;
-  const range = name === 'seq' && args.length < 3 ? rangeOf(Number(args.at(-2) ?? 1), Number(last)) : null;
-  return range === null ? UNKNOWN : `${range.join('\n')}\n`;
+  const range =
+    name === 'seq' && args.length < 3 ? expandNumberRange(Number(args.at(-2) ?? 1), Number(last)) : null;
+  return range === null ? UNKNOWN_TEXT : `${range.join('\n')}\n`;
 }

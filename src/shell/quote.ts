@@ -4,6 +4,6 @@ export function quote(value: string): string {
 }
 
 /** Returns the quoted shell reference to a positional parameter, such as "${1}" for index 0. */
-export function argumentAt(index: number): string {
+export function positionalParameter(index: number): string {
   return `"\${${index + 1}}"`;
 }

@@ -2,12 +2,12 @@
  * Minimal implementations of the Unix tools that container scripts commonly use, such as cat, grep and sed.
  */
 import { posix } from 'node:path';
-import { show } from '../base/arguments.js';
+import { describeValue } from '../base/arguments.js';
 import { ownValue } from '../base/own-values.js';
 import { UnsupportedContainer } from './unsupported.js';
 
 /** The file system of an emulated container. Paths are absolute paths in the container. */
-export interface Files {
+export interface ContainerFiles {
   read(path: string): string | null;
   write(path: string, text: string): void;
   /** Removes a file, or a folder with its content. */
@@ -20,7 +20,7 @@ export interface Files {
   isExecutable?(path: string): boolean;
 }
 
-export interface Streams {
+export interface StdioStreams {
   stdin: string;
   isTty: boolean;
   /** Whether a script goes on after this program. */
@@ -30,17 +30,17 @@ export interface Streams {
 }
 
 export interface ShellEnvironment {
-  readonly files: Files;
+  readonly files: ContainerFiles;
   readonly variables: ReadonlyMap<string, string>;
   readonly folder: string;
   pathOf(path: string): string;
-  run(argv: readonly string[], streams: Streams): Promise<number>;
+  run(argv: readonly string[], streams: StdioStreams): Promise<number>;
 }
 
 /** An emulated program, which returns its exit code. */
-export type Program = (
+export type EmulatedProgram = (
   args: readonly string[],
-  streams: Streams,
+  streams: StdioStreams,
   shell: ShellEnvironment,
 ) => number | Promise<number>;
 
@@ -58,16 +58,16 @@ const CLASSES: Readonly<Record<string, string>> = {
   xdigit: '0-9A-Fa-f',
 };
 
-const succeed: Program = () => 0;
+const succeed: EmulatedProgram = () => 0;
 
-const echo: Program = (args, { print }) => {
+const echo: EmulatedProgram = (args, { print }) => {
   const flags = /^-[ne]+$/.test(args[0] ?? '') ? (args[0] as string) : '';
   // The echo of dash, which is sh in the Debian images, always reads escapes.
   print(unescaped(args.slice(flags === '' ? 0 : 1).join(' ')) + (flags.includes('n') ? '' : '\n'));
   return 0;
 };
 
-const printf: Program = ([format = '', ...args], { print }) => {
+const printf: EmulatedProgram = ([format = '', ...args], { print }) => {
   if (/%[^sd%]/.test(format.replaceAll('%%', ''))) throw lacksForm('printf', format);
   let left: number;
   do {
@@ -77,22 +77,22 @@ const printf: Program = ([format = '', ...args], { print }) => {
   return 0;
 };
 
-const cat: Program = (args, streams, shell) => {
+const cat: EmulatedProgram = (args, streams, shell) => {
   const texts = args.length === 0 ? [streams.stdin] : args.map((path) => read('cat', path, streams, shell));
   streams.print(texts.join(''));
   return texts.includes(null) ? 1 : 0;
 };
 
-const cp: Program = (args, streams, shell) => {
+const cp: EmulatedProgram = (args, streams, shell) => {
   const [source = '', target = '', more] = args.filter((arg) => !/^-[fp]+$/.test(arg));
   if (more !== undefined) throw lacksForm('cp', source);
   const text = read('cp', source, streams, shell);
   const isFolder = /(^|\/)\.?$|^\/(data|tmp|etc)$/.test(target);
   const path = isFolder ? posix.join(target, posix.basename(source)) : target;
-  return text !== null && write('cp', path, text, streams, shell) ? 0 : 1;
+  return text !== null && writeFileOrReport('cp', path, text, streams, shell) ? 0 : 1;
 };
 
-const grep: Program = (args, streams, shell) => {
+const grep: EmulatedProgram = (args, streams, shell) => {
   const flags = args.filter((arg) => arg.startsWith('-')).join('');
   const [pattern = '', path] = args.filter((arg) => !arg.startsWith('-'));
   if (/[^-qivwxEF]/.test(flags)) throw lacksForm('grep', flags);
@@ -116,7 +116,7 @@ const grep: Program = (args, streams, shell) => {
 };
 
 /** Emulates only the `s` command of sed, with which scripts fill in a configuration file. */
-const sed: Program = (args, streams, shell) => {
+const sed: EmulatedProgram = (args, streams, shell) => {
   const words = args.filter((arg) => arg !== '-i' && arg !== '-e');
   const scripts = words.splice(0, Math.max(1, args.filter((arg) => arg === '-e').length));
   const text = words[0] === undefined ? streams.stdin : read('sed', words[0], streams, shell);
@@ -131,34 +131,34 @@ const sed: Program = (args, streams, shell) => {
   }
   const result = lines.map((line) => `${line}\n`).join('');
   if (text !== null && args.includes('-i'))
-    return write('sed', words[0] ?? '', result, streams, shell) ? 0 : 4;
+    return writeFileOrReport('sed', words[0] ?? '', result, streams, shell) ? 0 : 4;
   streams.print(result);
   return text === null ? 2 : 0;
 };
 
-const awk: Program = ([script = '', more], { stdin, print }) => {
+const awk: EmulatedProgram = ([script = '', more], { stdin, print }) => {
   const [, field] = /^\{\s*print \$([1-9]);?\s*\}$/.exec(script) ?? [];
   if (field === undefined || more !== undefined) throw lacksForm('awk', script);
   for (const line of linesOf(stdin)) print(`${line.trim().split(/\s+/)[Number(field) - 1] ?? ''}\n`);
   return 0;
 };
 
-const tee: Program = (args, streams, shell) => {
+const tee: EmulatedProgram = (args, streams, shell) => {
   const before = (path: string): string =>
     (args.includes('-a') && shell.files.read(shell.pathOf(path))) || '';
   const written = args
     .filter((arg) => arg !== '-a')
-    .map((path) => write('tee', path, before(path) + streams.stdin, streams, shell));
+    .map((path) => writeFileOrReport('tee', path, before(path) + streams.stdin, streams, shell));
   streams.print(streams.stdin);
   return Number(written.includes(false));
 };
 
-const mkdir: Program = (args, _, shell) => {
+const mkdir: EmulatedProgram = (args, _, shell) => {
   for (const path of args.filter((arg) => !arg.startsWith('-'))) shell.files.makeFolder?.(shell.pathOf(path));
   return 0;
 };
 
-const rm: Program = (args, { printError }, shell) => {
+const rm: EmulatedProgram = (args, { printError }, shell) => {
   const flags = args.filter((arg) => arg.startsWith('-')).join('');
   if (/[^-frR]/.test(flags)) throw lacksForm('rm', flags);
   const { files } = shell;
@@ -180,7 +180,7 @@ const rm: Program = (args, { printError }, shell) => {
   );
 };
 
-const test: Program = (given, streams, shell) => {
+const test: EmulatedProgram = (given, streams, shell) => {
   const args = given.filter((arg, index) => index < given.length - 1 || arg !== ']');
   const [first = '', second = '', third] = args;
   if (args.length < 2) return Number(first === '');
@@ -191,7 +191,7 @@ const test: Program = (given, streams, shell) => {
   throw lacksForm('test', args.find((arg) => arg.startsWith('-')) ?? first);
 };
 
-export const TOOLS: Readonly<Record<string, Program>> = {
+export const EMULATED_TOOLS: Readonly<Record<string, EmulatedProgram>> = {
   // chmod and chown do nothing, because an emulated container has no file owners or permissions.
   ...Object.fromEntries([':', 'true', 'chmod', 'chown'].map((name) => [name, succeed])),
   false: () => 1,
@@ -213,7 +213,7 @@ export const TOOLS: Readonly<Record<string, Program>> = {
 function read(
   program: string,
   path: string,
-  { printError }: Streams,
+  { printError }: StdioStreams,
   shell: ShellEnvironment,
 ): string | null {
   if (path.startsWith('-') || path.includes('*')) throw lacksForm(program, path);
@@ -223,17 +223,17 @@ function read(
 }
 
 /** Returns the operating system's error text if no file can be written at a path, and otherwise null. */
-export function whyNotWritable(files: Files, path: string): string | null {
+export function whyNotWritable(files: ContainerFiles, path: string): string | null {
   if (files.hasFolder?.(posix.dirname(path)) === false) return 'No such file or directory';
   return files.isReadOnly?.(path) ? 'Read-only file system' : null;
 }
 
 /** Writes a file on behalf of a program. If that fails, it prints the error and returns false. */
-export function write(
+export function writeFileOrReport(
   program: string,
   path: string,
   text: string,
-  streams: Streams,
+  streams: StdioStreams,
   shell: ShellEnvironment,
 ): boolean {
   const problem = whyNotWritable(shell.files, shell.pathOf(path));
@@ -279,5 +279,5 @@ function unescaped(text: string): string {
 }
 
 function lacksForm(program: string, word: string): UnsupportedContainer {
-  return new UnsupportedContainer(`it runs ${program} with ${show(word)}`);
+  return new UnsupportedContainer(`it runs ${program} with ${describeValue(word)}`);
 }

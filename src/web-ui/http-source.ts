@@ -1,8 +1,8 @@
 /** The cluster whose HTTP server served this page. */
 import type { ApiEvent } from '../kit/report/api-event.js';
-import type { Source } from './source.js';
+import type { DataSource } from './source.js';
 
-export function httpSource(token: string): Source {
+export function httpSource(token: string): DataSource {
   return {
     isAlive: true,
     hasKeys: true,

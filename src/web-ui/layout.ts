@@ -17,15 +17,15 @@ export interface PlacedNode extends Point {
 }
 
 export const CENTRE = 320;
-export const RING = { inner: 172, outer: 196 };
+export const RING_RADII = { inner: 172, outer: 196 };
 const NEAR = 240;
 const FAR = 286;
 /** The angle between neighbours in a Sentinel group, radians. */
 const WIDEST_STEP = 0.75;
 /** This many nodes fit in one row, with their names outside. */
-export const MAX_IN_A_ROW = 24;
+export const MAX_NODES_PER_ROW = 24;
 
-export function at(angle: number, radius: number): Point {
+export function polarPoint(angle: number, radius: number): Point {
   return { x: CENTRE + radius * Math.sin(angle), y: CENTRE - radius * Math.cos(angle) };
 }
 
@@ -39,7 +39,7 @@ export function placeNodes(nodes: readonly UiNode[]): readonly PlacedNode[] {
   const shards = new Map<string, UiNode[]>();
   for (const node of nodes) shards.set(node.shard, [...(shards.get(node.shard) ?? []), node]);
   const groups = [...shards.values()].sort((one, other) => firstSlot(one) - firstSlot(other));
-  const isRow = nodes.length <= MAX_IN_A_ROW;
+  const isRow = nodes.length <= MAX_NODES_PER_ROW;
   // Each shard gets room in proportion to its nodes. The ring shows who owns which slots.
   const shares = groups.map((group) => (isRow ? group.length : Math.max(1, group.length - 1)));
   const total = shares.reduce((sum, share) => sum + share, 0);
@@ -58,7 +58,7 @@ export function placeNodes(nodes: readonly UiNode[]): readonly PlacedNode[] {
       const isOutside = !isRow && place === 0;
       const step = Math.min(width / of, 0.42);
       const angle = isOutside ? middle : middle + (inRow - (of - 1) / 2) * step;
-      return { node, angle, size, ...at(angle, isOutside ? FAR : NEAR) };
+      return { node, angle, size, ...polarPoint(angle, isOutside ? FAR : NEAR) };
     });
   });
 }
@@ -74,7 +74,7 @@ function placeGroup(nodes: readonly UiNode[]): readonly PlacedNode[] {
   const row = (members: readonly UiNode[], middle: number, direction: number): PlacedNode[] =>
     members.map((node, place) => {
       const angle = middle + direction * (place - (members.length - 1) / 2) * step;
-      return { node, angle, size, ...at(angle, NEAR) };
+      return { node, angle, size, ...polarPoint(angle, NEAR) };
     });
   return [...row(data, 0, 1), ...row(sentinels, Math.PI, -1)];
 }
@@ -84,7 +84,7 @@ function firstSlot(shard: readonly UiNode[]): number {
 }
 
 /** The nodes on the side of the line that has fewer of them; none if the line separates no nodes. */
-export function partedBy(from: Point, to: Point, placed: readonly PlacedNode[]): readonly string[] {
+export function nodesCutOffByLine(from: Point, to: Point, placed: readonly PlacedNode[]): readonly string[] {
   const side = ({ x, y }: Point): number => (to.x - from.x) * (y - from.y) - (to.y - from.y) * (x - from.x);
   const left = placed.filter((node) => side(node) < 0);
   const right = placed.filter((node) => side(node) >= 0);
@@ -93,10 +93,15 @@ export function partedBy(from: Point, to: Point, placed: readonly PlacedNode[]):
 }
 
 /** A closed piece of a ring. */
-export function arc(from: number, to: number, inner: number, outer: number): string {
+export function ringSegmentPath(from: number, to: number, inner: number, outer: number): string {
   const end = Math.min(to, from + 2 * Math.PI - 0.0001);
   const isLarge = end - from > Math.PI ? 1 : 0;
-  const [a, b, c, d] = [at(from, outer), at(end, outer), at(end, inner), at(from, inner)] as const;
+  const [a, b, c, d] = [
+    polarPoint(from, outer),
+    polarPoint(end, outer),
+    polarPoint(end, inner),
+    polarPoint(from, inner),
+  ] as const;
   const text = ({ x, y }: Point): string => `${x.toFixed(2)} ${y.toFixed(2)}`;
   return `M${text(a)}A${outer} ${outer} 0 ${isLarge} 1 ${text(b)}L${text(c)}A${inner} ${inner} 0 ${isLarge} 0 ${text(d)}Z`;
 }

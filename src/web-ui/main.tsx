@@ -1,22 +1,22 @@
 /** The entry of the web UI and of HTML reports, which have their state embedded. */
 import { render } from 'preact';
-import { ExplorationPage, explorationIn } from './exploration/exploration-page.js';
+import { ExplorationPage, readEmbeddedExploration } from './exploration/exploration-page.js';
 import { httpSource } from './http-source.js';
 import { App } from './parts/app.js';
 import { Failure } from './parts/failure.js';
-import { recordedIn, recordedSource } from './recorded-source.js';
-import { begin } from './store.js';
+import { readEmbeddedReport, recordedSource } from './recorded-source.js';
+import { connectSource } from './store.js';
 
-const recorded = recordedIn(document);
-const exploration = explorationIn(document);
+const recorded = readEmbeddedReport(document);
+const exploration = readEmbeddedExploration(document);
 if (exploration !== null) {
   document.title = exploration.headline;
   render(<ExplorationPage {...exploration} />, document.body);
 } else if (recorded === null) {
-  begin(httpSource(new URLSearchParams(location.search).get('token') ?? ''));
+  connectSource(httpSource(new URLSearchParams(location.search).get('token') ?? ''));
   render(<App />, document.body);
 } else {
-  begin(recordedSource(recorded));
+  connectSource(recordedSource(recorded));
   document.title = `Failed: ${recorded.failure.split('\n', 1)[0]}`;
   const { events, picture } = recorded;
   // If nothing happened to the nodes, the cause is among the commands.

@@ -1,13 +1,13 @@
 /** A cluster as it was when a test failed: all of it is in the file. */
-import type { Recorded } from '../kit/report/write-page.js';
-import type { Source } from './source.js';
+import type { ReportData } from '../kit/report/write-report.js';
+import type { DataSource } from './source.js';
 
-export function recordedIn(document: Document): Recorded | null {
+export function readEmbeddedReport(document: Document): ReportData | null {
   const text = document.getElementById('recorded')?.textContent;
-  return text === undefined || text === null ? null : (JSON.parse(text) as Recorded);
+  return text === undefined || text === null ? null : (JSON.parse(text) as ReportData);
 }
 
-export function recordedSource({ picture, events }: Recorded): Source {
+export function recordedSource({ picture, events }: ReportData): DataSource {
   return {
     isAlive: false,
     hasKeys: false,

@@ -42,7 +42,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
 };
 
 /** What the timeline's filter matches: the name of a Sentinel's event, or else the kind. */
-export function topicOf({ kind, event }: ApiEvent): string {
+export function filterTopicOf({ kind, event }: ApiEvent): string {
   return event.kind === 'sentinel' ? event.event : kind;
 }
 
@@ -61,7 +61,11 @@ export const SENTINEL_GROUPS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** @param labelOf takes `host:port`, or the ID of a Sentinel. @returns null for an event that has no explanation. */
-export function explained(event: string, text: string, labelOf: (nameOrId: string) => string): string | null {
+export function explainSentinelEvent(
+  event: string,
+  text: string,
+  labelOf: (nameOrId: string) => string,
+): string | null {
   const words = text.split(' ');
   const at = (index: number): string => labelOf(`${words[index]}:${words[index + 1]}`);
   if (event === '+switch-master') return `gives clients ${at(3)} instead of ${at(1)} from now on`;

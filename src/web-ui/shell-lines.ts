@@ -1,9 +1,9 @@
 /** The lines of the Shell: sends each command, and records its reply when it comes. */
 import { signal } from '@preact/signals';
 import { replyText, splitWords } from './reply-text.js';
-import { refresh, source } from './store.js';
+import { dataSource, refresh } from './store.js';
 
-export interface Line {
+export interface ShellLine {
   readonly id: number;
   readonly node: string;
   readonly input: string;
@@ -17,7 +17,7 @@ const MAX_LINES = 200;
 const CANCELLED_EARLY = 'Cancelled before it was sent.';
 const CANCELLED_LATE = 'Cancelled by closing the connection. The node may still run the command.';
 
-export const lines = signal<readonly Line[]>([]);
+export const shellLines = signal<readonly ShellLine[]>([]);
 
 /**
  * The end of each node's queue of commands. They wait here, because a browser opens only six connections to a
@@ -26,12 +26,12 @@ export const lines = signal<readonly Line[]>([]);
 const queues = new Map<string, Promise<void>>();
 
 /** Shows a line at once, and sends its command when the node has answered the earlier ones. */
-export function enter(node: string, input: string, follow: boolean): void {
-  const id = (lines.value.at(-1)?.id ?? 0) + 1;
+export function submitShellLine(node: string, input: string, follow: boolean): void {
+  const id = (shellLines.value.at(-1)?.id ?? 0) + 1;
   const caller = new AbortController();
   let isSent = false;
   const finish = (text: string, isError: boolean): void => {
-    lines.value = lines.value.map((line) =>
+    shellLines.value = shellLines.value.map((line) =>
       line.id === id && line.reply === null ? { ...line, reply: { text, isError } } : line,
     );
   };
@@ -44,14 +44,14 @@ export function enter(node: string, input: string, follow: boolean): void {
     isSent = true;
     try {
       const params = { node, args: splitWords(input), follow };
-      finish(replyText(await source.value?.call('command', params, caller.signal)), false);
+      finish(replyText(await dataSource.value?.call('command', params, caller.signal)), false);
     } catch (error) {
       finish((error as Error).message, true);
     }
     void refresh();
   };
   // A waiting line is never dropped, because only its button can free the node's queue.
-  const kept = lines.value.filter((line) => line.reply === null || line.id > id - MAX_LINES);
-  lines.value = [...kept, { id, node, input, reply: null, cancel }];
+  const kept = shellLines.value.filter((line) => line.reply === null || line.id > id - MAX_LINES);
+  shellLines.value = [...kept, { id, node, input, reply: null, cancel }];
   queues.set(node, Promise.resolve(queues.get(node)).then(send));
 }

@@ -1,7 +1,7 @@
 /** The source of the state that the UI shows: a control address, a report, or a cluster in the browser. */
 import type { ApiEvent } from '../kit/report/api-event.js';
 
-export interface Source {
+export interface DataSource {
   /** False if the state is read-only, as in a report. */
   readonly isAlive: boolean;
   /** False for a report, which has no names or values of keys. */

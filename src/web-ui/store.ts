@@ -4,8 +4,8 @@ import { computed, signal } from '@preact/signals';
 import { TOPOLOGIES } from '../api/topologies.js';
 import type { ApiEvent } from '../kit/report/api-event.js';
 import type { UiNode, UiState } from '../kit/report/ui-state.js';
-import { type UiStateChanges, withChanges } from '../kit/report/ui-state-changes.js';
-import type { Source } from './source.js';
+import { applyUiStateChanges, type UiStateChanges } from '../kit/report/ui-state-changes.js';
+import type { DataSource } from './source.js';
 
 export interface Notice {
   readonly text: string;
@@ -13,7 +13,7 @@ export interface Notice {
 }
 
 /** A paused slot migration. */
-export interface SlotMove {
+export interface UiSlotMigration {
   readonly handle: number;
   readonly slot: number;
   readonly source: string;
@@ -29,44 +29,44 @@ const REFRESH_DELAY_MS = 60;
 /** Reading the state of a large cluster is slow, so polling takes at most this share of the time. */
 const LARGEST_SHARE = 0.2;
 
-export const source = signal<Source | null>(null);
-export const picture = signal<UiState | null>(null);
+export const dataSource = signal<DataSource | null>(null);
+export const uiState = signal<UiState | null>(null);
 export const events = signal<readonly ApiEvent[]>([]);
 /** The name of the selected node. */
-export const selected = signal<string | null>(null);
+export const selectedNodeName = signal<string | null>(null);
 export const notice = signal<Notice | null>(null);
 /** A call is in progress. */
 export const isBusy = signal(false);
 /** The last request for the state failed, so `picture` may be outdated. */
 export const isDisconnected = signal(false);
-export const move = signal<SlotMove | null>(null);
+export const slotMigration = signal<UiSlotMigration | null>(null);
 
-export const isAlive = computed(() => source.value?.isAlive === true);
-export const topology = computed(() => TOPOLOGIES[picture.value?.topology ?? 'cluster']);
+export const isSourceLive = computed(() => dataSource.value?.isAlive === true);
+export const topology = computed(() => TOPOLOGIES[uiState.value?.topology ?? 'cluster']);
 export const isStandalone = computed(() => !topology.value.hasClusterMode);
 export const selectedNode = computed<UiNode | null>(
-  () => picture.value?.nodes.find(({ name }) => name === selected.value) ?? null,
+  () => uiState.value?.nodes.find(({ name }) => name === selectedNodeName.value) ?? null,
 );
 /** Zero of the timeline. */
-export const startMs = computed(() => picture.value?.startMs ?? 0);
+export const startMs = computed(() => uiState.value?.startMs ?? 0);
 /** One string, so that components that need only the names do not render again while these are unchanged. */
-const allNames = computed(() => (picture.value?.nodes ?? []).map(({ name }) => name).join(' '));
+const allNames = computed(() => (uiState.value?.nodes ?? []).map(({ name }) => name).join(' '));
 export const nodeNames = computed<readonly string[]>(() => allNames.value.split(' ').filter(Boolean));
 /** The labels of the nodes: their ports, if these are unique. */
-export const shortNames = computed<ReadonlyMap<string, string>>(() => {
+export const nodeLabels = computed<ReadonlyMap<string, string>>(() => {
   const names = nodeNames.value;
   const portOf = (name: string): string => name.slice(name.lastIndexOf(':') + 1);
   const isClear = new Set(names.map(portOf)).size === names.length;
   return new Map(names.map((name) => [name, isClear ? portOf(name) : name]));
 });
 
-export function shortName(name: string | null): string {
-  return name === null ? 'none' : (shortNames.value.get(name) ?? name);
+export function nodeLabel(name: string | null): string {
+  return name === null ? 'none' : (nodeLabels.value.get(name) ?? name);
 }
 
 /** Replaces the names of nodes in a message by their labels. */
-export function withShortNames(text: string): string {
-  return text.replace(/[\w.-]+:\d+/g, shortName);
+export function withNodeLabels(text: string): string {
+  return text.replace(/[\w.-]+:\d+/g, nodeLabel);
 }
 
 let isRefreshing = false;
@@ -87,10 +87,12 @@ export async function refresh(): Promise<void> {
       refreshesAgain = false;
       await new Promise((resolve) => setTimeout(resolve, restUntilMs - performance.now()));
       const beginMs = performance.now();
-      const changes = await source.value?.call<UiStateChanges>('pictureChanges', { since: pictureNumber });
+      const changes = await dataSource.value?.call<UiStateChanges>('pictureChanges', {
+        since: pictureNumber,
+      });
       if (changes !== undefined) {
         pictureNumber = changes.number;
-        picture.value = withChanges(picture.value, changes);
+        uiState.value = applyUiStateChanges(uiState.value, changes);
       }
       const nowMs = performance.now();
       restUntilMs = nowMs + (nowMs - beginMs) * (1 / LARGEST_SHARE - 1);
@@ -105,8 +107,8 @@ export async function refresh(): Promise<void> {
   }
 }
 
-export function begin(from: Source): void {
-  source.value = from;
+export function connectSource(from: DataSource): void {
+  dataSource.value = from;
   from.listen((added) => {
     events.value = [...events.value, ...added].slice(-MAX_EVENTS);
     setTimeout(() => void refresh(), REFRESH_DELAY_MS);
@@ -123,11 +125,15 @@ export function begin(from: Source): void {
  * @param done a notice to show on success.
  * @returns the result, or undefined after an error, which is shown as a notice.
  */
-export async function act<T>(method: string, params: object = {}, done?: string): Promise<T | undefined> {
+export async function callAndNotify<T>(
+  method: string,
+  params: object = {},
+  done?: string,
+): Promise<T | undefined> {
   isBusy.value = true;
   notice.value = null;
   try {
-    const result = await source.value?.call<T>(method, params);
+    const result = await dataSource.value?.call<T>(method, params);
     if (done !== undefined) notice.value = { text: done, isError: false };
     return result;
   } catch (error) {

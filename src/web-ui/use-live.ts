@@ -1,9 +1,9 @@
 /** Keeps the result of a read-only call up to date while a component is shown. */
 import { computed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { picture, source } from './store.js';
+import { dataSource, uiState } from './store.js';
 
-export interface Live<Result> {
+export interface LiveResult<Result> {
   /** Undefined before the first reply, and after an error. */
   readonly result?: Result;
   readonly error?: string;
@@ -18,12 +18,12 @@ const LARGEST_SHARE = 0.05;
 
 /** Changes with an outage or a failover, which must show without waiting for the next repetition. */
 const health = computed(() =>
-  picture.value?.nodes.map(({ role, state, isOk }) => `${role} ${state} ${isOk}`).join(),
+  uiState.value?.nodes.map(({ role, state, isOk }) => `${role} ${state} ${isOk}`).join(),
 );
 
-export function useLive<Result>(method: string, params: object): Live<Result> {
+export function useLive<Result>(method: string, params: object): LiveResult<Result> {
   const request = JSON.stringify(params);
-  const from = source.value;
+  const from = dataSource.value;
   const last = useSignal<{ request?: string; result?: Result; error?: string }>({});
   useEffect(() => {
     if (from === null) return;

@@ -3,13 +3,13 @@ import { Cluster as IoCluster } from 'ioredis';
 import { it, onTestFinished } from 'vitest';
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
 import type { Cluster, Server } from '../../src/index.js';
-import type { Case } from './note-table.js';
+import type { NoteCase } from './note-table.js';
 
 export type ServerSetUp = NonNullable<Parameters<typeof useServer>[0]>;
 
-export const VIRTUAL = { virtualTime: true } as const;
-export const REAL_TIME = { virtualTime: false } as const;
-export type Time = typeof VIRTUAL | typeof REAL_TIME;
+export const WITH_VIRTUAL_TIME = { virtualTime: true } as const;
+export const WITH_REAL_TIME = { virtualTime: false } as const;
+export type TimeMode = typeof WITH_VIRTUAL_TIME | typeof WITH_REAL_TIME;
 
 interface Extras {
   readonly timeout?: number;
@@ -17,11 +17,11 @@ interface Extras {
   readonly before?: (server: Server) => void;
 }
 
-export function onServer(
+export function serverCase(
   options: ServerSetUp,
   body: (server: Server, signal: AbortSignal) => unknown,
   { before, ...timeout }: Extras = {},
-): Case {
+): NoteCase {
   return (judged) => {
     const server = useServer(options);
     before?.(server);
@@ -30,7 +30,10 @@ export function onServer(
 }
 
 /** Three masters with a replica each, by default in virtual time. */
-export function onCluster(body: (cluster: Cluster) => unknown, time: Time = VIRTUAL): Case {
+export function clusterCase(
+  body: (cluster: Cluster) => unknown,
+  time: TimeMode = WITH_VIRTUAL_TIME,
+): NoteCase {
   return (judged) => {
     const cluster = useCluster(3, 1, time);
     it('runs', judged, () => body(cluster));

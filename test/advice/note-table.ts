@@ -6,17 +6,17 @@ import { afterAll, afterEach, describe, expect, type TestOptions } from 'vitest'
 import { SLOW } from '../support/slow.js';
 
 /** Defines hooks and tests. The one test that is judged must get these options. */
-export type Case = (judged: TestOptions) => void;
+export type NoteCase = (judged: TestOptions) => void;
 
 export interface NoteRow {
   readonly name: string;
   readonly note: RegExp;
   /** A test that fails with the note. */
-  readonly mistake: Case;
+  readonly mistake: NoteCase;
   /** The same test after each remedy that the note offers. It passes. */
-  readonly remedies: Readonly<Record<string, Case>>;
+  readonly remedies: Readonly<Record<string, NoteCase>>;
   /** Similar tests that fail, and get no note of the table. */
-  readonly nearMisses: Readonly<Record<string, Case>>;
+  readonly nearMisses: Readonly<Record<string, NoteCase>>;
   /** Whether the row takes a second or more. */
   readonly isSlow?: boolean;
 }
@@ -39,11 +39,11 @@ export function describeNotes(rows: readonly NoteRow[]): void {
 }
 
 /** Ends a similar test that must get no note, so that the table can tell it from one that has failed earlier. */
-export function failAnyway(): never {
+export function failNearMiss(): never {
   throw new Error('near miss');
 }
 
-function describeFailure(title: string, define: Case, check: (text: string) => void): void {
+function describeFailure(title: string, define: NoteCase, check: (text: string) => void): void {
   describe(title, () => {
     // The notes are added after the afterEach hooks, and vitest then drops the errors of an expected failure.
     let error: { readonly message: string } | undefined;

@@ -9,8 +9,15 @@ import type { SetupOptions } from '../../src/project/options.js';
 import { vitestTestOf } from '../../src/runners/vitest-adapter.js';
 import { Installation } from '../../src/setup/installation.js';
 import { client, retry } from '../kit/virtual-time/helpers.js';
-import { clusterClient, onCluster, onServer, REAL_TIME, type ServerSetUp, type Time } from './cases.js';
-import { type Case, failAnyway, type NoteRow } from './note-table.js';
+import {
+  clusterCase,
+  clusterClient,
+  type ServerSetUp,
+  serverCase,
+  type TimeMode,
+  WITH_REAL_TIME,
+} from './cases.js';
+import { failNearMiss, type NoteCase, type NoteRow } from './note-table.js';
 
 const ownerOf = (cluster: Cluster) => cluster.nodeForKey('cart');
 const replicaOf = (cluster: Cluster) => ownerOf(cluster).replicas[0] as TestNode;
@@ -53,14 +60,14 @@ async function crash<Client extends Store>(cluster: Cluster, redis: Client): Pro
 }
 
 /** Lets `read` run after the master of the cart has crashed, beside a kept ioredis client. */
-function afterCrash(read: Read, maxRedirections = 16, time?: Time): Case {
-  return onCluster(
+function afterCrash(read: Read, maxRedirections = 16, time?: TimeMode): NoteCase {
+  return clusterCase(
     async (cluster) => read(cluster, await crash(cluster, clusterClient(cluster, { maxRedirections }))),
     time,
   );
 }
 
-const inRealTime = (read: Read): Case => afterCrash(read, 2, REAL_TIME);
+const inRealTime = (read: Read): NoteCase => afterCrash(read, 2, WITH_REAL_TIME);
 const readAtOnce: Read = (_, redis) => expectCart(redis);
 const handleError: Read = (_, redis) => expect(redis.get('cart')).rejects.toThrow();
 
@@ -87,15 +94,15 @@ async function readAfterFailover(cluster: Cluster, redis: Store): Promise<void> 
   await expectCart(redis);
 }
 
-function onReplica(read: (replica: TestNode) => unknown): Case {
-  return onCluster(async (cluster) => {
+function onReplica(read: (replica: TestNode) => unknown): NoteCase {
+  return clusterCase(async (cluster) => {
     await cluster.setData({ cart: 'book' });
     await read(replicaOf(cluster));
   });
 }
 
-function withPausedReplica(read: (cluster: Cluster, redis: Store, replica: TestNode) => unknown): Case {
-  return onCluster(async (cluster) => {
+function withPausedReplica(read: (cluster: Cluster, redis: Store, replica: TestNode) => unknown): NoteCase {
+  return clusterCase(async (cluster) => {
     const replica = replicaOf(cluster);
     const redis = await storeCart(cluster, clusterClient(cluster));
     replica.pause();
@@ -107,8 +114,8 @@ function withPausedReplica(read: (cluster: Cluster, redis: Store, replica: TestN
 function nodeRedisAfterFailover(
   read: (redis: Store, cluster: Cluster) => unknown,
   options?: Parameters<typeof nodeRedis>[1],
-): Case {
-  return onCluster(async (cluster) => {
+): NoteCase {
+  return clusterCase(async (cluster) => {
     const redis = await crash(cluster, await nodeRedis(cluster, options));
     await cluster.waitFor('ok');
     await read(redis, cluster);
@@ -166,10 +173,10 @@ function acrossMasters(name: string, send: SendBatch, nearMisses: NoteRow['nearM
   return {
     name: `${name} across masters`,
     note: /keys on several masters, .* one slot with a hash tag, as in \{ada\}:order .* Promise\.all\(\)\.$/m,
-    mistake: onCluster((cluster) => send(cluster, APART)),
-    remedies: { 'a hash tag': onCluster((cluster) => send(cluster, TAGGED)) },
+    mistake: clusterCase((cluster) => send(cluster, APART)),
+    remedies: { 'a hash tag': clusterCase((cluster) => send(cluster, TAGGED)) },
     nearMisses: {
-      'another failure after that error': onCluster((cluster) => send(cluster, APART).catch(failAnyway)),
+      'another failure after that error': clusterCase((cluster) => send(cluster, APART).catch(failNearMiss)),
       ...nearMisses,
     },
   };
@@ -179,11 +186,11 @@ const separately = (redis: Store) => Promise.all(APART.map((key) => redis.set(ke
 
 export const BATCHES: readonly NoteRow[] = [
   acrossMasters('a MULTI of node-redis', nodeRedisBatch('exec'), {
-    'a MULTI with one key that gets an injected MOVED': onCluster(async (cluster) => {
+    'a MULTI with one key that gets an injected MOVED': clusterCase(async (cluster) => {
       ownerOf(cluster).inject({ moved: strangerOf(cluster) }, { command: 'SET' });
       await (await nodeRedis(cluster)).multi().set('cart', 'book').exec().catch(asNearMiss);
     }),
-    'a single command with a wrong routing key': onCluster(async (cluster) => {
+    'a single command with a wrong routing key': clusterCase(async (cluster) => {
       await (await nodeRedis(cluster)).sendCommand('stock', false, ['GET', 'cart']).catch(asNearMiss);
     }),
   }),
@@ -193,21 +200,21 @@ export const BATCHES: readonly NoteRow[] = [
   }),
   {
     ...acrossMasters('a pipeline of node-redis', nodeRedisBatch('execAsPipeline'), {
-      'a pipeline in one slot, with an outdated slot map': onCluster(async (cluster) => {
+      'a pipeline in one slot, with an outdated slot map': clusterCase(async (cluster) => {
         const redis = await nodeRedis(cluster);
         await cluster.failover(ownerOf(cluster));
         await redis.multi().set('cart', 'book').set('cart', 'pen').execAsPipeline().catch(asNearMiss);
       }),
     }),
     remedies: {
-      'a hash tag': onCluster((cluster) => nodeRedisBatch('execAsPipeline')(cluster, TAGGED)),
-      'separate commands': onCluster(async (cluster) => separately(await nodeRedis(cluster))),
-      'separate commands of ioredis': onCluster((cluster) => separately(clusterClient(cluster))),
+      'a hash tag': clusterCase((cluster) => nodeRedisBatch('execAsPipeline')(cluster, TAGGED)),
+      'separate commands': clusterCase(async (cluster) => separately(await nodeRedis(cluster))),
+      'separate commands of ioredis': clusterCase((cluster) => separately(clusterClient(cluster))),
     },
   },
   acrossMasters('a pipeline of a cluster client that keeps its slot map', pipelineWithoutReload),
   acrossMasters('a MULTI of ioredis', ioredisBatch('multi'), {
-    'EXECABORT of a MULTI in one slot that has tried other nodes during a restart': onCluster(
+    'EXECABORT of a MULTI in one slot that has tried other nodes during a restart': clusterCase(
       async (cluster) => {
         const redis = clusterClient(cluster);
         await redis.set(TAGGED[0], 'pen');
@@ -218,7 +225,7 @@ export const BATCHES: readonly NoteRow[] = [
           .catch((error: Error) => error.message.includes('EXECABORT') && asNearMiss(error));
       },
     ),
-    'EXECABORT of a client for a single server': onCluster((cluster) =>
+    'EXECABORT of a client for a single server': clusterCase((cluster) =>
       writing(client(ownerOf(cluster)).multi(), APART)
         .exec()
         .catch(asNearMiss),
@@ -229,7 +236,7 @@ export const BATCHES: readonly NoteRow[] = [
     (end): NoteRow => ({
       name: `${end}() across masters of a client for a single server, beside a cluster client`,
       note: /follows MOVED\. Use a cluster client/,
-      mistake: onCluster(async (cluster) => {
+      mistake: clusterCase(async (cluster) => {
         await nodeRedis(cluster);
         await (await nodeRedisAt(ownerOf(cluster))).multi().set('cart', 'book').set('stock', 'book')[end]();
       }),
@@ -240,8 +247,8 @@ export const BATCHES: readonly NoteRow[] = [
 ];
 
 function restartedMaster(name: string, connect: (cluster: Cluster) => Store | Promise<Store>): NoteRow {
-  const afterRestart = (read: Read): Case =>
-    onCluster(async (cluster) => {
+  const afterRestart = (read: Read): NoteCase =>
+    clusterCase(async (cluster) => {
       const redis = await storeCart(cluster, await connect(cluster));
       await ownerOf(cluster).restart({ data: 'kept' });
       await cluster.advance('200ms');
@@ -258,14 +265,14 @@ function restartedMaster(name: string, connect: (cluster: Cluster) => Store | Pr
       "waitFor('ok')": afterRestart(readAfterFailover),
     },
     nearMisses: {
-      'another failure after that error': afterRestart((_, redis) => redis.get('cart').catch(failAnyway)),
+      'another failure after that error': afterRestart((_, redis) => redis.get('cart').catch(failNearMiss)),
       'an injected CLUSTERDOWN after the two seconds': afterRestart(async (cluster, redis) => {
         await redis.get('cart').catch(() => undefined);
         await cluster.waitFor('ok');
         ownerOf(cluster).inject({ error: 'CLUSTERDOWN' }, { command: 'GET' });
         await redis.get('cart').catch(asNearMiss);
       }),
-      'an injected CLUSTERDOWN without a restart': onCluster(async (cluster) => {
+      'an injected CLUSTERDOWN without a restart': clusterCase(async (cluster) => {
         ownerOf(cluster).inject({ error: 'CLUSTERDOWN' }, { command: 'GET' });
         await (await connect(cluster)).get('cart').catch(asNearMiss);
       }),
@@ -281,21 +288,21 @@ export const RESTARTS: readonly NoteRow[] = [
 const PREFIXED = { keyPrefix: 'shop:' };
 const readonly = /MOVED\. To read from its replica \S+, send READONLY there first\./;
 
-export const LIKELY_CAUSES: readonly NoteRow[] = [
+export const LIKELY_CAUSE_NOTES: readonly NoteRow[] = [
   {
     name: 'MOVED that nobody follows',
     note: /follows MOVED\. Use a cluster client, .* nodeForKey\(key\), where the key includes a client's keyPrefix\./,
-    mistake: onCluster((cluster) => closed(new Redis(ownerOf(cluster).url, PREFIXED)).get('cart')),
+    mistake: clusterCase((cluster) => closed(new Redis(ownerOf(cluster).url, PREFIXED)).get('cart')),
     remedies: {
-      'new Cluster()': onCluster((cluster) => clusterClient(cluster, PREFIXED).get('cart')),
-      'createCluster()': onCluster(async (cluster) => (await nodeRedis(cluster)).get('shop:cart')),
-      'nodeForKey() and the prefix': onCluster((cluster) =>
+      'new Cluster()': clusterCase((cluster) => clusterClient(cluster, PREFIXED).get('cart')),
+      'createCluster()': clusterCase(async (cluster) => (await nodeRedis(cluster)).get('shop:cart')),
+      'nodeForKey() and the prefix': clusterCase((cluster) =>
         closed(new Redis(cluster.nodeForKey('shop:cart').url, PREFIXED)).get('cart'),
       ),
-      'useServer()': onServer({}, (server) => closed(new Redis(server.url, PREFIXED)).get('cart')),
+      'useServer()': serverCase({}, (server) => closed(new Redis(server.url, PREFIXED)).get('cart')),
     },
     nearMisses: {
-      'an injected MOVED': onCluster(async (cluster) => {
+      'an injected MOVED': clusterCase(async (cluster) => {
         ownerOf(cluster).inject({ moved: strangerOf(cluster) }, { command: 'GET' });
         await client(ownerOf(cluster)).get('cart').catch(asNearMiss);
       }),
@@ -313,7 +320,7 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     },
     nearMisses: {
       'another failure after that MOVED': onReplica((replica) =>
-        replica.command('GET', 'cart').catch(failAnyway),
+        replica.command('GET', 'cart').catch(failNearMiss),
       ),
     },
   },
@@ -330,7 +337,7 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     },
     nearMisses: {
       'another failure after that MOVED': onReplica((replica) =>
-        client(replica).get('cart').catch(failAnyway),
+        client(replica).get('cart').catch(failNearMiss),
       ),
     },
   },
@@ -345,7 +352,7 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
         await readAfterFailover(cluster, redis);
       }),
     },
-    nearMisses: { 'another failure during that outage': withPausedReplica(failAnyway) },
+    nearMisses: { 'another failure during that outage': withPausedReplica(failNearMiss) },
   },
   {
     name: 'a client that gives up before the failover in real time',
@@ -353,19 +360,19 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     isSlow: true,
     mistake: inRealTime(readAtOnce),
     remedies: {
-      "waitFor('ok')": afterCrash(readAfterFailover, 16, REAL_TIME),
+      "waitFor('ok')": afterCrash(readAfterFailover, 16, WITH_REAL_TIME),
       'more retries in virtual time': afterCrash(readAtOnce, 1000),
     },
-    nearMisses: { 'another failure during the failover': inRealTime(failAnyway) },
+    nearMisses: { 'another failure during the failover': inRealTime(failNearMiss) },
   },
   {
     name: 'a client that gives up in real time, after inVirtualTime() has ended',
     note: WAIT_AFTER_CRASH,
     isSlow: true,
-    mistake: onCluster(async (cluster) => {
+    mistake: clusterCase(async (cluster) => {
       await cluster.inVirtualTime(() => cluster.advance('1s'));
       await crashAndRead(cluster);
-    }, REAL_TIME),
+    }, WITH_REAL_TIME),
     remedies: {},
     nearMisses: {},
   },
@@ -375,16 +382,16 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     isSlow: true,
     mistake: afterCrash(readAtOnce),
     remedies: { 'more retries': afterCrash(readAtOnce, 1000), 'a handled error': afterCrash(handleError) },
-    nearMisses: { 'another failure during the failover': afterCrash(failAnyway) },
+    nearMisses: { 'another failure during the failover': afterCrash(failNearMiss) },
   },
   {
     name: 'a client that gives up inside inVirtualTime(), which ends before the test fails',
     note: asInProduction(GAVE_UP),
     isSlow: true,
-    mistake: onCluster((cluster) => {
+    mistake: clusterCase((cluster) => {
       vi.spyOn(console, 'error').mockReturnValue();
       return cluster.inVirtualTime(() => crashAndRead(cluster));
-    }, REAL_TIME),
+    }, WITH_REAL_TIME),
     remedies: {},
     nearMisses: {},
   },
@@ -393,9 +400,9 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     note: /gave up during a failover\. Send the command only after waitFor\('ok'\)/,
     isSlow: true,
     mistake: inRealTime(awaitAfterFailover),
-    remedies: { "the command after waitFor('ok')": afterCrash(readAfterFailover, 16, REAL_TIME) },
+    remedies: { "the command after waitFor('ok')": afterCrash(readAfterFailover, 16, WITH_REAL_TIME) },
     nearMisses: {
-      'another failure after the failover': inRealTime((cluster) => cluster.waitFor('ok').then(failAnyway)),
+      'another failure after the failover': inRealTime((cluster) => cluster.waitFor('ok').then(failNearMiss)),
     },
   },
   {
@@ -405,8 +412,8 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     mistake: afterCrash(awaitAfterFailover),
     remedies: { 'more retries': afterCrash(awaitAfterFailover, 1000) },
     nearMisses: {
-      'another failure after the failover': afterCrash((cluster) => cluster.waitFor('ok').then(failAnyway)),
-      "a drill's verdict that quotes the same error": onCluster(async (cluster) => {
+      'another failure after the failover': afterCrash((cluster) => cluster.waitFor('ok').then(failNearMiss)),
+      "a drill's verdict that quotes the same error": clusterCase(async (cluster) => {
         const redis = clusterClient(cluster, { maxRedirections: 0 });
         const master = ownerOf(cluster);
         const read = () =>
@@ -419,10 +426,10 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     name: 'node-redis that waits for a dead master in real time',
     note: /as on real servers\. Await waitFor\('ok'\) to skip to the end of the failover\. With node-redis 6/,
     isSlow: true,
-    mistake: onCluster(async (cluster) => {
+    mistake: clusterCase(async (cluster) => {
       const redis = await crash(cluster, await nodeRedis(cluster));
       await expectCart(redis.withCommandOptions({ timeout: 100 }));
-    }, REAL_TIME),
+    }, WITH_REAL_TIME),
     remedies: {},
     nearMisses: {},
   },
@@ -430,10 +437,10 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     name: 'node-redis that waits for a dead master in virtual time',
     note: /node-redis keeps its commands for the stopped node .* real servers\. The test ran in virtual time, so the client would give up in production too\. Handle the error\. With node-redis 6, retry the command.* create a new client/,
     isSlow: true,
-    mistake: onCluster(async (cluster) => expectCart(await crash(cluster, await nodeRedis(cluster)))),
+    mistake: clusterCase(async (cluster) => expectCart(await crash(cluster, await nodeRedis(cluster)))),
     remedies: {
       'a retry': nodeRedisAfterFailover((redis) => retry(() => expectCart(redis))),
-      'retries during the outage': onCluster(async (cluster) => {
+      'retries during the outage': clusterCase(async (cluster) => {
         const redis = await crash(cluster, await nodeRedis(cluster));
         await retry(() => expectCart(redis));
       }),
@@ -442,7 +449,7 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
       }),
       'a new client': nodeRedisAfterFailover(async (_, cluster) => expectCart(await nodeRedis(cluster))),
     },
-    nearMisses: { 'another failure after the crash': nodeRedisAfterFailover(failAnyway) },
+    nearMisses: { 'another failure after the crash': nodeRedisAfterFailover(failNearMiss) },
   },
 ];
 
@@ -452,25 +459,29 @@ const inBeforeAll = { before: (server: Server) => beforeAll(() => store(server))
 const expireAndFail = async (server: Server) => {
   await server.primary.command('EXPIRE', 'cart', 1);
   await server.advance('2s');
-  failAnyway();
+  failNearMiss();
 };
 
-export const LOST_DATA: NoteRow = {
+export const LOST_DATA_NOTE: NoteRow = {
   name: 'data of beforeAll that the reset has deleted',
   note: /has deleted what setData\(\) stored in beforeAll: ['"]cart['"]\. .* beforeEach, or set betweenTests: 'rollback'\./,
-  mistake: onServer({}, readCart, {
+  mistake: serverCase({}, readCart, {
     before(server) {
       beforeAll(() => store(server));
       it('needs no data', () => server.primary.command('SET', 'visits', 1));
     },
   }),
   remedies: {
-    beforeEach: onServer({}, readCart, { before: (server) => beforeEach(() => store(server)) }),
-    'a rollback': onServer({ betweenTests: 'rollback' }, readCart, inBeforeAll),
+    beforeEach: serverCase({}, readCart, { before: (server) => beforeEach(() => store(server)) }),
+    'a rollback': serverCase({ betweenTests: 'rollback' }, readCart, inBeforeAll),
   },
   nearMisses: {
-    'a key that expires after a rollback': onServer({ betweenTests: 'rollback' }, expireAndFail, inBeforeAll),
-    'a key that expires after restore()': onServer({}, expireAndFail, {
+    'a key that expires after a rollback': serverCase(
+      { betweenTests: 'rollback' },
+      expireAndFail,
+      inBeforeAll,
+    ),
+    'a key that expires after restore()': serverCase({}, expireAndFail, {
       before(server) {
         let saved: ClusterSnapshot;
         beforeAll(async () => {
@@ -480,17 +491,17 @@ export const LOST_DATA: NoteRow = {
         beforeEach(() => server.restore(saved));
       },
     }),
-    'a key that a client stores again, and that a crash loses': onServer(
+    'a key that a client stores again, and that a crash loses': serverCase(
       {},
       async (server) => {
         await server.primary.restart({ data: 'lost' });
         await client(server).set('cart', 'pen');
         await server.primary.restart({ data: 'lost' });
-        failAnyway();
+        failNearMiss();
       },
       inBeforeAll,
     ),
-    'a key that the hook has deleted': onServer({}, failAnyway, {
+    'a key that the hook has deleted': serverCase({}, failNearMiss, {
       before: (server) => beforeAll(() => store(server).then(() => server.flush())),
     }),
     'a key that an inner hook has deleted before a rollback': (judged) => {
@@ -499,10 +510,10 @@ export const LOST_DATA: NoteRow = {
       it('reads it', () => readCart(server));
       describe('without data', () => {
         beforeAll(() => server.flush());
-        it('runs', judged, failAnyway);
+        it('runs', judged, failNearMiss);
       });
     },
-    'a key of an earlier test': onServer({}, failAnyway, {
+    'a key of an earlier test': serverCase({}, failNearMiss, {
       before: (server) => it('stores it', () => store(server)),
     }),
     'a key of an earlier block': (judged) => {
@@ -511,12 +522,12 @@ export const LOST_DATA: NoteRow = {
         beforeAll(() => store(server));
         it('needs none of it', () => server.primary.command('PING'));
       });
-      it('runs', judged, failAnyway);
+      it('runs', judged, failNearMiss);
     },
   },
 };
 
-function inSecondBlock(options: ServerSetUp, body: (server: Server) => unknown = readCart): Case {
+function inSecondBlock(options: ServerSetUp, body: (server: Server) => unknown = readCart): NoteCase {
   return (judged) => {
     const server = useServer(options);
     it('needs no data', () => server.primary.command('PING'));
@@ -527,7 +538,7 @@ function inSecondBlock(options: ServerSetUp, body: (server: Server) => unknown =
   };
 }
 
-export const LOST_DATA_OF_BLOCK: NoteRow = {
+export const LOST_BLOCK_DATA_NOTE: NoteRow = {
   name: 'data of a later beforeAll, which a plain rollback deletes too',
   note: /has deleted what setData\(\) stored in beforeAll: .* or set betweenTests: 'rollback' and strict: 'latest'\./,
   mistake: inSecondBlock({ betweenTests: 'rollback' }),
@@ -538,7 +549,7 @@ export const LOST_DATA_OF_BLOCK: NoteRow = {
 };
 
 /** Runs the tests under the setup entry. The last one is judged. */
-function underEntry(options: SetupOptions, ...bodies: (() => unknown)[]): Case {
+function underEntry(options: SetupOptions, ...bodies: (() => unknown)[]): NoteCase {
   return (judged) => {
     let installation: Installation;
     beforeAll(async () => {
@@ -556,14 +567,14 @@ const ping = () => closed(new Redis('redis://cache.test', { retryStrategy: () =>
 const expectOutage = () => expect(ping()).rejects.toThrow();
 const logIn = () => closed(new Redis('redis://cache.test')).auth('app', 'secret');
 
-export const REDIRECTS: readonly NoteRow[] = [
+export const REDIRECT_NOTES: readonly NoteRow[] = [
   {
     name: 'an address that should fail, but is redirected',
     note: /connections to cache\.test:6379 to its nodes\. .* "unreachable": \["cache\.test:6379"\]/,
     mistake: underEntry({}, expectOutage),
     remedies: { 'the option unreachable': underEntry({ unreachable: ['cache.test:6379'] }, expectOutage) },
     nearMisses: {
-      'a wrong assertion after a connection to that address': underEntry({}, () => ping().then(failAnyway)),
+      'a wrong assertion after a connection to that address': underEntry({}, () => ping().then(failNearMiss)),
       'an address that an earlier test has used': underEntry({}, ping, () => rejects(ping(), 'near miss')),
     },
   },
@@ -577,6 +588,8 @@ export const REDIRECTS: readonly NoteRow[] = [
         closed(new Redis('redis://:secret@cache.test')).ping(),
       ),
     },
-    nearMisses: { 'another failure after a refused login': underEntry({}, () => logIn().catch(failAnyway)) },
+    nearMisses: {
+      'another failure after a refused login': underEntry({}, () => logIn().catch(failNearMiss)),
+    },
   },
 ];

@@ -5,10 +5,10 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { serverTest } from '../../src/hooks/vitest.js';
 import type { Server, VirtualTimeOptions } from '../../src/index.js';
 import { realNowMs } from '../../src/runtime/natives.js';
-import { POSTGRES_STARTUP, postgres } from '../kit/virtual-time/databases/messages.js';
+import { POSTGRES_STARTUP, postgresMessages } from '../kit/virtual-time/databases/messages.js';
 import { sleep } from '../kit/virtual-time/helpers.js';
-import { onServer, VIRTUAL } from './cases.js';
-import { type Case, failAnyway, type NoteRow } from './note-table.js';
+import { serverCase, WITH_VIRTUAL_TIME } from './cases.js';
+import { failNearMiss, type NoteCase, type NoteRow } from './note-table.js';
 import { startChild, useService } from './programs.js';
 
 const ALWAYS_REAL = { virtualTime: { outsidePeers: 'always-real-time' } } as const;
@@ -34,11 +34,13 @@ const databasePort = await portOf(
   createServer((socket) =>
     socket
       .on('error', () => undefined)
-      .on('data', () => socket.write(Buffer.concat([postgres('N', `<${realNowMs()}>`), postgres('Z')]))),
+      .on('data', () =>
+        socket.write(Buffer.concat([postgresMessages('N', `<${realNowMs()}>`), postgresMessages('Z')])),
+      ),
   ),
 );
 const INSERT = 'insert into orders (id) values (1) returning created_at';
-const query = (db: Socket, text: string) => ask(db, postgres('Q', text));
+const query = (db: Socket, text: string) => ask(db, postgresMessages('Q', text));
 
 async function logIn(): Promise<Socket> {
   const db = connect(databasePort, '127.0.0.1');
@@ -56,8 +58,8 @@ async function expectFreshRow(): Promise<void> {
 const insertLater = (server: Server) => server.advance(WAIT_MS).then(expectFreshRow);
 
 /** Without a reset, the date stays where the earlier test has left it. */
-const afterSkippingTest = (options: typeof VIRTUAL | typeof ALWAYS_REAL, body: () => unknown) =>
-  onServer({ ...options, betweenTests: 'flush' }, body, {
+const afterSkippingTest = (options: typeof WITH_VIRTUAL_TIME | typeof ALWAYS_REAL, body: () => unknown) =>
+  serverCase({ ...options, betweenTests: 'flush' }, body, {
     before: (server) => it('skips time', () => server.advance(WAIT_MS)),
   });
 
@@ -77,7 +79,7 @@ async function askChildLater(server: Server): Promise<void> {
 }
 
 /** The service starts before the nodes, so it is no child of the code in virtual time. */
-function besideService(define: (isDone: (item: string) => Promise<string>) => Case): Case {
+function besideService(define: (isDone: (item: string) => Promise<string>) => NoteCase): NoteCase {
   return (judged) => {
     const service = useService(WORK_MS);
     define(async (item) => {
@@ -88,9 +90,9 @@ function besideService(define: (isDone: (item: string) => Promise<string>) => Ca
   };
 }
 
-const awaitService = (options: typeof VIRTUAL | typeof ALWAYS_REAL) =>
+const awaitService = (options: typeof WITH_VIRTUAL_TIME | typeof ALWAYS_REAL) =>
   besideService((isDone) =>
-    onServer(options, async () => {
+    serverCase(options, async () => {
       await isDone('mail');
       await sleep(WAIT_MS);
       expect(await isDone('mail')).toBe('true');
@@ -116,7 +118,7 @@ async function subscribe(): Promise<{ socket: Socket; messages: string[] }> {
   return { socket: socket.on('data', (message) => messages.push(String(message))), messages };
 }
 
-function awaitMessage(virtualTime: true | VirtualTimeOptions, isUnreferenced = false): Case {
+function awaitMessage(virtualTime: true | VirtualTimeOptions, isUnreferenced = false): NoteCase {
   return (judged) => {
     const test = serverTest({ virtualTime, strict: 'latest' });
     let messages: string[];
@@ -133,28 +135,28 @@ function awaitMessage(virtualTime: true | VirtualTimeOptions, isUnreferenced = f
   };
 }
 
-const failAfterJump = () => sleep(60_000).then(failAnyway);
+const failAfterJump = () => sleep(60_000).then(failNearMiss);
 
-export const OTHER_PROGRAMS: readonly NoteRow[] = [
+export const OTHER_PROGRAM_NOTES: readonly NoteRow[] = [
   {
     name: "a database's clock",
     note: /The clock of PostgreSQL at \S+ is \d+ s behind .*'always-real-time', which makes advance\(\) wait in real time\.$/m,
     isSlow: true,
-    mistake: onServer(VIRTUAL, insertLater),
-    remedies: { "'always-real-time'": onServer(ALWAYS_REAL, insertLater) },
+    mistake: serverCase(WITH_VIRTUAL_TIME, insertLater),
+    remedies: { "'always-real-time'": serverCase(ALWAYS_REAL, insertLater) },
     nearMisses: {
-      'a file that only reads': onServer(VIRTUAL, async (server) => {
+      'a file that only reads': serverCase(WITH_VIRTUAL_TIME, async (server) => {
         await server.advance('1m');
-        await query(await logIn(), 'select 1').then(failAnyway);
+        await query(await logIn(), 'select 1').then(failNearMiss);
       }),
-      'a test without a date or the name of a time': onServer(VIRTUAL, async (server) => {
+      'a test without a date or the name of a time': serverCase(WITH_VIRTUAL_TIME, async (server) => {
         await server.advance('1m');
-        await query(await logIn(), 'insert into items (price) values (9)').then(failAnyway);
+        await query(await logIn(), 'insert into items (price) values (9)').then(failNearMiss);
       }),
-      'a write before the clocks differ': onServer(VIRTUAL, async () => {
+      'a write before the clocks differ': serverCase(WITH_VIRTUAL_TIME, async () => {
         await query(await logIn(), INSERT).then(failAfterJump);
       }),
-      'a test without a statement': onServer(VIRTUAL, () => logIn().then(failAfterJump), {
+      'a test without a statement': serverCase(WITH_VIRTUAL_TIME, () => logIn().then(failAfterJump), {
         before: (server) =>
           it('writes', async () => {
             await server.advance('1m');
@@ -166,11 +168,11 @@ export const OTHER_PROGRAMS: readonly NoteRow[] = [
   {
     name: "a database's clock beside the option startTime",
     note: /The clock of PostgreSQL .*'always-real-time'.* Also omit the option startTime\./,
-    mistake: onServer({ ...VIRTUAL, ...IN_2100 }, expectFreshRow),
-    remedies: { "'always-real-time' and no startTime": onServer(ALWAYS_REAL, expectFreshRow) },
+    mistake: serverCase({ ...WITH_VIRTUAL_TIME, ...IN_2100 }, expectFreshRow),
+    remedies: { "'always-real-time' and no startTime": serverCase(ALWAYS_REAL, expectFreshRow) },
     nearMisses: {
-      'a file that only reads': onServer({ ...VIRTUAL, ...IN_2100 }, async () => {
-        await query(await logIn(), 'select 1').then(failAnyway);
+      'a file that only reads': serverCase({ ...WITH_VIRTUAL_TIME, ...IN_2100 }, async () => {
+        await query(await logIn(), 'select 1').then(failNearMiss);
       }),
     },
   },
@@ -178,7 +180,7 @@ export const OTHER_PROGRAMS: readonly NoteRow[] = [
     name: "a database's clock after earlier tests have skipped time, without the advice to set startTime",
     note: /^(?!.*startTime).*The clock of PostgreSQL .*'always-real-time'.*Earlier tests have skipped \d+ ms/s,
     isSlow: true,
-    mistake: afterSkippingTest(VIRTUAL, expectFreshRow),
+    mistake: afterSkippingTest(WITH_VIRTUAL_TIME, expectFreshRow),
     remedies: { "'always-real-time'": afterSkippingTest(ALWAYS_REAL, expectFreshRow) },
     nearMisses: {},
   },
@@ -186,12 +188,12 @@ export const OTHER_PROGRAMS: readonly NoteRow[] = [
     name: "a child's clock",
     note: /A child process or a worker thread was connected to the nodes\. .* 'always-real-time'/,
     isSlow: true,
-    mistake: onServer(VIRTUAL, askChildLater),
-    remedies: { "'always-real-time'": onServer(ALWAYS_REAL, askChildLater) },
+    mistake: serverCase(WITH_VIRTUAL_TIME, askChildLater),
+    remedies: { "'always-real-time'": serverCase(ALWAYS_REAL, askChildLater) },
     nearMisses: {
-      'a connected child that is idle in this test': onServer(
-        { ...VIRTUAL, betweenTests: 'flush' },
-        failAnyway,
+      'a connected child that is idle in this test': serverCase(
+        { ...WITH_VIRTUAL_TIME, betweenTests: 'flush' },
+        failNearMiss,
         {
           before: (server) =>
             beforeAll(async () => {
@@ -208,11 +210,11 @@ export const OTHER_PROGRAMS: readonly NoteRow[] = [
     name: 'a service that is still at work',
     note: /The clock skipped \d+ ms shortly after contact with \S+, .* 'always-real-time'/,
     isSlow: true,
-    mistake: awaitService(VIRTUAL),
+    mistake: awaitService(WITH_VIRTUAL_TIME),
     remedies: { "'always-real-time'": awaitService(ALWAYS_REAL) },
     nearMisses: {
       'a contact of an earlier test': besideService((isDone) =>
-        onServer(VIRTUAL, failAfterJump, { before: () => it('asks', () => isDone('mail')) }),
+        serverCase(WITH_VIRTUAL_TIME, failAfterJump, { before: () => it('asks', () => isDone('mail')) }),
       ),
     },
   },
@@ -224,12 +226,12 @@ export const OTHER_PROGRAMS: readonly NoteRow[] = [
     remedies: { "'real-time'": awaitMessage({ outsidePeers: 'real-time' }) },
     nearMisses: {
       'a database that the set-up has only emptied': (judged) => {
-        const test = serverTest({ ...VIRTUAL, strict: 'latest' });
+        const test = serverTest({ ...WITH_VIRTUAL_TIME, strict: 'latest' });
         test.beforeEach(async () => void (await query(await logIn(), 'truncate orders')));
         test('runs', judged, failAfterJump);
       },
       "a connection of an earlier test's set-up": (judged) => {
-        const test = serverTest({ ...VIRTUAL, strict: 'latest' });
+        const test = serverTest({ ...WITH_VIRTUAL_TIME, strict: 'latest' });
         let subscriber: Awaited<ReturnType<typeof subscribe>> | undefined;
         test.beforeEach(async () => {
           subscriber ??= await subscribe();
@@ -248,12 +250,12 @@ export const OTHER_PROGRAMS: readonly NoteRow[] = [
     remedies: { "'always-real-time'": awaitMessage({ outsidePeers: 'always-real-time' }, true) },
     nearMisses: {
       'a test that skips no time': (judged) => {
-        const test = serverTest({ ...VIRTUAL, strict: 'latest' });
+        const test = serverTest({ ...WITH_VIRTUAL_TIME, strict: 'latest' });
         test.beforeEach(async () => {
           const { socket } = await subscribe();
           return () => void socket.unref().destroy();
         });
-        test('runs', judged, failAnyway);
+        test('runs', judged, failNearMiss);
       },
     },
   },

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../src/index.js';
 import { realMonotonicMs } from '../../src/runtime/natives.js';
 import { client, sleep } from '../kit/virtual-time/helpers.js';
-import { onServer, type ServerSetUp, VIRTUAL } from './cases.js';
-import { type Case, failAnyway, type NoteRow } from './note-table.js';
+import { type ServerSetUp, serverCase, WITH_VIRTUAL_TIME } from './cases.js';
+import { failNearMiss, type NoteCase, type NoteRow } from './note-table.js';
 
 const HOUR = 3_600_000;
 const QUICK_TRIPS = { virtualTime: { roundTrip: 0.1 } };
@@ -30,13 +30,13 @@ async function holdLock(server: Server): Promise<void> {
 }
 
 /** A kept client keeps the reset from rewinding the date after the first test, which sleeps. */
-function afterSleep(options: ServerSetUp, sleepMs: number, end: () => void = () => undefined): Case {
+function afterSleep(options: ServerSetUp, sleepMs: number, end: () => void = () => undefined): NoteCase {
   let firstMs = 0;
   const check = () => {
     end();
     expect(Date.now() - firstMs).toBeLessThan(HOUR);
   };
-  return onServer({ ...VIRTUAL, ...options }, check, {
+  return serverCase({ ...WITH_VIRTUAL_TIME, ...options }, check, {
     before(server) {
       let kept: Redis;
       beforeAll(async () => {
@@ -53,8 +53,8 @@ function afterSleep(options: ServerSetUp, sleepMs: number, end: () => void = () 
 }
 
 /** A job begins after 5 s, and takes 150 commands. */
-function besideJob(wait: (server: Server, isDone: () => boolean) => Promise<unknown>): Case {
-  return onServer({ ...VIRTUAL, strict: 'latest' }, async (server) => {
+function besideJob(wait: (server: Server, isDone: () => boolean) => Promise<unknown>): NoteCase {
+  return serverCase({ ...WITH_VIRTUAL_TIME, strict: 'latest' }, async (server) => {
     const redis = client(server);
     let isDone = false;
     const job = sleep(5000).then(async () => {
@@ -69,13 +69,13 @@ function besideJob(wait: (server: Server, isDone: () => boolean) => Promise<unkn
 }
 
 /** Sleeps for most of a timeout of 20 s, and then sends commands. */
-function sleepAndSend(options: ServerSetUp, sleepMs: number, count: number): Case {
+function sleepAndSend(options: ServerSetUp, sleepMs: number, count: number): NoteCase {
   const body = async (server: Server, signal: AbortSignal) => {
     const redis = client(server);
     await sleep(sleepMs, undefined, { signal });
     await pings(redis, count);
   };
-  return onServer(options, body, { timeout: 20_000 });
+  return serverCase(options, body, { timeout: 20_000 });
 }
 
 /** Waits for 10 minutes in short sleeps. */
@@ -83,7 +83,7 @@ async function nap(_: Server, signal: AbortSignal): Promise<void> {
   for (let minute = 0; minute < 10; minute++) await sleep(60_000, undefined, { signal });
 }
 
-function underFakeTimers(body: (timer: Promise<unknown>) => unknown, shouldAdvanceTime = false): Case {
+function underFakeTimers(body: (timer: Promise<unknown>) => unknown, shouldAdvanceTime = false): NoteCase {
   const run = () => {
     vi.useFakeTimers({ toFake: ['setTimeout'], shouldAdvanceTime });
     onTestFinished(() => void vi.useRealTimers());
@@ -91,29 +91,29 @@ function underFakeTimers(body: (timer: Promise<unknown>) => unknown, shouldAdvan
     setTimeout(() => bell.emit('ring'), 10);
     return body(once(bell, 'ring'));
   };
-  return onServer(BOTH, run, { timeout: 5000 });
+  return serverCase(BOTH, run, { timeout: 5000 });
 }
 
 /** Repeats a step until 1 s of virtual time has passed. The timeout is 3 s. */
-function forOneSecond(options: ServerSetUp, step: (server: Server) => Promise<unknown>): Case {
+function forOneSecond(options: ServerSetUp, step: (server: Server) => Promise<unknown>): NoteCase {
   const body = async (server: Server, signal: AbortSignal) => {
     for (const endMs = Date.now() + 1000; Date.now() < endMs && !signal.aborted; ) await step(server);
   };
-  return onServer(options, body, { timeout: 3000 });
+  return serverCase(options, body, { timeout: 3000 });
 }
 
-function besidePoller(options: ServerSetUp, suspend: boolean): Case {
+function besidePoller(options: ServerSetUp, suspend: boolean): NoteCase {
   const body = async (server: Server) => {
     const redis = client(server);
     const poller = setInterval(() => redis.get('job').catch(() => undefined), 1000);
     onTestFinished(() => clearInterval(poller));
     await server.advance('365d', { suspend });
   };
-  return onServer(options, body, suspend ? {} : { timeout: 2000 });
+  return serverCase(options, body, suspend ? {} : { timeout: 2000 });
 }
 
 /** An idle worker asks for a job again whenever its BLPOP has timed out. */
-function besideWorker(suspend: boolean): Case {
+function besideWorker(suspend: boolean): NoteCase {
   const body = async (server: Server) => {
     const redis = client(server);
     const work = async () => {
@@ -123,7 +123,7 @@ function besideWorker(suspend: boolean): Case {
     work().catch(() => undefined);
     await server.advance('365d', { suspend });
   };
-  return onServer({}, body, suspend ? {} : { timeout: 2000 });
+  return serverCase({}, body, suspend ? {} : { timeout: 2000 });
 }
 
 /** Lets 200 tasks queue for a lock, each to send 50 commands. With the default roundTrip they poll more. */
@@ -140,12 +140,12 @@ async function queueForLock(server: Server, signal: AbortSignal): Promise<void> 
 }
 
 /** Waits for 10 minutes in steps of 200 ms. */
-function forTenMinutes(wait: (untilMs: number) => unknown, timeout: number): Case {
+function forTenMinutes(wait: (untilMs: number) => unknown, timeout: number): NoteCase {
   const body = async (_: Server, signal: AbortSignal) => {
     for (const endMs = Date.now() + 600_000; Date.now() < endMs && !signal.aborted; await sleep(1))
       await wait(Date.now() + 200);
   };
-  return onServer(VIRTUAL, body, { timeout });
+  return serverCase(WITH_VIRTUAL_TIME, body, { timeout });
 }
 
 function spin(untilMs: number): void {
@@ -153,7 +153,7 @@ function spin(untilMs: number): void {
 }
 
 /** Waits for 1 s in loops that read the clock at most 1,000 times in a real millisecond, which slows it down. */
-function inSlowLoops(options: ServerSetUp): Case {
+function inSlowLoops(options: ServerSetUp): NoteCase {
   return forOneSecond(options, () => {
     for (const untilMs = Date.now() + 20; Date.now() < untilMs; )
       for (const doneMs = realMonotonicMs() + 0.001; realMonotonicMs() < doneMs; );
@@ -162,20 +162,20 @@ function inSlowLoops(options: ServerSetUp): Case {
 }
 
 const hash = () => promisify(scrypt)('password', 'salt', 32);
-const idleTimeout = { 'a test that waits for nothing': onServer(BOTH, hang, { timeout: 5000 }) };
+const idleTimeout = { 'a test that waits for nothing': serverCase(BOTH, hang, { timeout: 5000 }) };
 
-export const VIRTUAL_TIME: readonly NoteRow[] = [
+export const VIRTUAL_TIME_NOTES: readonly NoteRow[] = [
   {
     name: 'keys that expire during round trips',
     note: /Keys expired while commands were on their way, .* in this test\. .* roundTrip, for example to 0\.1/,
-    mistake: onServer(VIRTUAL, holdLock),
-    remedies: { 'roundTrip: 0.1': onServer(QUICK_TRIPS, holdLock) },
+    mistake: serverCase(WITH_VIRTUAL_TIME, holdLock),
+    remedies: { 'roundTrip: 0.1': serverCase(QUICK_TRIPS, holdLock) },
     nearMisses: {
-      'a key that expires during a sleep': onServer(VIRTUAL, async (server) => {
+      'a key that expires during a sleep': serverCase(WITH_VIRTUAL_TIME, async (server) => {
         await client(server).set('lock', 'held', 'PX', 50);
-        await sleep(60).then(failAnyway);
+        await sleep(60).then(failNearMiss);
       }),
-      'a key that has expired in beforeAll': onServer(VIRTUAL, failAnyway, {
+      'a key that has expired in beforeAll': serverCase(WITH_VIRTUAL_TIME, failNearMiss, {
         before: (server) =>
           beforeAll(async () => {
             const redis = new Redis(server.url);
@@ -191,7 +191,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     note: /Earlier tests have skipped \d+ ms, and the date was not rewound\. With the option startTime/,
     mistake: afterSleep({}, 2 * HOUR),
     remedies: { startTime: afterSleep({ startTime: '2030-01-01T00:00:00Z' }, 2 * HOUR) },
-    nearMisses: { 'a test after a short sleep': afterSleep({}, 100, failAnyway) },
+    nearMisses: { 'a test after a short sleep': afterSleep({}, 100, failNearMiss) },
   },
   {
     name: "an advance() that ends in the middle of the application's work",
@@ -199,7 +199,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     mistake: besideJob((server) => server.advance(5001)),
     remedies: { 'waitFor()': besideJob((server, isDone) => server.waitFor(isDone)) },
     nearMisses: {
-      'an advance() beyond the job': besideJob((server) => server.advance(6000).then(failAnyway)),
+      'an advance() beyond the job': besideJob((server) => server.advance(6000).then(failNearMiss)),
     },
   },
   {
@@ -216,10 +216,10 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     name: 'a wait beyond the option timeout',
     note: /still waiting after \d+ ms of virtual time\. The clock stopped jumping then\. .* advance\(\) or raise/,
     isSlow: true,
-    mistake: onServer({ virtualTime: { timeout: '1m' } }, nap, { timeout: 2000 }),
+    mistake: serverCase({ virtualTime: { timeout: '1m' } }, nap, { timeout: 2000 }),
     remedies: {
-      'advance()': onServer({ virtualTime: { timeout: '1m' } }, (server) => server.advance('10m')),
-      'a higher timeout': onServer({ virtualTime: { timeout: '1h' } }, nap),
+      'advance()': serverCase({ virtualTime: { timeout: '1m' } }, (server) => server.advance('10m')),
+      'a higher timeout': serverCase({ virtualTime: { timeout: '1h' } }, nap),
     },
     nearMisses: idleTimeout,
   },
@@ -237,9 +237,9 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     name: 'real work that stops the clock',
     note: /stopped the clock for \d+ ms of real time\. .* sleep longer, or set outsidePeers: 'always-real-time'/,
     isSlow: true,
-    mistake: forOneSecond(VIRTUAL, () => hash().then(() => sleep(1))),
+    mistake: forOneSecond(WITH_VIRTUAL_TIME, () => hash().then(() => sleep(1))),
     remedies: {
-      'a longer sleep': forOneSecond(VIRTUAL, () => hash().then(() => sleep(500))),
+      'a longer sleep': forOneSecond(WITH_VIRTUAL_TIME, () => hash().then(() => sleep(500))),
       "'always-real-time'": forOneSecond(ALWAYS_REAL, () => hash().then(() => sleep(1))),
     },
     nearMisses: idleTimeout,
@@ -248,8 +248,8 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     name: 'a long advance() beside a poller',
     note: USE_SUSPEND,
     isSlow: true,
-    mistake: besidePoller(VIRTUAL, false),
-    remedies: { 'suspend: true': besidePoller(VIRTUAL, true) },
+    mistake: besidePoller(WITH_VIRTUAL_TIME, false),
+    remedies: { 'suspend: true': besidePoller(WITH_VIRTUAL_TIME, true) },
     nearMisses: idleTimeout,
   },
   {
@@ -259,7 +259,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     mistake: besideWorker(false),
     remedies: { 'suspend: true': besideWorker(true) },
     nearMisses: {
-      'a timeout after an advance() without clients': onServer(
+      'a timeout after an advance() without clients': serverCase(
         {},
         (server) => server.advance('365d').then(hang),
         {
@@ -272,8 +272,8 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     name: 'tasks that poll for a lock',
     note: /Waiting for the clock took at least \d+ ms .* queue for a lock poll it less often\. .* roundTrip/,
     isSlow: true,
-    mistake: onServer(VIRTUAL, queueForLock, { timeout: 1000 }),
-    remedies: { 'roundTrip: 0.1': onServer(QUICK_TRIPS, queueForLock) },
+    mistake: serverCase(WITH_VIRTUAL_TIME, queueForLock, { timeout: 1000 }),
+    remedies: { 'roundTrip: 0.1': serverCase(QUICK_TRIPS, queueForLock) },
     nearMisses: idleTimeout,
   },
   {
@@ -288,7 +288,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     name: 'loops around Date.now() that are slower than real time',
     note: /Loops around Date\.now\(\) .* or set outsidePeers: 'always-real-time'/,
     isSlow: true,
-    mistake: inSlowLoops(VIRTUAL),
+    mistake: inSlowLoops(WITH_VIRTUAL_TIME),
     remedies: { "'always-real-time'": inSlowLoops(ALWAYS_REAL) },
     nearMisses: idleTimeout,
   },

@@ -6,25 +6,25 @@ import { beforeEach, vi } from 'vitest';
 import { describeNotes } from './note-table.js';
 import {
   BATCHES,
-  LIKELY_CAUSES,
-  LOST_DATA,
-  LOST_DATA_OF_BLOCK,
-  REDIRECTS,
+  LIKELY_CAUSE_NOTES,
+  LOST_BLOCK_DATA_NOTE,
+  LOST_DATA_NOTE,
+  REDIRECT_NOTES,
   RESTARTS,
 } from './notes-on-nodes.js';
-import { OTHER_PROGRAMS } from './notes-on-programs.js';
-import { VIRTUAL_TIME } from './notes-on-time.js';
+import { OTHER_PROGRAM_NOTES } from './notes-on-programs.js';
+import { VIRTUAL_TIME_NOTES } from './notes-on-time.js';
 
 // The mistakes also cause warnings, which have tests of their own.
 beforeEach(() => void vi.spyOn(process, 'emitWarning').mockReturnValue());
 
 describeNotes([
-  ...LIKELY_CAUSES,
+  ...LIKELY_CAUSE_NOTES,
   ...BATCHES,
   ...RESTARTS,
-  LOST_DATA,
-  LOST_DATA_OF_BLOCK,
-  ...REDIRECTS,
-  ...VIRTUAL_TIME,
-  ...OTHER_PROGRAMS,
+  LOST_DATA_NOTE,
+  LOST_BLOCK_DATA_NOTE,
+  ...REDIRECT_NOTES,
+  ...VIRTUAL_TIME_NOTES,
+  ...OTHER_PROGRAM_NOTES,
 ]);

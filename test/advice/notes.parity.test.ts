@@ -3,7 +3,7 @@ import { createCluster } from 'redis';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
 import type { RunningTest } from '../../src/runners/running-test.js';
-import { noteLikelyCause } from '../../src/session/likely-causes.js';
+import { explainFailureOf } from '../../src/session/likely-causes.js';
 import { needs, redisServer } from '../support/needs.js';
 
 const server = redisServer();
@@ -16,7 +16,7 @@ function noteOn(cluster: Cluster, error: unknown): string {
       note = explain(String(error), []);
     },
   };
-  noteLikelyCause(test as unknown as RunningTest, cluster);
+  explainFailureOf(test as unknown as RunningTest, cluster);
   return note;
 }
 

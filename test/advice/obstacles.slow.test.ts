@@ -12,7 +12,7 @@ import {
   startSentinel,
   type TestNode,
 } from '../../src/index.js';
-import { failure, startStill } from '../kit/testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
 import { sleep } from '../kit/virtual-time/helpers.js';
 
 /** The nodes of a row, with the master and the replica that they had at the start. */
@@ -62,7 +62,7 @@ function describeObstacles<Nodes extends AnyNodes, Options>(
       `the timeout that says "${row.words}" is resolved by %s`,
       async (_, remedy) => {
         let shard = await start(row.options);
-        await expect(attempt(shard, row)).rejects.toMatchObject(failure('TIMEOUT', row.words));
+        await expect(attempt(shard, row)).rejects.toMatchObject(errorMatching('TIMEOUT', row.words));
         if (typeof remedy === 'function') await remedy(shard);
         else {
           shard = await start(remedy.options ?? row.options);
@@ -108,7 +108,7 @@ describe('in a cluster', () => {
 
   describeObstacles<Cluster, ClusterOptions>(
     async (options) => {
-      const nodes = await startStill({ nodeTimeout: 2000, ...options });
+      const nodes = await startWithManualClock({ nodeTimeout: 2000, ...options });
       const master = nodes.nodeForKey('cart');
       return { nodes, master, replica: master.replicas[0]! };
     },

@@ -6,12 +6,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Project, type Settings } from '../run/project.js';
+import { Project, type RunSettings } from '../run/project.js';
 import { freePort, freePorts } from '../support/ports.js';
 
 const project = new Project();
 
-interface Row extends Settings {
+interface Row extends RunSettings {
   /** The arguments of clients.cjs, such as `cluster@cache.invalid:7000`. */
   readonly clients: readonly string[];
   /** Matches the advice. Its group is the text to paste. */
@@ -33,7 +33,7 @@ const BESIDE_SERVICES = /keep --compose, and put this setting into package\.json
 const HOST = 'cache.invalid';
 
 /** A Compose file with one server, and a service `shards` that has no stand-in. */
-const withSkippedService = (ports: string[] = []): Settings => ({
+const withSkippedService = (ports: string[] = []): RunSettings => ({
   flags: ['--compose', 'compose.yml'],
   files: {
     'compose.yml': JSON.stringify({
@@ -52,7 +52,7 @@ const SENTINEL = {
   },
 };
 
-const withServices = (services: object): Settings => ({
+const withServices = (services: object): RunSettings => ({
   flags: ['--compose', 'compose.yml'],
   files: { 'compose.yml': JSON.stringify({ services }) },
 });
@@ -273,7 +273,7 @@ const ROWS: Record<string, (port: number) => Row | Promise<Row>> = {
   },
 };
 
-const start = (clients: readonly string[], settings: Settings) =>
+const start = (clients: readonly string[], settings: RunSettings) =>
   project.start([process.execPath, project.path('clients.cjs'), ...clients], settings).outcome;
 
 it.each(Object.entries(ROWS))(

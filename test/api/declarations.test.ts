@@ -4,7 +4,7 @@ import type * as v from 'valibot';
 import { expect, it } from 'vitest';
 import { methodsPage, PAGE } from '../../scripts/generate/methods/table.js';
 import type { TopologyKind } from '../../src/api/capabilities.js';
-import { type ParamsOf, shortName } from '../../src/api/method.js';
+import { type ParamsOf, unprefixedMethodName } from '../../src/api/method.js';
 import { METHODS, methodOf } from '../../src/api/methods/index.js';
 import type { SENTINEL_METHODS, STANDALONE_METHODS } from '../../src/api/methods/topology.js';
 import type { NodeLike, Schema } from '../../src/api/schema.js';
@@ -146,7 +146,7 @@ export type Checked = [
 it('every declared method has a doc comment on its handle', () => {
   const source = new URL('../../src/', import.meta.url);
   const onHandles = Object.keys(METHODS).filter((name) => (methodOf(name)?.only ?? 'process') === 'process');
-  const names = new Set(onHandles.map(shortName));
+  const names = new Set(onHandles.map(unprefixedMethodName));
   const handles = readdirSync(source, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
     .map((file) => readFileSync(new URL(file, source), 'utf8'))

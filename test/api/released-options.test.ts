@@ -1,15 +1,15 @@
 /** Options that earlier releases tolerated are still accepted. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { checkFields } from '../../src/api/check-value.js';
-import { unaccepted } from '../../src/api/hazard-report.js';
+import { unacceptedHazardFilter } from '../../src/api/hazard-report.js';
 import { startOptions } from '../../src/api/start-options.js';
 import { connectCluster, shareCluster, startCluster } from '../../src/index.js';
 import { engineOf } from '../../src/kit/backends/process/engine.js';
-import { planRuns } from '../../src/kit/simulation/simulation-options.js';
+import { planSimulations } from '../../src/kit/simulation/simulation-options.js';
 
 it('simulate() accepts a range of seeds with additional fields', () => {
   const seeds = { from: 7, count: 2, label: 'nightly' };
-  expect(planRuns({ seeds })).toEqual(planRuns({ seeds: [7, 8] }));
+  expect(planSimulations({ seeds })).toEqual(planSimulations({ seeds: [7, 8] }));
 });
 
 it.each([
@@ -29,7 +29,7 @@ it.each([
 it('an accepted hazard may be an entry of clusterHazards(), or have no command', () => {
   const hazard = { kind: 'database', command: 'SELECT', count: 1, keys: [], remedy: '' } as const;
   for (const rule of [hazard, { kind: 'database', command: null as never } as const, { command: 'select' }])
-    expect(unaccepted('call()', [rule])(hazard)).toBe(false);
+    expect(unacceptedHazardFilter('call()', [rule])(hazard)).toBe(false);
 });
 
 it('connectCluster() accepts a number as the option name', async () => {

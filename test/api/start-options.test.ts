@@ -1,7 +1,7 @@
 /** The option `engine` is checked by its schema, before anything starts. */
 import { expect, it } from 'vitest';
 import { startCluster } from '../../src/index.js';
-import { failure } from '../kit/testkit/testkit.js';
+import { errorMatching } from '../kit/testkit/testkit.js';
 
 it.each([
   [7, "engine must be the name or the path of a server, such as 'valkey-server'"],
@@ -12,6 +12,6 @@ it.each([
   [{ imag: 'redis' }, 'did you mean image?'],
 ])('refuses the engine %j', async (engine, message) => {
   const start = startCluster({ engine: engine as never });
-  await expect(start).rejects.toMatchObject(failure('INVALID_ARGUMENT', ''));
+  await expect(start).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', ''));
   await expect(start).rejects.toThrow(message);
 });

@@ -27,9 +27,19 @@ const core = {
   'virtual-network': [...nodeParts, 'node'],
 };
 /** The synchronous folders, which have no IO, real time or randomness. */
-export const CORE = Object.keys(core);
+export const SYNCHRONOUS_LAYERS = Object.keys(core);
 
-const belowKit = ['base', 'shell', 'fixtures', 'loading', ...CORE, 'io', 'runtime', 'api', 'runners'];
+const belowKit = [
+  'base',
+  'shell',
+  'fixtures',
+  'loading',
+  ...SYNCHRONOUS_LAYERS,
+  'io',
+  'runtime',
+  'api',
+  'runners',
+];
 /** Each of these may import those before it. */
 const kit = [
   'routing',
@@ -57,9 +67,9 @@ const ALLOWED: Record<string, readonly string[]> = {
   shell: ['base'],
   loading: ['base', 'runtime'],
   ...core,
-  io: ['base', 'fixtures', ...CORE, 'runtime'],
+  io: ['base', 'fixtures', ...SYNCHRONOUS_LAYERS, 'runtime'],
   runtime: ['base'],
-  'redis-server': ['base', 'fixtures', ...CORE, 'runtime', 'io'],
+  'redis-server': ['base', 'fixtures', ...SYNCHRONOUS_LAYERS, 'runtime', 'io'],
   // From node/ it takes only the type of the events that nodes report, and from modules/ their names.
   api: ['base', 'fixtures', 'releases', 'resp', 'modules', 'node', 'runtime'],
   runners: ['base', 'runtime', 'api'],

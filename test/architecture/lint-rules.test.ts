@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CORE } from './layers.js';
+import { SYNCHRONOUS_LAYERS } from './layers.js';
 
 const root = resolve(import.meta.dirname, '../..');
 const project = mkdtempSync(join(tmpdir(), 'redis-test-cluster-lint-'));
@@ -63,10 +63,10 @@ const impure: readonly (readonly [string, string])[] = [
   [`export { connect } from 'net';`, nodeRule],
 ];
 const inPure = impure.map(([code, breaks], index) =>
-  sample(`src/server/${CORE[index % CORE.length]}`, code, breaks),
+  sample(`src/server/${SYNCHRONOUS_LAYERS[index % SYNCHRONOUS_LAYERS.length]}`, code, breaks),
 );
 const everyPure = [
-  ...CORE.map((layer) => `src/server/${layer}`),
+  ...SYNCHRONOUS_LAYERS.map((layer) => `src/server/${layer}`),
   'src/server/commands/strings',
   'fixtures',
 ].map((folder) => sample(folder, 'export const at = Date.now();', globalRule));

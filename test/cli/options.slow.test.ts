@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { openSocket, takePort } from '../kit/testkit/testkit.js';
+import { occupyPort, openSocket } from '../kit/testkit/testkit.js';
 import { COMMAND_LINE } from '../server/redis-server/server-process.js';
-import { firstLine, outcomeOf, runProgram, startProgram } from './program.js';
+import { firstLine, resultOfProcess, runProgram, startProgram } from './program.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'command-line-'));
 const env = { TMPDIR: folder, REDIS_TEST_CLUSTER_CONTROL: '' };
@@ -34,7 +34,7 @@ async function started(...flags: string[]) {
 it.each(['SIGTERM', 'SIGINT'] as const)("%s reaches the children of --exec's command", async (signal) => {
   const script = `process.on("${signal}", () => { console.log("signalled"); process.exit() }); console.log("up"); setTimeout(() => {}, 20000)`;
   const child = startProgram(['start', '1', '0', '--exec', `${node(script)}; true`], env);
-  const outcome = outcomeOf(child);
+  const outcome = resultOfProcess(child);
   await firstLine(child);
   child.kill(signal);
   expect((await outcome).stdout).toBe('up\nsignalled\n');
@@ -52,7 +52,7 @@ it('a signal during the start is not lost', async () => {
 });
 
 it('exits when the control port is taken', async () => {
-  const outcome = await runProgram(['start', '1', '0', '--control', String(await takePort(0))], env);
+  const outcome = await runProgram(['start', '1', '0', '--control', String(await occupyPort(0))], env);
   expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('cannot listen') });
 });
 

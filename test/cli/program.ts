@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
 import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 
-export interface Outcome {
+export interface ProgramResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -21,11 +21,11 @@ export function startProgram(args: readonly string[], env: Environment = {}): Ch
   return child;
 }
 
-export async function runProgram(args: readonly string[], env: Environment = {}): Promise<Outcome> {
-  return await outcomeOf(startProgram(args, env));
+export async function runProgram(args: readonly string[], env: Environment = {}): Promise<ProgramResult> {
+  return await resultOfProcess(startProgram(args, env));
 }
 
-export async function outcomeOf(child: ChildProcess): Promise<Outcome> {
+export async function resultOfProcess(child: ChildProcess): Promise<ProgramResult> {
   const printed = { stdout: '', stderr: '' };
   child.stdout?.on('data', (text: Buffer) => {
     printed.stdout += text.toString('utf8');

@@ -16,7 +16,7 @@ import { Cluster as IoRedis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
-import { SOON } from './node-counters.js';
+import { POLL_OPTIONS } from './node-counters.js';
 
 /** All keys of a queue have to be in one slot. */
 const PREFIX = '{bull}';
@@ -125,7 +125,7 @@ describe('BullMQ', () => {
     await add('second');
     await add('first', { lifo: true });
     const { names } = await startRecorder('order');
-    await vi.waitFor(() => expect(names).toHaveLength(4), SOON);
+    await vi.waitFor(() => expect(names).toHaveLength(4), POLL_OPTIONS);
     expect(names).toEqual(['first', 'second', 'third', 'last']);
   });
 
@@ -137,9 +137,9 @@ describe('BullMQ', () => {
     await cluster.advance('50s');
     expect(names).toEqual([]);
     await cluster.advance('15s');
-    await vi.waitFor(() => expect(names).toEqual(['in a minute']), SOON);
+    await vi.waitFor(() => expect(names).toEqual(['in a minute']), POLL_OPTIONS);
     await cluster.advance('10m');
-    await vi.waitFor(() => expect(names).toEqual(['in a minute', 'in ten minutes']), SOON);
+    await vi.waitFor(() => expect(names).toEqual(['in a minute', 'in ten minutes']), POLL_OPTIONS);
     expect(seconds[0]).toBeGreaterThanOrEqual(60);
     expect(seconds[1]).toBeGreaterThanOrEqual(600);
   });
@@ -162,7 +162,7 @@ describe('BullMQ', () => {
       expect(attempts).toHaveLength(attempt + 1);
       // A worker that has nothing to do asks again after ten seconds at the latest.
       await cluster.advance(45_000);
-      await vi.waitFor(() => expect(attempts).toHaveLength(attempt + 2), SOON);
+      await vi.waitFor(() => expect(attempts).toHaveLength(attempt + 2), POLL_OPTIONS);
     }
     expect((await completed).returnvalue).toBe('at last');
     expect(attempts).toEqual([0, 1, 2]);
@@ -198,12 +198,12 @@ describe('BullMQ', () => {
     onTestFinished(() => cluster.resume());
     const { names } = await startRecorder('limited', { limiter: { max: 2, duration: 200 } });
     for (const done of [2, 4]) {
-      await vi.waitFor(() => expect(names).toHaveLength(done), SOON);
+      await vi.waitFor(() => expect(names).toHaveLength(done), POLL_OPTIONS);
       await cluster.advance(199);
       expect(names).toHaveLength(done);
       await cluster.advance(1);
     }
-    await vi.waitFor(() => expect(names).toHaveLength(5), SOON);
+    await vi.waitFor(() => expect(names).toHaveLength(5), POLL_OPTIONS);
   });
 
   it('repeats jobs by a schedule', SLOW, async () => {
@@ -214,7 +214,7 @@ describe('BullMQ', () => {
     for (let minutes = 1; minutes <= 3; minutes++) {
       await cluster.whenBlocked();
       await cluster.advance('1m');
-      await vi.waitFor(() => expect(names).toHaveLength(minutes + 1), SOON);
+      await vi.waitFor(() => expect(names).toHaveLength(minutes + 1), POLL_OPTIONS);
     }
     expect(await queue.removeJobScheduler('every minute')).toBe(true);
     const count = names.length;
@@ -248,13 +248,13 @@ describe('BullMQ', () => {
     const queue = openQueue('failover');
     const { names } = await startRecorder('failover');
     await queue.add('before', {});
-    await vi.waitFor(() => expect(names).toHaveLength(1), SOON);
+    await vi.waitFor(() => expect(names).toHaveLength(1), POLL_OPTIONS);
     const master = cluster.nodeForKey(`${PREFIX}:failover:meta`);
     await cluster.advance('1s');
     await master.kill();
     await cluster.waitFor('ok', { what: 'the failover' });
     await queue.add('after', {});
-    await vi.waitFor(() => expect(names).toHaveLength(2), SOON);
+    await vi.waitFor(() => expect(names).toHaveLength(2), POLL_OPTIONS);
     await master.restart();
     await cluster.waitFor('ok');
   });

@@ -218,7 +218,7 @@ describe('with process.nextTick faked', () => {
 
   it("a timeout's note says not to fake nextTick once a callback is stuck, but not if nextTick is only spied on", async () => {
     await using server = await startServer();
-    const note = () => server.parts.calls.describe();
+    const note = () => server.kit.calls.describe();
     vi.useFakeTimers({ toFake: ['nextTick'] });
     expect(note()).not.toContain('nextTick');
     process.nextTick(() => undefined);

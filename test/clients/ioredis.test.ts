@@ -11,7 +11,7 @@ import {
   startCluster,
 } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
-import { callCount, connectionCount, errorCount, SOON } from './node-counters.js';
+import { callCount, connectionCount, errorCount, POLL_OPTIONS } from './node-counters.js';
 import { moveEmptySlot, otherMaster, startSlotMigration } from './slot-moves.js';
 
 /** Connects a client that is closed when the test ends. */
@@ -192,7 +192,7 @@ describe.each([2, 3] as const)('ioredis with RESP%i', (protocol) => {
     await redis.set(there, 'there');
     const refused = errorCount(source, 'TRYAGAIN');
     const reading = redis.mget(here, there);
-    await expect.poll(() => errorCount(source, 'TRYAGAIN'), SOON).toBeGreaterThan(await refused);
+    await expect.poll(() => errorCount(source, 'TRYAGAIN'), POLL_OPTIONS).toBeGreaterThan(await refused);
     await source.command('DEL', here);
     await moveEmptySlot(cluster, 3000, target);
     expect(await reading).toEqual([null, 'there']);
@@ -262,7 +262,7 @@ describe.each([2, 3] as const)('ioredis with RESP%i', (protocol) => {
     expect(connectionCount(cluster)).toBeGreaterThanOrEqual(2);
     expect(await quitting.quit()).toBe('OK');
     disconnecting.disconnect();
-    await expect.poll(() => connectionCount(cluster), SOON).toBe(0);
+    await expect.poll(() => connectionCount(cluster), POLL_OPTIONS).toBe(0);
   });
 });
 
@@ -320,7 +320,7 @@ describe.each([2, 3] as const)('ioredis with RESP%i during a failover', (protoco
     expect(await replica!.command('CLUSTER', 'FAILOVER')).toBe('OK');
     await cluster.waitFor(() => replica!.role === 'master' && master!.role === 'replica');
     const before = acknowledged;
-    await expect.poll(() => acknowledged, SOON).toBeGreaterThan(before + 10);
+    await expect.poll(() => acknowledged, POLL_OPTIONS).toBeGreaterThan(before + 10);
     stop = true;
     await writing;
     expect(last).toBe(acknowledged);
@@ -393,7 +393,9 @@ describe('ioredis', () => {
     );
     const refusedBefore = await errorCount(survivor!, 'CLUSTERDOWN');
     const writing = redis.incr(key);
-    await expect.poll(() => errorCount(survivor!, 'CLUSTERDOWN'), SOON).toBeGreaterThan(refusedBefore);
+    await expect
+      .poll(() => errorCount(survivor!, 'CLUSTERDOWN'), POLL_OPTIONS)
+      .toBeGreaterThan(refusedBefore);
     await victim!.restart();
     await cluster.waitFor('ok', { what: 'the cluster to be whole again' });
     expect(await writing).toBe(2);

@@ -19,4 +19,4 @@ export function connectionCount(cluster: Cluster): number {
 }
 
 /** Polling options for a condition that takes a few turns of the event loop, even on a busy machine. */
-export const SOON = { interval: 1, timeout: 15_000 };
+export const POLL_OPTIONS = { interval: 1, timeout: 15_000 };

@@ -16,7 +16,7 @@ import {
   keysForSlot,
   startCluster,
 } from '../../src/index.js';
-import { callCount, connectionCount, errorCount, SOON } from './node-counters.js';
+import { callCount, connectionCount, errorCount, POLL_OPTIONS } from './node-counters.js';
 import { moveEmptySlot, otherMaster, startSlotMigration } from './slot-moves.js';
 
 type Options = Omit<RedisClusterOptions, 'rootNodes' | 'RESP' | 'modules' | 'functions' | 'scripts'>;
@@ -202,10 +202,10 @@ describe.each([2, 3] as const)('node-redis with RESP%i', (protocol) => {
   it('leaves no socket behind after close and after destroy', async () => {
     const closing = await connect(cluster, protocol, { useReplicas: true });
     const destroyed = await connect(cluster, protocol);
-    await expect.poll(() => connectionCount(cluster), SOON).toBe(9);
+    await expect.poll(() => connectionCount(cluster), POLL_OPTIONS).toBe(9);
     await closing.close();
     destroyed.destroy();
-    await expect.poll(() => connectionCount(cluster), SOON).toBe(0);
+    await expect.poll(() => connectionCount(cluster), POLL_OPTIONS).toBe(0);
   });
 });
 
@@ -269,7 +269,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i during a failover', (prot
     expect(await replica!.command('CLUSTER', 'FAILOVER')).toBe('OK');
     await cluster.waitFor(() => replica!.role === 'master' && master!.role === 'replica');
     const before = acknowledged;
-    await expect.poll(() => acknowledged, SOON).toBeGreaterThan(before + 10);
+    await expect.poll(() => acknowledged, POLL_OPTIONS).toBeGreaterThan(before + 10);
     stop = true;
     await writing;
     expect(last).toBe(acknowledged);

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { argumentsOf } from '../../src/server/commands/arguments/index.js';
+import { argumentDocsOf } from '../../src/server/commands/arguments/index.js';
 import type { ArgumentDoc } from '../../src/server/commands/arguments/notation.js';
 import type { ResolvedCommand } from '../../src/server/commands/table.js';
 import { commandTableOf } from '../../src/server/modules/command-table.js';
@@ -12,7 +12,7 @@ import type { RedisVersion } from '../../src/server/releases/releases.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 import { Random } from '../../src/server/time/random.js';
 import { Dice } from '../parity/random/dice.js';
-import { type Client, type Machine, World } from '../server/node/world.js';
+import { type Client, NodeEnvironment, type NodeUnderTest } from '../server/node/world.js';
 import { replyEnd } from '../support/reply-end.js';
 import { SEED } from '../support/seed.js';
 import { SLOW } from '../support/slow.js';
@@ -93,7 +93,7 @@ describe.each([
     }, () => {
       const dice = new Dice(new Random(seed));
       for (const command of everyCommand(version)) {
-        const world = new World();
+        const world = new NodeEnvironment();
         const machine = world.start({ version, cluster });
         for (let call = 0; call < calls; call++) {
           const client = connected(machine, dice);
@@ -117,7 +117,7 @@ describe.each([
 });
 
 /** A client with the keys in place, now and then in a transaction or with RESP3. */
-function connected(machine: Machine, dice: Dice): Client {
+function connected(machine: NodeUnderTest, dice: Dice): Client {
   const client = machine.connect();
   client.ask('FLUSHALL', ...SETUP);
   if (dice.oneIn(3)) client.ask('HELLO 3');
@@ -125,7 +125,7 @@ function connected(machine: Machine, dice: Dice): Client {
   return client;
 }
 
-function check(machine: Machine, client: Client, what: string, isAnswered: boolean): void {
+function check(machine: NodeUnderTest, client: Client, what: string, isAnswered: boolean): void {
   const trouble = machine.events.find(({ kind }) => kind === 'internal-error');
   expect(trouble, what).toBeUndefined();
   expect(machine.process.state, what).toBe('running');
@@ -154,7 +154,7 @@ function everyCommand(version: RedisVersion): ResolvedCommand[] {
 
 function someArguments(dice: Dice, command: ResolvedCommand): string[] {
   if (dice.oneIn(4)) return Array.from({ length: dice.below(7) }, () => anything(dice));
-  const words = argumentsOf(command).flatMap((argument) => spoken(dice, argument));
+  const words = argumentDocsOf(command).flatMap((argument) => spoken(dice, argument));
   if (dice.oneIn(3) && words.length > 0) words[dice.below(words.length)] = anything(dice);
   if (dice.oneIn(5)) words.splice(dice.below(words.length + 1), 0, anything(dice));
   return dice.oneIn(8) ? words.slice(0, -1) : words;

@@ -1,6 +1,6 @@
 /** The names of the properties that every JavaScript object inherits, such as `constructor`, are words like any other. */
 import { describe, expect, it } from 'vitest';
-import { argumentsOf } from '../../src/server/commands/arguments/index.js';
+import { argumentDocsOf } from '../../src/server/commands/arguments/index.js';
 import type { ArgumentDoc } from '../../src/server/commands/arguments/notation.js';
 import type { ResolvedCommand } from '../../src/server/commands/table.js';
 import { DIRECTIVES } from '../../src/server/config/directives.js';
@@ -8,7 +8,7 @@ import { commandTableOf } from '../../src/server/modules/command-table.js';
 import { MODULE_NAMES } from '../../src/server/modules/index.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 import { sentinelMode } from '../../src/server/sentinel/index.js';
-import { type Machine, World } from '../server/node/world.js';
+import { NodeEnvironment, type NodeUnderTest } from '../server/node/world.js';
 import { SLOW } from '../support/slow.js';
 
 /** Inherited names that are in lower case, as keywords are looked up, each with an ordinary word of its length. */
@@ -28,9 +28,9 @@ describe.each(NAMES)(
   'the inherited property name %s gets the same reply as the ordinary word %s',
   (name, ordinary) => {
     /** Runs each call with each of the two words on a node of its own, and returns those whose replies differ. */
-    function differing(start: () => Machine, calls: readonly (readonly string[])[]): string[] {
+    function differing(start: () => NodeUnderTest, calls: readonly (readonly string[])[]): string[] {
       const [one, other] = [start(), start()];
-      const ask = (machine: Machine, call: readonly string[], word: string): string => {
+      const ask = (machine: NodeUnderTest, call: readonly string[], word: string): string => {
         const client = machine.connect();
         client.sendBytes(encodeRequest(call.map((each) => each.replaceAll(WORD, word))));
         const reply = client.take();
@@ -58,7 +58,7 @@ describe.each(NAMES)(
           directive,
           WORD,
         ]);
-        expect(differing(() => new World().start({ version }), calls)).toEqual([]);
+        expect(differing(() => new NodeEnvironment().start({ version }), calls)).toEqual([]);
       },
     );
 
@@ -71,7 +71,7 @@ describe.each(NAMES)(
         .filter(({ fullName }) => !LEFT_OUT.test(fullName))
         .flatMap(callsOf);
       expect(calls.length).toBeGreaterThan(3000);
-      expect(differing(() => new World().start({ version, modules }), calls)).toEqual([]);
+      expect(differing(() => new NodeEnvironment().start({ version, modules }), calls)).toEqual([]);
     });
 
     it('as a client filter, a client type and an option of MIGRATE', () => {
@@ -82,7 +82,7 @@ describe.each(NAMES)(
         'CLIENT LIST TYPE ?',
         'COMMAND GETKEYS MIGRATE host 1  0 1000 ? KEYS a b',
       ].map((line) => line.split(' '));
-      expect(differing(() => new World().start({ version: 'valkey-9.1' }), calls)).toEqual([]);
+      expect(differing(() => new NodeEnvironment().start({ version: 'valkey-9.1' }), calls)).toEqual([]);
     });
 
     it('in paths, queries, expressions and scripts', () => {
@@ -115,9 +115,9 @@ describe.each(NAMES)(
         'EVAL return(cjson.encode(cjson.decode(ARGV[1]))) 0 {"?":1}',
         'EVAL return(redis.call(ARGV[1])) 0 ?',
       ].map((line) => line.split(' '));
-      expect(differing(() => new World().start({ version: '8.8', modules: MODULE_NAMES }), calls)).toEqual(
-        [],
-      );
+      expect(
+        differing(() => new NodeEnvironment().start({ version: '8.8', modules: MODULE_NAMES }), calls),
+      ).toEqual([]);
     });
 
     it('on a Sentinel', () => {
@@ -134,7 +134,7 @@ describe.each(NAMES)(
         'SENTINEL SIMULATE-FAILURE ?',
         'INFO ?',
       ].map((line) => line.split(' '));
-      expect(differing(() => new World().start({ sentinel: sentinelMode }), calls)).toEqual([]);
+      expect(differing(() => new NodeEnvironment().start({ sentinel: sentinelMode }), calls)).toEqual([]);
     });
   },
 );
@@ -142,7 +142,7 @@ describe.each(NAMES)(
 /** Calls of the command with each of its options, in which one argument after the other is replaced by the word. */
 function callsOf(command: ResolvedCommand): string[][] {
   const name = command.fullName.split('|');
-  return formsOf(argumentsOf(command)).flatMap((args) => [
+  return formsOf(argumentDocsOf(command)).flatMap((args) => [
     [...name, ...args, WORD],
     [...name, ...args, WORD, '1'],
     ...args.map((_, index) => [...name, ...args.with(index, WORD)]),

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { Project } from '../run/project.js';
 import { SEED_ENV } from '../support/seed.js';
 import { FAILURES, type Failure } from './first-mistakes/failures.js';
-import { LATER_BLOCK, SET_UPS, type SetUp } from './first-mistakes/set-ups.js';
+import { LATER_BLOCK_SOURCE, SET_UP_CASES, type SetUpCase } from './first-mistakes/set-ups.js';
 
 const project = new Project();
 const NOTE = 'redis-test-cluster: likely cause: ';
@@ -89,10 +89,10 @@ const CLIENTS = `
   });`;
 
 describe.each(RUNNERS)('in $name', ({ name: runner, extension, header, files, command }) => {
-  const isForRunner = ({ needsVitest }: Failure | SetUp): boolean =>
+  const isForRunner = ({ needsVitest }: Failure | SetUpCase): boolean =>
     runner === 'vitest' || needsVitest !== true;
   const failures = FAILURES.filter(isForRunner);
-  const setUps = SET_UPS.filter(isForRunner);
+  const setUps = SET_UP_CASES.filter(isForRunner);
   const results = new Map<string, { file: string; status: string; text: string }>();
   let output = '';
 
@@ -158,7 +158,7 @@ it.each([
 ])(
   'in %s, the warning about undone faults lists those of a later beforeAll, and none of a test or an afterAll',
   (name, names, command) => {
-    const code = `${REQUIRES} ${names} const cluster = kit.useCluster(3, 1, ${name === 'Mocha' ? '{}' : 'hooks'}); ${LATER_BLOCK}`;
+    const code = `${REQUIRES} ${names} const cluster = kit.useCluster(3, 1, ${name === 'Mocha' ? '{}' : 'hooks'}); ${LATER_BLOCK_SOURCE}`;
     const { status, output } = run({ 'blocks.cjs': code }, [...command, 'blocks.cjs']);
     expect(status, output).toBe(0);
     expect(warningsIn(output).map(({ undone }) => undone)).toEqual([['NODE was stopped']]);

@@ -7,7 +7,7 @@ import { useServer } from '../../src/hooks/hooks.js';
 import { serverTest } from '../../src/hooks/vitest.js';
 import { type Server, startServer } from '../../src/index.js';
 import { freePorts } from '../support/ports.js';
-import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
+import { asJestHooks, ManualHooks } from './manual-hooks.js';
 
 const PING = '*1\r\n$4\r\nPING\r\n';
 const emitted: unknown[] = [];
@@ -41,8 +41,8 @@ async function failToConnect(port: number): Promise<void> {
 
 async function warningsOfSuite(run: (server: Server) => Promise<unknown>) {
   const write = Reflect.get(Socket.prototype, '_writeGeneric');
-  const hooks = new HandDrivenHooks();
-  const server = useServer({}, jestLike(hooks));
+  const hooks = new ManualHooks();
+  const server = useServer({}, asJestHooks(hooks));
   await hooks.run('beforeAll');
   await run(server);
   await server.reset();

@@ -39,7 +39,7 @@ describe.each(['flowing', 'skipping'] as const)('after a test that has paused a 
 
 describe('after a test on a manual clock', () => {
   const server = useServer({ clock: 'manual' });
-  afterAll(() => void expect(server.parts.pump.mode).toBe('manual'));
+  afterAll(() => void expect(server.kit.clockController.mode).toBe('manual'));
   it('the clock is still manual in afterAll', async () => {
     server.pause();
     await server.primary.kill();
@@ -128,7 +128,7 @@ describe('a migration that its test has left paused', () => {
 describe('suites without a suite hook between them', () => {
   const server = useServer();
   let [tests, starts] = [0, 0];
-  beforeAll(() => server.parts.log.onEvent(({ event }) => event.kind === 'started' && starts++));
+  beforeAll(() => server.kit.log.onEvent(({ event }) => event.kind === 'started' && starts++));
 
   describe.each([1, 2, 3])('suite %i', () => {
     it('a killed server is restarted only once, by the reset before the next test', async () => {

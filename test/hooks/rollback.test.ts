@@ -11,7 +11,7 @@ import {
 } from '../../src/hooks/vitest.js';
 import { connectServer, type Deployment, shareCluster, startServer } from '../../src/index.js';
 import { Rollback } from '../../src/session/rollback.js';
-import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
+import { asJestHooks, ManualHooks } from './manual-hooks.js';
 
 const LIBRARY = '#!lua name=shop\nredis.register_function("one", function() return 1 end)';
 const options = { betweenTests: 'rollback', virtualTime: true, strict: 'latest' } as const;
@@ -37,7 +37,7 @@ describe.each<[string, () => Deployment, boolean]>([
   ['a Sentinel group', () => useSentinel(options), true],
 ])('a rollback of %s', (_name, use, blocks) => {
   const nodes = use();
-  const master = () => nodes.parts.nodes.nodeForKey('a');
+  const master = () => nodes.kit.nodes.nodeForKey('a');
   let redis: Redis;
   let consumer: ReturnType<typeof consume>;
   let sha: string;
@@ -126,8 +126,11 @@ describe('a snapshot between tests', () => {
   const start = async (...command: string[]) => {
     await using source = await startServer({ version: '8.8' });
     await source.primary.command(...command);
-    const hooks = new HandDrivenHooks();
-    const server = useServerWith({ betweenTests: await source.snapshot(), version: '7.2' }, jestLike(hooks));
+    const hooks = new ManualHooks();
+    const server = useServerWith(
+      { betweenTests: await source.snapshot(), version: '7.2' },
+      asJestHooks(hooks),
+    );
     await hooks.run('beforeAll');
     const redis = new Redis(server.url);
     const end = async () => {
@@ -164,8 +167,8 @@ describe('a snapshot between tests', () => {
     const betweenTests = await source.snapshot();
     const encodings: unknown[] = [];
     for (const version of ['7.2', '7.0'] as const) {
-      const hooks = new HandDrivenHooks();
-      const server = useServerWith({ betweenTests, version }, jestLike(hooks));
+      const hooks = new ManualHooks();
+      const server = useServerWith({ betweenTests, version }, asJestHooks(hooks));
       await hooks.run('beforeAll');
       await hooks.run('beforeEach');
       encodings.push(await server.primary.command('OBJECT', 'ENCODING', 'tags'));

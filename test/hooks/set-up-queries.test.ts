@@ -4,30 +4,30 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { type Server, serverTest } from '../../src/hooks/vitest.js';
 import { applicationOf } from '../../src/kit/virtual-time/scope.js';
-import { ask } from '../kit/virtual-time/databases/fake-database.js';
-import { POSTGRES_STARTUP, postgres } from '../kit/virtual-time/databases/messages.js';
-import { client, sleep, timed } from '../kit/virtual-time/helpers.js';
+import { sendRequest } from '../kit/virtual-time/databases/fake-database.js';
+import { POSTGRES_STARTUP, postgresMessages } from '../kit/virtual-time/databases/messages.js';
+import { client, measureMs, sleep } from '../kit/virtual-time/helpers.js';
 
 const HOUR = 3_600_000;
 const database = createServer((socket) =>
   socket
     .on('error', () => undefined)
-    .on('data', (request) => request.includes('pg_sleep') || socket.write(postgres('Z'))),
+    .on('data', (request) => request.includes('pg_sleep') || socket.write(postgresMessages('Z'))),
 );
 await once(database.listen(0, '127.0.0.1'), 'listening');
 afterAll(() => void database.close());
 
-const query = (db: Socket, text = 'truncate users') => ask(db, postgres('Q', text));
+const query = (db: Socket, text = 'truncate users') => sendRequest(db, postgresMessages('Q', text));
 
 async function open(): Promise<Socket> {
   const db = connect((database.address() as AddressInfo).port, '127.0.0.1');
-  await ask(db, POSTGRES_STARTUP);
+  await sendRequest(db, POSTGRES_STARTUP);
   return db;
 }
 
 /** The part of a short sleep that the clock has skipped. */
-async function skippedMs({ parts }: Server): Promise<number> {
-  const { clock } = applicationOf(parts);
+async function skippedMs({ kit }: Server): Promise<number> {
+  const { clock } = applicationOf(kit);
   const beforeMs = clock.skippedMs;
   await sleep(20);
   return clock.skippedMs - beforeMs;
@@ -76,7 +76,7 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
     prepare(() => query(db, "insert into words values ('listen')"));
 
     base('lets the clock jump', { repeats: 1 }, async ({ server }) => {
-      expect(await timed(() => sleep(HOUR))).toBe(HOUR);
+      expect(await measureMs(() => sleep(HOUR))).toBe(HOUR);
       expect(await skippedMs(server)).toBeGreaterThan(0);
     });
 
@@ -90,16 +90,16 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
   });
 
   describe.each([
-    ['a pending reply', () => db.write(postgres('Q', 'select pg_sleep(60)'))],
+    ['a pending reply', () => db.write(postgresMessages('Q', 'select pg_sleep(60)'))],
     ['LISTEN', () => query(db, 'LISTEN jobs').then(() => query(db))],
-    ['SUBSCRIBE', () => ask(db, Buffer.from('*2\r\n$9\r\nsubscribe\r\n$4\r\njobs\r\n'))],
-    ['a WebSocket', () => ask(db, Buffer.from('GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'))],
-    ['an event stream', () => ask(db, Buffer.from('GET /events HTTP/1.1\r\n\r\n'))],
+    ['SUBSCRIBE', () => sendRequest(db, Buffer.from('*2\r\n$9\r\nsubscribe\r\n$4\r\njobs\r\n'))],
+    ['a WebSocket', () => sendRequest(db, Buffer.from('GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'))],
+    ['an event stream', () => sendRequest(db, Buffer.from('GET /events HTTP/1.1\r\n\r\n'))],
     ["the database's clock", () => query(db, "insert into holds values (now() + interval '1 s')")],
     ['a session timeout', () => query(db, 'set idle_session_timeout = 500')],
-    ['AMQP', () => ask(db, Buffer.from('AMQP\0\0\x09\x01'))],
-    ['MQTT', () => ask(db, Buffer.from('\x10\x0c\0\x04MQTT\x04\x02\0\x3c\0\0'))],
-    ['NATS', () => ask(db, Buffer.from('CONNECT {}\r\n'))],
+    ['AMQP', () => sendRequest(db, Buffer.from('AMQP\0\0\x09\x01'))],
+    ['MQTT', () => sendRequest(db, Buffer.from('\x10\x0c\0\x04MQTT\x04\x02\0\x3c\0\0'))],
+    ['NATS', () => sendRequest(db, Buffer.from('CONNECT {}\r\n'))],
   ])('with %s', (_, setUp) => {
     prepare(setUp);
     base('keeps the clock at real speed', async ({ server }) => {
@@ -126,5 +126,5 @@ const test = serverTest({ virtualTime: true, strict: 'latest' }).extend<{ db: So
 });
 
 test('the clock still jumps after a database query in a fixture', async ({ db: _ }) => {
-  expect(await timed(() => sleep(HOUR))).toBe(HOUR);
+  expect(await measureMs(() => sleep(HOUR))).toBe(HOUR);
 });

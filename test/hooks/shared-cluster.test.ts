@@ -7,19 +7,19 @@ import {
   useSharedCluster,
 } from '../../src/hooks/hooks.js';
 import { connectCluster, keyForNode, keyForSlot, RemoteCluster, type RemoteNode } from '../../src/index.js';
-import { layoutOf, UNEVEN } from '../kit/start/layout/layouts.js';
-import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
+import { layoutOf, UNEVEN_LAYOUT } from '../kit/start/layout/layouts.js';
+import { asJestHooks, ManualHooks } from './manual-hooks.js';
 
 const VARIABLE = 'REDIS_TEST_CLUSTER_ADDRESS';
 
 /** A test file with its hooks. */
-function file(options: UseSharedClusterOptions = {}): { hooks: HandDrivenHooks; shared: RemoteCluster } {
-  const hooks = new HandDrivenHooks();
-  return { hooks, shared: useSharedCluster(jestLike(hooks), options) };
+function file(options: UseSharedClusterOptions = {}): { hooks: ManualHooks; shared: RemoteCluster } {
+  const hooks = new ManualHooks();
+  return { hooks, shared: useSharedCluster(asJestHooks(hooks), options) };
 }
 
 it('a shared cluster returns to its layout at a remote reset', async () => {
-  const { setup, teardown } = sharedCluster({ layout: UNEVEN, clock: 'manual' });
+  const { setup, teardown } = sharedCluster({ layout: UNEVEN_LAYOUT, clock: 'manual' });
   vi.stubEnv(VARIABLE, '');
   await setup();
   onTestFinished(async () => {
@@ -29,7 +29,7 @@ it('a shared cluster returns to its layout at a remote reset', async () => {
   await using remote = await connectCluster();
   await remote.failover(remote.nodeForSlot(0));
   await remote.reset();
-  expect(layoutOf(remote)).toEqual(UNEVEN);
+  expect(layoutOf(remote)).toEqual(UNEVEN_LAYOUT);
 });
 
 describe('a shared cluster', () => {

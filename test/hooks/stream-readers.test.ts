@@ -1,7 +1,7 @@
 /** A stream reader that outlives the tests gets the entries of each one. */
 import { Redis } from 'ioredis';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { planOf } from '../../src/api/between-tests-plan.js';
+import { betweenTestsPlanOf } from '../../src/api/between-tests-plan.js';
 import { useServer } from '../../src/hooks/vitest.js';
 import { client, server as newServer, sleep } from '../kit/virtual-time/helpers.js';
 
@@ -23,7 +23,7 @@ describe('on a clock that is behind the real date', () => {
   const server = useServer({ strict: 'latest', virtualTime: { roundTrip: 0 } });
   let ids: string[];
   beforeAll(async () => {
-    server.parts.pump.shift(-60_000);
+    server.kit.clockController.shift(-60_000);
     const redis = new Redis(server.url);
     await redis.ping();
     ids = follow(redis, 'feed');
@@ -59,12 +59,12 @@ describe.shuffle.each([
     beforeAll(async () => {
       const redis = connect();
       ids = follow(redis, 'feed', pauseMs);
-      await server.waitFor(() => server.parts.clients.blockedClients.length > 0);
+      await server.waitFor(() => server.kit.clients.blockedClients.length > 0);
       return () => redis.disconnect();
     });
 
     it("gets each test's entry, also after several resets in a row", { repeats: 2 }, async () => {
-      for (const _reset of [1, 2]) await server.betweenTests(planOf('reset', 1000, true));
+      for (const _reset of [1, 2]) await server.betweenTests(betweenTestsPlanOf('reset', 1000, true));
       const { length } = ids;
       expect(await add('other')).toBe(EXACT);
       const id = await add('feed');
@@ -109,13 +109,13 @@ it.each([
   async ({ strict, after, next }) => {
     const server = await newServer({ strict, startTime, clock: 'manual' });
     const add = () => server.primary.command('XADD', 'feed', '*', 'a', 1);
-    await server.betweenTests(planOf('reset', 1000));
+    await server.betweenTests(betweenTestsPlanOf('reset', 1000));
     await add();
     client(server)
       .xread('BLOCK', 0, 'STREAMS', 'feed', after)
       .catch(() => undefined);
     await server.whenCommand('XREAD');
-    await server.betweenTests(planOf('reset', 1000));
+    await server.betweenTests(betweenTestsPlanOf('reset', 1000));
     expect(await add()).toBe(next);
   },
 );
@@ -134,7 +134,7 @@ it.each([
       .xread('BLOCK', 0, 'STREAMS', ...keys, ...keys.map(() => '$'))
       .catch(() => undefined);
     await server.whenBlocked('room:0');
-    for (const _test of [1, 2]) await server.betweenTests(planOf('reset', 1000));
+    for (const _test of [1, 2]) await server.betweenTests(betweenTestsPlanOf('reset', 1000));
     expect(warn.mock.calls.map(([text]) => text)).toEqual(
       Array(warnings).fill(expect.stringContaining('at most 1000 stream readers')),
     );

@@ -1,7 +1,7 @@
 /** The date and the stream ids that a test finds after one that has skipped an hour. */
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { planOf } from '../../src/api/between-tests-plan.js';
+import { betweenTestsPlanOf } from '../../src/api/between-tests-plan.js';
 import { type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
 import { startServer } from '../../src/index.js';
 import { clientWaitMs } from '../../src/session/client-wait.js';
@@ -20,7 +20,7 @@ it.each([
   'a reset keeps the skipped date and stream ids only where needed, with $how and a client that $client',
   async ({ how, client, keepsDate, keepsIds }) => {
     await using server = await startServer(how === 'startTime' ? { startTime: new Date('2040-01-01') } : {});
-    const plan = planOf('reset', 1000, how !== 'real time');
+    const plan = betweenTestsPlanOf('reset', 1000, how !== 'real time');
     const add = async (key: string) =>
       Number.parseInt(String(await server.primary.command('XADD', key, '*', 'a', 1)), 10);
     await server.betweenTests(plan);
@@ -53,7 +53,7 @@ it.each([
   async (command, staysAhead) => {
     await using server = await startServer();
     const { primary } = server;
-    const plan = planOf('reset', 1000);
+    const plan = betweenTestsPlanOf('reset', 1000);
     await server.betweenTests(plan);
     await server.advance('1h');
     await primary.command('XGROUP', 'CREATE', 'events', 'workers', '$', 'MKSTREAM');
@@ -81,7 +81,7 @@ it('a reset restores an expired key of dump.rdb if the last client has just clos
   await server.advance('1h');
   expect(await server.primary.command('GET', 'cart')).toBeNull();
   socket.destroy();
-  await server.betweenTests(planOf('reset', 1000, true));
+  await server.betweenTests(betweenTestsPlanOf('reset', 1000, true));
   expect(await server.primary.command('GET', 'cart')).toBe('book');
 });
 
@@ -90,7 +90,7 @@ it('the date is not rewound for a connected client if the hook overlaps with a r
   const laterMs = server.now() + HALF_AN_HOUR;
   await openSocket(server.port);
   await server.advance('1h');
-  await Promise.all([server.reset(), server.betweenTests(planOf('reset', 1000, true))]);
+  await Promise.all([server.reset(), server.betweenTests(betweenTestsPlanOf('reset', 1000, true))]);
   expect(server.now()).toBeGreaterThan(laterMs);
 });
 

@@ -2,12 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { useCluster } from '../../src/hooks/hooks.js';
 import { Cluster, keyForSlot } from '../../src/index.js';
-import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
+import { asJestHooks, ManualHooks } from './manual-hooks.js';
 
 describe('useCluster', () => {
   it("starts, resets and stops a cluster in the runner's hooks, and returns a handle for it", async () => {
-    const hooks = new HandDrivenHooks();
-    const cluster = useCluster(3, 1, jestLike(hooks), { clock: 'manual' });
+    const hooks = new ManualHooks();
+    const cluster = useCluster(3, 1, asJestHooks(hooks), { clock: 'manual' });
     expect(hooks.names.sort()).toEqual(['afterAll', 'beforeAll', 'beforeEach']);
     expect(() => cluster.nodes).toThrow(
       expect.objectContaining({ code: 'NOT_STARTED', message: expect.stringContaining("'nodes'") }),
@@ -32,7 +32,7 @@ describe('useCluster', () => {
   });
 
   it('takes the hooks of mocha and node:test, and one object of options', async () => {
-    const hooks = new HandDrivenHooks();
+    const hooks = new ManualHooks();
     const cluster = useCluster(
       { masters: 1, replicas: 0, betweenTests: 'flush' },
       { before: hooks.hook('before'), after: hooks.hook('after'), beforeEach: hooks.hook('beforeEach') },
@@ -47,8 +47,8 @@ describe('useCluster', () => {
   });
 
   it('uses options that are written beside the hooks, and ignores other exports of a runner', async () => {
-    const hooks = new HandDrivenHooks();
-    const mixed = { ...jestLike(hooks), expect, masters: 1, replicas: 0, version: 'valkey-9.1' };
+    const hooks = new ManualHooks();
+    const mixed = { ...asJestHooks(hooks), expect, masters: 1, replicas: 0, version: 'valkey-9.1' };
     const cluster = useCluster(mixed);
     await hooks.run('beforeAll');
     expect(cluster.nodes.map(({ version }) => version)).toEqual(['valkey-9.1']);
@@ -56,8 +56,8 @@ describe('useCluster', () => {
   });
 
   it("keeps the data between tests with betweenTests: 'nothing'", async () => {
-    const hooks = new HandDrivenHooks();
-    const cluster = useCluster(1, 0, { betweenTests: 'nothing' }, jestLike(hooks));
+    const hooks = new ManualHooks();
+    const cluster = useCluster(1, 0, { betweenTests: 'nothing' }, asJestHooks(hooks));
     await hooks.run('beforeAll');
     await cluster.nodeForKey('key').command('SET', 'key', 'value');
     await hooks.run('beforeEach');
@@ -74,7 +74,7 @@ describe('useCluster', () => {
     ],
     [
       'a wrong word',
-      () => useCluster({ betweenTests: 'nap' as 'flush' }, jestLike(new HandDrivenHooks())),
+      () => useCluster({ betweenTests: 'nap' as 'flush' }, asJestHooks(new ManualHooks())),
       /betweenTests must be 'reset', 'flush', 'nothing', 'rollback' or a snapshot, got 'nap'/,
     ],
   ])('refuses %s', (_what, use, message) => {

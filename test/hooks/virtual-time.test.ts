@@ -2,7 +2,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { afterAll, afterEach, describe, expect } from 'vitest';
 import { clusterTest, sentinelTest, serverTest } from '../../src/hooks/vitest.js';
-import { retry, sleep, timed } from '../kit/virtual-time/helpers.js';
+import { measureMs, retry, sleep } from '../kit/virtual-time/helpers.js';
 import { SLOW } from '../support/slow.js';
 
 const DAY = 86_400_000;
@@ -11,7 +11,7 @@ const briefTest = clusterTest({ virtualTime: { timeout: '1m' } });
 const groupTest = sentinelTest({ virtualTime: true, seed: 1 });
 
 async function expectToSleep(days: number): Promise<void> {
-  expect(await timed(() => sleep(days * DAY))).toBe(days * DAY);
+  expect(await measureMs(() => sleep(days * DAY))).toBe(days * DAY);
 }
 
 describe('the option virtualTime of the fixtures', () => {
@@ -28,11 +28,11 @@ describe('the option virtualTime of the fixtures', () => {
   );
 
   test('applies to a test that does not ask for the fixture', { timeout: 20_000 }, async () => {
-    expect(await timed(() => sleep(DAY))).toBe(DAY);
+    expect(await measureMs(() => sleep(DAY))).toBe(DAY);
   });
 
   test.extend({ days: 3 })('applies to a test from test.extend()', async ({ days }) => {
-    expect(await timed(() => sleep(days * DAY))).toBe(days * DAY);
+    expect(await measureMs(() => sleep(days * DAY))).toBe(days * DAY);
   });
 
   test.each([1, 2])('applies to test.each() with the value %i', expectToSleep);
@@ -63,7 +63,7 @@ describe('the option virtualTime of the fixtures', () => {
     woken: ({ server: _ }, use) => use([sleep(600_000)]),
   });
   sleepy('applies to the timer of a fixture that extends a test with modifiers', async ({ woken }) => {
-    expect(await timed(() => Promise.all(woken))).toBeGreaterThan(500_000);
+    expect(await measureMs(() => Promise.all(woken))).toBeGreaterThan(500_000);
   });
 
   groupTest('lets ioredis and node-redis wait out a Sentinel failover', SLOW, async ({ group }) => {
@@ -77,7 +77,7 @@ describe('the option virtualTime of the fixtures', () => {
     await group.waitFor('in-sync');
     await group.primary.kill();
     const elapsed = await Promise.all(
-      [ioredis, nodeRedis].map((redis) => timed(() => retry(() => redis.append('cart', '!')))),
+      [ioredis, nodeRedis].map((redis) => measureMs(() => retry(() => redis.append('cart', '!')))),
     );
     expect(Math.min(...elapsed)).toBeGreaterThan(29_000);
     expect(Math.max(...elapsed)).toBeLessThan(60_000);

@@ -8,7 +8,7 @@ import {
   test,
   useCluster,
 } from '../../src/hooks/vitest.js';
-import { scattered } from '../kit/start/layout/layouts.js';
+import { scatteredLayout } from '../kit/start/layout/layouts.js';
 
 const small = clusterTest({ masters: 1, replicas: 0, scope: 'worker' });
 
@@ -55,7 +55,7 @@ describe('startCluster', () => {
 });
 
 describe('a layout', () => {
-  const options = { layout: scattered(2, 42), replicas: 0 };
+  const options = { layout: scatteredLayout(2, 42), replicas: 0 };
   const cluster = useCluster(options);
   const withFixture = clusterTest(options);
 

@@ -1,8 +1,8 @@
 /** Addresses and zones stay consistent through any topology change. */
 import assert from 'node:assert/strict';
 import { inValkey } from '../../src/server/releases/since.js';
-import { connected } from './data.js';
-import { answers, ZONES } from './run.js';
+import { withConnection } from './data.js';
+import { canAnswer, ZONES } from './run.js';
 
 export function addressLaw(run) {
   const { handle, setup } = run;
@@ -37,7 +37,9 @@ export function addressLaw(run) {
       nodes.map(({ address }) => address),
       'natMap does not lead to each node once',
     );
-    const text = answers(viewer) ? await connected(handle, viewer, (ask) => ask('CLUSTER', 'NODES')) : '';
+    const text = canAnswer(viewer)
+      ? await withConnection(handle, viewer, (ask) => ask('CLUSTER', 'NODES'))
+      : '';
     for (const [, id, address] of String(text).matchAll(
       /^(\w{40}) (\S+)@\S+ (?!\S*(?:handshake|noaddr))/gm,
     )) {

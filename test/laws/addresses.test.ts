@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { failure, startStill } from '../kit/testkit/testkit.js';
-import { dial } from './wire.js';
+import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
+import { connectInMemory } from './wire.js';
 
 const mapAddresses = (_node, index) => `node-${index}.invalid:6379`;
 
 it('never gives a mapped address to a second node before reset()', async () => {
-  const cluster = await startStill({ masters: 1, replicas: 2, mapAddresses });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 2, mapAddresses });
   const indexes = () => Object.keys(cluster.natMap).map((address) => Number(address[5]));
   await cluster.removeNode(cluster.nodes[1]);
   await cluster.addNode();
@@ -16,10 +16,10 @@ it('never gives a mapped address to a second node before reset()', async () => {
 });
 
 it('names nodes by their mapped addresses in notices and injected redirects', async () => {
-  const cluster = await startStill({ replicas: 0, mapAddresses });
+  const cluster = await startWithManualClock({ replicas: 0, mapAddresses });
   const [from, to] = cluster.nodes;
   cluster.offerMaintenanceNotices();
-  const client = dial(cluster, from);
+  const client = connectInMemory(cluster, from);
   await client('HELLO 3', 'CLIENT MAINT_NOTIFICATIONS ON');
   from.push({ notice: 'SMIGRATED', moves: [{ from, to, slots: 1 }] });
   expect(await client()).toContain('node-0.invalid:6379 $19 node-1.invalid:6379');
@@ -28,7 +28,7 @@ it('names nodes by their mapped addresses in notices and injected redirects', as
 });
 
 it('spreads a shard over the zones, and keeps the zone of a node', async () => {
-  const cluster = await startStill({
+  const cluster = await startWithManualClock({
     version: 'valkey-9.1',
     masters: 2,
     replicas: 0,
@@ -53,9 +53,9 @@ it.each([
   ['cluster-databases', { version: 'valkey-9.1', config: { 'cluster-databases': 2 } }, { version: '7.2' }],
   ['another node has that address', { mapAddresses: () => 'same.invalid:1' }, {}],
 ])('addNode() is refused and adds nothing: %s', async (reason, options, node) => {
-  const cluster = await startStill({ masters: 1, replicas: 0, ...options });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0, ...options });
   await expect(cluster.addNode({ replicaOf: cluster.nodes[0], ...node })).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', reason),
+    errorMatching('INVALID_ARGUMENT', reason),
   );
   expect(cluster.nodes).toHaveLength(1);
 });

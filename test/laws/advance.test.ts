@@ -2,8 +2,16 @@
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SLOW } from '../support/slow.js';
-import { APPLICATIONS, stepsOf, waysToWait } from './busy-applications.js';
-import { assertSame, calmStories, play, runs, setups, start, stories } from './timing.js';
+import { APPLICATIONS, stepsOf, waitStrategies } from './busy-applications.js';
+import {
+  assertSame,
+  playStory,
+  propertyRuns,
+  setups,
+  start,
+  stories,
+  storiesWithoutNetworkFaults,
+} from './timing.js';
 
 /** The time at which this crash is detected depends on the heartbeats before it. */
 const CRASH = { what: 'kill', node: 1, thenMs: 25_000 };
@@ -30,10 +38,10 @@ it(
       fc.asyncProperty(setups, stories, async (setup, story) => {
         await using sleeping = await start(setup);
         await using ticking = await start(setup);
-        ticking.parts.pump.clock.cronsSleep = false;
+        ticking.kit.clockController.clock.cronsSleep = false;
         const [actual, expected] = await Promise.all(
           [sleeping, ticking].map(async (handle) => [
-            ...(await play(handle, [...story, CRASH], (ms) => handle.advance(ms, { skipIdle: false }))),
+            ...(await playStory(handle, [...story, CRASH], (ms) => handle.advance(ms, { skipIdle: false }))),
             ...handle.nodes.map(({ isRunning, process }) =>
               JSON.stringify(
                 isRunning && [
@@ -46,7 +54,7 @@ it(
         );
         assertSame(actual, expected);
       }),
-      runs(5),
+      propertyRuns(5),
     );
   },
 );
@@ -54,17 +62,25 @@ it(
 it('advance(a + b) equals advance(a) then advance(b), with or without skipIdle', SLOW, async () => {
   const splits = fc.noBias(fc.record({ percent: fc.nat(100), first: fc.boolean(), second: fc.boolean() }));
   await fc.assert(
-    fc.asyncProperty(setups, calmStories, splits, async (setup, story, { percent, first, second }) => {
-      await using whole = await start(setup);
-      await using split = await start(setup);
-      const inTwo = async (ms: number) => {
-        const firstMs = Math.floor((ms * percent) / 100);
-        await split.advance(firstMs, { skipIdle: first });
-        await split.advance(ms - firstMs, { skipIdle: second });
-      };
-      assertSame(await play(split, [...story, CRASH], inTwo), await play(whole, [...story, CRASH]));
-    }),
-    runs(6),
+    fc.asyncProperty(
+      setups,
+      storiesWithoutNetworkFaults,
+      splits,
+      async (setup, story, { percent, first, second }) => {
+        await using whole = await start(setup);
+        await using split = await start(setup);
+        const inTwo = async (ms: number) => {
+          const firstMs = Math.floor((ms * percent) / 100);
+          await split.advance(firstMs, { skipIdle: first });
+          await split.advance(ms - firstMs, { skipIdle: second });
+        };
+        assertSame(
+          await playStory(split, [...story, CRASH], inTwo),
+          await playStory(whole, [...story, CRASH]),
+        );
+      },
+    ),
+    propertyRuns(6),
   );
 });
 
@@ -74,12 +90,12 @@ it.for(Object.entries(APPLICATIONS))(
   async ([, application]) => {
     const [seeds, roundTrips] = [fc.noShrink(fc.nat()), fc.constantFrom(0.5, 0.1, 3)];
     await fc.assert(
-      fc.asyncProperty(seeds, roundTrips, waysToWait, async (seed, roundTrip, ways) => {
+      fc.asyncProperty(seeds, roundTrips, waitStrategies, async (seed, roundTrip, ways) => {
         const expected = await stepsOf(application, seed, roundTrip, []);
         expect(expected.length).toBeGreaterThanOrEqual(40);
         assertSame(await stepsOf(application, seed, roundTrip, ways), expected);
       }),
-      runs(5),
+      propertyRuns(5),
     );
   },
 );
@@ -91,11 +107,11 @@ it('skipIdle changes nothing during a long advance() under faults', SLOW, async 
       await using skipping = await start(setup);
       await using running = await start(setup);
       assertSame(
-        await play(skipping, story, (ms) => skipping.advance(ms, { skipIdle: ms === 200_000 })),
-        await play(running, story, (ms) => running.advance(ms, { skipIdle: false })),
+        await playStory(skipping, story, (ms) => skipping.advance(ms, { skipIdle: ms === 200_000 })),
+        await playStory(running, story, (ms) => running.advance(ms, { skipIdle: false })),
       );
     }),
-    { ...runs(5), examples: [SILENT_PARTITION, SILENT_PARTITION_OF_GROUP, PAUSED_WRITES] },
+    { ...propertyRuns(5), examples: [SILENT_PARTITION, SILENT_PARTITION_OF_GROUP, PAUSED_WRITES] },
   );
 });
 
@@ -110,14 +126,14 @@ it('advance(ttl) delivers the expiry notifications, and not a millisecond earlie
       ttls,
       async (setup, version, [what, event], ms) => {
         await using handle = await start({ ...setup, version });
-        const lines = await play(handle, [
+        const lines = await playStory(handle, [
           { what: 'subscribe', node: 0, thenMs: 0 },
           { what, node: 0, ms, thenMs: ms },
         ]);
         expect(lines.find((line) => line.includes(`${event}\\r`))).toMatch(new RegExp(`^${ms} `));
       },
     ),
-    runs(8),
+    propertyRuns(8),
   );
 });
 
@@ -145,6 +161,6 @@ it("clock: 'follow' tracks a faked Date through any jump, and nodes still fail o
       await handle.reset();
       expect(handle.now()).toBe(Date.now());
     }),
-    runs(4),
+    propertyRuns(4),
   );
 });

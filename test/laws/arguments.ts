@@ -1,16 +1,16 @@
 /** Random arguments for any declared method. They are plain data, so that a failure can be printed, shrunk and replayed. */
 import fc from 'fast-check';
-import { type Kind, notesOf } from '../../src/api/schema.js';
-import { formsOf, isOptional } from '../../src/api/structure.js';
+import { metadataOf, type ValueKind } from '../../src/api/schema.js';
+import { alternativesOf, isOptional } from '../../src/api/schema-walk.js';
 import { slotForKey } from '../../src/index.js';
 import { REDIS_VERSIONS } from '../../src/server/releases/releases.js';
-import { TAGS } from './data.js';
+import { HASH_TAGS } from './data.js';
 
 /** Stands for something that exists only during a run. See `resolve` in run.ts. */
 const placeholder = ($: string) => fc.nat(7).map((n) => ({ $, n }));
 const node = fc.oneof(placeholder('node'), placeholder('master'));
 
-const BY_KIND: Record<Kind, fc.Arbitrary<unknown>> = {
+const BY_KIND: Record<ValueKind, fc.Arbitrary<unknown>> = {
   node,
   place: node,
   reporter: node,
@@ -23,8 +23,8 @@ const BY_KIND: Record<Kind, fc.Arbitrary<unknown>> = {
   address: fc.nat(200).map((n) => `node-${n}.invalid:6379`),
   duration: fc.constantFrom(0, 100, '1s', '5s'),
   'signed-duration': fc.constantFrom('1s', '-30s', '1h'),
-  slot: fc.constantFrom(...TAGS.map((tag) => slotForKey(tag))),
-  key: fc.constantFrom(...TAGS),
+  slot: fc.constantFrom(...HASH_TAGS.map((tag) => slotForKey(tag))),
+  key: fc.constantFrom(...HASH_TAGS),
   pattern: fc.constantFrom('{a}string', '{b}hash'),
   command: fc.constantFrom('SET', 'AUTH', 'CONFIG SET', 'CLUSTER SLOTS'),
   argument: fc.constantFrom('PING', 'DBSIZE', 'GET', 'a', 1),
@@ -50,11 +50,11 @@ const BY_NAME = {
 };
 
 export function arbitraryOf(schema): fc.Arbitrary<unknown> {
-  return fc.oneof(...formsOf(schema).map(arbitraryOfForm));
+  return fc.oneof(...alternativesOf(schema).map(arbitraryOfForm));
 }
 
 function arbitraryOfForm(form): fc.Arbitrary<unknown> {
-  const { kind } = notesOf(form);
+  const { kind } = metadataOf(form);
   if (kind !== undefined) return BY_KIND[kind] ?? unknown(`kind ${kind}`);
   const limit = (type: string) => form.pipe?.find((action) => action.type === type)?.requirement;
   if (form.entries !== undefined) {
@@ -85,8 +85,8 @@ function arbitraryOfForm(form): fc.Arbitrary<unknown> {
 
 function fieldOf(name: string, schema): fc.Arbitrary<unknown> {
   // The default of these would be waited out in full.
-  if (name === 'timeout') return fc.constant(/real time/i.test(notesOf(schema).about ?? '') ? 1 : '8s');
-  // Only announce() has an optional hostname. The other methods enter it into the deployment's name table, which
+  if (name === 'timeout') return fc.constant(/real time/i.test(metadataOf(schema).about ?? '') ? 1 : '8s');
+  // Only announce() has an optional hostname. The other methods enter it into the deployment's DNS table, which
   // refuses localhost.
   if (name === 'hostname' && !isOptional(schema)) return fc.constant('moving.invalid');
   const value = BY_NAME[name] ?? arbitraryOf(schema);

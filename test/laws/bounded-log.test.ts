@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { BoundedLog, bytesOf } from '../../src/base/bounded-log.js';
-import { startStill } from '../kit/testkit/testkit.js';
-import { dial } from './wire.js';
+import { BoundedLog, stringBytesIn } from '../../src/base/bounded-log.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { connectInMemory } from './wire.js';
 
 it('keeps the newest entries, in order, within both limits', () => {
   const holds = fc.property(fc.array(fc.nat(3000), { size: 'medium' }), (lengths) => {
@@ -14,7 +14,7 @@ it('keeps the newest entries, in order, within both limits', () => {
     for (const [id, length] of lengths.entries()) {
       log.add({ id, text: 'x'.repeat(length) });
       const { entries } = log;
-      if (bytesOf(entries) > 2000 || entries.length === 0 || entries.length >= 16) return false;
+      if (stringBytesIn(entries) > 2000 || entries.length === 0 || entries.length >= 16) return false;
       if (entries.some((entry, index) => entry.id !== id - entries.length + 1 + index)) return false;
     }
     return true;
@@ -23,13 +23,13 @@ it('keeps the newest entries, in order, within both limits', () => {
 });
 
 it("truncates values in a fault's log only when it is full", async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const fault = cluster.inject({ error: 'LOADING' });
-  const send = dial(cluster, cluster.nodes[0]);
+  const send = connectInMemory(cluster, cluster.nodes[0]);
   const set = ['SET', 'a', 'x'.repeat(1e6)];
   await send(set);
   expect(fault.log[0].args[1]).toHaveLength(1e6);
   await send(...Array(9).fill(set));
   expect(fault.log).toHaveLength(10);
-  expect(bytesOf(fault.log)).toBeLessThan(8e6);
+  expect(stringBytesIn(fault.log)).toBeLessThan(8e6);
 });

@@ -80,7 +80,7 @@ const WAITS = {
 
 type Way = readonly [keyof typeof WAITS, number];
 
-export const waysToWait = fc.noBias(
+export const waitStrategies = fc.noBias(
   fc.array(fc.tuple(fc.constantFrom(...(Object.keys(WAITS) as Way[0][])), fc.integer({ min: 1, max: 40 })), {
     minLength: 1,
     maxLength: 8,

@@ -1,15 +1,15 @@
 /** Every call ends, and every error names the call, the cause and the caller's line. Nesting is checked before parsing. */
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { shortName, signatureOf } from '../../src/api/method.js';
+import { methodSchemasOf, unprefixedMethodName } from '../../src/api/method.js';
 import { methodOf } from '../../src/api/methods/index.js';
-import { isLocal } from '../../src/api/structure.js';
-import { excessOf, MAX_LEVELS } from '../../src/base/json.js';
+import { isInProcessOnly } from '../../src/api/schema-walk.js';
+import { exceededJsonLimit, MAX_JSON_NESTING } from '../../src/base/json.js';
 import { connectCluster, shareCluster, startCluster } from '../../src/index.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { arbitraryOf } from './arguments.js';
-import { holds, PATHS, post, SINGLE } from './paths.js';
-import { Run } from './run.js';
+import { assertProperty, CALL_PATHS, post, SINGLE_MASTER } from './paths.js';
+import { ScenarioRun } from './run.js';
 import { methodNames } from './scenarios.js';
 
 function errorOf(run) {
@@ -24,8 +24,8 @@ const spoiledCalls = fc.oneof(
   ...methodNames('cluster')
     .filter((name) => methodOf(name).only === undefined && !/^(fault|move|message)\.|command/.test(name))
     .flatMap((name) => {
-      const { schema } = signatureOf(methodOf(name));
-      const fields = Object.keys(schema.entries).filter((field) => !isLocal(schema.entries[field]));
+      const { schema } = methodSchemasOf(methodOf(name));
+      const fields = Object.keys(schema.entries).filter((field) => !isInProcessOnly(schema.entries[field]));
       if (fields.length === 0) return [];
       const params = arbitraryOf(schema).filter(
         (drawn) => !/"(function|addressOf)"/.test(JSON.stringify(drawn)),
@@ -34,18 +34,18 @@ const spoiledCalls = fc.oneof(
     }),
 );
 
-describe.each(Object.keys(PATHS))('%s', (path) => {
+describe.each(Object.keys(CALL_PATHS))('%s', (path) => {
   function expectNamed(error, name) {
-    expect(error.message).toMatch(new RegExp(`^${shortName(name)}\\(\\)`));
+    expect(error.message).toMatch(new RegExp(`^${unprefixedMethodName(name)}\\(\\)`));
     if (path !== 'HTTP') expect(error.stack.split('\n    at ')[1]).toContain('lineOfTheUser');
   }
 
   it('an invalid argument is refused with its name, before the call has any effect', async () => {
-    const cluster = await startStill({ masters: 2 });
-    const [call, run] = [await PATHS[path](cluster), new Run(cluster, {})];
+    const cluster = await startWithManualClock({ masters: 2 });
+    const [call, run] = [await CALL_PATHS[path](cluster), new ScenarioRun(cluster, {})];
     const state = () => [cluster.now(), cluster.events.length, cluster.faults.length, String(cluster)];
     const before = state();
-    await holds(100, spoiledCalls, async ({ name, params, field }) => {
+    await assertProperty(100, spoiledCalls, async ({ name, params, field }) => {
       const subject = name.startsWith('node.') ? { node: cluster.nodes[0] } : {};
       const error = await errorOf(() =>
         call(name, { ...subject, ...run.resolve(params), [field]: field === 'message' ? 1 : [[true]] }),
@@ -62,9 +62,9 @@ describe.each(Object.keys(PATHS))('%s', (path) => {
       minLength: 1,
       maxLength: 3,
     });
-    await holds(8, waits, fc.boolean(), async (names, stops) => {
-      await using cluster = await startStill(SINGLE);
-      const call = await PATHS[path](cluster);
+    await assertProperty(8, waits, fc.boolean(), async (names, stops) => {
+      await using cluster = await startWithManualClock(SINGLE_MASTER);
+      const call = await CALL_PATHS[path](cluster);
       const params = {
         waitFor: { condition: { event: 'promoted' } },
         whenCommand: { command: 'GET' },
@@ -84,15 +84,15 @@ describe.each(Object.keys(PATHS))('%s', (path) => {
 });
 
 it('an abandoned blocking command neither holds up later commands nor takes their data', async () => {
-  const cluster = await startStill(SINGLE);
+  const cluster = await startWithManualClock(SINGLE_MASTER);
   const [node] = cluster.nodes;
-  const [call, { address }] = [await PATHS.HTTP(cluster), await shareCluster(cluster)];
+  const [call, { address }] = [await CALL_PATHS.HTTP(cluster), await shareCluster(cluster)];
   const blocking = fc.constantFrom(
     ['BLPOP', 'jobs', 0],
     ['BRPOPLPUSH', 'jobs', '{jobs}2', 0],
     ['BLMPOP', 0, 1, 'jobs', 'LEFT'],
   );
-  await holds(8, blocking, fc.boolean(), async (args, isShared) => {
+  await assertProperty(8, blocking, fc.boolean(), async (args, isShared) => {
     const [caller, remote] = [new AbortController(), await connectCluster(address)];
     const abandoned = errorOf(() =>
       isShared ? remote.nodes[0].command(...args) : call('node.command', { node, args }, caller.signal),
@@ -111,7 +111,7 @@ it('a failed start names its line and leaves nothing listening', async () => {
     process.report
       .getReport()
       .libuv.filter((one) => one.type === 'tcp' && one.localEndpoint && !one.remoteEndpoint).length;
-  const { nodes } = await startStill(SINGLE);
+  const { nodes } = await startWithManualClock(SINGLE_MASTER);
   const broken = fc.constantFrom(
     { port: nodes[0].port },
     { config: { maxmemory: 'much' } },
@@ -119,7 +119,7 @@ it('a failed start names its line and leaves nothing listening', async () => {
     { mapAddresses: () => 'nowhere' },
   );
   const before = listening();
-  await holds(8, broken, fc.integer({ min: 1, max: 3 }), async (options, masters) => {
+  await assertProperty(8, broken, fc.integer({ min: 1, max: 3 }), async (options, masters) => {
     const error = await errorOf(function lineOfTheUser() {
       return startCluster({ masters, replicas: 0, ...options });
     });
@@ -129,7 +129,7 @@ it('a failed start names its line and leaves nothing listening', async () => {
 });
 
 it("options may be omitted, and a fault's filter may be reused", async () => {
-  const cluster = await startStill(SINGLE);
+  const cluster = await startWithManualClock(SINGLE_MASTER);
   expect(cluster.eventsWith()).toEqual(cluster.events);
   expect(() => cluster.record()).toThrow('record(): needs commands or messages');
   const filter = { type: 'PING', times: 1 };
@@ -141,20 +141,21 @@ describe('the depth of nested JSON', () => {
   const text = fc.string({ unit: fc.constantFrom('[', ']', '{', '}', '"', '\\') });
   const nested = (levels, name) =>
     levels.reduce((inner, isArray) => (isArray ? [name, inner] : { [name]: inner }), name);
-  const levels = (minLength) => fc.array(fc.boolean(), { minLength, maxLength: MAX_LEVELS + 3 });
+  const levels = (minLength) => fc.array(fc.boolean(), { minLength, maxLength: MAX_JSON_NESTING + 3 });
 
   it('is measured exactly, whatever the strings contain', () =>
-    holds(
+    assertProperty(
       100,
-      levels(MAX_LEVELS - 3),
+      levels(MAX_JSON_NESTING - 3),
       text,
-      (drawn, name) => (excessOf(JSON.stringify(nested(drawn, name))) !== null) === drawn.length > MAX_LEVELS,
+      (drawn, name) =>
+        (exceededJsonLimit(JSON.stringify(nested(drawn, name))) !== null) === drawn.length > MAX_JSON_NESTING,
     ));
 
   it('beyond the limit is refused without being parsed', async () => {
-    const { address } = await (await startStill(SINGLE)).openControl();
+    const { address } = await (await startWithManualClock(SINGLE_MASTER)).openControl();
     const parse = vi.spyOn(JSON, 'parse');
-    await holds(10, levels(MAX_LEVELS), text, async (drawn, name) => {
+    await assertProperty(10, levels(MAX_JSON_NESTING), text, async (drawn, name) => {
       const body = JSON.stringify({ duration: nested(drawn, name) });
       expect(await post(address, 'advance', body)).toMatchObject({
         status: 400,

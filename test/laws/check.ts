@@ -5,13 +5,13 @@
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { shortName } from '../../src/api/method.js';
+import { unprefixedMethodName } from '../../src/api/method.js';
 import { RedisTestClusterError } from '../../src/index.js';
 import { addressLaw } from './address-law.js';
-import { MARKER } from './commands.js';
+import { PLANTED_SECRET } from './commands.js';
 import { dataLaw } from './data-law.js';
 import { resetLaw } from './reset-law.js';
-import { membersOf, Run, start } from './run.js';
+import { membersOf, ScenarioRun, start } from './run.js';
 import { scenarios } from './scenarios.js';
 import { snapshotLaw } from './snapshot-law.js';
 
@@ -37,7 +37,7 @@ export function describeFailure({ failed, counterexample, errorInstance }): stri
 
 export async function checkScenario({ setup, steps }): Promise<void> {
   const logged: string[] = [];
-  const run = new Run(await start(setup, { onLog: ({ text }) => logged.push(text) }), setup);
+  const run = new ScenarioRun(await start(setup, { onLog: ({ text }) => logged.push(text) }), setup);
   const laws = [
     callLaw(run),
     secretLaw(run, logged),
@@ -102,7 +102,7 @@ function callLaw({ handle }) {
       );
     if (error !== undefined && step.call !== undefined && error.command === undefined)
       assert(
-        error.message.startsWith(`${shortName(step.call)}(`),
+        error.message.startsWith(`${unprefixedMethodName(step.call)}(`),
         `the error does not name the call: ${error.message}`,
       );
     const internal = handle.events.find(({ event }) => event.kind === 'internal-error');
@@ -115,14 +115,14 @@ function callLaw({ handle }) {
 function secretLaw({ handle, faults }, logged: string[]) {
   const check = (text: string) => {
     assert(
-      !text.includes(MARKER),
-      `a secret is printed: ${text.split('\n').find((line) => line.includes(MARKER))}`,
+      !text.includes(PLANTED_SECRET),
+      `a secret is printed: ${text.split('\n').find((line) => line.includes(PLANTED_SECRET))}`,
     );
     assert(!text.includes('\nforged'), `text left its line: ${text.split('\nforged')[0].slice(-200)}`);
   };
   return async (step, next) => {
     if (step.call === 'reset') {
-      const recent = membersOf(handle).flatMap((node) => handle.parts.clients.latestOf(node));
+      const recent = membersOf(handle).flatMap((node) => handle.kit.clients.latestOf(node));
       const hits = faults.flatMap(({ log }) => log);
       check(
         [

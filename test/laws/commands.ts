@@ -1,30 +1,30 @@
 /** Commands that leave state on a node other than keys, or that carry a secret. */
-import { library } from './data.js';
+import { functionLibrary } from './data.js';
 
 /** This text is used as every kind of secret, so that leaks can be searched for. */
-export const MARKER = 'plum-4711';
+export const PLANTED_SECRET = 'plum-4711';
 
-export const WITH_SECRETS = [
-  `AUTH ${MARKER}`,
-  `auth nobody ${MARKER}`,
-  `AUTH too many ${MARKER}`,
-  `HELLO 2 AUTH default ${MARKER}`,
-  `ACL SETUSER guest on >${MARKER} ~* +@all`,
-  `ACL SETUSER guest <${MARKER}-unknown`,
-  `ACL DRYRUN default AUTH ${MARKER}`,
-  `CONFIG SET masterauth ${MARKER}`,
-  `CONFIG SET maxmemory-samples 7 primaryauth ${MARKER}`,
-  `CONFIG SET tls-key-file-pass ${MARKER}`,
-  `CONFIG SET tls-client-key-file-pass ${MARKER}`,
-  `CONFIG SET requirpas ${MARKER}`,
+export const COMMANDS_WITH_SECRETS = [
+  `AUTH ${PLANTED_SECRET}`,
+  `auth nobody ${PLANTED_SECRET}`,
+  `AUTH too many ${PLANTED_SECRET}`,
+  `HELLO 2 AUTH default ${PLANTED_SECRET}`,
+  `ACL SETUSER guest on >${PLANTED_SECRET} ~* +@all`,
+  `ACL SETUSER guest <${PLANTED_SECRET}-unknown`,
+  `ACL DRYRUN default AUTH ${PLANTED_SECRET}`,
+  `CONFIG SET masterauth ${PLANTED_SECRET}`,
+  `CONFIG SET maxmemory-samples 7 primaryauth ${PLANTED_SECRET}`,
+  `CONFIG SET tls-key-file-pass ${PLANTED_SECRET}`,
+  `CONFIG SET tls-client-key-file-pass ${PLANTED_SECRET}`,
+  `CONFIG SET requirpas ${PLANTED_SECRET}`,
   'CONFIG GET *auth requirepass',
   // The timeout is not a number, so MIGRATE fails before it connects.
-  `MIGRATE 127.0.0.1 0 a 0 never AUTH2 user ${MARKER}`,
+  `MIGRATE 127.0.0.1 0 a 0 never AUTH2 user ${PLANTED_SECRET}`,
 ].map((line) => line.split(' '));
 
-export const WITH_STATE = [
-  ['FUNCTION', 'LOAD', library('one')],
-  ['FUNCTION', 'LOAD', library('two')],
+export const COMMANDS_WITH_STATE = [
+  ['FUNCTION', 'LOAD', functionLibrary('one')],
+  ['FUNCTION', 'LOAD', functionLibrary('two')],
   ['SCRIPT', 'LOAD', 'return 1'],
   ['EVAL', "redis.log(redis.LOG_WARNING, 'line\\nforged')", '0'],
   ...[
@@ -61,7 +61,7 @@ export const WITH_STATE = [
 ];
 
 /** Commands for the Sentinels. None of them names an address. */
-export const FOR_SENTINELS = [
+export const SENTINEL_COMMANDS = [
   'FAILOVER mymaster',
   'FAILOVER mymaster COORDINATED',
   'RESET *',
@@ -69,9 +69,9 @@ export const FOR_SENTINELS = [
   'FLUSHCONFIG',
   'SET mymaster quorum 1',
   'SET mymaster down-after-milliseconds 500',
-  `SET mymaster auth-pass ${MARKER}`,
-  `SET mymaster parallel-syncs 2 auth-pass ${MARKER}`,
-  `CONFIG SET sentinel-pass ${MARKER}`,
+  `SET mymaster auth-pass ${PLANTED_SECRET}`,
+  `SET mymaster parallel-syncs 2 auth-pass ${PLANTED_SECRET}`,
+  `CONFIG SET sentinel-pass ${PLANTED_SECRET}`,
   'CONFIG SET announce-hostnames yes',
   'DEBUG info-period 500',
   'SIMULATE-FAILURE crash-after-promotion',

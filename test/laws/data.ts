@@ -2,7 +2,7 @@
 import { CommandClient } from '../../src/kit/testkit/nodes/command-client.js';
 
 /** Hash tags whose slots are on three different masters of three. */
-export const TAGS = ['a', 'b', 'c'];
+export const HASH_TAGS = ['a', 'b', 'c'];
 
 const many = (make: (index: number) => string) =>
   Array.from({ length: 140 }, (_, index) => make(index)).join(' ');
@@ -49,14 +49,14 @@ const READS = {
 
 const wordsOf = (line: string, key: string) => line.split(' ').map((word) => (word === 'K' ? key : word));
 
-export const library = (name: string) =>
+export const functionLibrary = (name: string) =>
   `#!lua name=${name}\nredis.register_function('${name}', function() return 1 end)`;
 
-const ownerOf = (handle, key: string) => handle.parts.nodes.nodeForKey(key);
+const ownerOf = (handle, key: string) => handle.kit.nodes.nodeForKey(key);
 
 /** Runs `work` on a new connection. Error replies are returned as errors. */
-export async function connected(handle, node, work) {
-  const client = new CommandClient(node.instance, handle.parts.pump);
+export async function withConnection(handle, node, work) {
+  const client = new CommandClient(node.backendNode, handle.kit.clockController);
   try {
     return await work((...words) => client.run(words).catch((error) => error));
   } finally {
@@ -65,9 +65,9 @@ export async function connected(handle, node, work) {
 }
 
 /** Sends commands for one key, following ASK as a client does. */
-export async function onKey(handle, db: number, key: string, lines: string[]) {
+export async function sendForKey(handle, db: number, key: string, lines: string[]) {
   const send = (node, isAsking: boolean) =>
-    connected(handle, node, async (run) => {
+    withConnection(handle, node, async (run) => {
       if (db !== 0) await run('SELECT', db);
       const replies: unknown[] = [];
       for (const line of lines) {
@@ -80,7 +80,7 @@ export async function onKey(handle, db: number, key: string, lines: string[]) {
   const replies = await send(owner, false);
   const slot = /^ASK (\d+)/.exec(replies[0]?.message)?.[1];
   if (slot === undefined) return replies;
-  const { id } = owner.instance.node.cluster.state.slots.migratingTo.get(Number(slot));
+  const { id } = owner.backendNode.node.cluster.state.slots.migratingTo.get(Number(slot));
   const target = handle.nodes.find((node) => node.id === id);
   return target === undefined ? replies : await send(target, true);
 }
@@ -90,10 +90,10 @@ export async function readKeys(handle, keys: Iterable<string>) {
   const content = {};
   for (const entry of keys) {
     const [db, key] = entry.split(' ');
-    const [type] = await onKey(handle, Number(db), key, ['TYPE K']);
+    const [type] = await sendForKey(handle, Number(db), key, ['TYPE K']);
     if (type instanceof Error) return null;
     if (type === 'none') continue;
-    const replies = await onKey(handle, Number(db), key, ['PTTL K', ...READS[type]]);
+    const replies = await sendForKey(handle, Number(db), key, ['PTTL K', ...READS[type]]);
     if (type === 'set') replies[1].sort();
     if (type === 'zset') replies[1] = replies[1].map((item) => Number(item) || item);
     // HLEN counts expired fields until they are deleted, but they are no longer data.
@@ -109,10 +109,10 @@ export async function readKeys(handle, keys: Iterable<string>) {
 /** The names of the libraries on the master of each tag. */
 export async function readLibraries(handle) {
   const names: string[][] = [];
-  for (const tag of TAGS) {
+  for (const tag of HASH_TAGS) {
     const owner = ownerOf(handle, tag);
     const list =
-      owner.version === '6.2' ? [] : await connected(handle, owner, (run) => run('FUNCTION', 'LIST'));
+      owner.version === '6.2' ? [] : await withConnection(handle, owner, (run) => run('FUNCTION', 'LIST'));
     names.push(list.map((entry) => entry[1]).sort());
   }
   return names;

@@ -1,7 +1,7 @@
 /** The law of engines: a step has the same visible result as on built-in nodes, or it is refused and changes nothing. */
 import assert from 'node:assert/strict';
 import { readKeys } from './data.js';
-import { Run, start } from './run.js';
+import { ScenarioRun, start } from './run.js';
 
 /** Real time in which both sides must reach the same state. It covers a failover. */
 const CONVERGENCE_MS = 25_000;
@@ -15,7 +15,7 @@ const COMPARED =
 export async function checkOnEngine({ setup, steps }, engine: string) {
   await using real = await start(setup, { engine });
   await using builtIn = await start(setup, { engine: 'built-in' }, TIMING);
-  const runs = [new Run(real, setup), new Run(builtIn, setup)];
+  const runs = [new ScenarioRun(real, setup), new ScenarioRun(builtIn, setup)];
   const counts = { compared: 0, refused: 0 };
   try {
     for (const [index, drawn] of steps.entries()) {

@@ -1,16 +1,16 @@
 /** Random sequences on built-in nodes and on an engine, side by side. ENGINE_RUNS sets their number. */
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
-import { needs, server } from '../support/needs.js';
+import { downloadedServer, needs } from '../support/needs.js';
 import { SEED } from '../support/seed.js';
 import { checkOnEngine } from './engine-law.js';
 import { scenarios, WITHOUT_SENTINEL } from './scenarios.js';
 
 const numRuns = Number(process.env['ENGINE_RUNS'] ?? 2);
 const ENGINES = {
-  '7.2': server('redis-server-7.2'),
-  '8.6': server('redis-server-8.6'),
-  'valkey-9.1': server('valkey-server-9.1'),
+  '7.2': downloadedServer('redis-server-7.2'),
+  '8.6': downloadedServer('redis-server-8.6'),
+  'valkey-9.1': downloadedServer('valkey-server-9.1'),
 };
 
 for (const [offset, [version, program]] of Object.entries(ENGINES).entries())

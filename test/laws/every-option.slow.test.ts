@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 import * as v from 'valibot';
 import { expect, it, onTestFinished } from 'vitest';
-import { signatureOf } from '../../src/api/method.js';
+import { methodSchemasOf } from '../../src/api/method.js';
 import { methodOf } from '../../src/api/methods/index.js';
 import { SENTINEL_METHODS, STANDALONE_METHODS } from '../../src/api/methods/topology.js';
-import { formsOf, isLocal } from '../../src/api/structure.js';
+import { alternativesOf, isInProcessOnly } from '../../src/api/schema-walk.js';
 import { isPlainObject } from '../../src/base/arguments.js';
 import { keyForSlot, keysForSlot, startSentinel, startServer } from '../../src/index.js';
-import { startStill } from '../kit/testkit/testkit.js';
-import { PATHS } from './paths.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { CALL_PATHS } from './paths.js';
 import { methodNames } from './scenarios.js';
 
 const key = keyForSlot(0);
@@ -50,9 +50,9 @@ async function time(call, cluster, local) {
   expect(ticked).toBe('timers' in timers ? 20 : 0);
   expect(start + 20 + (await call('next'))).toBe(cluster.now());
   await call('resume');
-  expect(cluster.parts.pump.mode).toBe('flowing');
+  expect(cluster.kit.clockController.mode).toBe('flowing');
   await call('pause');
-  expect(cluster.parts.pump.mode).toBe('manual');
+  expect(cluster.kit.clockController.mode).toBe('manual');
   expect(await call('problem', { condition: 'ok' })).toBeNull();
   for (const condition of [
     { role: 'master', node },
@@ -301,10 +301,10 @@ async function members(call, cluster, local) {
 }
 
 function declaredPaths(schema, prefix, withLocal) {
-  return formsOf(schema).flatMap(({ type, item, entries }) => {
+  return alternativesOf(schema).flatMap(({ type, item, entries }) => {
     if (item !== undefined) return declaredPaths(item, prefix, withLocal);
     const fields = Object.entries(type === 'strict_object' ? entries : {}).filter(
-      ([, field]) => withLocal || !isLocal(field),
+      ([, field]) => withLocal || !isInProcessOnly(field),
     );
     return fields.flatMap(([name, field]) => [
       `${prefix} ${name}`,
@@ -344,14 +344,14 @@ function usedPaths(value, prefix) {
 
 /** @returns `call`, and the options of these methods that it has not been given yet. */
 async function tracked(path, handle, names) {
-  const declared = (name) => methodOf(name, handle.parts.topology.kind);
+  const declared = (name) => methodOf(name, handle.kit.topology.kind);
   const unused = new Set(
     names.flatMap((name) => [
       name,
-      ...declaredPaths(signatureOf(declared(name)).schema, name, path === 'in process'),
+      ...declaredPaths(methodSchemasOf(declared(name)).schema, name, path === 'in process'),
     ]),
   );
-  const send = await PATHS[path](handle);
+  const send = await CALL_PATHS[path](handle);
   const call = async (name, params = {}) => {
     for (const used of usedPaths(params, name)) unused.delete(used);
     const result = await send(name, params);
@@ -379,29 +379,33 @@ function withNodeNames(schema) {
   };
 }
 
-it.each(Object.keys(PATHS))('every option of every method works: %s', { timeout: 120_000 }, async (path) => {
-  const cluster = await startStill({ version: 'valkey-9.1', hazards: true });
-  const { call, unused } = await tracked(
-    path,
-    cluster,
-    methodNames('cluster').filter((name) => methodOf(name).only === undefined),
-  );
-  // Functions cannot be sent to another process.
-  const local = (options) => (path === 'in process' ? options : {});
-  for (const part of [time, linkFaults, clientFaults, watching, data, slots, members, hostnames]) {
-    await part(call, cluster, local);
-    await call('reset');
-  }
-  // command() has no options object, so only named parameters can hold `follow`.
-  for (const name of ['node.command', 'node.commandBuffer']) {
-    if (path === 'HTTP')
-      expect(await call(name, { node: cluster.masters[1], args: ['EXISTS', key], follow: true })).toBe(0);
-    else unused.delete(`${name} follow`);
-  }
-  expect([...unused]).toEqual([]);
-});
+it.each(Object.keys(CALL_PATHS))(
+  'every option of every method works: %s',
+  { timeout: 120_000 },
+  async (path) => {
+    const cluster = await startWithManualClock({ version: 'valkey-9.1', hazards: true });
+    const { call, unused } = await tracked(
+      path,
+      cluster,
+      methodNames('cluster').filter((name) => methodOf(name).only === undefined),
+    );
+    // Functions cannot be sent to another process.
+    const local = (options) => (path === 'in process' ? options : {});
+    for (const part of [time, linkFaults, clientFaults, watching, data, slots, members, hostnames]) {
+      await part(call, cluster, local);
+      await call('reset');
+    }
+    // command() has no options object, so only named parameters can hold `follow`.
+    for (const name of ['node.command', 'node.commandBuffer']) {
+      if (path === 'HTTP')
+        expect(await call(name, { node: cluster.masters[1], args: ['EXISTS', key], follow: true })).toBe(0);
+      else unused.delete(`${name} follow`);
+    }
+    expect([...unused]).toEqual([]);
+  },
+);
 
-it.each(Object.keys(PATHS))('a certificate and a name with several addresses work: %s', async (path) => {
+it.each(Object.keys(CALL_PATHS))('a certificate and a name with several addresses work: %s', async (path) => {
   const server = await startServer({ replicas: 1, clock: 'manual', tls: true });
   onTestFinished(() => server.stop());
   const { call } = await tracked(path, server, ['setCertificateNames', 'pointHostname']);
@@ -412,7 +416,7 @@ it.each(Object.keys(PATHS))('a certificate and a name with several addresses wor
   expect(error.cert.subjectaltname).toBe('DNS:redis.test');
 });
 
-it.each(Object.keys(PATHS))('every option that a standalone server adds works: %s', async (path) => {
+it.each(Object.keys(CALL_PATHS))('every option that a standalone server adds works: %s', async (path) => {
   const server = await startServer({ replicas: 2, clock: 'manual' });
   onTestFinished(() => server.stop());
   const { call, unused } = await tracked(path, server, [...Object.keys(STANDALONE_METHODS), 'followPrimary']);
@@ -426,7 +430,7 @@ it.each(Object.keys(PATHS))('every option that a standalone server adds works: %
   );
 });
 
-it.each(Object.keys(PATHS))('every option that a Sentinel group adds works: %s', async (path) => {
+it.each(Object.keys(CALL_PATHS))('every option that a Sentinel group adds works: %s', async (path) => {
   const group = await startSentinel({ clock: 'manual' });
   onTestFinished(() => group.stop());
   const { call, unused } = await tracked(path, group, [...Object.keys(SENTINEL_METHODS), 'addSentinel']);

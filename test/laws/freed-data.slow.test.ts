@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { startStill } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc');
@@ -56,7 +56,7 @@ it.each([
   'no stored value stays in memory after the reset that follows %s',
   { timeout: 120_000 },
   async (_name, disturb) => {
-    const cluster = await startStill({ masters: 3, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
     for (let test = 0; test < 2; test++) {
       const copies = await fill(cluster);
       expect(copies).toHaveLength(6);

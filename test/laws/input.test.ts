@@ -3,27 +3,27 @@ import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import { endpointOf } from '../../src/api/endpoints.js';
-import { paramsFrom } from '../../src/cli/call-arguments.js';
-import { environmentOf } from '../../src/cli/exec.js';
-import { splitArguments } from '../../src/cli/flags.js';
+import { paramsFromArguments } from '../../src/cli/call-arguments.js';
+import { execEnvironmentOf } from '../../src/cli/exec.js';
+import { splitFlags } from '../../src/cli/flags.js';
 import { parseStartArguments } from '../../src/cli/start-arguments.js';
 import { connectCluster, REDIS_VERSIONS, startCluster, writeReport } from '../../src/index.js';
 import { engineOf } from '../../src/kit/backends/process/engine.js';
 import { logListenerOfEnvironment } from '../../src/kit/testkit/events/logging.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
-import { startStill } from '../kit/testkit/testkit.js';
-import { holds, post, SINGLE } from './paths.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { assertProperty, post, SINGLE_MASTER } from './paths.js';
 
 const typed = (words) =>
   fc.tuple(fc.mixedCase(words), fc.constantFrom('', ' ', '\r')).map((parts) => parts.join(''));
 const paramsOf = (name, ...args) =>
-  paramsFrom(name, endpointOf(name), splitArguments(name, args, endpointOf(name).entries));
+  paramsFromArguments(name, endpointOf(name), splitFlags(name, args, endpointOf(name).entries));
 
 afterEach(() => vi.unstubAllEnvs());
 
 it('an environment variable that is empty or switched off counts as unset', async () => {
-  const cluster = await startStill(SINGLE);
-  await holds(20, typed(fc.constantFrom('', '0', 'false', 'no', 'off')), async (value) => {
+  const cluster = await startWithManualClock(SINGLE_MASTER);
+  await assertProperty(20, typed(fc.constantFrom('', '0', 'false', 'no', 'off')), async (value) => {
     for (const name of ['LOG', 'ENGINE', 'REPORT', 'ADDRESS'])
       vi.stubEnv(`REDIS_TEST_CLUSTER_${name}`, value);
     expect([logListenerOfEnvironment(), engineOf(undefined)]).toEqual([null, null]);
@@ -35,7 +35,7 @@ it('an environment variable that is empty or switched off counts as unset', asyn
 it('REDIS_TEST_CLUSTER_LOG accepts a log level in upper or lower case', async () => {
   const levels = ['debug', 'verbose', 'notice', 'warning'];
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  await holds(20, typed(fc.constantFrom(...levels)), (value) => {
+  await assertProperty(20, typed(fc.constantFrom(...levels)), (value) => {
     write.mockClear();
     vi.stubEnv('REDIS_TEST_CLUSTER_LOG', value);
     for (const level of levels) logListenerOfEnvironment()({ atMs: 0, node: 'a', level, text: '' });
@@ -44,7 +44,7 @@ it('REDIS_TEST_CLUSTER_LOG accepts a log level in upper or lower case', async ()
 });
 
 it('a duration means the same in every spelling, in process and over HTTP', async () => {
-  const cluster = await startStill(SINGLE);
+  const cluster = await startWithManualClock(SINGLE_MASTER);
   const { address } = await cluster.openControl();
   const send = (params) => post(address, 'advance', JSON.stringify(params));
   const withMark = (encoding) => (duration) =>
@@ -64,7 +64,7 @@ it('a duration means the same in every spelling, in process and over HTTP', asyn
     `${m} minutes ${s} Seconds`,
     `${m * 60 + s} sec`,
   ];
-  await holds(
+  await assertProperty(
     60,
     fc.nat(2),
     fc.nat(59),
@@ -79,15 +79,15 @@ it('a duration means the same in every spelling, in process and over HTTP', asyn
 });
 
 it('no parameter in the query of a POST is ignored', async () => {
-  const cluster = await startStill({ ...SINGLE, clock: 'flowing' });
+  const cluster = await startWithManualClock({ ...SINGLE_MASTER, clock: 'flowing' });
   const [{ address }, [node]] = [await cluster.openControl(), cluster.nodes];
-  await holds(
+  await assertProperty(
     12,
     fc.constantFrom('node', 'nodes', '__proto__'),
     fc.constantFrom(node.port, node.name, node.id),
     async (name, value) => {
       const { status } = await post(address, `pause?${name}=${value}`);
-      expect([status, node.state, cluster.parts.pump.mode]).toEqual([
+      expect([status, node.state, cluster.kit.clockController.mode]).toEqual([
         ...(name === 'node' ? [200, 'paused'] : [400, 'running']),
         'flowing',
       ]);
@@ -97,7 +97,7 @@ it('no parameter in the query of a POST is ignored', async () => {
 });
 
 it('the option version accepts every spelling of a release', () =>
-  holds(10, fc.constantFrom(...REDIS_VERSIONS), fc.nat(3), async (release, spelling) => {
+  assertProperty(10, fc.constantFrom(...REDIS_VERSIONS), fc.nat(3), async (release, spelling) => {
     const version = [
       `${release}.4`,
       release.replace(/^\d/, 'Redis-$&'),
@@ -107,13 +107,13 @@ it('the option version accepts every spelling of a release', () =>
     // The number 7.0 prints as 7, which is the tag of the latest 7.x.
     const flag = typeof version === 'number' ? release : version;
     for (const options of [{ version }, parseStartArguments(['--version', flag]).cluster]) {
-      await using cluster = await startCluster({ ...SINGLE, ...options });
+      await using cluster = await startCluster({ ...SINGLE_MASTER, ...options });
       expect(cluster.nodes[0].version).toBe(release);
     }
   }));
 
 it('a client can log in with REDIS_URL, whatever characters the password has', () =>
-  holds(
+  assertProperty(
     9,
     fc.string({ unit: fc.constantFrom(...'a@:/%#?é'), minLength: 1 }),
     fc.nat(2),
@@ -123,8 +123,8 @@ it('a client can log in with REDIS_URL, whatever characters the password has', (
         { user: [`default on >${secret} +@all`] },
         { user: ['default off', `ann on >${secret} +@all`] },
       ][kind];
-      await using cluster = await startCluster({ ...SINGLE, config });
-      const { username, password, port } = new URL(environmentOf(cluster, '', config).REDIS_URL);
+      await using cluster = await startCluster({ ...SINGLE_MASTER, config });
+      const { username, password, port } = new URL(execEnvironmentOf(cluster, '', config).REDIS_URL);
       const socket = cluster.node(port).createConnection();
       socket.write(
         Buffer.from(
@@ -159,8 +159,9 @@ it('an error about input that contains a password does not print the password', 
   const names = fc.mixedCase(
     fc.constantFrom('requirepass', 'requirpass', 'masterauth', 'primaryauth', 'tls-key-file-pass'),
   );
-  return holds(100, names, fc.nat(mistakes.length - 1), async (name, index) => {
-    const start = async () => await (await startCluster({ ...SINGLE, ...mistakes[index](name) })).stop();
+  return assertProperty(100, names, fc.nat(mistakes.length - 1), async (name, index) => {
+    const start = async () =>
+      await (await startCluster({ ...SINGLE_MASTER, ...mistakes[index](name) })).stop();
     const error = await start().catch((thrown) => thrown);
     expect(error).toBeInstanceOf(Error);
     expect(inspect(error)).not.toContain(secret);

@@ -1,15 +1,15 @@
 /** Calls that meet a node, or another call, at a bad moment. */
 import { expect, it } from 'vitest';
-import { failure, startStill } from '../kit/testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
 
-const start = (options = {}) => startStill({ masters: 2, replicas: 0, ...options });
+const start = (options = {}) => startWithManualClock({ masters: 2, replicas: 0, ...options });
 
 it('flush() outlasts a short CLIENT PAUSE on a manual clock, and times out in a long one', async () => {
   const cluster = await start({ masters: 1 });
   await cluster.nodes[0].command('CLIENT', 'PAUSE', 1000);
   await cluster.flush();
   await cluster.nodes[0].command('CLIENT', 'PAUSE', 1e9);
-  await expect(cluster.flush()).rejects.toMatchObject(failure('TIMEOUT', 'CLIENT PAUSE'));
+  await expect(cluster.flush()).rejects.toMatchObject(errorMatching('TIMEOUT', 'CLIENT PAUSE'));
 });
 
 it('a paused migration ends with reset(), also with two resets at once', async () => {
@@ -30,7 +30,7 @@ it('an atomic migration says that its source has stopped', async () => {
     pauseAt: 'failover-paused',
   });
   await move.source.kill();
-  await expect(move.continue()).rejects.toMatchObject(failure('COMMAND_FAILED', 'is stopped'));
+  await expect(move.continue()).rejects.toMatchObject(errorMatching('COMMAND_FAILED', 'is stopped'));
 });
 
 it('reshard() counts a source that is named twice once', async () => {

@@ -98,7 +98,7 @@ export const FIRST_STEPS = Object.keys(STEPS).filter((name) => !name.startsWith(
  * The first test takes its steps, then makes the call again and again. The runner gives up after so many turns of the event loop.
  * @returns what the second test sees.
  */
-export async function seenAfterAbandoning(file, { first, call, turns }, second) {
+export async function repliesAfterAbandonedTest(file, { first, call, turns }, second) {
   const { handle } = file;
   await file.untilConnected();
   const abandoned = new RunningTest();
@@ -108,7 +108,7 @@ export async function seenAfterAbandoning(file, { first, call, turns }, second) 
     await runSteps({ ...file, received: [] }, first);
     hasCalled = true;
     for (;;) {
-      await CALLS[handle.parts.topology.kind][call](handle).catch((error) => {
+      await CALLS[handle.kit.topology.kind][call](handle).catch((error) => {
         // A call may be invalid in the state that the previous call has left.
         if (error.code === 'CANCELLED') throw error;
       });

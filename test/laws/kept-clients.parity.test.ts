@@ -4,8 +4,8 @@ import { startCluster, startServer } from '../../src/index.js';
 import { client } from '../kit/virtual-time/helpers.js';
 import { nodeRedis } from '../scenarios/cookbook/cookbook.js';
 import { needs, redisServer } from '../support/needs.js';
-import { openFile, seenAfter } from './kept-clients.js';
-import { seenAfterAbandoning } from './kept-clients-abandoned.js';
+import { openFile, repliesAfterOtherTest } from './kept-clients.js';
+import { repliesAfterAbandonedTest } from './kept-clients-abandoned.js';
 
 const real = redisServer();
 
@@ -27,7 +27,7 @@ it('scripts, caches and stalled connections work after reset() on an engine', ne
     'CLIENT PAUSE',
     'connections that are never answered',
   ]) {
-    const seen = await seenAfter(file, steps, ending, steps);
+    const seen = await repliesAfterOtherTest(file, steps, ending, steps);
     expect(
       seen.map(([, result]) => result),
       ending,
@@ -75,7 +75,7 @@ it('cancels the pending calls of an abandoned test on an engine', needs(real), a
     ['node-redis INCR', 'a'],
   ];
   for (const call of ['advance', 'waitFor', 'when', 'node.command', 'node.restart', 'failover']) {
-    const { seen, ended } = await seenAfterAbandoning(file, { first: steps, call, turns: 10 }, steps);
+    const { seen, ended } = await repliesAfterAbandonedTest(file, { first: steps, call, turns: 10 }, steps);
     expect([...seen.map(([, result]) => result), ended], call).toEqual([1, 2, 'CANCELLED']);
   }
 });
@@ -95,6 +95,6 @@ it('clients that know an added shard work after reset() on an engine', {
 }, async () => {
   await using file = await openFile({ topology: 'cluster', replicas: 1, engine: real.path });
   const steps = ['ioredis INCR', 'node-redis INCR'].flatMap((name) => ['a', 'b'].map((key) => [name, key]));
-  const seen = await seenAfter(file, steps, 'an added shard', steps);
+  const seen = await repliesAfterOtherTest(file, steps, 'an added shard', steps);
   expect(seen.map(([, result]) => result)).toEqual([1, 1, 2, 2]);
 });

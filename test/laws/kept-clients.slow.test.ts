@@ -1,8 +1,15 @@
 /** The law of kept-clients.test.ts, for every ending, on a Sentinel group. */
 
 import { expect, it } from 'vitest';
-import { ALL_ENDINGS, openFile, SENTINEL_ENDINGS, STEPS, seenAfter, seenAlone } from './kept-clients.js';
-import { seenAfterAbandoning } from './kept-clients-abandoned.js';
+import {
+  ALL_ENDINGS,
+  openFile,
+  repliesAfterOtherTest,
+  repliesWhenAlone,
+  SENTINEL_ENDINGS,
+  STEPS,
+} from './kept-clients.js';
+import { repliesAfterAbandonedTest } from './kept-clients-abandoned.js';
 
 const GROUP = { topology: 'sentinel', replicas: 1, version: '7.2' };
 
@@ -11,19 +18,19 @@ it('kept Sentinel clients get the same replies as in a test that runs alone, how
     name,
     'a',
   ]);
-  const alone = await seenAlone(GROUP, steps);
+  const alone = await repliesWhenAlone(GROUP, steps);
   expect(alone).toContainEqual(['publish', undefined, ['ioredis got a', 'node-redis got a']]);
   await using file = await openFile(GROUP);
   for (const ending of Object.keys({ ...ALL_ENDINGS, ...SENTINEL_ENDINGS }))
-    expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
+    expect(await repliesAfterOtherTest(file, [], ending, steps), ending).toEqual(alone);
 });
 
 it('kept Sentinel clients get the same replies after a test is abandoned during a topology change', async () => {
   const steps = ['node-redis INCR', 'ioredis INCR', 'push jobs'].map((name) => [name, 'a']);
-  const seen = await seenAlone(GROUP, steps);
+  const seen = await repliesWhenAlone(GROUP, steps);
   await using file = await openFile(GROUP);
   for (const call of ['failover', 'addSentinel', 'addNode', 'removeNode', 'reschedule'])
-    expect(await seenAfterAbandoning(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
+    expect(await repliesAfterAbandonedTest(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
       seen,
       ended: 'CANCELLED',
     });

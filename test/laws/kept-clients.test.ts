@@ -7,17 +7,17 @@ import { METHODS } from '../../src/api/methods/index.js';
 import { SLOW } from '../support/slow.js';
 import {
   ALL_ENDINGS,
-  ENDINGS,
   openClients,
   openFile,
+  repliesAfterOtherTest,
+  repliesWhenAlone,
   runSteps,
   STEPS,
-  seenAfter,
-  seenAlone,
   startNodes,
+  TEST_ENDINGS,
   TOPOLOGY_ENDINGS,
 } from './kept-clients.js';
-import { CALLS, FIRST_STEPS, seenAfterAbandoning } from './kept-clients-abandoned.js';
+import { CALLS, FIRST_STEPS, repliesAfterAbandonedTest } from './kept-clients-abandoned.js';
 
 const RUNS = Number(process.env['KEPT_CLIENT_RUNS'] ?? 0);
 /** Sentinel clients are slow to connect. kept-clients.slow.test.ts always covers them. */
@@ -46,15 +46,15 @@ it(
           version,
         }),
         first: steps,
-        ending: fc.constantFrom(...Object.keys(topology === 'cluster' ? ENDINGS : ALL_ENDINGS)),
+        ending: fc.constantFrom(...Object.keys(topology === 'cluster' ? TEST_ENDINGS : ALL_ENDINGS)),
         second: steps,
       }),
     );
     await fc.assert(
       fc.asyncProperty(scenario, async ({ setup, first, ending, second }) => {
-        const alone = await seenAlone(setup, second);
+        const alone = await repliesWhenAlone(setup, second);
         await using file = await openFile(setup);
-        expect(await seenAfter(file, first, ending, second)).toEqual(alone);
+        expect(await repliesAfterOtherTest(file, first, ending, second)).toEqual(alone);
       }),
       { numRuns: RUNS || 5 },
     );
@@ -67,13 +67,13 @@ it(
   async () => {
     const names = ['node-redis cached GET', 'ioredis script in a transaction', ...Object.keys(STEPS)];
     const steps = [...names, 'node-redis INCR', 'node-redis cached GET'].map((name) => [name, 'a']);
-    const alone = await seenAlone(SERVER, steps);
+    const alone = await repliesWhenAlone(SERVER, steps);
     expect(alone).toContainEqual(['publish', undefined, ['ioredis got a', 'node-redis got a']]);
     await using file = await openFile(SERVER);
     await file.untilConnected();
     await runSteps(file, steps);
     for (const ending of Object.keys(ALL_ENDINGS))
-      expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
+      expect(await repliesAfterOtherTest(file, [], ending, steps), ending).toEqual(alone);
   },
 );
 
@@ -94,17 +94,17 @@ describe.each(Object.keys(TOPOLOGY_ENDINGS))(
     });
 
     it('get the same replies after a reset as in a test that runs alone', LONG, async () => {
-      const alone = await seenAlone(setup, steps);
+      const alone = await repliesWhenAlone(setup, steps);
       await using file = await openFile(setup);
-      expect(await seenAfter(file, steps, ending, steps)).toEqual(alone);
+      expect(await repliesAfterOtherTest(file, steps, ending, steps)).toEqual(alone);
     });
 
     it('get the same replies after a reset as in a test that runs alone, in virtual time', LONG, async () => {
-      const alone = await seenAlone(setup, steps);
+      const alone = await repliesWhenAlone(setup, steps);
       await using handle = await startNodes(setup);
       await handle.inVirtualTime(async () => {
         await using file = await openClients(handle);
-        expect(await seenAfter(file, steps, ending, steps)).toEqual(alone);
+        expect(await repliesAfterOtherTest(file, steps, ending, steps)).toEqual(alone);
       });
     });
   },
@@ -127,9 +127,9 @@ it(
     );
     await fc.assert(
       fc.asyncProperty(scenario, async ({ setup, first, second }) => {
-        const seen = await seenAlone(setup, second);
+        const seen = await repliesWhenAlone(setup, second);
         await using file = await openFile(setup);
-        expect(await seenAfterAbandoning(file, first, second)).toEqual({ seen, ended: 'CANCELLED' });
+        expect(await repliesAfterAbandonedTest(file, first, second)).toEqual({ seen, ended: 'CANCELLED' });
       }),
       RUNS > 0 ? { numRuns: RUNS, endOnFailure: true } : { numRuns: 5 },
     );
@@ -150,10 +150,10 @@ it(
       'stream id',
     ];
     const steps = names.map((name) => [name, 'a']);
-    const seen = await seenAlone(setup, steps);
+    const seen = await repliesWhenAlone(setup, steps);
     await using file = await openFile(setup);
     for (const call of Object.keys(CALLS.cluster))
-      expect(await seenAfterAbandoning(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
+      expect(await repliesAfterAbandonedTest(file, { first: steps, call, turns: 12 }, steps), call).toEqual({
         seen,
         ended: 'CANCELLED',
       });
@@ -173,9 +173,9 @@ it('kept clients get the same replies after a test that timed out in waitFor()',
     ['node-redis cached GET', 'a'],
     ['push jobs', 'a'],
   ];
-  const seen = await seenAlone(SERVER, steps);
+  const seen = await repliesWhenAlone(SERVER, steps);
   await using file = await openFile(SERVER);
-  expect(await seenAfterAbandoning(file, { first: steps, call: 'waitFor', turns: 5 }, steps)).toEqual({
+  expect(await repliesAfterAbandonedTest(file, { first: steps, call: 'waitFor', turns: 5 }, steps)).toEqual({
     seen,
     ended: 'CANCELLED',
   });

@@ -58,7 +58,7 @@ export async function openFile(setup) {
 }
 
 export async function openClients(handle) {
-  const kind = TOPOLOGIES[handle.parts.topology.kind];
+  const kind = TOPOLOGIES[handle.kit.topology.kind];
   const ioredis = () => kind.ioredis(handle).on('error', ignore);
   const nodeRedis = (more = {}) => kind.nodeRedis(handle, more).on('error', ignore).connect();
   const bump = defineScript({
@@ -161,7 +161,7 @@ const underFault = (fault, client) => async (file, key) => {
 };
 
 /** How a first test ends, without cleaning up. */
-export const ENDINGS = {
+export const TEST_ENDINGS = {
   nothing: ignore,
   'ioredis with a stalled reply': underFault({ stall: 'reply' }, 'io'),
   'ioredis with a stalled command': underFault({ stall: 'command' }, 'io'),
@@ -245,7 +245,7 @@ export const TOPOLOGY_ENDINGS = {
   },
 };
 
-export const ALL_ENDINGS = { ...ENDINGS, ...CLOSING_ENDINGS };
+export const ALL_ENDINGS = { ...TEST_ENDINGS, ...CLOSING_ENDINGS };
 
 /** @returns what the test sees, step by step. */
 export async function runSteps(file, steps) {
@@ -259,19 +259,19 @@ export async function runSteps(file, steps) {
   return seen;
 }
 
-export async function seenAlone(setup, second) {
+export async function repliesWhenAlone(setup, second) {
   await using file = await openFile(setup);
   await file.untilConnected();
   return await runSteps(file, second);
 }
 
-export async function seenAfter(file, first, ending, second) {
+export async function repliesAfterOtherTest(file, first, ending, second) {
   await file.untilConnected();
   await runSteps(file, first);
   await { ...ALL_ENDINGS, ...SENTINEL_ENDINGS, ...TOPOLOGY_ENDINGS }[ending](file, 'a');
   // As the hooks do, make the clients reload the slot maps that the reset has outdated.
   await file.handle.reset({ rewind: true, waitForClients: ending in TOPOLOGY_ENDINGS });
   // No pause here, unless clients have to reconnect: when reset() resolves, the next test may begin.
-  if (!(ending in ENDINGS)) await file.untilConnected();
+  if (!(ending in TEST_ENDINGS)) await file.untilConnected();
   return await runSteps(file, second);
 }

@@ -4,22 +4,22 @@ import * as secrets from '../../src/base/secrets.js';
 import * as format from '../../src/kit/testkit/data/snapshot/format.js';
 import * as values from '../../src/kit/testkit/data/snapshot/values.js';
 import * as logging from '../../src/kit/testkit/events/logging.js';
-import { Addresses } from '../../src/kit/testkit/nodes/addresses.js';
+import { MappedAddresses } from '../../src/kit/testkit/nodes/mapped-addresses.js';
 import * as zones from '../../src/kit/testkit/nodes/zones.js';
 import * as awaitReply from '../../src/kit/testkit/time/await-reply.js';
 import * as newNode from '../../src/kit/topologies/cluster/new-node.js';
-import { Checkpoint } from '../../src/server/node/lifecycle/checkpoint.js';
+import { ResetCheckpoint } from '../../src/server/node/lifecycle/checkpoint.js';
 import { checkLaws, LIMITS } from './check.js';
-import { WITH_STATE } from './commands.js';
+import { COMMANDS_WITH_STATE } from './commands.js';
 
 const replace = (module, name, wrong) => () => vi.spyOn(module, name).mockImplementation(wrong);
 const saving = (change) =>
-  replace(format, 'withFormat', (content) => ({
+  replace(format, 'withFormatVersion', (content) => ({
     ...content,
     ...change(content),
     format: 'redis-test-cluster snapshot 2',
   }));
-const only = (word) => WITH_STATE.filter((command) => command.includes(word));
+const only = (word) => COMMANDS_WITH_STATE.filter((command) => command.includes(word));
 
 const SMALL = {
   topology: ['cluster'],
@@ -33,7 +33,11 @@ const SMALL = {
 };
 
 it.each([
-  ['times within values are not moved', /give back the keys/, replace(values, 'shiftTimes', () => undefined)],
+  [
+    'times within values are not moved',
+    /give back the keys/,
+    replace(values, 'shiftTimestamps', () => undefined),
+  ],
   [
     'only database 0 is saved',
     /give back the keys/,
@@ -48,20 +52,24 @@ it.each([
   [
     'types are not checked against the release',
     /did not give back the keys/,
-    replace(values, 'incompatibility', () => null),
+    replace(values, 'whyIncompatible', () => null),
     { version: ['7.4'] },
   ],
   [
     'reset() always takes its shortcut',
     /left a trace/,
-    () => vi.spyOn(Checkpoint.prototype, 'canRewind', 'get').mockReturnValue(true),
+    () => vi.spyOn(ResetCheckpoint.prototype, 'canRewind', 'get').mockReturnValue(true),
     { commands: only('SCRIPT') },
   ],
-  ['the shortcut does nothing', /left a trace/, replace(Checkpoint.prototype, 'rewind', () => undefined)],
+  [
+    'the shortcut does nothing',
+    /left a trace/,
+    replace(ResetCheckpoint.prototype, 'rewind', () => undefined),
+  ],
   [
     'a new node gets no mapped address',
     /natMap/,
-    replace(Addresses.prototype, 'assign', () => undefined),
+    replace(MappedAddresses.prototype, 'assign', () => undefined),
     { methods: ['addNode'] },
   ],
   [
@@ -74,7 +82,7 @@ it.each([
   [
     'log lines are not escaped',
     /left its line/,
-    replace(logging, 'logText', (line) => line),
+    replace(logging, 'redactedLogLine', (line) => line),
     { commands: only('EVAL') },
   ],
   [
@@ -88,7 +96,7 @@ it.each([
     /flush does not end/,
     () => {
       vi.spyOn(LIMITS, 'idleMs', 'get').mockReturnValue(1000);
-      replace(awaitReply, 'awaitReply', (_instance, _pump, reply) => reply)();
+      replace(awaitReply, 'awaitReply', (_instance, _clockController, reply) => reply)();
     },
     { methods: ['flush'], commands: only('PAUSE') },
   ],

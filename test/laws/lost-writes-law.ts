@@ -9,7 +9,7 @@ export function pick<T>(random: Random, choices: readonly T[]): T {
   return choices[random.below(choices.length)] as T;
 }
 
-export function listed(handle: Cluster | Server): string[] {
+export function listedLostWrites(handle: Cluster | Server): string[] {
   return handle.lostWrites().map(({ command, args }) => [command, ...args].join(' '));
 }
 
@@ -46,7 +46,7 @@ interface Acknowledged {
 }
 
 /** A client that can tell from the final data which of its writes survived, because each write leaves its own trace. */
-export class Witness {
+export class SurvivalCheckingClient {
   readonly #random: Random;
   readonly #databases: readonly number[];
   readonly #writes: Acknowledged[] = [];
@@ -91,7 +91,7 @@ export class Witness {
     }
   }
 
-  /** The writes whose effect the master lacks, in the form of listed(). */
+  /** The writes whose effect the master lacks, in the form of listedLostWrites(). */
   async missingOn(master: TestNode): Promise<string[]> {
     const missing: string[] = [];
     for (const { db, argv } of this.#writes) {

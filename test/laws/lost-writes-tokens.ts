@@ -102,7 +102,7 @@ export class TokenClient {
         () => true,
         () => false,
       );
-      if (isAnswered && isStore(argv))
+      if (isAnswered && storesToken(argv))
         for (const token of tokensIn(argv.join())) this.acknowledged.add(token);
     }
   }
@@ -145,7 +145,7 @@ export class TokenClient {
 }
 
 /** Whether the command stores its token, if it has one, for the first time. */
-export function isStore([command]: readonly string[]): boolean {
+export function storesToken([command]: readonly string[]): boolean {
   return command !== 'SMOVE' && command !== 'HDEL';
 }
 

@@ -11,15 +11,15 @@ import {
 import { Random } from '../../src/server/time/random.js';
 import { seeds } from '../support/seed.js';
 import { SLOW } from '../support/slow.js';
-import { listed, pick, TAG, Witness, writeUnderFaults } from './lost-writes-law.js';
-import { isStore, TokenClient, tokensIn, tokensOn } from './lost-writes-tokens.js';
+import { listedLostWrites, pick, SurvivalCheckingClient, TAG, writeUnderFaults } from './lost-writes-law.js';
+import { storesToken, TokenClient, tokensIn, tokensOn } from './lost-writes-tokens.js';
 
 const SEEDS = seeds(Number(process.env.LOST_WRITES_SEEDS ?? 8));
 const STILL = { clock: 'manual' } as const;
 
 /** What lostWrites() says, and the keys that are left. */
 async function outcome(handle: Cluster | Server, promoted: TestNode) {
-  return { lost: listed(handle), left: ((await promoted.command('KEYS', '*')) as string[]).sort() };
+  return { lost: listedLostWrites(handle), left: ((await promoted.command('KEYS', '*')) as string[]).sort() };
 }
 
 for (const seed of SEEDS)
@@ -70,7 +70,7 @@ function lawsOf(seed: number): void {
       const after = await tokensOn(primary());
       const stores = handle
         .lostWrites()
-        .filter((write) => !earlier.includes(write) && isStore([write.command]));
+        .filter((write) => !earlier.includes(write) && storesToken([write.command]));
       expect(stores.flatMap(({ args }) => tokensIn(args.join())).sort()).toEqual(
         [...before].filter((token) => !after.has(token) && client.acknowledged.has(token)).sort(),
       );
@@ -104,7 +104,7 @@ function lawsOf(seed: number): void {
       }[kind]();
       const primary = (): TestNode => ('primary' in handle ? handle.primary : handle.nodeForKey(TAG));
       const shard = [primary(), ...primary().replicas];
-      const witness = new Witness(random, kind === 'cluster' ? [0] : [0, 3]);
+      const witness = new SurvivalCheckingClient(random, kind === 'cluster' ? [0] : [0, 3]);
       await witness.fill(primary(), 30);
       await handle.waitFor('in-sync');
       for (const node of shard) await node.command('SAVE');
@@ -154,7 +154,7 @@ function lawsOf(seed: number): void {
         await write();
         await recover();
       }
-      expect(listed(handle).sort()).toEqual((await witness.missingOn(primary())).sort());
+      expect(listedLostWrites(handle).sort()).toEqual((await witness.missingOn(primary())).sort());
     },
   );
 }

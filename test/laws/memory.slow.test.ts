@@ -2,8 +2,8 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { startStill } from '../kit/testkit/testkit.js';
-import { dial } from './wire.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { connectInMemory } from './wire.js';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc');
@@ -32,12 +32,12 @@ it.each([
   ['user names', (large) => [['AUTH', large, 'x']]],
   ['messages', (large) => [['PUBLISH', 'news', large]]],
 ])('logs and recordings do not keep large %s in memory', async (_what, commands) => {
-  const cluster = await startStill({ masters: 1, config: { 'slowlog-log-slower-than': 0 } });
+  const cluster = await startWithManualClock({ masters: 1, config: { 'slowlog-log-slower-than': 0 } });
   const messages = { scope: ['bus', 'replication'] };
   cluster.record({ commands: true, messages });
   cluster.delayMessages(0, messages);
   const fault = cluster.inject({ delay: 0 });
-  const send = dial(cluster, cluster.nodes[0]);
+  const send = connectInMemory(cluster, cluster.nodes[0]);
   const before = await megabytes();
   for (let index = 0; index < 100; index++) await send(...commands(`${index}`.padEnd(1e6, 'x')));
   expect(fault.hits).toBeGreaterThanOrEqual(100);

@@ -2,23 +2,23 @@
 
 import { types } from 'node:util';
 import fc from 'fast-check';
-import { subjectOf } from '../../src/api/endpoints.js';
-import { argumentsOf, shortName } from '../../src/api/method.js';
+import { receiverParamOf } from '../../src/api/endpoints.js';
+import { toPositionalArguments, unprefixedMethodName } from '../../src/api/method.js';
 import { methodOf } from '../../src/api/methods/index.js';
 import { isPlainObject } from '../../src/base/arguments.js';
 import { connectCluster, connectSentinel, connectServer, shareCluster } from '../../src/index.js';
 
-export const holds = (numRuns, ...property) => fc.assert(fc.asyncProperty(...property), { numRuns });
-export const SINGLE = { masters: 1, replicas: 0 };
+export const assertProperty = (numRuns, ...property) => fc.assert(fc.asyncProperty(...property), { numRuns });
+export const SINGLE_MASTER = { masters: 1, replicas: 0 };
 
 const CONNECT = { cluster: connectCluster, standalone: connectServer, sentinel: connectSentinel };
 
-export const PATHS = {
+export const CALL_PATHS = {
   'in process': (handle) => callerOf(handle, handle, (value) => value),
   shared: async (handle) => {
-    const connect = CONNECT[handle.parts.topology.kind];
+    const connect = CONNECT[handle.kit.topology.kind];
     const remote = await connect((await shareCluster(handle)).address);
-    const own = (value) => (handle.parts.members.includes(value) ? remote.node(value.name) : value);
+    const own = (value) => (handle.kit.members.includes(value) ? remote.node(value.name) : value);
     return callerOf(handle, remote, (value) =>
       types.isMap(value) ? new Map(mapLeaves([...value], own)) : own(value),
     );
@@ -29,7 +29,7 @@ export const PATHS = {
       const plain = { ...params, handle: params.handle?.handle, number: params.number?.number };
       const { status, body } = await post(
         address,
-        shortName(name),
+        unprefixedMethodName(name),
         JSON.stringify(mapLeaves(plain, toJson)),
         signal,
       );
@@ -50,12 +50,12 @@ export async function post(address, path, body = '', signal = undefined) {
 function callerOf(handle, root, convert) {
   // This function is not async, because the stack frame of a caller that does not await is the hardest to keep.
   return function lineOfTheUser(name, given = {}) {
-    const method = methodOf(name, handle.parts.topology.kind);
+    const method = methodOf(name, handle.kit.topology.kind);
     const params = mapLeaves(given, convert);
-    const target = subjectOf(name) === undefined ? root : params[subjectOf(name)];
+    const target = receiverParamOf(name) === undefined ? root : params[receiverParamOf(name)];
     return method.form === 'property'
-      ? target[shortName(name)]
-      : target[shortName(name)](...argumentsOf(method, params));
+      ? target[unprefixedMethodName(name)]
+      : target[unprefixedMethodName(name)](...toPositionalArguments(method, params));
   };
 }
 

@@ -2,8 +2,8 @@
 import { Cluster } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { failure, startFor } from '../kit/testkit/testkit.js';
-import { needs, redisServer, server } from '../support/needs.js';
+import { errorMatching, startTestCluster } from '../kit/testkit/testkit.js';
+import { downloadedServer, needs, redisServer } from '../support/needs.js';
 import { checkPlainData } from './plain-data.js';
 
 it('getData() and a client read back what setData() has written on a real cluster', {
@@ -11,18 +11,18 @@ it('getData() and a client read back what setData() has written on a real cluste
   timeout: 120_000,
 }, async () => {
   const config = { requirepass: 'secret', 'rename-command': 'KEYS ""' };
-  const cluster = await startFor({ engine: redisServer().path, replicas: 0, config });
+  const cluster = await startTestCluster({ engine: redisServer().path, replicas: 0, config });
   const redis = new Cluster(cluster.seeds, { redisOptions: { password: 'secret' } });
   onTestFinished(() => redis.disconnect());
   await checkPlainData(cluster, redis, 25);
 });
 
-for (const program of [redisServer(), server('valkey-server-9.1')])
+for (const program of [redisServer(), downloadedServer('valkey-server-9.1')])
   it(`setData() and getData() follow a paused migration on ${program.name}`, {
     ...needs(program),
     timeout: 60_000,
   }, async () => {
-    const cluster = await startFor({ engine: program.path, masters: 2, replicas: 0 });
+    const cluster = await startTestCluster({ engine: program.path, masters: 2, replicas: 0 });
     const source = cluster.nodeForKey('{a}');
     const to = cluster.masters.find((node) => node !== source);
     await cluster.setData({ '{a}1': 1, '{a}2': 2 });
@@ -34,10 +34,12 @@ for (const program of [redisServer(), server('valkey-server-9.1')])
     await move.continue();
     expect(await cluster.getData()).toEqual(data);
     await source.kill();
-    await expect(cluster.keys()).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'no running master'));
+    await expect(cluster.keys()).rejects.toMatchObject(
+      errorMatching('INVALID_ARGUMENT', 'no running master'),
+    );
   });
 
-for (const program of [redisServer(), server('redis-server-8.6')])
+for (const program of [redisServer(), downloadedServer('redis-server-8.6')])
   it(`waits only for healthy replicas of ${program.name}`, {
     ...needs(program),
     timeout: 60_000,
@@ -51,6 +53,6 @@ for (const program of [redisServer(), server('redis-server-8.6')])
     expect([await healthy.command('LLEN', 'list'), await held.command('LLEN', 'list')]).toEqual([25_000, 0]);
     expect([await handle.getData('l*', { db: 3 }), await handle.keys()]).toEqual([{ list }, []]);
     await expect(handle.keys('*', { db: 16 })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'no database 16'),
+      errorMatching('INVALID_ARGUMENT', 'no database 16'),
     );
   });

@@ -2,7 +2,7 @@
 import { Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectCluster, shareCluster, startServer } from '../../src/index.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { post } from './paths.js';
 import { checkPlainData } from './plain-data.js';
 
@@ -10,7 +10,7 @@ it.each(['in process', 'on shared nodes'])(
   'getData() and a client read back what setData() has written %s',
   { timeout: 60_000 },
   async (path) => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const redis = new Cluster(cluster.seeds);
     onTestFinished(() => redis.disconnect());
     const handle =

@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readSnapshot } from '../../src/index.js';
-import { startFor, startStill } from '../kit/testkit/testkit.js';
-import { needs, redisServer, server } from '../support/needs.js';
+import { startTestCluster, startWithManualClock } from '../kit/testkit/testkit.js';
+import { downloadedServer, needs, redisServer } from '../support/needs.js';
 import { startRealRedis } from '../support/real-redis.js';
-import { library, readLibraries, WRITES } from './data.js';
+import { functionLibrary, readLibraries, WRITES } from './data.js';
 
 /** Sends a command to the node that has the key. */
 type Send = (key: string, words: string[]) => Promise<unknown>;
@@ -78,7 +78,7 @@ for (const [release, version, newerTypes] of [
   ['valkey-server-9.1', '7.2', []],
   ['valkey-server-9.1', 'valkey-9.1', ['fieldTtl', 'largeFieldTtl']],
 ] as const) {
-  const program = server(release);
+  const program = downloadedServer(release);
 
   it(`a dump of ${release} reads back equal on a cluster of ${version}`, needs(program), async () => {
     await using real = await startRealRedis({ path: program.path });
@@ -90,7 +90,7 @@ for (const [release, version, newerTypes] of [
     expect(saved.keys).toHaveLength(keys.length);
     const expected = await contentOf(send, keys);
 
-    const cluster = await startStill({ version });
+    const cluster = await startWithManualClock({ version });
     await cluster.restore(saved);
     expect(await contentOf(senderOf(cluster), keys)).toEqual(expected);
     for (const master of cluster.masters) await cluster.failover(master);
@@ -100,20 +100,20 @@ for (const [release, version, newerTypes] of [
 
 const redis = redisServer();
 
-for (const program of [server('redis-server-8.8'), server('valkey-server-9.1')]) {
+for (const program of [downloadedServer('redis-server-8.8'), downloadedServer('valkey-server-9.1')]) {
   it(
     `three shards of ${program.name} read back equal on built-in and real clusters`,
     needs(program, redis),
     async () => {
       const [source, ...targets] = await Promise.all([
-        startFor({ engine: program.path, masters: 3, replicas: 0 }),
-        startFor({ engine: redis.path, masters: 2, replicas: 0 }),
-        startStill({ masters: 5 }),
+        startTestCluster({ engine: program.path, masters: 3, replicas: 0 }),
+        startTestCluster({ engine: redis.path, masters: 2, replicas: 0 }),
+        startWithManualClock({ masters: 5 }),
       ]);
       await write(senderOf(source), CORE_TYPES);
       const paths: string[] = [];
       for (const master of source.masters) {
-        await master.command('FUNCTION', 'LOAD', library('all'));
+        await master.command('FUNCTION', 'LOAD', functionLibrary('all'));
         await master.command('SAVE');
         paths.push(join((await master.command('CONFIG', 'GET', 'dir'))[1], 'dump.rdb'));
       }

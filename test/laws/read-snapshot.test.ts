@@ -2,15 +2,15 @@
 import { expect, it } from 'vitest';
 import { REDIS_VERSIONS, readSnapshot, startServer } from '../../src/index.js';
 import { DUMPED_AT_MS, dumpAfter, dumpOf, expectRefusal } from '../kit/testkit/dump-files.js';
-import { startStill } from '../kit/testkit/testkit.js';
-import { library, onKey, readKeys, readLibraries, WRITES } from './data.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { functionLibrary, readKeys, readLibraries, sendForKey, WRITES } from './data.js';
 
 it.each(REDIS_VERSIONS)('keeps the values, TTLs and idle times in an old dump of %s', async (version) => {
   await using server = await startServer({ version, clock: 'manual', startTime: DUMPED_AT_MS });
   for (const [key, writes] of Object.entries(WRITES))
-    await onKey(server, 0, key, [...writes, 'EXPIRE K 9000']);
+    await sendForKey(server, 0, key, [...writes, 'EXPIRE K 9000']);
   await server.advance('5s');
-  const cluster = await startStill({ version: '8.8', replicas: 0 });
+  const cluster = await startWithManualClock({ version: '8.8', replicas: 0 });
   await cluster.restore(await readSnapshot(await dumpOf(server.primary)));
   const keys = Object.keys(WRITES).map((key) => `0 ${key}`);
   const content = await readKeys(cluster, keys);
@@ -19,24 +19,24 @@ it.each(REDIS_VERSIONS)('keeps the values, TTLs and idle times in an old dump of
 });
 
 it('merges the libraries, indexes and module values of shards', async () => {
-  const source = await startStill({ version: '8.8', modules: true, masters: 2, replicas: 0 });
-  for (const master of source.masters) await master.command('FUNCTION', 'LOAD', library('all'));
-  await source.masters[0].command('FUNCTION', 'LOAD', library('one'));
-  await onKey(source, 0, 'index', [
+  const source = await startWithManualClock({ version: '8.8', modules: true, masters: 2, replicas: 0 });
+  for (const master of source.masters) await master.command('FUNCTION', 'LOAD', functionLibrary('all'));
+  await source.masters[0].command('FUNCTION', 'LOAD', functionLibrary('one'));
+  await sendForKey(source, 0, 'index', [
     'FT.CREATE K ON JSON SCHEMA $.t AS t TAG',
     'FT.ALTER K SCHEMA ADD $.n AS n NUMERIC',
     'FT.ALIASADD alias K',
   ]);
-  for (const key of ['a', 'b']) await onKey(source, 0, key, ['JSON.SET K $ {"n":1}']);
-  await onKey(source, 0, 'c', ['BF.ADD K x', 'TS.ADD {c}t 1 2']);
+  for (const key of ['a', 'b']) await sendForKey(source, 0, key, ['JSON.SET K $ {"n":1}']);
+  await sendForKey(source, 0, 'c', ['BF.ADD K x', 'TS.ADD {c}t 1 2']);
   const saved = await readSnapshot(...(await Promise.all(source.masters.map(dumpOf))));
   expect(saved.definitions).toHaveLength(3);
 
-  const cluster = await startStill({ modules: true });
+  const cluster = await startWithManualClock({ modules: true });
   await cluster.restore(saved);
   expect(await readLibraries(cluster)).toEqual(Array(3).fill(['all', 'one']));
   expect(await cluster.masters[0].command('FT.SEARCH', 'alias', '@n:[1 1]', 'LIMIT', 0, 0)).toEqual([2]);
-  expect(await onKey(cluster, 0, 'c', ['BF.EXISTS K x', 'TS.GET {c}t'])).toEqual([1, [1, '2']]);
+  expect(await sendForKey(cluster, 0, 'c', ['BF.EXISTS K x', 'TS.GET {c}t'])).toEqual([1, [1, '2']]);
 });
 
 it('refuses a dump that is cut or changed at any byte', async () => {

@@ -92,7 +92,7 @@ async function abandon(handle, fault, call, turns: number): Promise<void> {
 async function expectHealthy(handle, keepsData: boolean): Promise<void> {
   expect(handle.problem('ok')).toBeNull();
   expect(handle.faults).toEqual([]);
-  expect(handle.parts.hostnames.isUnsettled).toBe(false);
+  expect(handle.kit.hostnames.isUnsettled).toBe(false);
   for (const node of handle.nodes) {
     expect([node.state, node.process.clock.nowMs()]).toEqual(['running', handle.now()]);
     expect(await node.command('INFO', 'persistence')).toMatch(/^loading:0/m);

@@ -38,9 +38,9 @@ it('a repair resumes the clock only if the test has paused it', async () => {
   const repair = repairerOf(server);
   server.pause();
   await repairerOf(server)();
-  expect(server.parts.pump.mode).toBe('manual');
+  expect(server.kit.clockController.mode).toBe('manual');
   await repair();
-  expect(server.parts.pump.mode).toBe('flowing');
+  expect(server.kit.clockController.mode).toBe('flowing');
 });
 
 it('a repair aborts a SHUTDOWN that waits for a replica', async () => {

@@ -1,6 +1,6 @@
 /** After reset() no command can tell the deployment from a new one, apart from the time and the clients still connected. */
 import assert from 'node:assert/strict';
-import { connected } from './data.js';
+import { withConnection } from './data.js';
 import { membersOf, start } from './run.js';
 
 /** Commands that show a node's state. A release that lacks one of them answers with the same error both times. */
@@ -54,7 +54,7 @@ export function resetLaw(run) {
     // Odd steps reset with the clients connected.
     const keepsClients = step.on % 2 === 1;
     if (!keepsClients) run.disconnect();
-    await run.handle.parts.time.settle();
+    await run.handle.kit.time.settle();
     const outcome = await next();
     assert.ifError(outcome.error);
     assert.equal(run.handle.problem('ok'), null);
@@ -117,7 +117,7 @@ async function observe(handle): Promise<Set<string>> {
     ),
   ]);
   for (const [index, node] of nodes.entries()) {
-    await connected(handle, node, async (ask) => {
+    await withConnection(handle, node, async (ask) => {
       for (const question of QUESTIONS) {
         const reply = await ask(...question.split(' '));
         for (const line of linesOf(question, anonymous(String(reply))))

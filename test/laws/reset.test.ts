@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { openSocket, read, startStill } from '../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, startWithManualClock } from '../kit/testkit/testkit.js';
 import { checkScenario } from './check.js';
-import { dial } from './wire.js';
+import { connectInMemory } from './wire.js';
 
 const atomic = (pauseAt) => ({
   call: 'migrateSlot',
@@ -28,9 +28,11 @@ describe.each([
   ['replaced', 'CONFIG SET maxmemory-samples 9'],
 ])('when the nodes are %s', (how, command) => {
   it('clients keep their state through reset(), and no time passes', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const node = cluster.nodeForKey('a');
-    const [subscriber, worker, late, cache, watcher] = Array.from({ length: 5 }, () => dial(cluster, node));
+    const [subscriber, worker, late, cache, watcher] = Array.from({ length: 5 }, () =>
+      connectInMemory(cluster, node),
+    );
     await node.command('SET', 'a', 1);
     await subscriber('SUBSCRIBE news');
     await worker('CLIENT SETNAME worker', 'BLPOP {a}jobs 0');
@@ -59,25 +61,28 @@ describe.each([
 });
 
 it('reset() disconnects only the clients of ACL users that it deletes', async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0 });
-  const [guest, other] = [dial(cluster, cluster.nodes[0]), dial(cluster, cluster.nodes[0])];
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
+  const [guest, other] = [
+    connectInMemory(cluster, cluster.nodes[0]),
+    connectInMemory(cluster, cluster.nodes[0]),
+  ];
   expect(await guest('ACL SETUSER guest on nopass +@all', 'AUTH guest x')).toBe('+OK +OK');
   await cluster.reset();
   expect([await guest(), await other('PING')]).toEqual(['closed', '+PONG']);
 });
 
 it('reset() keeps client sockets open when the cluster bus uses TCP', async () => {
-  const cluster = await startStill({ masters: 2, replicas: 0, bus: 'tcp' });
+  const cluster = await startWithManualClock({ masters: 2, replicas: 0, bus: 'tcp' });
   const socket = await openSocket(cluster.nodeForKey('a').port);
   socket.write('CONFIG RESETSTAT\r\n');
-  await read(socket, 5);
+  await readFromSocket(socket, 5);
   await cluster.reset();
   socket.write('GET a\r\n');
-  expect(await read(socket, 5)).toBe('$-1\r\n');
+  expect(await readFromSocket(socket, 5)).toBe('$-1\r\n');
 });
 
 it('reset() keeps the ids of nodes that were never formed into a cluster', async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0, formed: false });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0, formed: false });
   const [node] = cluster.nodes;
   const { id } = node;
   await node.command('CLUSTER', 'RESET', 'HARD');
@@ -86,7 +91,7 @@ it('reset() keeps the ids of nodes that were never formed into a cluster', async
 });
 
 it('reset() leaves room for as many keys under maxmemory as a new cluster has', async () => {
-  const cluster = await startStill({ config: { maxmemory: '2mb' } });
+  const cluster = await startWithManualClock({ config: { maxmemory: '2mb' } });
   const set = (key) =>
     cluster
       .nodeForKey(key)
@@ -103,8 +108,8 @@ it('reset() leaves room for as many keys under maxmemory as a new cluster has', 
 });
 
 it('reset() restarts the idle time of a connected client', async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0, config: { timeout: 60 } });
-  const client = dial(cluster, cluster.nodes[0]);
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0, config: { timeout: 60 } });
+  const client = connectInMemory(cluster, cluster.nodes[0]);
   await cluster.advance('50s');
   await cluster.reset();
   await cluster.advance('50s');
@@ -112,9 +117,9 @@ it('reset() restarts the idle time of a connected client', async () => {
 });
 
 it('reset() keeps only scripts that ioredis sent on the same connection, until SCRIPT FLUSH', async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const [node] = cluster.nodes;
-  const [ioredis, other] = [dial(cluster, node), dial(cluster, node)];
+  const [ioredis, other] = [connectInMemory(cluster, node), connectInMemory(cluster, node)];
   const sha = await node.command('SCRIPT', 'LOAD', 'return 1');
   await ioredis('client setinfo lib-name ioredis', ['eval', 'return 1', '0']);
   await other('client setinfo lib-name go-redis', ['eval', 'return 1', '0']);

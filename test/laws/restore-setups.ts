@@ -1,11 +1,11 @@
 /** The deployments, clients and faults under which restore.test.ts compares the two paths of restore(). */
-import type { Setup } from './restore-story.js';
+import type { RestoreSetup } from './restore-story.js';
 
 const NEWEST = { version: '8.8', modules: true };
 const onMaster = (...lines: string[]) => ({ clients: [['master', lines] as const] });
 const onReplica = (...lines: string[]) => ({ clients: [['replica', lines] as const] });
 
-export const SETUPS: Record<string, Setup> = {
+export const SETUPS: Record<string, RestoreSetup> = {
   'a cluster with default options': { kind: 'cluster' },
   'a strict cluster with modules': {
     kind: 'cluster',

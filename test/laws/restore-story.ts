@@ -3,9 +3,9 @@
  */
 import { Random } from '../../src/server/time/random.js';
 import { WRITES } from './data.js';
-import { dial } from './wire.js';
+import { connectInMemory } from './wire.js';
 
-export interface Setup {
+export interface RestoreSetup {
   /** Default: a standalone server with one replica. */
   readonly kind?: 'cluster' | 'sentinel';
   readonly options?: object;
@@ -75,7 +75,7 @@ async function ask(node, line: string): Promise<unknown> {
 /**
  * The RDB file of a server with keys of every type. They fill several batches of a restore on each master.
  */
-export async function sampleDump(library, setup: Setup, seed: number): Promise<Buffer> {
+export async function sampleDump(library, setup: RestoreSetup, seed: number): Promise<Buffer> {
   await using server = await library.startServer({ ...OPTIONS, seed, version: '7.0', ...setup.from });
   const { primary } = server;
   await ask(primary, 'FT.CREATE hashes PREFIX 1 {t}h SCHEMA a NUMERIC');
@@ -95,7 +95,7 @@ interface Run {
   readonly port: number;
 }
 
-function start(library, { kind, options }: Setup, run: Run) {
+function start(library, { kind, options }: RestoreSetup, run: Run) {
   const all = { ...OPTIONS, ...run, replicas: 1, ...options };
   if (kind === 'cluster') return library.startCluster({ masters: 3, ...all });
   return kind === 'sentinel' ? library.startSentinel(all) : library.startServer(all);
@@ -104,10 +104,16 @@ function start(library, { kind, options }: Setup, run: Run) {
 /**
  * @param forcesStream whether restore() runs with a listener on the network, which makes it stream every key.
  */
-export async function storyOf(library, setup: Setup, run: Run, dump: Buffer, forcesStream: boolean) {
+export async function observeRestore(
+  library,
+  setup: RestoreSetup,
+  run: Run,
+  dump: Buffer,
+  forcesStream: boolean,
+) {
   await using nodes = await start(library, setup, run);
-  const members = nodes.parts.members.filter(({ process }) => process.node.sentinel === null);
-  const master = nodes.parts.nodes.nodeForKey('t');
+  const members = nodes.kit.members.filter(({ process }) => process.node.sentinel === null);
+  const master = nodes.kit.nodes.nodeForKey('t');
   const [replica] = master.replicas;
   const random = new Random(run.seed);
   const steps: string[] = [];
@@ -122,7 +128,7 @@ export async function storyOf(library, setup: Setup, run: Run, dump: Buffer, for
   };
 
   const clients = (setup.clients ?? []).map(([role, before, after = []]) => ({
-    send: dial(nodes, role === 'master' ? master : replica),
+    send: connectInMemory(nodes, role === 'master' ? master : replica),
     before,
     after,
   }));

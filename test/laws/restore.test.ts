@@ -7,7 +7,7 @@ import { Replication } from '../../src/server/replication/replication.js';
 import { freePorts } from '../support/ports.js';
 import { seeds } from '../support/seed.js';
 import { SETUPS } from './restore-setups.js';
-import { type Setup, sampleDump, storyOf } from './restore-story.js';
+import { observeRestore, type RestoreSetup, sampleDump } from './restore-story.js';
 
 function countBypasses(): () => number {
   const skip = vi.spyOn(Replication.prototype, 'skipWrites');
@@ -15,7 +15,7 @@ function countBypasses(): () => number {
   return () => skip.mock.calls.length;
 }
 
-describe.each(Object.entries<Setup>(SETUPS))('restore() on %s', (_name, setup) => {
+describe.each(Object.entries<RestoreSetup>(SETUPS))('restore() on %s', (_name, setup) => {
   it.for(seeds(1))(
     'gives the same results as replicating every key through the replication stream (seed %i)',
     { timeout: 120_000 },
@@ -23,9 +23,9 @@ describe.each(Object.entries<Setup>(SETUPS))('restore() on %s', (_name, setup) =
       const dump = await sampleDump(library, setup, seed);
       const run = { seed, port: await freePorts(6) };
       const bypasses = countBypasses();
-      const streamed = await storyOf(library, setup, run, dump, true);
+      const streamed = await observeRestore(library, setup, run, dump, true);
       expect(bypasses()).toBe(0);
-      const chosen = await storyOf(library, setup, run, dump, false);
+      const chosen = await observeRestore(library, setup, run, dump, false);
       expect(bypasses() > 0).toBe(setup.streams !== true);
       const differences = chosen.flatMap((line, index) =>
         line === streamed[index] ? [] : [[line, streamed[index]]],

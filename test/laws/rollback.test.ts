@@ -1,9 +1,9 @@
 /** The data that a test gets from a rollback or a snapshot is that of a full restore(), but is not rebuilt. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { planOf, type TestData } from '../../src/api/between-tests-plan.js';
+import { betweenTestsPlanOf, type TestDataLoader } from '../../src/api/between-tests-plan.js';
 import { type Deployment, startCluster, startServer, type TestNode } from '../../src/index.js';
 import { SavedValue } from '../../src/kit/testkit/data/snapshot/saved-value.js';
-import { dataOfSnapshot, savePresentData } from '../../src/kit/testkit/lifecycle/test-data.js';
+import { dataOfSnapshot, saveCurrentData } from '../../src/kit/testkit/lifecycle/test-data.js';
 import { LuaState } from '../../src/server/lua/state.js';
 import { createDumpPayload } from '../../src/server/rdb/dump-payload.js';
 import { releaseOf } from '../../src/server/releases/releases.js';
@@ -13,7 +13,7 @@ import { Dice } from '../parity/random/dice.js';
 import { RandomSteps } from '../parity/random/steps.js';
 import { seeds } from '../support/seed.js';
 import { WRITES } from './data.js';
-import { dial } from './wire.js';
+import { connectInMemory } from './wire.js';
 
 type Command = readonly string[];
 
@@ -85,7 +85,7 @@ async function started<Nodes extends Deployment>(starting: Promise<Nodes>): Prom
 }
 
 const server = (options = {}) => started(startServer({ ...OPTIONS, replicas: 1, ...options }));
-const masterOf = ({ parts }: Deployment): TestNode => parts.nodes.nodeForKey('t');
+const masterOf = ({ kit }: Deployment): TestNode => kit.nodes.nodeForKey('t');
 const ask = (node: TestNode, [name = '', ...args]: Command): Promise<unknown> =>
   node.command(name, ...args).catch(({ message }) => message.replace(/^(MOVED \d+) .*/, '$1'));
 
@@ -96,8 +96,8 @@ async function send(nodes: Deployment, commands: readonly Command[]): Promise<un
 }
 
 /** The date is not rewound, so the times within values have to move. */
-function reset(nodes: Deployment, data: TestData | 'delete'): Promise<void> {
-  return nodes.betweenTests({ ...planOf('reset', 0), rewinds: false, data });
+function reset(nodes: Deployment, data: TestDataLoader | 'delete'): Promise<void> {
+  return nodes.betweenTests({ ...betweenTestsPlanOf('reset', 0), rewinds: false, data });
 }
 
 function randomCommands(dice: Dice, databases: boolean): Command[] {
@@ -142,9 +142,9 @@ function keysOf({ process: { node } }: TestNode) {
   );
 }
 
-async function stateOf({ parts }: Deployment) {
+async function stateOf({ kit }: Deployment) {
   const states: unknown[] = [];
-  for (const member of parts.members) {
+  for (const member of kit.members) {
     const { keyspace, replication, functions, modules, memory } = member.process.node;
     states.push({
       keys: keysOf(member),
@@ -175,19 +175,18 @@ describe.each<[string, (seed: number) => Promise<Deployment>]>([
         const commands = [...first, ...randomCommands(dice, name !== 'a cluster')];
         expect(await send(tested, commands)).toEqual(await send(model, commands));
         for (const nodes of [tested, model]) await nodes.advance(1234);
-        expect(tested.parts.members.map(keysOf)).toEqual(model.parts.members.map(keysOf));
+        expect(tested.kit.members.map(keysOf)).toEqual(model.kit.members.map(keysOf));
       };
       await runOnBoth(SET_UP);
       // The second save has both untouched and changed values.
       for (const kind of ['rollback', 'rollback', 'snapshot']) {
         const saved = await model.snapshot();
-        const data =
-          kind === 'rollback' ? savePresentData(tested.parts) : dataOfSnapshot(tested.parts, saved);
+        const data = kind === 'rollback' ? saveCurrentData(tested.kit) : dataOfSnapshot(tested.kit, saved);
         for (let test = 0; test < 2; test++) {
           await reset(tested, data);
           await reset(model, 'delete');
           // A listener on the network makes restore() decode every value and stream it.
-          const stopListening = model.parts.network.addFrameListener(() => false);
+          const stopListening = model.kit.network.addFrameListener(() => false);
           await model.restore(structuredClone(saved));
           stopListening();
           expect(await stateOf(tested)).toEqual(await stateOf(model));
@@ -202,7 +201,7 @@ describe.each<[string, (seed: number) => Promise<Deployment>]>([
 async function rolledBack(options = {}) {
   const nodes = await server(options);
   await send(nodes, SET_UP);
-  const data = savePresentData(nodes.parts);
+  const data = saveCurrentData(nodes.kit);
   for (let test = 0; test < 2; test++) {
     await nodes.advance(1000);
     await reset(nodes, data);
@@ -218,12 +217,12 @@ describe('a rollback', () => {
     onTestFinished(() => void vi.restoreAllMocks());
     await master.command('HINCRBY', '{t}hash', 'n', 1);
     await nodes.advance(1000);
-    await reset(nodes, savePresentData(nodes.parts));
+    await reset(nodes, saveCurrentData(nodes.kit));
     // The master and the replica have changed the hash, and the index without a prefix has read its new value.
     expect(unpack).toHaveBeenCalledTimes(3);
     expect(measure).toHaveBeenCalledTimes(1);
     expect(
-      nodes.parts.members.map(({ process }) => process.node.keyspace.database(0).peekPacked('{t}group')),
+      nodes.kit.members.map(({ process }) => process.node.keyspace.database(0).peekPacked('{t}group')),
     ).not.toContain(null);
     expect(await master.command('HGET', '{t}hash', 'n')).toBe('2');
     expect(await master.command('HTTL', '{t}fieldTtl', 'FIELDS', 1, 'f')).toEqual([2999]);
@@ -236,7 +235,7 @@ describe('a rollback', () => {
       ['ACL', 'SETUSER', 'guest'],
       ['CONFIG', 'SET', 'timeout', '7'],
     ]);
-    for (let save = 0; save < 3; save++) await reset(nodes, savePresentData(nodes.parts));
+    for (let save = 0; save < 3; save++) await reset(nodes, saveCurrentData(nodes.kit));
     const replies = await send(nodes, [
       ['EVALSHA', String(sha), '0'],
       ['ACL', 'USERS'],
@@ -291,7 +290,7 @@ describe('a rollback', () => {
   it('lets a replica with other limits choose its own encoding', async () => {
     const { nodes, master, replica } = await rolledBack();
     await replica.command('CONFIG', 'SET', 'hash-max-listpack-entries', 1);
-    await reset(nodes, savePresentData(nodes.parts));
+    await reset(nodes, saveCurrentData(nodes.kit));
     expect(await master.command('OBJECT', 'ENCODING', '{t}hash')).toBe('listpack');
     expect(await replica.command('OBJECT', 'ENCODING', '{t}hash')).toBe('hashtable');
   });
@@ -303,11 +302,15 @@ describe('a rollback', () => {
       nodes,
       ['RPUSH {t}list a 1 b', 'XADD {t}stream 2-1 f v', 'ZADD {t}zset 1 a'].map((line) => line.split(' ')),
     );
-    const data = savePresentData(nodes.parts);
+    const data = saveCurrentData(nodes.kit);
     const master = masterOf(nodes);
     const replica = master.replicas[0] as TestNode;
     await master.command('DEL', '{t}list', '{t}stream');
-    const [consumer, reader, cache] = [dial(nodes, master), dial(nodes, replica), dial(nodes, replica)];
+    const [consumer, reader, cache] = [
+      connectInMemory(nodes, master),
+      connectInMemory(nodes, replica),
+      connectInMemory(nodes, replica),
+    ];
     await consumer('BLPOP {t}list 0');
     await reader('XREAD BLOCK 0 STREAMS {t}stream 0');
     await cache('HELLO 3');

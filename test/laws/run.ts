@@ -1,13 +1,13 @@
 /** Starts a deployment and executes the steps of a scenario on it. The laws are checked elsewhere. */
 
-import { argumentsOf, shortName } from '../../src/api/method.js';
+import { toPositionalArguments, unprefixedMethodName } from '../../src/api/method.js';
 import { methodOf } from '../../src/api/methods/index.js';
 import { slotForKey, startCluster, startSentinel, startServer } from '../../src/index.js';
 import { inValkey } from '../../src/server/releases/since.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 import { configFor } from '../support/release-config.js';
-import { MARKER } from './commands.js';
-import { onKey, WRITES } from './data.js';
+import { PLANTED_SECRET } from './commands.js';
+import { sendForKey, WRITES } from './data.js';
 
 export const ZONES = ['a', 'b', 'c'];
 const addressOf = (_node, index: number) => `node-${index}.invalid:6379`;
@@ -24,7 +24,7 @@ export function start(setup, more = {}, directives = {}) {
   const config = {
     ...directives,
     'enable-debug-command': 'yes',
-    ...(extra === 'password' && { requirepass: MARKER, masterauth: MARKER }),
+    ...(extra === 'password' && { requirepass: PLANTED_SECRET, masterauth: PLANTED_SECRET }),
     ...(extra === 'appendonly' && { appendonly: 'yes' }),
     ...(topology === 'cluster' && hasDatabases(setup) && { 'cluster-databases': 4 }),
   };
@@ -37,7 +37,7 @@ export function start(setup, more = {}, directives = {}) {
       sentinels: masters,
       downAfter: '3s',
       failoverTimeout: '10s',
-      sentinelConfig: extra === 'password' ? { requirepass: MARKER } : {},
+      sentinelConfig: extra === 'password' ? { requirepass: PLANTED_SECRET } : {},
       ...more,
     });
   return startCluster({
@@ -51,13 +51,13 @@ export function start(setup, more = {}, directives = {}) {
 }
 
 /** False for a node that would leave a command unanswered until the test resumes it or advances the clock. */
-export function answers(node): boolean {
+export function canAnswer(node): boolean {
   if (node.state !== 'running') return false;
-  const running = node.instance.builtIn?.node;
+  const running = node.backendNode.builtIn?.node;
   return running === undefined || (!running.halted && running.pause.active === null);
 }
 
-export class Run {
+export class ScenarioRun {
   /** `db name` of every key that was written. */
   keys = new Set<string>();
   snapshots = [];
@@ -79,7 +79,7 @@ export class Run {
 
   /** Every running node answers at once. */
   get isResponsive(): boolean {
-    return this.handle.nodes.every((node) => !node.isRunning || answers(node));
+    return this.handle.nodes.every((node) => !node.isRunning || canAnswer(node));
   }
 
   /** @returns `{ value }` or `{ error }`. Both are absent for a step that had nothing to act on. */
@@ -136,7 +136,7 @@ export class Run {
     if (!this.isResponsive) return undefined;
     const [key, database] = [`{${tag}}${write}`, hasDatabases(this.setup) ? db : 0];
     this.keys.add(`${database} ${key}`);
-    const replies = await onKey(this.handle, database, key, [
+    const replies = await sendForKey(this.handle, database, key, [
       ...WRITES[write],
       ...(hasTtl ? ['EXPIRE K 3000'] : []),
     ]);
@@ -147,20 +147,21 @@ export class Run {
     const node = pick(send[0] === 'SENTINEL' ? this.handle.sentinels : membersOf(this.handle), on);
     if (this.clients.get(node)?.writable !== true) {
       this.clients.set(node, quiet(node.createConnection()));
-      if (this.setup.extra === 'password') this.clients.get(node).write(encodeRequest(['AUTH', MARKER]));
+      if (this.setup.extra === 'password')
+        this.clients.get(node).write(encodeRequest(['AUTH', PLANTED_SECRET]));
     }
     this.clients.get(node).write(encodeRequest(send));
-    await this.handle.parts.time.settle();
+    await this.handle.kit.time.settle();
   }
 
   async #call({ call, on, params }) {
     const method = methodOf(call, this.setup.topology);
     const target = call.includes('.') ? this.#targetOf(call, on) : this.handle;
     if (target === undefined) return undefined;
-    const name = shortName(call);
+    const name = unprefixedMethodName(call);
     if (method.form === 'property') return target[name];
-    const waits = method.isVariadic && target.isRunning && !answers(target);
-    const result = target[name](...argumentsOf(method, this.resolve(params)));
+    const waits = method.isVariadic && target.isRunning && !canAnswer(target);
+    const result = target[name](...toPositionalArguments(method, this.resolve(params)));
     if (waits) return void this.pending.push(result.catch(() => undefined));
     const value = await result;
     if (call === 'snapshot') this.snapshots.push(JSON.parse(JSON.stringify(value)));
@@ -175,7 +176,7 @@ export class Run {
     const held = () => faults.flatMap((fault) => fault.held ?? []);
     const all = { node: membersOf(handle), fault: faults, move: moves }[call.split('.')[0]] ?? held();
     return pick(
-      all.filter((target) => shortName(call) in target),
+      all.filter((target) => unprefixedMethodName(call) in target),
       on,
     );
   }

@@ -1,11 +1,11 @@
 /** Random scenarios: the options of a start, and a sequence of steps. Every declared method of the handles takes part. */
 import fc from 'fast-check';
-import { signatureOf } from '../../src/api/method.js';
+import { methodSchemasOf } from '../../src/api/method.js';
 import { METHODS, methodOf } from '../../src/api/methods/index.js';
 import { REDIS_VERSIONS } from '../../src/server/releases/releases.js';
 import { arbitraryOf } from './arguments.js';
-import { FOR_SENTINELS, WITH_SECRETS, WITH_STATE } from './commands.js';
-import { TAGS, WRITES } from './data.js';
+import { COMMANDS_WITH_SECRETS, COMMANDS_WITH_STATE, SENTINEL_COMMANDS } from './commands.js';
+import { HASH_TAGS, WRITES } from './data.js';
 
 /** Default 4. Methods that change the topology are drawn more often, and those that move thousands of slots less. */
 const WEIGHTS = {
@@ -48,7 +48,7 @@ const PLAUSIBLE = {
 
 function callOf(call: string, topology) {
   return fc
-    .tuple(arbitraryOf(signatureOf(methodOf(call, topology)).schema), fc.nat(7), fc.nat(3))
+    .tuple(arbitraryOf(methodSchemasOf(methodOf(call, topology)).schema), fc.nat(7), fc.nat(3))
     .map(([params, on, choice]) => ({
       call,
       on,
@@ -59,7 +59,7 @@ function callOf(call: string, topology) {
 const writeOf = (writes: string[]) =>
   fc.record({
     write: fc.constantFrom(...writes),
-    tag: fc.constantFrom(...TAGS),
+    tag: fc.constantFrom(...HASH_TAGS),
     db: fc.constantFrom(0, 0, 0, 3),
     hasTtl: fc.boolean(),
   });
@@ -79,7 +79,7 @@ function stepsOf(topology, { methods, commands, writes }) {
     { weight: 5, arbitrary: sendOf(commands) },
     { weight: 1, arbitrary: fc.record({ copyTo: fc.constantFrom(...REDIS_VERSIONS) }) },
     { weight: 20, arbitrary: fc.oneof(...calls) },
-    ...(topology === 'sentinel' ? [{ weight: 4, arbitrary: sendOf(FOR_SENTINELS) }] : []),
+    ...(topology === 'sentinel' ? [{ weight: 4, arbitrary: sendOf(SENTINEL_COMMANDS) }] : []),
   );
   // If a test has only written data, reset() takes a faster path, so some scenarios reset early.
   const early = fc.nat(7).map((n) => (n === 7 ? [{ call: 'reset', on: 0, params: {} }] : []));
@@ -96,7 +96,7 @@ export const WITHOUT_SENTINEL = ['cluster', 'cluster', 'cluster', 'standalone'];
 export function scenarios({
   topology = [...WITHOUT_SENTINEL, 'sentinel'],
   methods = undefined,
-  commands = [...WITH_STATE, ...WITH_SECRETS],
+  commands = [...COMMANDS_WITH_STATE, ...COMMANDS_WITH_SECRETS],
   writes = Object.keys(WRITES),
   ...fixed
 } = {}) {

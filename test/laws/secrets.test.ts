@@ -10,9 +10,9 @@ import { Config } from '../../src/server/config/config.js';
 import { parseConfigFile } from '../../src/server/config/config-file.js';
 import { DIRECTIVE_NAMES } from '../../src/server/config/directives.js';
 import { logLine } from '../../src/server/redis-server/log-line.js';
-import { startStill } from '../kit/testkit/testkit.js';
-import { MARKER, WITH_SECRETS } from './commands.js';
-import { dial } from './wire.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { COMMANDS_WITH_SECRETS, PLANTED_SECRET } from './commands.js';
+import { connectInMemory } from './wire.js';
 
 it.each([[[]], [['AUTH login', 'CONFIG setup']]])(
   'keeps secrets out of reports, logs and errors (renamed: %j)',
@@ -21,8 +21,10 @@ it.each([[[]], [['AUTH login', 'CONFIG setup']]])(
     onTestFinished(() => rmSync(report, { recursive: true }));
     const output: unknown[] = [];
     const config =
-      renamed.length > 0 ? { 'rename-command': renamed } : { requirepass: MARKER, masterauth: MARKER };
-    const cluster = await startStill({
+      renamed.length > 0
+        ? { 'rename-command': renamed }
+        : { requirepass: PLANTED_SECRET, masterauth: PLANTED_SECRET };
+    const cluster = await startWithManualClock({
       masters: 1,
       version: 'valkey-9.1',
       report,
@@ -34,13 +36,17 @@ it.each([[[]], [['AUTH login', 'CONFIG setup']]])(
     const faults = [cluster.inject({ delay: 0 }), cluster.delayMessages(1, { scope: 'replication' })];
     await replica.restart();
     await cluster.waitFor('ok');
-    await dial(cluster, master)(
-      ...WITH_SECRETS,
-      ...(renamed.length > 0 ? [`login ${MARKER}`, `setup SET masterauth ${MARKER}`] : []),
+    await connectInMemory(cluster, master)(
+      ...COMMANDS_WITH_SECRETS,
+      ...(renamed.length > 0 ? [`login ${PLANTED_SECRET}`, `setup SET masterauth ${PLANTED_SECRET}`] : []),
     );
-    for (const words of WITH_SECRETS) await master.command(...words).catch((error) => output.push(error));
+    for (const words of COMMANDS_WITH_SECRETS)
+      await master.command(...words).catch((error) => output.push(error));
     await master.kill();
-    const page = readFileSync(await writeReport(cluster, `cannot reach redis://app:${MARKER}@cache`), 'utf8');
+    const page = readFileSync(
+      await writeReport(cluster, `cannot reach redis://app:${PLANTED_SECRET}@cache`),
+      'utf8',
+    );
     output.push(
       cluster,
       cluster.events,
@@ -48,16 +54,16 @@ it.each([[[]], [['AUTH login', 'CONFIG setup']]])(
     );
     const text = page + cluster.timeline() + inspect(output, { depth: 6, maxArrayLength: null });
     expect(page).toContain('AUTH (redacted)');
-    expect(text.match(new RegExp(`${MARKER}.{0,40}`, 'g'))).toBeNull();
+    expect(text.match(new RegExp(`${PLANTED_SECRET}.{0,40}`, 'g'))).toBeNull();
   },
 );
 
 it('keeps secrets out of errors and reports when arguments are joined to a name', async () => {
   const report = mkdtempSync(join(tmpdir(), 'report-'));
   onTestFinished(() => rmSync(report, { recursive: true }));
-  const cluster = await startStill({ masters: 1, replicas: 0, report, hazards: true });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0, report, hazards: true });
   cluster.record({ commands: true });
-  const commands = WITH_SECRETS.flatMap((words) =>
+  const commands = COMMANDS_WITH_SECRETS.flatMap((words) =>
     words.flatMap((_, start) =>
       words
         .slice(start + 1)
@@ -65,44 +71,45 @@ it('keeps secrets out of errors and reports when arguments are joined to a name'
     ),
   );
   const leaks: string[] = [];
-  const marker = new RegExp(`.{0,80}${MARKER}`, 'gi');
+  const marker = new RegExp(`.{0,80}${PLANTED_SECRET}`, 'gi');
   for (const words of commands) {
     const error = await cluster.nodes[0].command(...words).catch((thrown) => thrown);
     leaks.push(...(inspect(error).match(marker) ?? []));
   }
-  await dial(cluster, cluster.nodes[0])(...commands);
+  await connectInMemory(cluster, cluster.nodes[0])(...commands);
   const page = readFileSync(await writeReport(cluster, 'failed'), 'utf8');
   expect(commands.length).toBeGreaterThan(100);
   expect([...leaks, ...((page + cluster.timeline()).match(marker) ?? [])]).toEqual([]);
 });
 
 it.each([
-  { config: { requirpass: MARKER } },
-  { config: { masterauht: MARKER } },
-  { config: { primaryauth: MARKER } },
-  { config: { requirepass: [MARKER, MARKER] } },
-  { config: { user: `app on >${MARKER} ~* +@all nonsense` } },
-  { config: { user: `app on ">${MARKER}` } },
-  { config: { user: `app on <${MARKER}` } },
-  { config: { [`requirepass ${MARKER}`]: '' } },
-  { config: `requirepass ${MARKER}` },
-  { config: { aclfile: 'users.acl' }, files: { 'users.acl': `user app #${MARKER}` } },
-  { host: `redis://app:${MARKER}@` },
-  { password: [MARKER] },
-  { password: MARKER, config: { requirepass: MARKER } },
+  { config: { requirpass: PLANTED_SECRET } },
+  { config: { masterauht: PLANTED_SECRET } },
+  { config: { primaryauth: PLANTED_SECRET } },
+  { config: { requirepass: [PLANTED_SECRET, PLANTED_SECRET] } },
+  { config: { user: `app on >${PLANTED_SECRET} ~* +@all nonsense` } },
+  { config: { user: `app on ">${PLANTED_SECRET}` } },
+  { config: { user: `app on <${PLANTED_SECRET}` } },
+  { config: { [`requirepass ${PLANTED_SECRET}`]: '' } },
+  { config: `requirepass ${PLANTED_SECRET}` },
+  { config: { aclfile: 'users.acl' }, files: { 'users.acl': `user app #${PLANTED_SECRET}` } },
+  { host: `redis://app:${PLANTED_SECRET}@` },
+  { password: [PLANTED_SECRET] },
+  { password: PLANTED_SECRET, config: { requirepass: PLANTED_SECRET } },
 ])('keeps secrets out of the error for %j', async (options) => {
-  const error = await startStill({ masters: 1, replicas: 0, ...options }).catch((thrown) => thrown);
+  const error = await startWithManualClock({ masters: 1, replicas: 0, ...options }).catch((thrown) => thrown);
   expect(error.code).toBe('INVALID_ARGUMENT');
-  expect(inspect(error)).not.toContain(MARKER);
+  expect(inspect(error)).not.toContain(PLANTED_SECRET);
 });
 
-it.each([`requirepass=${MARKER}`, `requirepass "${MARKER}`, `port 1 requirepass ${MARKER}`])(
-  'redacts the bad config line %s',
-  (line) => {
-    expect(() => new Config(parseConfigFile(line))).toThrow(/requirepass \(redacted\)'\)$/);
-    expect(redactText(`>>> '${line}'`)).not.toContain(MARKER);
-  },
-);
+it.each([
+  `requirepass=${PLANTED_SECRET}`,
+  `requirepass "${PLANTED_SECRET}`,
+  `port 1 requirepass ${PLANTED_SECRET}`,
+])('redacts the bad config line %s', (line) => {
+  expect(() => new Config(parseConfigFile(line))).toThrow(/requirepass \(redacted\)'\)$/);
+  expect(redactText(`>>> '${line}'`)).not.toContain(PLANTED_SECRET);
+});
 
 it('treats only the four password directives as secrets', () => {
   expect(DIRECTIVE_NAMES.filter(isSecretName).sort()).toEqual([
@@ -115,7 +122,11 @@ it('treats only the four password directives as secrets', () => {
 
 it('keeps the text of redis.log() on its line', async () => {
   const lines: string[] = [];
-  const cluster = await startStill({ masters: 1, replicas: 0, onLog: ({ text }) => lines.push(text) });
+  const cluster = await startWithManualClock({
+    masters: 1,
+    replicas: 0,
+    onLog: ({ text }) => lines.push(text),
+  });
   await cluster.nodes[0].command('EVAL', 'redis.log(redis.LOG_WARNING, ARGV[1])', 0, 'ä\r\n\x1b[2J');
   expect(lines.at(-1)).toBe('ä\\r\\n\\x1b[2J');
   const entry = { pid: 1, role: 'M', at: new Date(0), level: 'warning', message: 'a\nb' };

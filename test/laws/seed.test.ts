@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { simulate, startCluster, startServer } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
-import { assertSame, play, runs, setups, start, stories } from './timing.js';
+import { assertSame, playStory, propertyRuns, setups, start, stories } from './timing.js';
 
 const CRASH = { what: 'kill', node: 0, thenMs: 25_000 };
 
@@ -13,10 +13,13 @@ it('a seed repeats a run on any date and on any ports', SLOW, async () => {
     fc.asyncProperty(setups, stories, dates, async (setup, story, startTime) => {
       await using one = await start(setup, { startTime: undefined });
       await using other = await start(setup, { startTime });
-      const [actual, expected] = [await play(one, [CRASH, ...story]), await play(other, [CRASH, ...story])];
+      const [actual, expected] = [
+        await playStory(one, [CRASH, ...story]),
+        await playStory(other, [CRASH, ...story]),
+      ];
       assertSame(actual.map(withoutOffsets), expected.map(withoutOffsets));
     }),
-    runs(3),
+    propertyRuns(3),
   );
 });
 
@@ -26,12 +29,15 @@ it('a seed repeats a run after reset(), whatever came before', SLOW, async () =>
     fc.asyncProperty(setups, fc.oneof(onlyData, stories), stories, async (setup, before, story) => {
       await using fresh = await start(setup);
       await using used = await start(setup);
-      await play(used, before);
+      await playStory(used, before);
       await used.reset();
-      const [actual, expected] = [await play(used, [CRASH, ...story]), await play(fresh, [CRASH, ...story])];
+      const [actual, expected] = [
+        await playStory(used, [CRASH, ...story]),
+        await playStory(fresh, [CRASH, ...story]),
+      ];
       assertSame(actual.map(withoutOffsets), expected.map(withoutOffsets));
     }),
-    runs(4),
+    propertyRuns(4),
   );
 });
 

@@ -93,7 +93,7 @@ export function snapshotLaw(run) {
   return async (step, next) => {
     if (step.copyTo === undefined && step.call !== 'snapshot' && step.call !== 'restore') return await next();
     // TTLs are compared to the millisecond.
-    const flows = handle.parts.pump.mode !== 'manual';
+    const flows = handle.kit.clockController.mode !== 'manual';
     if (flows) handle.pause();
     try {
       await handle.advance(0);
@@ -134,7 +134,7 @@ function migratesDisputedSlot({ nodes }): boolean {
 
 function hasDeadOwner(handle): boolean {
   return handle.nodes.some(
-    (node) => !node.isRunning && node.slots.some(([first]) => handle.parts.nodes.nodeForSlot(first) === node),
+    (node) => !node.isRunning && node.slots.some(([first]) => handle.kit.nodes.nodeForSlot(first) === node),
   );
 }
 

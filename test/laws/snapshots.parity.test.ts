@@ -1,24 +1,24 @@
 /** Snapshots between built-in nodes and real servers. */
 import { expect, it } from 'vitest';
-import { startFor, startStill } from '../kit/testkit/testkit.js';
-import { needs, redisServer, server } from '../support/needs.js';
-import { library, onKey, readKeys, readLibraries, TAGS, WRITES } from './data.js';
+import { startTestCluster, startWithManualClock } from '../kit/testkit/testkit.js';
+import { downloadedServer, needs, redisServer } from '../support/needs.js';
+import { functionLibrary, HASH_TAGS, readKeys, readLibraries, sendForKey, WRITES } from './data.js';
 
 const redis = redisServer();
-const valkey = server('valkey-server-9.1');
+const valkey = downloadedServer('valkey-server-9.1');
 
 it(
   'a snapshot carries every common type to a real server and back, during a migration',
   needs(redis),
   async () => {
     const [ours, real] = await Promise.all([
-      startStill({ version: 'valkey-9.1' }),
-      startFor({ engine: redis.path, replicas: 0, config: { 'lazyfree-lazy-user-flush': 'yes' } }),
+      startWithManualClock({ version: 'valkey-9.1' }),
+      startTestCluster({ engine: redis.path, replicas: 0, config: { 'lazyfree-lazy-user-flush': 'yes' } }),
     ]);
     const types = Object.keys(WRITES).filter((type) => !/ttl|group|nacked/i.test(type));
-    const keys = TAGS.flatMap((tag) => types.map((type) => `0 {${tag}}${type}`));
-    for (const key of keys) await onKey(ours, 0, key.slice(2), WRITES[key.slice(5)]);
-    await ours.nodeForKey('a').command('FUNCTION', 'LOAD', library('one'));
+    const keys = HASH_TAGS.flatMap((tag) => types.map((type) => `0 {${tag}}${type}`));
+    for (const key of keys) await sendForKey(ours, 0, key.slice(2), WRITES[key.slice(5)]);
+    await ours.nodeForKey('a').command('FUNCTION', 'LOAD', functionLibrary('one'));
     const expected = await readKeys(ours, keys);
     await real.restore(await ours.snapshot());
     expect(await readKeys(real, keys)).toEqual(expected);
@@ -44,15 +44,15 @@ it(
 it('a snapshot keeps databases and hash field TTLs on a real Valkey', needs(valkey), async () => {
   const options = { masters: 1, replicas: 0, config: { 'cluster-databases': 4 } };
   const [ours, real] = await Promise.all([
-    startStill({ ...options, version: 'valkey-9.1' }),
-    startFor({ ...options, engine: valkey.path }),
+    startWithManualClock({ ...options, version: 'valkey-9.1' }),
+    startTestCluster({ ...options, engine: valkey.path }),
   ]);
-  await onKey(ours, 3, 'a', WRITES.fieldTtl);
+  await sendForKey(ours, 3, 'a', WRITES.fieldTtl);
   for (const [from, to] of [
     [ours, real],
     [real, ours],
   ]) {
     await to.restore(await from.snapshot());
-    expect(await onKey(to, 3, 'a', ['HTTL K FIELDS 2 f g'])).toEqual([[expect.closeTo(3000, -2), -1]]);
+    expect(await sendForKey(to, 3, 'a', ['HTTL K FIELDS 2 f g'])).toEqual([[expect.closeTo(3000, -2), -1]]);
   }
 });

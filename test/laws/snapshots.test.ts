@@ -3,18 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { createFunctionPayload } from '../../src/server/rdb/function-payload.js';
 import { REDIS_VERSIONS } from '../../src/server/releases/releases.js';
 import { since } from '../../src/server/releases/since.js';
-import { failure, startStill } from '../kit/testkit/testkit.js';
-import { library, onKey, readKeys, readLibraries, TAGS, WRITES } from './data.js';
+import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
+import { functionLibrary, HASH_TAGS, readKeys, readLibraries, sendForKey, WRITES } from './data.js';
 
 /** Written by the first released version, on release 7.2. */
 const FORMAT_1 = JSON.parse(readFileSync('test/laws/files/snapshot-format-1.json', 'utf8'));
 const DATABASES = { version: 'valkey-9.1', config: { 'cluster-databases': 4 } };
-const start = (options = {}) => startStill({ replicas: 0, ...options });
+const start = (options = {}) => startWithManualClock({ replicas: 0, ...options });
 
 it('refuses a snapshot with functions on Redis 6.2', async () => {
   const cluster = await start({ version: '6.2', masters: 1 });
   await expect(cluster.restore(FORMAT_1)).rejects.toMatchObject(
-    failure('COMMAND_FAILED', 'use 7.0 or later'),
+    errorMatching('COMMAND_FAILED', 'use 7.0 or later'),
   );
 });
 
@@ -43,16 +43,16 @@ it.each(REDIS_VERSIONS.filter(since('7.0')))(
 
 it('restores other databases, field TTLs, idle times and the functions of one master', async () => {
   const cluster = await start(DATABASES);
-  await onKey(cluster, 3, 'a', WRITES.fieldTtl);
-  await onKey(cluster, 0, 'b', WRITES.group);
-  await cluster.nodeForKey('a').command('FUNCTION', 'LOAD', library('one'));
+  await sendForKey(cluster, 3, 'a', WRITES.fieldTtl);
+  await sendForKey(cluster, 0, 'b', WRITES.group);
+  await cluster.nodeForKey('a').command('FUNCTION', 'LOAD', functionLibrary('one'));
   await cluster.advance('1s');
   const saved = await cluster.snapshot();
   await cluster.reset();
   await cluster.advance('1h');
   await cluster.restore(saved);
-  expect(await onKey(cluster, 3, 'a', ['HTTL K FIELDS 2 f g'])).toEqual([[2999, -1]]);
-  expect(await onKey(cluster, 0, 'b', ['XPENDING K g - + 1'])).toEqual([[['1-1', 'c', 1000, 1]]]);
+  expect(await sendForKey(cluster, 3, 'a', ['HTTL K FIELDS 2 f g'])).toEqual([[2999, -1]]);
+  expect(await sendForKey(cluster, 0, 'b', ['XPENDING K g - + 1'])).toEqual([[['1-1', 'c', 1000, 1]]]);
   expect(await readLibraries(cluster)).toEqual([['one'], [], []]);
 });
 
@@ -72,7 +72,7 @@ it('refuses a snapshot that would lack the keys of a dead master', async () => {
   const cluster = await start();
   await cluster.nodeForSlot(0).kill();
   await expect(cluster.snapshot()).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', 'slot 0 has no running master'),
+    errorMatching('INVALID_ARGUMENT', 'slot 0 has no running master'),
   );
 });
 
@@ -81,7 +81,7 @@ describe('a refused restore() changes nothing', () => {
   const withKey = (entry) => () => ({ ...FORMAT_1, keys: [...FORMAT_1.keys, entry] });
   const takenOn = (options, db, lines) => async () => {
     const source = await start({ masters: 1, ...options });
-    await onKey(source, db, 'k', lines);
+    await sendForKey(source, db, 'k', lines);
     return await source.snapshot();
   };
   const following =
@@ -107,9 +107,9 @@ describe('a refused restore() changes nothing', () => {
     ['writes are paused', following('CLIENT', 'PAUSE', 1000, 'WRITE')],
   ])('refuses %s', async (reason, prepare) => {
     const cluster = await start();
-    for (const key of TAGS) await cluster.nodeForKey(key).command('SET', key, 'before');
+    for (const key of HASH_TAGS) await cluster.nodeForKey(key).command('SET', key, 'before');
     await expect(cluster.restore(await prepare(cluster))).rejects.toThrow(reason);
-    for (const key of TAGS) expect(await cluster.nodeForKey(key).command('KEYS', '*')).toEqual([key]);
+    for (const key of HASH_TAGS) expect(await cluster.nodeForKey(key).command('KEYS', '*')).toEqual([key]);
   });
 });
 
@@ -124,7 +124,7 @@ it('notices a snapshot that was edited between two restores', async () => {
 });
 
 it("restore() does not copy functions to a master that claims another master's slot", async () => {
-  const cluster = await startStill({ masters: 3, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
   const [first, , last] = cluster.masters;
   await first.command(
     'FUNCTION',

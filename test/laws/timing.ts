@@ -5,7 +5,7 @@ import { keyForSlot, startCluster, startSentinel, startServer } from '../../src/
 import { membersOf } from './run.js';
 
 /** TIMING_RUNS=500 runs more stories. TIMING_TOPOLOGY=sentinel draws only that topology. */
-export const runs = (numRuns: number) => ({
+export const propertyRuns = (numRuns: number) => ({
   numRuns: Number(process.env['TIMING_RUNS'] ?? numRuns),
   endOnFailure: process.env['TIMING_SHRINK'] === 'no',
 });
@@ -56,7 +56,7 @@ const storiesOf = (steps) =>
     ),
   );
 /** Crashes, failovers and clients, but no network fault and no paused process. */
-export const calmStories = storiesOf(calm);
+export const storiesWithoutNetworkFaults = storiesOf(calm);
 export const stories = storiesOf([...calm, faults, faults]);
 
 export function start({ topology, nodeTimeout, ...setup }, more = {}) {
@@ -66,7 +66,7 @@ export function start({ topology, nodeTimeout, ...setup }, more = {}) {
 }
 
 /** @returns events, replies, notifications and data, with times since the start and without ports. */
-export async function play(
+export async function playStory(
   handle,
   story,
   advance = (durationMs) => handle.advance(durationMs),

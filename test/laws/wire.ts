@@ -3,7 +3,7 @@ import type { Deployment } from '../../src/kit/topologies/deployment.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 
 /** An in-memory client. The function sends commands, and returns what has arrived since its last call, on one line. */
-export function dial(cluster: Deployment, node: TestNode) {
+export function connectInMemory(cluster: Deployment, node: TestNode) {
   let received = '';
   const stream = node.createConnection().on('error', () => undefined);
   stream.on('data', (bytes: Buffer) => {

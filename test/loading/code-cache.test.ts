@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { CodeCache, type CodeUse } from '../../src/loading/code-cache.js';
+import { type CacheMilestone, CodeCache } from '../../src/loading/code-cache.js';
 
 function project() {
   const sources = mkdtempSync(join(tmpdir(), 'code-cache-'));
@@ -11,7 +11,7 @@ function project() {
   const write = (name: string, code: string) => writeFileSync(join(sources, name), code);
   write('a.cjs', "module.exports = require('node:util').format('é%d', require('./b.cjs').value());");
   write('b.cjs', 'exports.value = () => 1;');
-  const run = (...uses: CodeUse[]) => {
+  const run = (...uses: CacheMilestone[]) => {
     const cache = new CodeCache(sources, folder);
     for (const use of uses) cache.noteUse(use);
     const outcome = [cache.load('a.cjs'), ...cache.misses];

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from './run.js';
 
-export interface Manager {
+export interface PackageManager {
   readonly name: string;
   /** The npm package that contains the package manager, and the path of its program there. */
   readonly package: string;
@@ -19,7 +19,7 @@ export interface Manager {
   readonly isWithoutGit?: true;
 }
 
-export const managers: readonly Manager[] = [
+export const packageManagers: readonly PackageManager[] = [
   {
     name: 'npm',
     package: 'npm@11',
@@ -77,7 +77,7 @@ const USE = `
  * @throws with the output, if the package does not install or does not run.
  */
 export async function installAndUse(
-  manager: Manager,
+  manager: PackageManager,
   tools: string,
   project: string,
   place: string,

@@ -10,8 +10,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runProject } from '../package/runners.js';
 import { needs, registry } from '../support/needs.js';
 import { folderWith, install, lastCommit, pack } from './folders.js';
-import { installAndUse, managers } from './installs.js';
-import { rows } from './rows.js';
+import { installAndUse, packageManagers } from './installs.js';
+import { matrixRows } from './rows.js';
 import { describeSetupEntry } from './setup.js';
 
 const LIMIT_MS = 900_000;
@@ -25,7 +25,7 @@ describe('the package', needs(registry()), () => {
   }, LIMIT_MS);
   afterAll(() => rmSync(work, { recursive: true, force: true }));
 
-  describe.each(rows)('in $name', ({ packages, runners }) => {
+  describe.each(matrixRows)('in $name', ({ packages, runners }) => {
     let folder = '';
     beforeAll(async () => {
       folder = await folderWith(packages);
@@ -41,7 +41,7 @@ describe('the package', needs(registry()), () => {
 
   describeSetupEntry(() => packed);
 
-  describe.each(managers)('installed by $name', (manager) => {
+  describe.each(packageManagers)('installed by $name', (manager) => {
     const use = async (place: string): Promise<void> =>
       installAndUse(manager, await folderWith([manager.package]), mkdtempSync(join(work, 'project-')), place);
 

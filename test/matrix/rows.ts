@@ -1,16 +1,28 @@
 /** What the package is tried with: runners and runtimes of several releases, and package managers. */
 
-import { lifeCycle } from '../package/life-cycle-runners.js';
-import { body, cjs, esm, type Runner, runners, VITEST } from '../package/runners.js';
-import { leastIsolated, otherModes, runnerSpecific, SCENARIO_FILES } from '../package/scenario-runners.js';
+import { lifecycleProjects } from '../package/life-cycle-runners.js';
+import {
+  CJS_HEADER,
+  ESM_HEADER,
+  type RunnerProject,
+  runnerProjects,
+  TEST_BODY,
+  VITEST,
+} from '../package/runners.js';
+import {
+  leastIsolatedProjects,
+  otherModeProjects,
+  runnerSpecificProjects,
+  SCENARIO_FILES,
+} from '../package/scenario-runners.js';
 import { clockInJsdom, timeoutsInJsdom } from '../setup/clock-runners.js';
 import { inVirtualTime, refusesVirtualTime, VIRTUAL_TIME_PACKAGES } from './virtual-time.js';
 
 /** Packages that are installed together with this one, and the test projects that run with them. */
-export interface Row {
+export interface MatrixRow {
   readonly name: string;
   readonly packages: readonly string[];
-  readonly runners: readonly Runner[];
+  readonly runners: readonly RunnerProject[];
 }
 
 const JEST = ['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.cjs', '--ci', '--colors=false'];
@@ -19,25 +31,28 @@ const NODE = `node-${process.platform}-${process.arch}`;
 const NEWER_NODE = `node_modules/${NODE}/bin/node`;
 
 /** The runners of test/package that need these packages and no others. */
-function usual(...needs: readonly string[]): readonly Runner[] {
-  return [...runners, ...leastIsolated, ...runnerSpecific, ...lifeCycle].filter(
-    (runner) => runner.needs.join() === needs.join(),
-  );
+function usual(...needs: readonly string[]): readonly RunnerProject[] {
+  return [
+    ...runnerProjects,
+    ...leastIsolatedProjects,
+    ...runnerSpecificProjects,
+    ...lifecycleProjects,
+  ].filter((runner) => runner.needs.join() === needs.join());
 }
 
 /** The same runners on the release of Node.js that is installed with them. */
-function onNewerNode(list: readonly Runner[]): readonly Runner[] {
+function onNewerNode(list: readonly RunnerProject[]): readonly RunnerProject[] {
   return list.map((runner) => ({ ...runner, program: NEWER_NODE }));
 }
 
-const vmThreads: Runner = {
+const vmThreads: RunnerProject = {
   name: 'vitest, in vmThreads',
   needs: [],
   files: {
-    'vm.test.mjs': `${esm}
+    'vm.test.mjs': `${ESM_HEADER}
       import { afterAll, beforeAll, beforeEach, test } from 'vitest';
       import { startCluster } from 'redis-test-cluster';
-      const cluster = useCluster(3, 1, { afterAll, beforeAll, beforeEach });${body}
+      const cluster = useCluster(3, 1, { afterAll, beforeAll, beforeEach });${TEST_BODY}
       test('ends with its block', async () => {
         const own = await startCluster(1, 0);
         assert.equal(typeof Symbol.asyncDispose, 'symbol');
@@ -48,39 +63,39 @@ const vmThreads: Runner = {
   success: /Tests.* 3 passed/,
 };
 
-const jsdom: Runner = {
+const jsdom: RunnerProject = {
   name: 'Jest, in jsdom',
   needs: [],
-  files: { 'jsdom.test.cjs': `${cjs}const cluster = useCluster(3, 1);${body}` },
+  files: { 'jsdom.test.cjs': `${CJS_HEADER}const cluster = useCluster(3, 1);${TEST_BODY}` },
   command: [...JEST, '--env=jsdom'],
   success: /Tests: +2 passed/,
 };
 
-const mochaInOneProcess: Runner = {
+const mochaInOneProcess: RunnerProject = {
   name: 'mocha, two files in one process',
   needs: [],
   files: Object.fromEntries(
     ['one', 'two'].map((name) => [
       `${name}.cjs`,
-      `${cjs}const test = it; describe('${name}', () => { const cluster = useCluster(3, 1);${body} });`,
+      `${CJS_HEADER}const test = it; describe('${name}', () => { const cluster = useCluster(3, 1);${TEST_BODY} });`,
     ]),
   ),
   command: ['node_modules/mocha/bin/mocha.js', '--timeout', '20000', 'one.cjs', 'two.cjs'],
   success: /4 passing/,
 };
 
-const bun: Runner = {
+const bun: RunnerProject = {
   name: 'bun test',
   needs: [],
   files: {
-    'bun.test.ts': `${esm}import { test } from 'bun:test'; const cluster = useCluster(3, 1);${body}`,
+    'bun.test.ts': `${ESM_HEADER}import { test } from 'bun:test'; const cluster = useCluster(3, 1);${TEST_BODY}`,
   },
   program: 'node_modules/.bin/bun',
   command: ['test'],
   success: /2 pass\b/,
 };
 
-const userHooksInBun: Runner = {
+const userHooksInBun: RunnerProject = {
   name: "the user's hooks in bun test",
   needs: [],
   files: SCENARIO_FILES,
@@ -89,20 +104,20 @@ const userHooksInBun: Runner = {
   success: /(hook of the \w+: \+PONG.*){6}2 pass\b/s,
 };
 
-const deno: Runner = {
+const deno: RunnerProject = {
   name: 'deno test',
   needs: [],
   files: {
     // Deno looks here for what the types of packages refer to.
     'package.json': JSON.stringify({ private: true, devDependencies: { '@types/node': '24' } }),
-    'deno.test.ts': `${esm}import test, * as hooks from 'node:test'; const cluster = useCluster(3, 1, hooks);${body}`,
+    'deno.test.ts': `${ESM_HEADER}import test, * as hooks from 'node:test'; const cluster = useCluster(3, 1, hooks);${TEST_BODY}`,
   },
   program: 'node_modules/.bin/deno',
   command: ['test', '--allow-all'],
   success: /2 passed/,
 };
 
-const declarations: Runner = {
+const declarations: RunnerProject = {
   name: 'the declarations compile without skipLibCheck',
   needs: [],
   files: {
@@ -123,7 +138,7 @@ const declarations: Runner = {
 
 const nodeTest = usual();
 
-const extendedInVirtualTime: Runner = {
+const extendedInVirtualTime: RunnerProject = {
   name: 'vitest, with a fixture in virtual time and its extensions',
   needs: [],
   files: {
@@ -139,7 +154,7 @@ const extendedInVirtualTime: Runner = {
   success: /Tests +2 passed \| 1 skipped/,
 };
 
-export const rows: readonly Row[] = [
+export const matrixRows: readonly MatrixRow[] = [
   { name: 'vitest 3.2', packages: ['vitest@3.2'], runners: usual('vitest') },
   { name: 'vitest 3.2.0', packages: ['vitest@3.2.0'], runners: [extendedInVirtualTime] },
   { name: 'vitest 4', packages: ['vitest@4'], runners: [...usual('vitest'), vmThreads] },
@@ -157,7 +172,7 @@ export const rows: readonly Row[] = [
   {
     name: 'Jest 29',
     packages: ['jest@29'],
-    runners: lifeCycle.filter(({ needs }) => needs.includes('jest')),
+    runners: lifecycleProjects.filter(({ needs }) => needs.includes('jest')),
   },
   { name: 'mocha', packages: ['mocha@12'], runners: [...usual('mocha'), mochaInOneProcess] },
   { name: 'node:test', packages: [], runners: nodeTest },
@@ -166,7 +181,11 @@ export const rows: readonly Row[] = [
     packages: [`${NODE}@${version}`],
     runners: onNewerNode(nodeTest),
   })),
-  { name: 'every mode of the runners', packages: ['vitest@4', 'jest@30', 'mocha@12'], runners: otherModes },
+  {
+    name: 'every mode of the runners',
+    packages: ['vitest@4', 'jest@30', 'mocha@12'],
+    runners: otherModeProjects,
+  },
   ...[20, 22, 24, 26].map((version) => ({
     name: `virtual time on Node.js ${version}`,
     packages: [...VIRTUAL_TIME_PACKAGES, `${NODE}@${version}`],

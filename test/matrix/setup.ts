@@ -1,19 +1,19 @@
 /** The setup entry with two applications, one of them on a real PostgreSQL, in each runner and on each release of Node.js. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Runner, runProject } from '../package/runners.js';
-import { clockOfEntryInOtherModes, errorBeforeTimeout, spiedTimer } from '../setup/clock-runners.js';
+import { type RunnerProject, runProject } from '../package/runners.js';
+import { errorBeforeTimeout, setupClockProjectsInOtherModes, spiedTimer } from '../setup/clock-runners.js';
 import {
   APPLICATION_PACKAGES,
   bookings,
   defaults,
-  failing,
+  expectedToFail,
   jest,
   mocha,
   nodeTest,
   olderJest,
   onEngine,
-  setupEntryInOtherModes,
+  setupEntryProjectsInOtherModes,
   shop,
   vitest,
 } from '../setup/runners.js';
@@ -42,7 +42,7 @@ const ROWS = [
 /** @param packed the file of the package. */
 export function describeSetupEntry(packed: () => string): void {
   const folders = new Map<readonly string[], string>();
-  const passes = async (runner: Runner, packages: readonly string[]): Promise<void> => {
+  const passes = async (runner: RunnerProject, packages: readonly string[]): Promise<void> => {
     const folder = folders.get(packages) ?? (await folderWith([...packages, ...APPLICATION_PACKAGES]));
     if (!folders.has(packages)) await install(folder, [packed()]);
     folders.set(packages, folder);
@@ -60,7 +60,7 @@ export function describeSetupEntry(packed: () => string): void {
 
     for (const { name, packages, run, versions } of ROWS)
       describe.each(versions)(`with ${name} on Node.js %i`, (version) => {
-        const onNode = async (runner: Runner): Promise<void> => {
+        const onNode = async (runner: RunnerProject): Promise<void> => {
           const program = join(await folderWith([`${NODE}@${version}`]), 'node_modules', NODE, 'bin/node');
           await passes({ ...runner, program }, packages);
         };
@@ -72,14 +72,17 @@ export function describeSetupEntry(packed: () => string): void {
       });
 
     it('refuses setupFilesAfterEnv of Jest@29', () =>
-      passes(failing(jest(defaults), /Move this entry to setupFiles/), OLDEST));
+      passes(expectedToFail(jest(defaults), /Move this entry to setupFiles/), OLDEST));
 
     it('blames no hook in Jest@29 for a timeout after an uncaught error', () =>
-      passes(failing(olderJest(errorBeforeTimeout), /^(?!.*a hook timed out).*pending timers/s), OLDEST));
+      passes(
+        expectedToFail(olderJest(errorBeforeTimeout), /^(?!.*a hook timed out).*pending timers/s),
+        OLDEST,
+      ));
 
     it('redirects to a real server', needs(redisServer()), () => passes(mocha(onEngine), NEWEST));
 
-    it.each([...setupEntryInOtherModes, ...clockOfEntryInOtherModes])('runs $name', (runner) =>
+    it.each([...setupEntryProjectsInOtherModes, ...setupClockProjectsInOtherModes])('runs $name', (runner) =>
       passes(runner, NEWEST),
     );
   });

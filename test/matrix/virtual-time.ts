@@ -1,7 +1,7 @@
 /** inVirtualTime() with real clients in every runner, and on runtimes other than Node.js. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { JEST, type Runner, VITEST } from '../package/runners.js';
+import { JEST, type RunnerProject, VITEST } from '../package/runners.js';
 
 const SCENARIO = 'virtual-time.scenario.cjs';
 const TESTS = 6;
@@ -12,7 +12,7 @@ export const VIRTUAL_TIME_PACKAGES = [
   ...['ioredis@6', 'iovalkey@0.4', 'redis@6', 'bullmq@6', 'redlock@5.0.0-beta.2', 'express@5'],
 ];
 
-function runner(name: string, command: readonly string[], passed: string): Runner {
+function runner(name: string, command: readonly string[], passed: string): RunnerProject {
   return {
     name,
     needs: [],
@@ -26,7 +26,7 @@ function runner(name: string, command: readonly string[], passed: string): Runne
   };
 }
 
-export const inVirtualTime: readonly Runner[] = [
+export const inVirtualTime: readonly RunnerProject[] = [
   runner('vitest', VITEST, `Tests +${TESTS} passed`),
   runner(
     'Jest',
@@ -38,7 +38,7 @@ export const inVirtualTime: readonly Runner[] = [
 ];
 
 /** @param name of a runtime whose timers and sockets are not those of Node.js. */
-export function refusesVirtualTime(name: string, program: string, ...words: string[]): Runner {
+export function refusesVirtualTime(name: string, program: string, ...words: string[]): RunnerProject {
   const code = `
     import { startServer } from 'redis-test-cluster';
     const server = await startServer();

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { keysForSlot } from '../../src/index.js';
-import { startFor } from '../kit/testkit/testkit.js';
+import { startTestCluster } from '../kit/testkit/testkit.js';
 import { observe, SHAPE } from './observe.js';
 import { recordedCells } from './recording.js';
 
@@ -8,7 +8,7 @@ const cells = recordedCells();
 
 describe('in virtual time, a client sees the same errors and delays during an operation as on real servers', () => {
   it.each(cells)('$operation, $client', async (cell) => {
-    const cluster = await startFor({ ...SHAPE, seed: 1 });
+    const cluster = await startTestCluster({ ...SHAPE, seed: 1 });
     expect(await cluster.inVirtualTime(() => observe(cluster, keysForSlot, cell))).toMatchObject(cell.seen);
   });
 });
@@ -21,7 +21,7 @@ describe('in real time, a client sees the same errors during an operation as on 
       const warn = vi.spyOn(process, 'emitWarning');
       // On a busy machine any request can take a second.
       const { waitedASecond: _, ...expected } = cell.seen;
-      expect(await observe(await startFor(SHAPE), keysForSlot, cell)).toMatchObject(expected);
+      expect(await observe(await startTestCluster(SHAPE), keysForSlot, cell)).toMatchObject(expected);
       expect(warn).not.toHaveBeenCalled();
     },
   );

@@ -1,7 +1,7 @@
 /** Projects that check what a test, a suite or a file leaves for the next one, where that needs a separate process. */
-import { JEST, type Runner, VITEST } from './runners.js';
+import { JEST, type RunnerProject, VITEST } from './runners.js';
 
-const failedAfterAll: Runner = {
+const failedAfterAll: RunnerProject = {
   name: 'vitest, with afterAll hooks that throw',
   needs: ['vitest'],
   files: Object.fromEntries(
@@ -39,7 +39,7 @@ const failedAfterAll: Runner = {
 
 const START_MS = Date.UTC(2040, 0, 1, 12);
 
-const rewinding = (betweenTests: string, rewind: boolean): Runner => ({
+const rewinding = (betweenTests: string, rewind: boolean): RunnerProject => ({
   name: `the setup entry with ${betweenTests} and rewind: ${rewind}`,
   needs: [],
   files: {
@@ -70,12 +70,12 @@ const LEAVES_A_CLIENT = `
   const { currentDeployment } = require('redis-test-cluster');
   test('leaves a client open', async () => {
     const nodes = currentDeployment();
-    const socket = net.connect(nodes.parts.nodes.nodeForKey('jobs').port, '127.0.0.1').unref();
+    const socket = net.connect(nodes.kit.nodes.nodeForKey('jobs').port, '127.0.0.1').unref();
     await once(socket, 'connect');
     left.push({ nodes, socket });
   });`;
 
-const finishedFiles = (topology: string): Runner => ({
+const finishedFiles = (topology: string): RunnerProject => ({
   name: `Jest, whose finished file has a ${topology} that answers without heartbeats`,
   needs: ['jest'],
   files: {
@@ -100,7 +100,7 @@ const finishedFiles = (topology: string): Runner => ({
         socket.ref().write('BLPOP jobs 0.01\\r\\n');
         const [reply] = await require('node:events').once(socket, 'data');
         let messages = 0;
-        nodes.parts.network.addFrameListener(() => Boolean(++messages));
+        nodes.kit.network.addFrameListener(() => Boolean(++messages));
         await nodes.advance('20s');
         console.log('reply', String(reply).trim(), 'and', messages, 'messages');
       };`,
@@ -109,7 +109,7 @@ const finishedFiles = (topology: string): Runner => ({
   success: /reply \*-1 and 0 messages/,
 });
 
-export const afterTests: readonly Runner[] = [
+export const afterTestsProjects: readonly RunnerProject[] = [
   failedAfterAll,
   rewinding('reset', true),
   rewinding('rollback', true),

@@ -1,7 +1,7 @@
 /** The code blocks of README and the manual. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Runner } from './runners.js';
+import type { RunnerProject } from './runners.js';
 
 export const USED_BY_EXAMPLES = [
   'vitest',
@@ -44,7 +44,7 @@ export function needsGlobalSetup({ code }: { code: string }): boolean {
 }
 
 /** The examples that need another runner than vitest, or a configuration. */
-export function examplesWithOwnSetup(root: string): Runner[] {
+export function examplesWithOwnSetup(root: string): RunnerProject[] {
   const examples = [...examplesIn(root, 'js'), ...examplesIn(root, 'ts')];
   const containing = (text: string): string => examples.find(({ code }) => code.includes(text))!.code;
   return [

@@ -1,5 +1,5 @@
 /** A failed assertion on one of our objects shows a diff, and no failure keeps the next test from its reset. */
-import { JEST, type Runner, VITEST } from './runners.js';
+import { JEST, type RunnerProject, VITEST } from './runners.js';
 
 /** Each assertion, with a line of its diff that shows the received value. */
 const ASSERTIONS = [
@@ -53,7 +53,7 @@ function diffsAfter(heading: string, lines: readonly string[]): string {
 const LINES = ASSERTIONS.map(([, line]) => line);
 const TOTALS = `Tests:? +${ASSERTIONS.length} failed(,| \\|) 1 passed`;
 
-const diffsInVitest: Runner = {
+const diffsInVitest: RunnerProject = {
   name: 'vitest, with failed assertions on a cluster, nodes, faults, a migration and counters',
   needs: ['vitest'],
   files: {
@@ -70,7 +70,7 @@ const diffsInVitest: Runner = {
 };
 
 /** Jest prints no inherited getter of any class, so its diffs need not have the lines of such getters. */
-const diffsInJest: Runner = {
+const diffsInJest: RunnerProject = {
   name: 'Jest, with failed assertions on a cluster, nodes, faults, a migration and counters',
   needs: ['jest'],
   files: {
@@ -89,7 +89,7 @@ const diffsInJest: Runner = {
   status: 1,
 };
 
-const errorsThatVitestCannotFormat: Runner = {
+const errorsThatVitestCannotFormat: RunnerProject = {
   name: 'vitest, which throws while it formats a failed assertion on a class with private fields',
   needs: ['vitest'],
   files: {
@@ -132,4 +132,8 @@ const errorsThatVitestCannotFormat: Runner = {
   status: 1,
 };
 
-export const failedAssertions: readonly Runner[] = [diffsInVitest, diffsInJest, errorsThatVitestCannotFormat];
+export const failedAssertionProjects: readonly RunnerProject[] = [
+  diffsInVitest,
+  diffsInJest,
+  errorsThatVitestCannotFormat,
+];

@@ -2,7 +2,7 @@
  * Projects that check lifetimes in each runner: the calls of tests that time out, the user's hooks, and the fixtures
  * of vitest.
  */
-import { body, cjs, JEST, type Runner, VITEST } from './runners.js';
+import { CJS_HEADER, JEST, type RunnerProject, TEST_BODY, VITEST } from './runners.js';
 import { SCENARIO_FILES } from './scenario-runners.js';
 
 const FILES = Object.keys(SCENARIO_FILES).filter((name) => name.endsWith('.life.cjs'));
@@ -27,7 +27,13 @@ function withAll(patterns: readonly string[]): RegExp {
   return new RegExp(`^(?![^]*(unhandled|cancelled, because))${all}`, 'i');
 }
 
-function timeouts(name: string, needs: string[], command: string[], counts: string, status = 1): Runner {
+function timeouts(
+  name: string,
+  needs: string[],
+  command: string[],
+  counts: string,
+  status = 1,
+): RunnerProject {
   return {
     name: `timeouts and the user's hooks in ${name}`,
     needs,
@@ -95,7 +101,7 @@ const ownFixtures = `
   };
   export const withOwnServers = test.extend({ ofFile: [start, { scope: 'file' }] }).extend({ ofWorker: [start, { scope: 'worker' }] });`;
 
-export const lifeCycle: readonly Runner[] = [
+export const lifecycleProjects: readonly RunnerProject[] = [
   timeouts(
     'vitest',
     ['vitest'],
@@ -124,7 +130,7 @@ export const lifeCycle: readonly Runner[] = [
   {
     name: 'Jest with --detectOpenHandles',
     needs: ['jest'],
-    files: { 'a.test.js': `${cjs} const cluster = useCluster(3, 1); ${body}` },
+    files: { 'a.test.js': `${CJS_HEADER} const cluster = useCluster(3, 1); ${TEST_BODY}` },
     command: [...JEST, '--detectOpenHandles', '--testTimeout=30000', '--transform={}'],
     success: /^(?!.*open handle).*2 passed/s,
   },

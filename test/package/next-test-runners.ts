@@ -3,7 +3,7 @@
  * does not generate.
  */
 import { type Plan, SHARED_FILES } from './next-test/disturbances/plans.js';
-import { JEST, type Runner, VITEST } from './runners.js';
+import { JEST, type RunnerProject, VITEST } from './runners.js';
 
 const TESTS: Plan['tests'] = (
   [
@@ -35,7 +35,7 @@ function hookRow(topology: string, library: string, virtualTime = false): string
   return row(`use${NAMES[topology]}(${JSON.stringify(options)})`, topology, library, options);
 }
 
-function inVitest(name: string, rows: string[], config = {}, files = {}): Runner {
+function inVitest(name: string, rows: string[], config = {}, files = {}): RunnerProject {
   const test = { globals: true, testTimeout: 30_000, hookTimeout: 30_000, ...config };
   return {
     name: `one application and ${name}`,
@@ -78,7 +78,7 @@ const onSharedNodes = (topology: string) =>
     },
   );
 
-export const nextTestTable: readonly Runner[] = [
+export const nextTestProjects: readonly RunnerProject[] = [
   inVitest('Sentinel', [
     hookRow('group', 'ioredis'),
     hookRow('group', 'ioredis', true),

@@ -23,8 +23,8 @@ import { writePackage } from '../../scripts/build/parts.js';
 import { leakSearches } from '../kit/guard/leaks.js';
 import { cliProjects, guardedProjects } from '../kit/guard/runners.js';
 import { catalogueComparisons, lateModules } from '../runtime/runners.js';
-import { clockOfEntry } from '../setup/clock-runners.js';
-import { setupEntry } from '../setup/runners.js';
+import { setupClockProjects } from '../setup/clock-runners.js';
+import { setupEntryProjects } from '../setup/runners.js';
 import { needs, networkNamespaces, program, redisCli, redisServer, registry } from '../support/needs.js';
 import { envForRegistry } from '../support/registry.js';
 import { CONSUMER, WITH_ONE_ENTRY } from './consumer.js';
@@ -41,11 +41,11 @@ import {
   UNUSED_FAULT,
   USED_BY_EXAMPLES,
 } from './examples.js';
-import { lifeCycle } from './life-cycle-runners.js';
-import { nextTestTable } from './next-test-runners.js';
+import { lifecycleProjects } from './life-cycle-runners.js';
+import { nextTestProjects } from './next-test-runners.js';
 import { publicNames } from './public-names.js';
-import { linkPackages, PROGRAM_TIMEOUT_MS, runners, runProject } from './runners.js';
-import { leastIsolated, runnerSpecific } from './scenario-runners.js';
+import { linkPackages, PROGRAM_TIMEOUT_MS, runnerProjects, runProject } from './runners.js';
+import { leastIsolatedProjects, runnerSpecificProjects } from './scenario-runners.js';
 import { uncommentedOptions } from './uncommented-options.js';
 import { unnamedTypes } from './unnamed-types.js';
 
@@ -771,13 +771,13 @@ describe.each([5, 7])(
 );
 
 describe.each([
-  ...runners,
-  ...leastIsolated,
-  ...runnerSpecific,
-  ...lifeCycle,
-  ...nextTestTable,
-  ...setupEntry,
-  ...clockOfEntry,
+  ...runnerProjects,
+  ...leastIsolatedProjects,
+  ...runnerSpecificProjects,
+  ...lifecycleProjects,
+  ...nextTestProjects,
+  ...setupEntryProjects,
+  ...setupClockProjects,
   ...guardedProjects,
   ...catalogueComparisons,
   lateModules,

@@ -3,7 +3,7 @@ import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-export interface Runner {
+export interface RunnerProject {
   readonly name: string;
   /** The packages that the project needs besides this one. */
   readonly needs: readonly string[];
@@ -23,7 +23,7 @@ export interface Runner {
 export const PROGRAM_TIMEOUT_MS = 180_000;
 
 /** Two tests of a `cluster` that is reset between them. They use only `test` and `assert`. */
-export const body = `
+export const TEST_BODY = `
   test('serves a key', async () => {
     const key = keyForSlot(42);
     await cluster.nodeForSlot(42).command('SET', key, 'value');
@@ -37,13 +37,13 @@ export const body = `
   });
 `;
 
-export const cjs = `
+export const CJS_HEADER = `
   const assert = require('node:assert/strict');
   const { keyForSlot } = require('redis-test-cluster');
   const { useCluster } = require('redis-test-cluster/hooks');
 `;
 
-export const esm = `
+export const ESM_HEADER = `
   import assert from 'node:assert/strict';
   import { keyForSlot } from 'redis-test-cluster';
   import { useCluster } from 'redis-test-cluster/hooks';
@@ -169,7 +169,7 @@ const fakeTimers = `
 export const VITEST = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default'];
 export const JEST = ['node_modules/jest/bin/jest.js', '--ci', '--colors=false'];
 
-export const runners: readonly Runner[] = [
+export const runnerProjects: readonly RunnerProject[] = [
   {
     name: 'vitest, with the fixture and startCluster of redis-test-cluster/vitest',
     needs: ['vitest'],
@@ -195,9 +195,9 @@ export const runners: readonly Runner[] = [
     name: 'vitest, with its hooks passed to useCluster()',
     needs: ['vitest'],
     files: {
-      'hooks.test.mjs': `${esm}
+      'hooks.test.mjs': `${ESM_HEADER}
         import { afterAll, beforeAll, beforeEach, test } from 'vitest';
-        const cluster = useCluster(3, 1, { afterAll, beforeAll, beforeEach });${body}`,
+        const cluster = useCluster(3, 1, { afterAll, beforeAll, beforeEach });${TEST_BODY}`,
     },
     command: VITEST,
     success: /Tests.* 2 passed/,
@@ -206,9 +206,9 @@ export const runners: readonly Runner[] = [
     name: '@vitest/runner',
     needs: ['vitest', '@vitest/runner'],
     files: {
-      'runner.test.mjs': `${esm}
+      'runner.test.mjs': `${ESM_HEADER}
         import { afterAll, beforeAll, beforeEach, test } from '@vitest/runner';
-        const cluster = useCluster(3, 1, { afterAll, beforeAll, beforeEach });${body}`,
+        const cluster = useCluster(3, 1, { afterAll, beforeAll, beforeEach });${TEST_BODY}`,
     },
     command: VITEST,
     success: /Tests.* 2 passed/,
@@ -216,14 +216,14 @@ export const runners: readonly Runner[] = [
   {
     name: 'Jest, CommonJS, global hooks',
     needs: ['jest'],
-    files: { 'jest.test.cjs': `${cjs}const cluster = useCluster(3, 1);${body}` },
+    files: { 'jest.test.cjs': `${CJS_HEADER}const cluster = useCluster(3, 1);${TEST_BODY}` },
     command: ['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.cjs', '--ci', '--colors=false'],
     success: /Tests: +2 passed/,
   },
   {
     name: 'Jest, ES modules, global hooks',
     needs: ['jest'],
-    files: { 'jest.test.mjs': `${esm}const cluster = useCluster(3, 1);${body}` },
+    files: { 'jest.test.mjs': `${ESM_HEADER}const cluster = useCluster(3, 1);${TEST_BODY}` },
     command: [
       ...['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.mjs', '--ci', '--colors=false'],
       ...['--transform', '{}'],
@@ -235,7 +235,7 @@ export const runners: readonly Runner[] = [
     name: 'mocha',
     needs: ['mocha'],
     files: {
-      'mocha.cjs': `${cjs}const test = it; describe('a cluster', () => { const cluster = useCluster(3, 1);${body} });`,
+      'mocha.cjs': `${CJS_HEADER}const test = it; describe('a cluster', () => { const cluster = useCluster(3, 1);${TEST_BODY} });`,
     },
     command: ['node_modules/mocha/bin/mocha.js', '--timeout', '20000', 'mocha.cjs'],
     success: /2 passing/,
@@ -244,7 +244,7 @@ export const runners: readonly Runner[] = [
     name: 'node:test',
     needs: [],
     files: {
-      'node.mjs': `${esm}import test, * as hooks from 'node:test'; const cluster = useCluster(3, 1, hooks);${body}`,
+      'node.mjs': `${ESM_HEADER}import test, * as hooks from 'node:test'; const cluster = useCluster(3, 1, hooks);${TEST_BODY}`,
     },
     command: ['--test', '--test-reporter=tap', 'node.mjs'],
     success: /# pass 2\b/,
@@ -253,7 +253,7 @@ export const runners: readonly Runner[] = [
     name: 'Jest, with its fake timers',
     needs: ['jest'],
     files: {
-      'fake.test.cjs': `${cjs}
+      'fake.test.cjs': `${CJS_HEADER}
         const { startCluster } = require('redis-test-cluster');
         const use = () => jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
         const everything = () => jest.useFakeTimers();
@@ -397,7 +397,7 @@ export function linkPackages(names: readonly string[], project: string, root: st
  * @param project where npm installed the package.
  * @param root the repository, which has the runners.
  */
-export function runProject(runner: Runner, project: string, root: string): SpawnSyncReturns<string> {
+export function runProject(runner: RunnerProject, project: string, root: string): SpawnSyncReturns<string> {
   linkPackages(runner.needs, project, root);
   const folder = join(project, runner.name.replace(/\W+/g, '-'));
   rmSync(folder, { recursive: true, force: true });

@@ -1,10 +1,10 @@
 /** Runs the files of scenarios/ in every runner, in each of its modes. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterTests } from './after-tests-runners.js';
-import { failedAssertions } from './failed-assertion-runners.js';
-import { JEST, type Runner, VITEST } from './runners.js';
-import { testLines } from './test-lines-runner.js';
+import { afterTestsProjects } from './after-tests-runners.js';
+import { failedAssertionProjects } from './failed-assertion-runners.js';
+import { JEST, type RunnerProject, VITEST } from './runners.js';
+import { testLinesProject } from './test-lines-runner.js';
 
 const FOLDER = join(import.meta.dirname, 'scenarios');
 export const SCENARIO_FILES = Object.fromEntries(
@@ -14,7 +14,7 @@ const SCENARIOS = Object.keys(SCENARIO_FILES).filter((name) => name.endsWith('.s
 const TESTS = 23;
 const WARNING = 'RedisTestClusterWarning: useServer\\(\\): concurrent tests';
 
-function scenarios(name: string, needs: string[], command: string[], success: string): Runner {
+function scenarios(name: string, needs: string[], command: string[], success: string): RunnerProject {
   const files = {
     ...SCENARIO_FILES,
     'vitest.config.mjs': `export default { test: { globals: true, include: ['*.scenario.cjs'], testTimeout: 30000 } };`,
@@ -30,10 +30,10 @@ function scenarios(name: string, needs: string[], command: string[], success: st
   };
 }
 
-const vitest = (mode: string, ...flags: string[]): Runner =>
+const vitest = (mode: string, ...flags: string[]): RunnerProject =>
   scenarios(`vitest, ${mode}`, ['vitest'], [...VITEST, ...flags], `Tests +${TESTS} passed`);
 
-const jest = (mode: string, ...flags: string[]): Runner =>
+const jest = (mode: string, ...flags: string[]): RunnerProject =>
   scenarios(
     `Jest, ${mode}`,
     ['jest'],
@@ -41,7 +41,7 @@ const jest = (mode: string, ...flags: string[]): Runner =>
     `Tests: +${TESTS} passed`,
   );
 
-const mocha = (mode: string, ...words: string[]): Runner =>
+const mocha = (mode: string, ...words: string[]): RunnerProject =>
   scenarios(
     `Mocha, ${mode}`,
     ['mocha'],
@@ -50,11 +50,11 @@ const mocha = (mode: string, ...words: string[]): Runner =>
   );
 
 /** node:test also counts the subtest. */
-const nodeTest = (mode: string, ...files: string[]): Runner =>
+const nodeTest = (mode: string, ...files: string[]): RunnerProject =>
   scenarios(`node:test, ${mode}`, [], ['--test', '--test-reporter=tap', ...files], `# pass ${TESTS + 1}\\b`);
 
 /** For each runner, the mode in which tests share the most. */
-export const leastIsolated: readonly Runner[] = [
+export const leastIsolatedProjects: readonly RunnerProject[] = [
   vitest(
     'shuffled and without isolation',
     '--no-isolate',
@@ -67,7 +67,7 @@ export const leastIsolated: readonly Runner[] = [
   nodeTest('in one process', 'all.cjs'),
 ];
 
-export const otherModes: readonly Runner[] = [
+export const otherModeProjects: readonly RunnerProject[] = [
   vitest('in order', '--maxWorkers=2'),
   vitest('shuffled', '--maxWorkers=2', '--sequence.shuffle', '--sequence.seed=2'),
   vitest('in threads without isolation', '--pool=threads', '--no-isolate', '--maxWorkers=2'),
@@ -108,7 +108,7 @@ const stopsWithItsFile = `
     });`;
 
 /** Each of two files starts its own nodes, and its tests find only the data of that file's set-up. */
-function rollbackInFiles(name: string, needs: string, command: string[], head: string): Runner {
+function rollbackInFiles(name: string, needs: string, command: string[], head: string): RunnerProject {
   const file = `
     import assert from 'node:assert/strict';
     import { currentDeployment } from 'redis-test-cluster';
@@ -135,10 +135,10 @@ function rollbackInFiles(name: string, needs: string, command: string[], head: s
 const IN_ONE_WORKER = [...VITEST, '--no-isolate', '--maxWorkers=1'];
 
 /** What only one runner can do. */
-export const runnerSpecific: readonly Runner[] = [
-  ...afterTests,
-  ...failedAssertions,
-  testLines,
+export const runnerSpecificProjects: readonly RunnerProject[] = [
+  ...afterTestsProjects,
+  ...failedAssertionProjects,
+  testLinesProject,
   rollbackInFiles(
     'Mocha with the setup entry',
     'mocha',

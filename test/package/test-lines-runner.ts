@@ -1,5 +1,5 @@
 /** vitest finds the line of a test in a stack of ten frames, so each way to declare a test must fit into it. */
-import { type Runner, VITEST } from './runners.js';
+import { type RunnerProject, VITEST } from './runners.js';
 
 const HEAD = `import { serverTest, test as all } from 'redis-test-cluster/vitest';
 const outlast = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
@@ -14,7 +14,7 @@ const DECLARATIONS = ['virtual', 'extended', 'real', 'all'].flatMap((test) =>
 );
 const PLACES = DECLARATIONS.map((_, index) => `lines.test.mjs:${HEAD.split('\n').length + 1 + index}`);
 
-export const testLines: Runner = {
+export const testLinesProject: RunnerProject = {
   name: 'vitest, which chooses tests by their lines and shows those lines for timeouts',
   needs: ['vitest'],
   files: {

@@ -9,10 +9,10 @@ import { ConfigError } from '../../src/server/config/config-error.js';
 import { parseConfigFile } from '../../src/server/config/config-file.js';
 import { directiveEntries } from '../../src/server/config/directives.js';
 import { REDIS_VERSIONS, type RedisVersion } from '../../src/server/releases/releases.js';
-import { type ReleaseTrait, since, until } from '../../src/server/releases/since.js';
+import { type ReleasePredicate, since, until } from '../../src/server/releases/since.js';
 import { describeParity, findRedisServer, type RealRedis, startRealRedis } from '../support/real-redis.js';
 
-type Exceptions = readonly (readonly [line: RegExp, where: ReleaseTrait])[];
+type Exceptions = readonly (readonly [line: RegExp, where: ReleasePredicate])[];
 
 /** The lines that built-in nodes accept although the real server may refuse them. */
 const ALSO_ACCEPTED: Exceptions = [

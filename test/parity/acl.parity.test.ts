@@ -1,7 +1,7 @@
 // ACL SETUSER, GETUSER, LIST and the like against a real redis-server: rules and how they are shown.
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 /** The SHA-256 hash of "secret". */
@@ -9,7 +9,7 @@ const HASH = '2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b';
 
 describeParity('ACL', () => {
   it('accepts and lists rules as Redis does', async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     for (const rules of RULES.map(rulesOf)) {
       await pair.sameAll([
         ['ACL', 'DELUSER', 'u'],
@@ -21,22 +21,22 @@ describeParity('ACL', () => {
     await pair.same(['ACL', 'SETUSER', 'all', 'allkeys', 'allchannels']);
     await pair.sameAll(BAD_RULES.map((rule): Call => ['ACL', 'SETUSER', 'u', rule]));
     await pair.sameAll(BAD_CALLS);
-    await pair.sameAll(callsOf(CALLS));
-    for (const call of callsOf(REQUIREPASS)) await pair.same(call, { normalise: withSortedRules });
+    await pair.sameAll(parseCalls(CALLS));
+    for (const call of parseCalls(REQUIREPASS)) await pair.same(call, { normalise: withSortedRules });
   });
 
   it('replies in RESP3 as Redis does', async () => {
-    await using pair = await Pair.start({ protocol: 3 });
-    await pair.sameAll(callsOf(CALLS));
+    await using pair = await ServerPair.start({ protocol: 3 });
+    await pair.sameAll(parseCalls(CALLS));
     for (const rules of STEPS.map(rulesOf)) {
       await pair.same(['ACL', 'SETUSER', 'u', ...rules]);
       await sameUser(pair, 'u');
     }
-    await pair.sameAll(callsOf(PUBSUB_DEFAULT), { normalise: withSortedRules });
-    await pair.sameAll(callsOf(CATEGORIES), { unordered: 'items' });
-    await pair.sameAll(callsOf('COMMAND INFO acl'), { normalise: withSortedItems });
+    await pair.sameAll(parseCalls(PUBSUB_DEFAULT), { normalise: withSortedRules });
+    await pair.sameAll(parseCalls(CATEGORIES), { unordered: 'items' });
+    await pair.sameAll(parseCalls('COMMAND INFO acl'), { normalise: withSortedItems });
     await pair.same(['CONFIG', 'RESETSTAT']);
-    for (const call of callsOf(REFUSED)) await pair.same(call);
+    for (const call of parseCalls(REFUSED)) await pair.same(call);
     await pair.same(['ACL', 'LOG', '100'], { normalise: withoutTimes });
     await pair.same(['ACL', 'LOG', '2'], { normalise: withoutTimes });
     for (const call of SCRIPTS) await pair.same(call);
@@ -50,7 +50,7 @@ describeParity('ACL', () => {
   });
 });
 
-async function sameUser(pair: Pair, name: string): Promise<void> {
+async function sameUser(pair: ServerPair, name: string): Promise<void> {
   await pair.same(['ACL', 'GETUSER', name], { normalise: withSortedRules });
   await pair.same(['ACL', 'LIST'], { normalise: withSortedRules });
 }

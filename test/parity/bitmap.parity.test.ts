@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { Random } from '../../src/server/time/random.js';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 
 describeParity('bitmap commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -99,7 +99,7 @@ function randomCall(random: Random): Call {
 }
 
 const TABLES: Readonly<Record<string, readonly Call[]>> = {
-  'SETBIT and GETBIT': callsOf(`
+  'SETBIT and GETBIT': parseCalls(`
     SETBIT b 7 1
     GET b
     SETBIT b 7 1
@@ -138,7 +138,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     SETBIT new 0 0
     EXISTS new
   `),
-  BITCOUNT: callsOf(`
+  BITCOUNT: parseCalls(`
     BITCOUNT none
     BITCOUNT none x y
     BITCOUNT none 1
@@ -167,7 +167,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     BITCOUNT e 0 -1 BIT
     BITCOUNT
   `),
-  BITPOS: callsOf(`
+  BITPOS: parseCalls(`
     BITPOS none 0
     BITPOS none 1
     BITPOS none 1 x
@@ -199,7 +199,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     BITPOS e 0 0 -1
     BITPOS b
   `),
-  BITOP: callsOf(`
+  BITOP: parseCalls(`
     SET {x}a foof
     SET {x}b foobar
     SET {x}n 123
@@ -227,7 +227,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     GET {x}l
     BITOP AND {x}d
   `),
-  BITFIELD: callsOf(`
+  BITFIELD: parseCalls(`
     BITFIELD b
     BITFIELD b GET u8 0
     EXISTS b
@@ -275,7 +275,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     EXISTS new
     STRLEN new
   `),
-  'the wrong type': callsOf(`
+  'the wrong type': parseCalls(`
     HSET h f v
     SETBIT h 0 1
     SETBIT h x 1

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
 import { describeParity, RealConnection, type RealRedis, startRealNode } from '../support/real-redis.js';
-import { callsOf } from './compare.js';
+import { parseCalls } from './compare.js';
 import { parseTypedReply } from './typed-reply.js';
 
 describeParity('blocked clients are served as redis-server serves them', () => {
@@ -66,7 +66,7 @@ async function play(
   await main.raw('CONFIG', 'SET', 'slowlog-log-slower-than', 0, 'slowlog-max-len', 1000);
   await main.raw('SLOWLOG', 'RESET');
   try {
-    for (const [name = '', ...call] of callsOf(script)) {
+    for (const [name = '', ...call] of parseCalls(script)) {
       if (name === 'blocked') {
         await until(async () =>
           String(await main.raw('INFO', 'clients')).includes(`blocked_clients:${call[0]}\r`),

@@ -8,7 +8,7 @@ import { type Cluster, startCluster } from '../../src/index.js';
 import { clusterCommands } from '../../src/server/commands/cluster/index.js';
 import { CommandTable, type ResolvedCommand } from '../../src/server/commands/table.js';
 import type { RedisVersion } from '../../src/server/releases/releases.js';
-import { firstNumberFor, isSince, since } from '../../src/server/releases/since.js';
+import { firstVersionFor, isSince, since } from '../../src/server/releases/since.js';
 import { countComparison } from '../support/compared-calls.js';
 import {
   describeParity,
@@ -330,14 +330,14 @@ function expectSameDeclaration(command: ResolvedCommand, info: Reply[], docs: Ma
     flags: [...command.flags],
     categories: [...command.aclCategories].map((category) => `@${category}`).sort(),
     tips: declaration.tips ?? [],
-    since: firstNumberFor(command.version, declaration.since),
+    since: firstVersionFor(command.version, declaration.since),
     group: declaration.group,
     complexity: declaration.complexity,
     deprecated: declaration.deprecated?.since,
     replacedBy: declaration.deprecated?.replacedBy,
     history: (declaration.history ?? [])
       .map(([release]) =>
-        isSince(command.version, release) ? firstNumberFor(command.version, release) : null,
+        isSince(command.version, release) ? firstVersionFor(command.version, release) : null,
       )
       .filter((release) => release !== null),
   }).toEqual({

@@ -2,15 +2,15 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
 import { withoutArgumentSummaries } from './argument-docs.js';
-import { Pair } from './compare.js';
+import { ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 describeParity('the table of commands', () => {
   describe.each([2, 3] as const)('in RESP%i', (protocol) => {
-    let pair: Pair;
+    let pair: ServerPair;
 
     beforeAll(async () => {
-      pair = await Pair.start({ protocol });
+      pair = await ServerPair.start({ protocol });
     });
 
     afterAll(() => pair.stop());

@@ -17,7 +17,7 @@ import {
 import { configFor } from '../support/release-config.js';
 import { startStandaloneNode } from './standalone-node.js';
 import { parseTypedReply, type TypedReply } from './typed-reply.js';
-import { stallsPipelines } from './valkey-faults.js';
+import { stallsPipelines } from './valkey-bugs.js';
 
 /** A command with its arguments; text goes as UTF-8. */
 export type Call = readonly Argument[];
@@ -32,10 +32,10 @@ export interface CompareOptions {
 export type Version = RedisVersion;
 
 /** With PARITY_ALL, which `npm run parity` sets, a test continues after a difference and reports all of them. */
-export const TELLS_ALL = process.env['PARITY_ALL'] !== undefined;
-const compared = TELLS_ALL ? expect.soft : expect;
+export const REPORTS_ALL_DIFFERENCES = process.env['PARITY_ALL'] !== undefined;
+const compared = REPORTS_ALL_DIFFERENCES ? expect.soft : expect;
 
-export interface PairOptions {
+export interface ServerPairOptions {
   readonly protocol?: 2 | 3;
   /** Default true: in cluster mode, with every slot. */
   readonly cluster?: boolean;
@@ -48,7 +48,7 @@ interface Ours {
   stop(): Promise<void>;
 }
 
-export class Pair {
+export class ServerPair {
   readonly version: Version;
   /** The version that the real server reports, such as `7.2.4`. */
   readonly release: string;
@@ -72,7 +72,11 @@ export class Pair {
     this.#ours = ours;
   }
 
-  static async start({ protocol = 2, cluster = true, config = {} }: PairOptions = {}): Promise<Pair> {
+  static async start({
+    protocol = 2,
+    cluster = true,
+    config = {},
+  }: ServerPairOptions = {}): Promise<ServerPair> {
     const settings = Object.entries(config);
     const args = settings.flatMap(([name, value]) => [`--${name}`, value]);
     const server = await (cluster ? startRealNode : startRealRedis)({ args });
@@ -81,7 +85,7 @@ export class Pair {
     const theirs = await server.connect();
     const ours = await RealConnection.open(node.port);
     if (protocol === 3) await Promise.all([theirs.raw('HELLO', 3), ours.raw('HELLO', 3)]);
-    return new Pair(version, server, node, theirs, ours);
+    return new ServerPair(version, server, node, theirs, ours);
   }
 
   /** Sends all calls to both servers in one write, with text as latin1. Returns the bytes of all replies. */
@@ -152,11 +156,11 @@ export function expectSame(
 ): void {
   const view = (reply: TypedReply): unknown =>
     normalise(unordered === undefined ? reply : sorted(reply, unordered));
-  compared(view(ours), `${show(call)} answers as redis-server does`).toEqual(view(theirs));
+  compared(view(ours), `${formatCall(call)} answers as redis-server does`).toEqual(view(theirs));
 }
 
 /** One call a line, arguments split at spaces; `''` is an empty argument. */
-export function callsOf(lines: string): Call[] {
+export function parseCalls(lines: string): Call[] {
   return lines
     .split('\n')
     .map((line) => line.trim())
@@ -165,7 +169,7 @@ export function callsOf(lines: string): Call[] {
 }
 
 /** The command as one would type it. */
-export function show(call: Call): string {
+export function formatCall(call: Call): string {
   return call
     .map((argument) => {
       const text =

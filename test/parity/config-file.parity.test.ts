@@ -10,7 +10,7 @@ import { ConfigError } from '../../src/server/config/config-error.js';
 import { parseCommandLine, parseConfigFile } from '../../src/server/config/config-file.js';
 import { type RedisVersion, releaseOf } from '../../src/server/releases/releases.js';
 import { allOf, inValkey, since, until } from '../../src/server/releases/since.js';
-import { describeParity, findRedisServer, versionLike } from '../support/real-redis.js';
+import { describeParity, findRedisServer, nearestBuiltInVersion } from '../support/real-redis.js';
 
 /** These releases keep an unknown directive for modules, and report it in the log only after the start. */
 const takesUnknownForModules = since({ redis: '8.6.0' });
@@ -26,7 +26,7 @@ describeParity('a configuration file', () => {
     directory = mkdtempSync(join(tmpdir(), 'redis-test-cluster-config-'));
     const told = spawnSync(findRedisServer()!, ['--version'], { encoding: 'utf8' }).stdout;
     release = /v=(\S+)/.exec(told)![1]!;
-    version = versionLike(release, told.startsWith('Valkey') ? 'valkey' : 'redis');
+    version = nearestBuiltInVersion(release, told.startsWith('Valkey') ? 'valkey' : 'redis');
   });
 
   afterAll(() => rmSync(directory, { recursive: true }));

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { DIRECTIVE_NAMES, DIRECTIVES } from '../../src/server/config/directives.js';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
+import { type Call, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 /** What depends on where the server runs or on how it was started. */
@@ -14,7 +14,7 @@ const COMPARED = DIRECTIVE_NAMES.filter((name) => name !== 'lua-enable-deprecate
 describeParity('CONFIG', () => {
   for (const protocol of [2, 3] as const) {
     it(`GET has every directive with its default (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol });
+      await using pair = await ServerPair.start({ protocol });
       const { theirs, ours } = await pair.both(['CONFIG', 'GET', '*']);
       expect(ours.type).toBe(theirs.type);
       expect(withoutMachine(ours)).toEqual(withoutMachine(theirs));
@@ -24,13 +24,13 @@ describeParity('CONFIG', () => {
     });
 
     it(`SET accepts and refuses the same values as redis-server (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol });
+      await using pair = await ServerPair.start({ protocol });
       for (const call of CONFIG_CALLS) await pair.same(call, call[1] === 'GET' ? { unordered: 'pairs' } : {});
     });
   }
 
   it('SET refuses bad values of every directive as redis-server does', { timeout: 60_000 }, async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     for (const name of COMPARED) {
       if (name.startsWith('tls-') || NEVER_SET.includes(name)) continue;
       for (const value of BAD_VALUES) {

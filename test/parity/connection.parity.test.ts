@@ -2,13 +2,13 @@
 import { expect, it } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
 import { describeParity, RealConnection, type RealRedis, startRealNode } from '../support/real-redis.js';
-import { type Call, expectSame, Pair, show } from './compare.js';
+import { type Call, expectSame, formatCall, ServerPair } from './compare.js';
 import { parseTypedReply, type TypedReply } from './typed-reply.js';
 
 describeParity('connection commands', () => {
   for (const protocol of [2, 3] as const) {
     it(`reply as on redis-server (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol });
+      await using pair = await ServerPair.start({ protocol });
       // One by one: while replies wait to be written, 7.2.4 forgets the error of a failed AUTH.
       for (const call of CONNECTION_CALLS) await pair.same(call);
       for (const call of HELLO_CALLS) await pair.same(call, { normalise: withoutIds });
@@ -17,7 +17,7 @@ describeParity('connection commands', () => {
     });
 
     it(`CLIENT LIST has the same fields (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol });
+      await using pair = await ServerPair.start({ protocol });
       for (const call of LIST_CALLS) await pair.same(call, { normalise: fieldNames });
     });
 
@@ -412,7 +412,7 @@ class Client {
       const { theirs, ours } = await this.both(call);
       if (isWanted(theirs) && isWanted(ours)) return;
     }
-    throw new Error(`${show(call)} never answered what was waited for`);
+    throw new Error(`${formatCall(call)} never answered what was waited for`);
   }
 
   /** Both servers closed the connection. */

@@ -6,7 +6,7 @@ import {
   type RealRedis,
   startRealRedis,
 } from '../support/real-redis.js';
-import { type Call, callsOf, expectSame, Pair, show } from './compare.js';
+import { type Call, expectSame, formatCall, parseCalls, ServerPair } from './compare.js';
 import { type StandaloneNode, startStandaloneNode } from './standalone-node.js';
 import { withoutTimes } from './stream-replies.js';
 import { parseTypedReply } from './typed-reply.js';
@@ -16,9 +16,9 @@ const FARTHEST = '9223372036854775807';
 describeParity('DUMP and RESTORE answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -75,7 +75,7 @@ describeParity('DUMP and RESTORE answer as redis-server does', () => {
         }
         if (!isExact) return;
         const again = [bulkOf(await theirs.raw('DUMP', 'k')), bulkOf(await ours.raw('DUMP', 'k'))] as const;
-        expect(again[1].toString('hex'), `${show(make[0] as Call)} after RESTORE`).toBe(
+        expect(again[1].toString('hex'), `${formatCall(make[0] as Call)} after RESTORE`).toBe(
           again[0].toString('hex'),
         );
       });
@@ -96,7 +96,7 @@ interface Payload {
   readonly isExact: boolean;
 }
 
-const STREAM_READS = callsOf(`
+const STREAM_READS = parseCalls(`
   XINFO STREAM k FULL COUNT 0
   XINFO STREAM k
   XLEN k
@@ -116,48 +116,48 @@ const PAYLOADS: Readonly<Record<string, Payload>> = {
     isExact: true,
   },
   'a bitmap': {
-    make: callsOf('SETBIT k 77 1\nSETBIT k 3 1'),
-    read: callsOf('GET k\nBITCOUNT k'),
+    make: parseCalls('SETBIT k 77 1\nSETBIT k 3 1'),
+    read: parseCalls('GET k\nBITCOUNT k'),
     isExact: true,
   },
   'a sparse HyperLogLog': {
-    make: callsOf('PFADD k a b c d'),
-    read: callsOf('GET k\nPFCOUNT k'),
+    make: parseCalls('PFADD k a b c d'),
+    read: parseCalls('GET k\nPFCOUNT k'),
     isExact: true,
   },
   'a list': {
-    make: callsOf('RPUSH k a 1 -5 long-text-long-text-long-text'),
-    read: callsOf('LRANGE k 0 -1'),
+    make: parseCalls('RPUSH k a 1 -5 long-text-long-text-long-text'),
+    read: parseCalls('LRANGE k 0 -1'),
     isExact: true,
   },
   'a small set': {
-    make: callsOf('SADD k 3 1 2'),
-    read: callsOf('SMEMBERS k\nOBJECT ENCODING k'),
+    make: parseCalls('SADD k 3 1 2'),
+    read: parseCalls('SMEMBERS k\nOBJECT ENCODING k'),
     isExact: true,
   },
   'a big set': {
     make: [['SADD', 'k', ...Array.from({ length: 600 }, (_, index) => `m${index}`)]],
-    read: callsOf('SCARD k\nSMEMBERS k\nOBJECT ENCODING k'),
+    read: parseCalls('SCARD k\nSMEMBERS k\nOBJECT ENCODING k'),
     isExact: false,
   },
   'a sorted set': {
-    make: callsOf('ZADD k 1 a 2.5 b -inf c'),
-    read: callsOf('ZRANGE k 0 -1 WITHSCORES'),
+    make: parseCalls('ZADD k 1 a 2.5 b -inf c'),
+    read: parseCalls('ZRANGE k 0 -1 WITHSCORES'),
     isExact: true,
   },
   'a hash': {
-    make: callsOf('HSET k a 1 b two c 3'),
-    read: callsOf('HGETALL k\nOBJECT ENCODING k'),
+    make: parseCalls('HSET k a 1 b two c 3'),
+    read: parseCalls('HGETALL k\nOBJECT ENCODING k'),
     isExact: true,
   },
   'an empty stream': {
-    make: callsOf('XADD k 1-1 f v\nXDEL k 1-1'),
+    make: parseCalls('XADD k 1-1 f v\nXDEL k 1-1'),
     read: STREAM_READS,
     isExact: true,
   },
   'a stream with entries of many kinds': {
     make: [
-      ...callsOf(`
+      ...parseCalls(`
         XADD k 1-1 f v
         XADD k 1-2 f w
         XADD k 2-0 f v g 127
@@ -182,12 +182,12 @@ const PAYLOADS: Readonly<Record<string, Payload>> = {
         'field',
         'v'.repeat(index % 90),
       ],
-    ).concat(callsOf('XDEL k 1300-1 1600-2 4000-1\nXTRIM k MAXLEN 222')),
+    ).concat(parseCalls('XDEL k 1300-1 1600-2 4000-1\nXTRIM k MAXLEN 222')),
     read: STREAM_READS,
     isExact: true,
   },
   'a stream with groups without consumers': {
-    make: callsOf(`
+    make: parseCalls(`
       XADD k 1-1 f v
       XGROUP CREATE k g 0
       XGROUP CREATE k other 1-1 ENTRIESREAD 1
@@ -199,11 +199,11 @@ const PAYLOADS: Readonly<Record<string, Payload>> = {
   },
   'a stream with pending entries': {
     make: [
-      ...callsOf('XADD k 1-1 f v\nXADD k 2-1 f v\nXADD k 3-1 f v\nXGROUP CREATE k g 0'),
-      ...callsOf('XREADGROUP GROUP g bob COUNT 2 STREAMS k >\nXREADGROUP GROUP g alice STREAMS k >'),
-      ...callsOf('XGROUP CREATECONSUMER k g idle\nXACK k g 1-1\nXDEL k 2-1'),
+      ...parseCalls('XADD k 1-1 f v\nXADD k 2-1 f v\nXADD k 3-1 f v\nXGROUP CREATE k g 0'),
+      ...parseCalls('XREADGROUP GROUP g bob COUNT 2 STREAMS k >\nXREADGROUP GROUP g alice STREAMS k >'),
+      ...parseCalls('XGROUP CREATECONSUMER k g idle\nXACK k g 1-1\nXDEL k 2-1'),
     ],
-    read: [...STREAM_READS, ...callsOf('XPENDING k g\nXPENDING k g - + 10\nXINFO CONSUMERS k g')],
+    read: [...STREAM_READS, ...parseCalls('XPENDING k g\nXPENDING k g - + 10\nXINFO CONSUMERS k g')],
     isExact: false,
   },
 };
@@ -212,7 +212,7 @@ const PAYLOADS: Readonly<Record<string, Payload>> = {
 const HELLO = Buffer.from('000568656c6c6f0a006372df766534200a', 'hex');
 
 const TABLES: Readonly<Record<string, readonly Call[]>> = {
-  DUMP: callsOf(`
+  DUMP: parseCalls(`
     DUMP none
     DUMP
     DUMP a b

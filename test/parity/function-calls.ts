@@ -1,6 +1,6 @@
 /** Calls of FUNCTION and FCALL, and the libraries they work with. */
 import type { Call } from './compare.js';
-import { callsOf } from './compare.js';
+import { parseCalls } from './compare.js';
 
 const ONE = "redis.register_function('one', function() return 1 end)";
 
@@ -62,7 +62,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
     load('#!lua name=d\na = 1'),
     load('#!lua name=d\nreturn a'),
     load('#!lua name=d\0\nreturn a'),
-    ...callsOf(`
+    ...parseCalls(`
       FUNCTION LOAD
       FUNCTION LOAD REPLACE
       FUNCTION LIST WITHCODE
@@ -75,7 +75,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
     load("#!lua name=lib\nredis.register_function('b', function() end)", 'REPLACE'),
     load("#!lua name=lib\nredis.register_function('B', function() end)", 'REPLACE'),
     load("#!lua name=lib\nredis.register_function('A', function() return 'new' end)", 'REPLACE'),
-    ...callsOf(`
+    ...parseCalls(`
       FCALL a 0
       FCALL A 0
       FCALL b 0
@@ -115,7 +115,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
       "redis.register_function{FUNCTION_NAME = 'upper', Callback = function() return 'upper' end, FLAGS = {'NO-WRITES'}, Description = 5}",
       'upper',
     ),
-    ...callsOf(`
+    ...parseCalls(`
       FCALL 12 0
       FCALL upper 0
       FUNCTION LIST
@@ -197,7 +197,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
   ],
   FCALL: [
     ...everyLibrary,
-    ...callsOf(`
+    ...parseCalls(`
       FCALL set 1 k v
       FCALL get 1 k
       FCALL_RO get 1 k
@@ -227,7 +227,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
     `),
   ],
   'FUNCTION LIST, STATS, HELP and other subcommands': [
-    ...callsOf(`
+    ...parseCalls(`
       FUNCTION LIST
       FUNCTION STATS
       FUNCTION HELP
@@ -238,7 +238,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
       FUNCTION NOPE
     `),
     ...everyLibrary,
-    ...callsOf(`
+    ...parseCalls(`
       FUNCTION LIST
       FUNCTION LIST WITHCODE
       FUNCTION LIST LIBRARYNAME s*
@@ -266,7 +266,7 @@ export const FUNCTION_CALLS: Readonly<Record<string, readonly Call[]>> = {
   ],
 };
 
-/** See `diesOfLibraries` of valkey-faults.ts. */
+/** See `crashesOnLibraryLog` of valkey-bugs.ts. */
 export const FATAL_IN_VALKEY_9: readonly Call[] = [
   library('redis.register_function{}'),
   library(`redis.log(redis.LOG_NOTICE, 'hello')\n${ONE}`, 'logs'),

@@ -1,17 +1,17 @@
 /** FUNCTION, FCALL and what libraries may do, on a real server and on ours. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
+import { type Call, ServerPair } from './compare.js';
 import { FATAL_IN_VALKEY_9, FUNCTION_CALLS, LIBRARIES } from './function-calls.js';
 import type { TypedReply } from './typed-reply.js';
-import { diesOfLibraries } from './valkey-faults.js';
+import { crashesOnLibraryLog } from './valkey-bugs.js';
 
 describeParity('functions answer as on redis-server', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -26,13 +26,13 @@ describeParity('functions answer as on redis-server', () => {
   }
 
   it('libraries that write to the log, or register nothing, are loaded alike', async () => {
-    await using pair = await Pair.start();
-    if (diesOfLibraries(pair.version)) return;
+    await using pair = await ServerPair.start();
+    if (crashesOnLibraryLog(pair.version)) return;
     await pair.sameAll(FATAL_IN_VALKEY_9);
   });
 
   it('FUNCTION DUMP payloads restore in both directions', async () => {
-    const pair = await Pair.start();
+    const pair = await ServerPair.start();
     try {
       for (const code of Object.values(LIBRARIES)) await pair.same(['FUNCTION', 'LOAD', code]);
       const { theirs, ours } = await pair.both(['FUNCTION', 'DUMP']);

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair, show } from './compare.js';
+import { type Call, formatCall, parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 describeParity('commands on keys answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -24,7 +24,7 @@ describeParity('commands on keys answer as redis-server does', () => {
         for (const [call, asked] of LIVES) {
           await pair.same(call);
           const { theirs, ours } = await pair.both(asked);
-          expect(Math.abs(Number(ours.value) - Number(theirs.value)), show(call)).toBeLessThan(2000);
+          expect(Math.abs(Number(ours.value) - Number(theirs.value)), formatCall(call)).toBeLessThan(2000);
         }
       });
 
@@ -71,7 +71,7 @@ describeParity('commands on keys answer as redis-server does', () => {
 });
 
 /** Returns the sorted results of a full SCAN iteration. */
-async function scanAll(pair: Pair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
+async function scanAll(pair: ServerPair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
   const found = { theirs: new Set<string>(), ours: new Set<string>() };
   for (const side of ['theirs', 'ours'] as const) {
     let cursor = '0';
@@ -168,7 +168,7 @@ const PATTERNS = [
 ].map((pattern) => `{k}${pattern}`);
 
 const TABLES: Record<string, Call[]> = {
-  'EXPIRE and its conditions': callsOf(`
+  'EXPIRE and its conditions': parseCalls(`
     EXPIRE none 10
     SET k v
     EXPIRE k 1000
@@ -269,7 +269,7 @@ const TABLES: Record<string, Call[]> = {
     ['EXPIRE', 'k', '10', 'nul\0after'],
     ['EXPIRE', 'k', '1000', 'nx\0after'],
   ]),
-  'DEL, UNLINK, EXISTS, TOUCH, TYPE': callsOf(`
+  'DEL, UNLINK, EXISTS, TOUCH, TYPE': parseCalls(`
     MSET {d}a 1 {d}b 2 {d}c 3
     EXISTS {d}a {d}b {d}a {d}none
     TOUCH {d}a {d}b {d}a {d}none
@@ -289,7 +289,7 @@ const TABLES: Record<string, Call[]> = {
     TYPE {d}a {d}b
     DEL {d}a {other}a
   `),
-  'RENAME, RENAMENX, COPY, MOVE': callsOf(`
+  'RENAME, RENAMENX, COPY, MOVE': parseCalls(`
     RENAME {r}none {r}b
     RENAMENX {r}none {r}b
     RENAME {r}none {r}none
@@ -344,7 +344,7 @@ const TABLES: Record<string, Call[]> = {
     MOVE {r}none 1
     MOVE {r}x
   `),
-  'SCAN and KEYS arguments': callsOf(`
+  'SCAN and KEYS arguments': parseCalls(`
     SCAN 0
     SCAN 0 COUNT 0
     SCAN 0 COUNT -1
@@ -384,7 +384,7 @@ const TABLES: Record<string, Call[]> = {
     ['SCAN', '\t0'],
     ['SCAN', '0\0x'],
   ]),
-  OBJECT: callsOf(`
+  OBJECT: parseCalls(`
     OBJECT ENCODING none
     OBJECT REFCOUNT none
     OBJECT IDLETIME none

@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { Random } from '../../src/server/time/random.js';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 describeParity('geo commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -157,7 +157,7 @@ const SICILY =
   'GEOADD {g} 13.361389 38.115556 Palermo 15.087269 37.502669 Catania 12.758489 38.788135 edge1 17.241510 38.788135 edge2';
 
 const TABLES: Record<string, Call[]> = {
-  GEOADD: callsOf(`
+  GEOADD: parseCalls(`
     GEOADD g 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
     GEOADD g 13.361389 38.115556 Palermo
     GEOADD g CH 13.4 38.115556 Palermo 1 2 new
@@ -195,7 +195,7 @@ const TABLES: Record<string, Call[]> = {
     SET s v
     GEOADD s 1 2 a
   `),
-  'GEOPOS, GEOHASH, GEODIST': callsOf(`
+  'GEOPOS, GEOHASH, GEODIST': parseCalls(`
     ${SICILY}
     GEOPOS {g} Palermo Catania none
     GEOPOS none a b
@@ -233,7 +233,7 @@ const TABLES: Record<string, Call[]> = {
     GEODIST s a b bad
     GEODIST s a b c d
   `),
-  'GEORADIUS and GEORADIUSBYMEMBER': callsOf(`
+  'GEORADIUS and GEORADIUSBYMEMBER': parseCalls(`
     ${SICILY}
     GEORADIUS {g} 15 37 200 km
     GEORADIUS {g} 15 37 200 km WITHDIST
@@ -303,7 +303,7 @@ const TABLES: Record<string, Call[]> = {
     GEORADIUSBYMEMBER s a 200 km
     GEORADIUS {g} 15 37 200
   `),
-  'GEOSEARCH and GEOSEARCHSTORE': callsOf(`
+  'GEOSEARCH and GEOSEARCHSTORE': parseCalls(`
     ${SICILY}
     GEOSEARCH {g} FROMLONLAT 15 37 BYRADIUS 200 km ASC
     GEOSEARCH {g} FROMLONLAT 15 37 BYBOX 400 400 km ASC WITHCOORD WITHDIST WITHHASH

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 describeParity('hash commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -73,7 +73,7 @@ describeParity('hash commands answer as redis-server does', () => {
 });
 
 /** Returns the sorted results of a full HSCAN iteration. */
-async function scanAll(pair: Pair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
+async function scanAll(pair: ServerPair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
   const found = { theirs: new Set<string>(), ours: new Set<string>() };
   for (const side of ['theirs', 'ours'] as const) {
     let cursor = '0';
@@ -100,7 +100,7 @@ const LONG = 'x'.repeat(65);
 const LIMIT = 'x'.repeat(64);
 
 const TABLES: Record<string, Call[]> = {
-  'HSET, HMSET, HSETNX, HGET, HMGET': callsOf(`
+  'HSET, HMSET, HSETNX, HGET, HMGET': parseCalls(`
     HSET h a 1
     HSET h a 2 b 3
     HSET h c 1 c 2 c 3
@@ -149,7 +149,7 @@ const TABLES: Record<string, Call[]> = {
     EXISTS h
     HDEL h
   `),
-  'the wrong type': callsOf(`
+  'the wrong type': parseCalls(`
     SET s v
     HSET s a 1
     HMSET s a 1
@@ -185,7 +185,7 @@ const TABLES: Record<string, Call[]> = {
     ['HSTRLEN', 'h', 'a\0b'],
     ['HSCAN', 'h', 0],
   ],
-  HINCRBY: callsOf(`
+  HINCRBY: parseCalls(`
     HINCRBY h n 5
     HINCRBY h n -7
     HINCRBY h n 9223372036854775807
@@ -207,7 +207,7 @@ const TABLES: Record<string, Call[]> = {
     HINCRBY h n
     HGETALL h
   `),
-  HINCRBYFLOAT: callsOf(`
+  HINCRBYFLOAT: parseCalls(`
     HINCRBYFLOAT h f 0.1
     HINCRBYFLOAT h f 0.2
     HINCRBYFLOAT h f -0.3
@@ -230,7 +230,7 @@ const TABLES: Record<string, Call[]> = {
     EXISTS new
     HGETALL h
   `),
-  'HSCAN and HRANDFIELD': callsOf(`
+  'HSCAN and HRANDFIELD': parseCalls(`
     HSCAN none 0
     HSCAN none 0 BOGUS
     HSCAN none x

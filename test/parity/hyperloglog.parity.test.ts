@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { Random } from '../../src/server/time/random.js';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 
 describeParity('HyperLogLog commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -98,7 +98,7 @@ describeParity('HyperLogLog commands answer as redis-server does', () => {
 });
 
 const TABLES: Readonly<Record<string, readonly Call[]>> = {
-  'adding, counting, merging': callsOf(`
+  'adding, counting, merging': parseCalls(`
     PFADD h
     PFADD h
     GET h
@@ -132,7 +132,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     PFCOUNT
     PFMERGE
   `),
-  PFDEBUG: callsOf(`
+  PFDEBUG: parseCalls(`
     PFADD h a b c
     PFDEBUG ENCODING h
     PFDEBUG DECODE h
@@ -155,7 +155,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     PFCOUNT h
   `),
   'values that are not valid HyperLogLogs': [
-    ...callsOf(`
+    ...parseCalls(`
       SET s text
       SET n 5
       SET long a-text-of-more-than-sixteen-bytes

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, it } from 'vitest';
 import { Random } from '../../src/server/time/random.js';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
+import { type Call, ServerPair } from './compare.js';
 
 const KEYS = ['{l}a', '{l}b'] as const;
 /** ql_nodes, ql_avg_node, ql_uncompressed_size... */
@@ -39,9 +39,9 @@ function randomCall(random: Random, lengths: readonly number[]): Call {
 }
 
 describeParity('lists with large elements', () => {
-  let pair: Pair;
+  let pair: ServerPair;
   beforeAll(async () => {
-    pair = await Pair.start({ config: { 'enable-debug-command': 'yes', rdbcompression: 'no' } });
+    pair = await ServerPair.start({ config: { 'enable-debug-command': 'yes', rdbcompression: 'no' } });
   });
   afterAll(() => pair.stop());
 

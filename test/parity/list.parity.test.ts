@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 
 describeParity('list commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol });
+        pair = await ServerPair.start({ protocol });
       });
       afterAll(() => pair.stop());
 
@@ -21,7 +21,7 @@ describeParity('list commands answer as redis-server does', () => {
   }
 
   it('compresses the quicklist nodes beyond list-compress-depth', async () => {
-    await using pair = await Pair.start({
+    await using pair = await ServerPair.start({
       config: {
         'list-compress-depth': '1',
         'list-max-listpack-size': '4',
@@ -47,7 +47,7 @@ describeParity('list commands answer as redis-server does', () => {
   });
 
   it('a list grows out of a listpack and back into one', async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     for (let element = 0; element < 800; element++) {
       await pair.same(['RPUSH', 'l', `element:${element}`]);
       if (element > 580) await pair.same(['OBJECT', 'ENCODING', 'l']);
@@ -60,7 +60,7 @@ describeParity('list commands answer as redis-server does', () => {
 });
 
 const TABLES: Record<string, Call[]> = {
-  'pushing and reading': callsOf(`
+  'pushing and reading': parseCalls(`
     LPUSH l a
     LPUSH l b c
     RPUSH l d e
@@ -105,7 +105,7 @@ const TABLES: Record<string, Call[]> = {
     LINDEX l
     LRANGE l 0
   `),
-  popping: callsOf(`
+  popping: parseCalls(`
     RPUSH l a b c d e f g h
     LPOP l
     RPOP l
@@ -150,7 +150,7 @@ const TABLES: Record<string, Call[]> = {
     LMPOP 9223372036854775807 {t}2 LEFT
     LMPOP 1
   `),
-  'LSET and other changes in the middle of a list': callsOf(`
+  'LSET and other changes in the middle of a list': parseCalls(`
     RPUSH l a b c a b c a
     LSET l 0 first
     LSET l -1 last
@@ -204,7 +204,7 @@ const TABLES: Record<string, Call[]> = {
     LREM l 0
     LTRIM l 0
   `),
-  LPOS: callsOf(`
+  LPOS: parseCalls(`
     RPUSH l a b c 1 2 3 c c
     LPOS l a
     LPOS l c
@@ -245,7 +245,7 @@ const TABLES: Record<string, Call[]> = {
     LPOS l c RANK 2 RANK 3
     LPOS l
   `),
-  moving: callsOf(`
+  moving: parseCalls(`
     RPUSH {t}a 1 2 3 4
     LMOVE {t}a {t}b LEFT RIGHT
     LMOVE {t}a {t}b right left
@@ -274,7 +274,7 @@ const TABLES: Record<string, Call[]> = {
     LMOVE {t}a {t}b LEFT
     RPOPLPUSH {t}a
   `),
-  'the wrong type': callsOf(`
+  'the wrong type': parseCalls(`
     SET s v
     LPUSH s a
     RPUSH s a
@@ -311,7 +311,7 @@ const TABLES: Record<string, Call[]> = {
     APPEND l x
     INCR l
   `),
-  'blocking commands that need not wait': callsOf(`
+  'blocking commands that need not wait': parseCalls(`
     RPUSH {t}a 1 2 3 4 5 6 7 8
     BLPOP {t}a 0
     BLPOP {t}none {t}a 0
@@ -366,7 +366,7 @@ const TABLES: Record<string, Call[]> = {
     ['OBJECT', 'ENCODING', 'l'],
     ['LRANGE', 'l', 0, -1],
   ],
-  'copying and renaming lists': callsOf(`
+  'copying and renaming lists': parseCalls(`
     RPUSH {t}a 1 2 3
     COPY {t}a {t}b
     RPUSH {t}b 4

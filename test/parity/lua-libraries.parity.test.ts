@@ -1,10 +1,10 @@
 /** cjson, cmsgpack, struct and bit in scripts of a real server and of ours: results digit for digit, errors word for word. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { Pair } from './compare.js';
+import { ServerPair } from './compare.js';
 import { scriptOf } from './lua-cases.js';
 import { LIBRARY_CASES } from './lua-library-cases.js';
-import { hashesOtherwise, sortedText } from './lua-order.js';
+import { hasOtherLuaHashing, sortedText } from './lua-order.js';
 import { RandomLuaCases } from './random-lua-cases.js';
 import { RandomStandardCases } from './random-standard-cases.js';
 import type { TypedReply } from './typed-reply.js';
@@ -16,15 +16,15 @@ const CASES_PER_SEED = 300;
 const ADDRESS = /(table|function|thread|userdata)(?:: builtin)?: (?:0x)?[0-9a-f]+/g;
 
 describeParity('the Lua libraries behave as on redis-server', () => {
-  let pair: Pair;
+  let pair: ServerPair;
   beforeAll(async () => {
-    pair = await Pair.start();
+    pair = await ServerPair.start();
   });
   afterAll(() => pair.stop());
 
   async function compare(expressions: readonly string[]): Promise<void> {
     const { theirs, ours } = await pair.both(['EVAL', scriptOf(expressions), 0]);
-    const isOtherOrder = hashesOtherwise(pair.version);
+    const isOtherOrder = hasOtherLuaHashing(pair.version);
     const told = (reply: TypedReply): unknown => {
       if (reply.type !== '*') return reply;
       return expressions.map((expression, index) => {

@@ -3,11 +3,11 @@ import { since } from '../../src/server/releases/since.js';
 import type { Version } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
-export const hashesOtherwise = since({ valkey: '8.1.0' });
+export const hasOtherLuaHashing = since({ valkey: '8.1.0' });
 
 /** For releases with another string hash, compares keys and values in any order. */
-export function asOrdered(version: Version): (reply: TypedReply) => unknown {
-  return hashesOtherwise(version) ? inAnyOrder : (reply) => reply;
+export function tableOrderNormalizer(version: Version): (reply: TypedReply) => unknown {
+  return hasOtherLuaHashing(version) ? inAnyOrder : (reply) => reply;
 }
 
 /** The same bytes, whatever their order is. */

@@ -4,10 +4,10 @@
  */
 import { expect, it } from 'vitest';
 import { describeParity, type RealConnection, startRealRedis } from '../support/real-redis.js';
-import { callsOf } from './compare.js';
+import { parseCalls } from './compare.js';
 import { type StandaloneNode, startStandaloneNode } from './standalone-node.js';
 
-const PREPARATION = callsOf(`
+const PREPARATION = parseCalls(`
   SET string value
   SET expiring value PX 100000000
   RPUSH list a b c
@@ -23,7 +23,7 @@ const PREPARATION = callsOf(`
 `);
 
 /** HOST and PORT stand for the target's. */
-const CALLS = callsOf(`
+const CALLS = parseCalls(`
   MIGRATE HOST PORT none 0 1000
   MIGRATE HOST PORT string 0 1000
   MIGRATE HOST PORT expiring 0 1000 COPY
@@ -60,7 +60,7 @@ const CALLS = callsOf(`
   INFO commandstats
 `);
 
-const STATE = callsOf(`
+const STATE = parseCalls(`
   GET string
   LRANGE list 0 -1
   SMEMBERS set

@@ -1,20 +1,20 @@
 /** Commands that came after Redis 7.2. In a release that lacks them, both servers must refuse them. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { callsOf, Pair } from './compare.js';
+import { parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 describeParity('commands of newer releases', () => {
   describe.each([2, 3] as const)('in RESP%i', (protocol) => {
-    let pair: Pair;
+    let pair: ServerPair;
     beforeAll(async () => {
-      pair = await Pair.start({ protocol });
+      pair = await ServerPair.start({ protocol });
     });
     afterAll(() => pair.stop());
 
     it.each(Object.entries(TABLES))('%s', async (_, calls) => {
       await pair.same(['FLUSHALL']);
-      await pair.sameAll(callsOf(calls), { normalise: withoutHelpInWords });
+      await pair.sameAll(parseCalls(calls), { normalise: withoutHelpInWords });
     });
   });
 });

@@ -1,10 +1,10 @@
 /** Commands that one or two calls cover: those that save, manage memory, or change the mode of a client. */
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { callsOf, Pair } from './compare.js';
+import { parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
-const CALLS = callsOf(`
+const CALLS = parseCalls(`
   ASKING
   ASKING x
   READONLY
@@ -32,7 +32,7 @@ const CALLS = callsOf(`
 `);
 
 /** The replies to these calls depend on the machine. */
-const OF_THE_MACHINE = callsOf(`
+const OF_THE_MACHINE = parseCalls(`
   MEMORY DOCTOR
   LATENCY DOCTOR
   LASTSAVE
@@ -41,7 +41,7 @@ const OF_THE_MACHINE = callsOf(`
 describeParity('commands for saving, memory and client modes', () => {
   for (const protocol of [2, 3] as const) {
     it(`reply as on redis-server (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol, config: { save: '' } });
+      await using pair = await ServerPair.start({ protocol, config: { save: '' } });
       await pair.sameAll(CALLS);
       await pair.sameAll(OF_THE_MACHINE, { normalise: ({ type }) => type });
       // Only jemalloc has statistics to tell.

@@ -9,7 +9,7 @@ import {
   type Reply,
   startRealRedis,
 } from '../support/real-redis.js';
-import { Pair } from './compare.js';
+import { ServerPair } from './compare.js';
 import { type StandaloneNode, startStandaloneNode } from './standalone-node.js';
 
 /** A common interface for real servers and built-in nodes. */
@@ -436,7 +436,7 @@ describeParity('replication commands and INFO, compared with redis-server', () =
   it('the commands give the same errors in cluster mode, and have the same declarations', {
     timeout: 30_000,
   }, async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     const names = ['psync', 'sync', 'replconf', 'role', 'replicaof', 'slaveof', 'failover', 'wait'];
     if (pair.version !== '7.0') names.push('waitaof');
     await pair.sameAll([

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
 import { describeParity, RealConnection, type RealRedis, startRealRedis } from '../support/real-redis.js';
-import { remembersTwoSlots } from './valkey-faults.js';
+import { hasStickyCrossSlotBug } from './valkey-bugs.js';
 
 const NODE_TIMEOUT_MS = 1000;
 
@@ -212,7 +212,7 @@ describeParity('routing', () => {
 
   async function compare(lines: readonly string[]): Promise<void> {
     for (const [index, line] of lines.entries()) {
-      if (line.includes('call("MGET","bar","a")') && remembersTwoSlots(servers[0]!.ours)) continue;
+      if (line.includes('call("MGET","bar","a")') && hasStickyCrossSlotBug(servers[0]!.ours)) continue;
       const step = `${index}: ${line}`;
       expect(`${step}\n${await answer(ours, line)}`).toBe(`${step}\n${await answer(real, line)}`);
     }

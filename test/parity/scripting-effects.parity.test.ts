@@ -1,7 +1,7 @@
 /** What scripts cause beside their replies, against a real redis-server: statistics, lines of MONITOR, messages, what is replicated. */
 import { expect, it } from 'vitest';
-import { describeParity, startRealRedis, untilAnswer } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
+import { describeParity, startRealRedis, untilReplyContains } from '../support/real-redis.js';
+import { type Call, ServerPair } from './compare.js';
 import { startStandaloneNode } from './standalone-node.js';
 import { Transcript } from './transcript.js';
 import type { TypedReply } from './typed-reply.js';
@@ -28,7 +28,7 @@ const FAILING: readonly Call[] = [
 
 describeParity('effects of scripts', () => {
   it('are counted in the statistics as on redis-server', async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     for (const call of FAILING) {
       await pair.both(['CONFIG', 'RESETSTAT']);
       await pair.same(call);
@@ -37,7 +37,9 @@ describeParity('effects of scripts', () => {
   });
 
   it('go only to the AOF, or skip it, according to redis.set_repl()', async () => {
-    await using pair = await Pair.start({ config: { appendonly: 'yes', 'enable-debug-command': 'yes' } });
+    await using pair = await ServerPair.start({
+      config: { appendonly: 'yes', 'enable-debug-command': 'yes' },
+    });
     const flags = ['ALL', 'NONE', 'AOF', 'REPLICA', 'ALL'];
     const writes = flags.map(
       (flag, index) => `redis.set_repl(redis.REPL_${flag}) redis.call('SET', KEYS[${index + 1}], 1)`,
@@ -52,7 +54,7 @@ describeParity('effects of scripts', () => {
   });
 
   it('appear in SLOWLOG and LATENCY HISTOGRAM as on redis-server', async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     await pair.sameAll([
       ['SCRIPT', 'LOAD', 'return redis.call("GET", KEYS[1])'],
@@ -123,7 +125,7 @@ describeParity('effects of scripts', () => {
         const replica = await copy.connect();
         const monitor = await copy.connect();
         await replica.command('REPLICAOF', '127.0.0.1', port);
-        await untilAnswer(replica, 'master_link_status:up', 'INFO', 'replication');
+        await untilReplyContains(replica, 'master_link_status:up', 'INFO', 'replication');
         await monitor.raw('MONITOR');
         const lines: string[] = [];
         for (const call of REPLICATED) await connection.raw(...call);

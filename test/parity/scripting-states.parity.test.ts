@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { MemoryStorage } from '../../src/server/virtual-network/memory-storage.js';
 import { describeParity, startRealRedis } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
+import { type Call, ServerPair } from './compare.js';
 import { startStandaloneNode } from './standalone-node.js';
-import { remembersTwoSlots } from './valkey-faults.js';
+import { hasStickyCrossSlotBug } from './valkey-bugs.js';
 
 const FLAGS = [
   null,
@@ -70,14 +70,14 @@ const IN_TRANSACTION: readonly Call[] = [
   ['EXEC'],
 ];
 
-async function sameScripts(pair: Pair): Promise<void> {
+async function sameScripts(pair: ServerPair): Promise<void> {
   await pair.sameAll(EVERY_SCRIPT);
   await pair.sameAll(IN_TRANSACTION);
 }
 
 describeParity('scripts', () => {
   it('behave as on redis-server on a replica whose master is unreachable', async () => {
-    await using pair = await Pair.start({ cluster: false });
+    await using pair = await ServerPair.start({ cluster: false });
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     await sameScripts(pair);
     await pair.same(['REPLICAOF', '127.0.0.1', 1]);
@@ -96,7 +96,7 @@ describeParity('scripts', () => {
   });
 
   it('behave as on redis-server without enough replicas', async () => {
-    await using pair = await Pair.start({ cluster: false, config: { 'min-replicas-to-write': '1' } });
+    await using pair = await ServerPair.start({ cluster: false, config: { 'min-replicas-to-write': '1' } });
     await pair.same(['CONFIG', 'SET', 'min-replicas-to-write', 0]);
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     await pair.same(['CONFIG', 'SET', 'min-replicas-to-write', 1]);
@@ -104,7 +104,7 @@ describeParity('scripts', () => {
   });
 
   it('behave as on redis-server when maxmemory is exceeded', async () => {
-    await using pair = await Pair.start({ cluster: false });
+    await using pair = await ServerPair.start({ cluster: false });
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     await pair.same(['CONFIG', 'SET', 'maxmemory', 1]);
     await sameScripts(pair);
@@ -113,7 +113,7 @@ describeParity('scripts', () => {
   });
 
   it('behave as on redis-server when they exceed maxmemory while they run', async () => {
-    await using pair = await Pair.start({ cluster: false });
+    await using pair = await ServerPair.start({ cluster: false });
     const fill = 'for i = 1, 8 do redis.call("SET", "key" .. i, string.rep("x", 1000000)) end return 1';
     const read = 'return redis.call("STRLEN", "key8")';
     await pair.same(['CONFIG', 'SET', 'maxmemory', '7500kb']);
@@ -166,7 +166,7 @@ describeParity('scripts', () => {
 /** Slot 12539 is that of "key". */
 describeParity('scripts in a cluster', () => {
   it('behave as on redis-server when slots are unassigned or the cluster is down', async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     await pair.same(['FUNCTION', 'LOAD', LIBRARY]);
     const all: readonly Call[] = [
       ['EVAL', 'return redis.call("GET", "elsewhere")', 1, 'key'],
@@ -186,7 +186,7 @@ describeParity('scripts in a cluster', () => {
       ['EVAL', '#!lua flags=allow-cross-slot-keys\nreturn 1', 2, 'key', 'elsewhere'],
       ['EVAL', 'return 1', 2, 'key', 'elsewhere'],
     ];
-    const others = remembersTwoSlots(pair.version)
+    const others = hasStickyCrossSlotBug(pair.version)
       ? all.filter(([, script]) => !String(script).includes('MGET'))
       : all;
     await sameScripts(pair);
@@ -205,15 +205,15 @@ describeParity('scripts in a cluster', () => {
   });
 });
 
-async function down(pair: Pair): Promise<void> {
+async function down(pair: ServerPair): Promise<void> {
   await stateOf(pair, 'cluster_state:fail');
 }
 
-async function up(pair: Pair): Promise<void> {
+async function up(pair: ServerPair): Promise<void> {
   await stateOf(pair, 'cluster_state:ok');
 }
 
-async function stateOf(pair: Pair, state: string): Promise<void> {
+async function stateOf(pair: ServerPair, state: string): Promise<void> {
   await vi.waitFor(
     async () => {
       const { theirs, ours } = await pair.both(['CLUSTER', 'INFO']);

@@ -1,8 +1,8 @@
 /** Replies of every type in scripts, and back to the client, by DEBUG PROTOCOL of a real redis-server and of ours. */
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
-import { asOrdered } from './lua-order.js';
+import { type Call, ServerPair } from './compare.js';
+import { tableOrderNormalizer } from './lua-order.js';
 
 const TYPES = [
   'string',
@@ -89,12 +89,12 @@ const READS = [
 describeParity('every type of reply', () => {
   for (const protocol of [2, 3] as const) {
     it(`is converted to a Lua value and back as on redis-server (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({
+      await using pair = await ServerPair.start({
         protocol,
         cluster: false,
         config: { 'enable-debug-command': 'yes' },
       });
-      const normalise = asOrdered(pair.version);
+      const normalise = tableOrderNormalizer(pair.version);
       await pair.same(['DEBUG', 'SET-DISABLE-DENY-SCRIPTS', 1]);
       for (const inScript of [2, 3]) {
         const call = `redis.setresp(${inScript}) local r = redis.call("DEBUG", "PROTOCOL", ARGV[1])`;

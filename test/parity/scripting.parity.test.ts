@@ -1,37 +1,37 @@
 /** EVAL and its family, SCRIPT, and what scripts find in Lua, against a real redis-server. */
 import { it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
+import { type Call, ServerPair } from './compare.js';
 import { randomScripts } from './random-scripts.js';
-import { FORBIDDEN_LATER, SCRIPTS } from './scripts.js';
+import { FORBIDDEN_IN_LATER_RELEASES, SCRIPTS } from './scripts.js';
 import { STANDARD_LIBRARY_SCRIPTS } from './standard-library-scripts.js';
 import type { TypedReply } from './typed-reply.js';
-import { remembersTwoSlots } from './valkey-faults.js';
+import { hasStickyCrossSlotBug } from './valkey-bugs.js';
 
 describeParity('scripts', () => {
   for (const protocol of [2, 3] as const) {
     it(`reply as on redis-server (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol });
+      await using pair = await ServerPair.start({ protocol });
       for (const scripts of Object.values(SCRIPTS)) await pair.sameAll(scripts.map(callOf));
-      if (pair.version === '7.2') await pair.sameAll(FORBIDDEN_LATER.map(callOf));
+      if (pair.version === '7.2') await pair.sameAll(FORBIDDEN_IN_LATER_RELEASES.map(callOf));
     });
   }
 
   it("get the same results from Lua's standard libraries as on redis-server", async () => {
-    await using pair = await Pair.start();
+    await using pair = await ServerPair.start();
     await pair.sameAll(STANDARD_LIBRARY_SCRIPTS.map(callOf));
   });
 
   for (const protocol of [2, 3] as const) {
     it(`return randomly generated values as on redis-server (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol });
+      await using pair = await ServerPair.start({ protocol });
       for (const seed of [1, 2, 3]) await pair.sameAll(randomScripts(seed, 200).map(callOf));
     });
   }
 
   it('are cached, flushed and refused as on redis-server', async () => {
-    await using pair = await Pair.start();
-    const isSpoilt = remembersTwoSlots(pair.version);
+    await using pair = await ServerPair.start();
+    const isSpoilt = hasStickyCrossSlotBug(pair.version);
     await pair.sameAll(CALLS.filter((call) => !isSpoilt || !String(call[1]).includes('"MGET"')));
     await pair.same(['SCRIPT', 'HELP'], { normalise: (reply) => syntaxOf(reply) });
     // These calls are not pipelined, because the server refuses them while a reply is still pending.

@@ -415,7 +415,7 @@ export const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What later releases forbid; some distributions build older releases with that too. */
-export const FORBIDDEN_LATER: readonly string[] = [
+export const FORBIDDEN_IN_LATER_RELEASES: readonly string[] = [
   'getmetatable("").__index.x = 1',
   'return getfenv(1) == _G',
   'return getfenv() == _G._G',

@@ -4,7 +4,7 @@ import { COMMAND_GROUPS } from '../../src/server/commands/groups.js';
 import { since } from '../../src/server/releases/since.js';
 import { describeParity } from '../support/real-redis.js';
 import { withoutArgumentSummaries } from './argument-docs.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 /** In these releases, the size of a hash table depends on how it grew and on how far rehashing has got. */
@@ -13,10 +13,10 @@ const hasMoreToDebug = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 describeParity('server commands', () => {
   describe.each([2, 3] as const)('in RESP%i', (protocol) => {
-    let pair: Pair;
+    let pair: ServerPair;
 
     beforeAll(async () => {
-      pair = await Pair.start({
+      pair = await ServerPair.start({
         protocol,
         config: {
           'enable-debug-command': 'yes',
@@ -59,7 +59,7 @@ describeParity('server commands', () => {
       await pair.sameAll(SERVER_CALLS);
       // Later releases draw something else each time, above the line with their version.
       const art = hasMoreToDebug(pair.version) ? { normalise: lastLine } : {};
-      await pair.sameAll(callsOf('LOLWUT\nLOLWUT VERSION 1'), art);
+      await pair.sameAll(parseCalls('LOLWUT\nLOLWUT VERSION 1'), art);
       // How much it is depends on the allocator of the real server.
       await pair.same(['MEMORY', 'USAGE', 'number'], { normalise: ({ type }) => type });
       await pair.sameAll(UNORDERED_CALLS, { unordered: 'items' });
@@ -316,7 +316,7 @@ function fieldNames(reply: TypedReply): unknown {
 }
 
 /** Compares the syntax lines of HELP. The explanations are in our own words, in the same number of lines. */
-async function hasSomeOf(pair: Pair, call: Call): Promise<void> {
+async function hasSomeOf(pair: ServerPair, call: Call): Promise<void> {
   const { theirs, ours } = await pair.both(call);
   const lines = (reply: TypedReply) =>
     (reply.value as readonly TypedReply[]).map(({ value }) => String(value));

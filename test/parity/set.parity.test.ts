@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { since } from '../../src/server/releases/since.js';
 import { Random } from '../../src/server/time/random.js';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, type CompareOptions, callsOf, Pair } from './compare.js';
+import { type Call, type CompareOptions, parseCalls, ServerPair } from './compare.js';
 import { SetCommands } from './random-set-commands.js';
 import type { TypedReply } from './typed-reply.js';
 
@@ -14,9 +14,9 @@ const unitesInHashTables = since({ redis: '8.0.0', valkey: '8.0.0' });
 describeParity('set commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol, config: { 'enable-debug-command': 'yes' } });
+        pair = await ServerPair.start({ protocol, config: { 'enable-debug-command': 'yes' } });
       });
       afterAll(() => pair.stop());
 
@@ -111,7 +111,7 @@ describeParity('set commands answer as redis-server does', () => {
     it(`random sequences with ${JSON.stringify(config)}`, { timeout: 30_000 }, async () => {
       // Compression would make the length of a dump depend on the order in a hash table.
       const fixed = { 'enable-debug-command': 'yes', rdbcompression: 'no' };
-      await using pair = await Pair.start({ config: { ...fixed, ...config } });
+      await using pair = await ServerPair.start({ config: { ...fixed, ...config } });
       // Where a set may become a hash table before or after its first text comes, 7.2 is not predictable.
       const comparesEncodings = pair.version === '7.0' || Object.keys(config).length === 0;
       const commands = new SetCommands(new Random(7));
@@ -140,7 +140,7 @@ function sorted(reply: TypedReply): unknown {
   return { ...reply, value: items.sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)) };
 }
 
-async function scanAll(pair: Pair, side: 'ours' | 'theirs', options: Call): Promise<string[]> {
+async function scanAll(pair: ServerPair, side: 'ours' | 'theirs', options: Call): Promise<string[]> {
   const found = new Set<string>();
   let cursor = '0';
   do {
@@ -175,7 +175,7 @@ const CONFIGURATIONS: Record<string, string>[] = [
 ];
 
 const TABLES: Record<string, Call[]> = {
-  'adding and removing members': callsOf(`
+  'adding and removing members': parseCalls(`
     SADD s a
     SADD s a b c a
     SADD s
@@ -213,7 +213,7 @@ const TABLES: Record<string, Call[]> = {
     SMEMBERS
     SISMEMBER s
   `),
-  moving: callsOf(`
+  moving: parseCalls(`
     SADD {s}1 a b 1
     SADD {s}2 1 2 3
     SMOVE {s}1 {s}2 a
@@ -235,7 +235,7 @@ const TABLES: Record<string, Call[]> = {
     SMOVE {s}2 {s}int 2
     OBJECT ENCODING {s}int
   `),
-  'unions, intersections and differences': callsOf(`
+  'unions, intersections and differences': parseCalls(`
     SADD {s}1 a b c d 1 2 3
     SADD {s}2 c d e 2 3 4
     SADD {s}3 1 2 3 4 5
@@ -303,7 +303,7 @@ const TABLES: Record<string, Call[]> = {
     SINTER
     SINTERSTORE {s}r
   `),
-  drawing: callsOf(`
+  drawing: parseCalls(`
     SPOP none
     SPOP none 1
     SPOP none 0
@@ -342,7 +342,7 @@ const TABLES: Record<string, Call[]> = {
     SPOP
     SRANDMEMBER
   `),
-  SSCAN: callsOf(`
+  SSCAN: parseCalls(`
     SSCAN none 0
     SSCAN none 0 BOGUS
     SSCAN none x
@@ -361,7 +361,7 @@ const TABLES: Record<string, Call[]> = {
     SSCAN i 0 MATCH 1*
     SSCAN i 5 COUNT 1
   `),
-  'the wrong type': callsOf(`
+  'the wrong type': parseCalls(`
     SET s v
     SADD s a
     SREM s a

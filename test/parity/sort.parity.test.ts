@@ -6,7 +6,7 @@ import {
   type RealRedis,
   startRealRedis,
 } from '../support/real-redis.js';
-import { type Call, callsOf, expectSame, Pair } from './compare.js';
+import { type Call, expectSame, parseCalls, ServerPair } from './compare.js';
 import { type StandaloneNode, startStandaloneNode } from './standalone-node.js';
 import { parseTypedReply } from './typed-reply.js';
 
@@ -14,9 +14,9 @@ describeParity('SORT answers as redis-server does', () => {
   describe('in cluster mode', () => {
     for (const protocol of [2, 3] as const) {
       describe(`RESP${protocol}`, () => {
-        let pair: Pair;
+        let pair: ServerPair;
         beforeAll(async () => {
-          pair = await Pair.start({ protocol });
+          pair = await ServerPair.start({ protocol });
         });
         afterAll(() => pair.stop());
 
@@ -103,7 +103,7 @@ function randomRound(random: Random): Call[] {
   ];
 }
 
-const VALUES: readonly Call[] = callsOf(`
+const VALUES: readonly Call[] = parseCalls(`
   RPUSH {t}l 3 1 10 2 -5 1.5
   SADD {t}s 3 1 10 2 -5
   ZADD {t}z 5 3 4 1 3 10 2 2 1 -5
@@ -111,7 +111,7 @@ const VALUES: readonly Call[] = callsOf(`
 `);
 
 const TABLES: Readonly<Record<string, readonly Call[]>> = {
-  'orders and limits': callsOf(`
+  'orders and limits': parseCalls(`
     SORT {t}l
     SORT {t}l DESC
     SORT {t}l ASC
@@ -148,7 +148,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     SORT
     SORT_RO
   `),
-  'BY nothing': callsOf(`
+  'BY nothing': parseCalls(`
     SORT {t}l BY nosort
     SORT {t}l BY nosort DESC
     SORT {t}l BY nosort LIMIT 1 2
@@ -166,7 +166,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     SORT {t}s BY nosort DESC LIMIT 1 2 STORE {t}out
     LRANGE {t}out 0 -1
   `),
-  STORE: callsOf(`
+  STORE: parseCalls(`
     SORT {t}l STORE {t}out
     LRANGE {t}out 0 -1
     OBJECT ENCODING {t}out
@@ -189,13 +189,13 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     COMMAND GETKEYS SORT a BY store GET store
     COMMAND GETKEYS SORT_RO a
   `),
-  'patterns that cluster mode denies': callsOf(`
+  'patterns that cluster mode denies': parseCalls(`
     SORT {t}l BY w_*
     SORT {t}l BY w_* BOGUS
     SORT {t}l BOGUS BY w_*
     SORT_RO {t}l BY w_*
   `),
-  'the wrong type': callsOf(`
+  'the wrong type': parseCalls(`
     SET {t}string v
     HSET {t}hash f v
     SORT {t}string
@@ -221,7 +221,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
 };
 
 const PATTERN_TABLES: Readonly<Record<string, readonly Call[]>> = {
-  'BY and GET': callsOf(`
+  'BY and GET': parseCalls(`
     MSET w_1 30 w_2 20 w_3 10 w_10 5 d_1 one d_2 two d_3 three
     HSET h_1 f 9 g x
     HSET h_2 f 8

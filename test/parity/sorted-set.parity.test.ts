@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 describeParity('sorted set commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol, config: { 'enable-debug-command': 'yes' } });
+        pair = await ServerPair.start({ protocol, config: { 'enable-debug-command': 'yes' } });
       });
       afterAll(() => pair.stop());
 
@@ -66,7 +66,7 @@ describeParity('sorted set commands answer as redis-server does', () => {
 });
 
 /** Returns the sorted results of a full ZSCAN iteration. */
-async function scanAll(pair: Pair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
+async function scanAll(pair: ServerPair, options: Call): Promise<{ theirs: string[]; ours: string[] }> {
   const found = { theirs: new Set<string>(), ours: new Set<string>() };
   for (const side of ['theirs', 'ours'] as const) {
     let cursor = '0';
@@ -92,7 +92,7 @@ function shapeOf(reply: TypedReply): unknown {
 const LONG = 'x'.repeat(65);
 const LIMIT = 'x'.repeat(64);
 
-const READS_OF_BIG: Call[] = callsOf(`
+const READS_OF_BIG: Call[] = parseCalls(`
   ZRANGE z 0 -1 WITHSCORES
   ZREVRANGE z 10 20
   ZRANGEBYSCORE z 2 4
@@ -109,7 +109,7 @@ const READS_OF_BIG: Call[] = callsOf(`
 `);
 
 const TABLES: Record<string, Call[]> = {
-  'ZADD and its options': callsOf(`
+  'ZADD and its options': parseCalls(`
     ZADD z 1 a
     ZADD z 1 a 2 b 3 c
     ZADD z 2 a
@@ -178,7 +178,7 @@ const TABLES: Record<string, Call[]> = {
       ['DEL', 'big'],
     ]),
   ],
-  ZINCRBY: callsOf(`
+  ZINCRBY: parseCalls(`
     ZINCRBY z 1 a
     ZINCRBY z 0.5 a
     ZINCRBY z -3 a
@@ -193,7 +193,7 @@ const TABLES: Record<string, Call[]> = {
     ZADD z INCR -inf a
     ZRANGE z 0 -1 WITHSCORES
   `),
-  'the wrong type': callsOf(`
+  'the wrong type': parseCalls(`
     SET s v
     ZADD s 1 a
     ZADD s x a
@@ -250,7 +250,7 @@ const TABLES: Record<string, Call[]> = {
     ZUNIONSTORE s 1 {s}none
     EXISTS s
   `),
-  'ZSCORE, ZMSCORE, ZRANK': callsOf(`
+  'ZSCORE, ZMSCORE, ZRANK': parseCalls(`
     ZADD z 1 a 2 b 2 c 3 d
     ZSCORE z a
     ZSCORE z none
@@ -276,7 +276,7 @@ const TABLES: Record<string, Call[]> = {
     ZRANK z c WITHSCORE MORE
     ZRANK z
   `),
-  'ranges by rank': callsOf(`
+  'ranges by rank': parseCalls(`
     ZADD z 1 a 2 b 2 c 3 d -5 e inf f -inf g
     ZRANGE z 0 -1
     ZRANGE z 0 -1 WITHSCORES
@@ -316,7 +316,7 @@ const TABLES: Record<string, Call[]> = {
     ZREVRANGE none 0 1
     ZRANGE z 0
   `),
-  'ranges by score': callsOf(`
+  'ranges by score': parseCalls(`
     ZADD z 1 a 2 b 2 c 3 d -5 e inf f -inf g 2.5 h
     ZRANGEBYSCORE z -inf +inf
     ZRANGEBYSCORE z -inf inf WITHSCORES
@@ -388,7 +388,7 @@ const TABLES: Record<string, Call[]> = {
     ['ZLEXCOUNT', 'z', '[\0', '+'],
     ['ZRANGE', 'z', '0', '-1', 'withscores\0'],
   ],
-  'ranges by member': callsOf(`
+  'ranges by member': parseCalls(`
     ZADD z 0 a 0 b 0 c 0 d 0 aa 0 Z 0 10 0 9
     ZRANGEBYLEX z - +
     ZRANGEBYLEX z [a [c
@@ -449,7 +449,7 @@ const TABLES: Record<string, Call[]> = {
     ZREMRANGEBYLEX mixed [a [z
     ZRANGE mixed 0 -1
   `),
-  ZRANGESTORE: callsOf(`
+  ZRANGESTORE: parseCalls(`
     ZADD {z} 1 a 2 b 3 c 4 d
     ZRANGESTORE {z}d {z} 0 -1
     ZRANGE {z}d 0 -1 WITHSCORES
@@ -475,7 +475,7 @@ const TABLES: Record<string, Call[]> = {
     EXISTS {z}
     ZRANGESTORE {z} {z}none 0
   `),
-  'removing members': callsOf(`
+  'removing members': parseCalls(`
     ZADD z 1 a 2 b 3 c 4 d 5 e 6 f
     ZREM z a
     ZREM z a none b
@@ -500,7 +500,7 @@ const TABLES: Record<string, Call[]> = {
     ZREMRANGEBYSCORE z -inf +inf
     EXISTS z
   `),
-  'ZPOPMIN, ZPOPMAX, ZMPOP': callsOf(`
+  'ZPOPMIN, ZPOPMAX, ZMPOP': parseCalls(`
     ZADD z 1 a 2 b 3 c 4 d 5 e 6 f 7 g
     ZPOPMIN z
     ZPOPMAX z
@@ -534,7 +534,7 @@ const TABLES: Record<string, Call[]> = {
     ZMPOP 1 z MIN BOGUS 1
     ZMPOP 1 z MIN COUNT 1 MORE
   `),
-  'blocking commands that need not wait': callsOf(`
+  'blocking commands that need not wait': parseCalls(`
     ZADD z 1 a 2 b 3 c 4 d
     BZPOPMIN z 0
     BZPOPMAX {z}none z 0
@@ -557,7 +557,7 @@ const TABLES: Record<string, Call[]> = {
     BZMPOP 0 1 z MIN
     EXEC
   `),
-  'unions, intersections, differences': callsOf(`
+  'unions, intersections, differences': parseCalls(`
     ZADD {z}1 1 a 2 b 3 c
     ZADD {z}2 10 b 20 c 30 d
     ZADD {z}3 100 c
@@ -617,7 +617,7 @@ const TABLES: Record<string, Call[]> = {
     ZINTERCARD 0 {z}1
     ZINTERSTORE {z}d 0 {z}1
   `),
-  'sets among sorted sets': callsOf(`
+  'sets among sorted sets': parseCalls(`
     SADD {z}s a b c 7
     SADD {z}i 1 7 9
     ZADD {z}1 10 a 20 7 30 x
@@ -634,7 +634,7 @@ const TABLES: Record<string, Call[]> = {
     ZADD {z}i 1 a
     ZSCORE {z}i a
   `),
-  'infinities and weights': callsOf(`
+  'infinities and weights': parseCalls(`
     ZADD {z}1 inf a -inf b 0 c 1e308 d
     ZADD {z}2 -inf a inf b inf c 1e308 d
     ZUNION 2 {z}1 {z}2 WITHSCORES
@@ -653,7 +653,7 @@ const TABLES: Record<string, Call[]> = {
     ZUNION 3 {f}3 {f}2 {f}1 WITHSCORES
     ZINTER 3 {f}3 {f}1 {f}2 WITHSCORES
   `),
-  'ZSCAN and ZRANDMEMBER': callsOf(`
+  'ZSCAN and ZRANDMEMBER': parseCalls(`
     ZSCAN none 0
     ZSCAN none 0 BOGUS
     ZSCAN none x
@@ -691,7 +691,7 @@ const TABLES: Record<string, Call[]> = {
     ZRANDMEMBER z -3 WITHSCORES
     ZRANDMEMBER z 1 WITHSCORES
   `),
-  'COMMAND GETKEYS of sorted set commands': callsOf(`
+  'COMMAND GETKEYS of sorted set commands': parseCalls(`
     COMMAND GETKEYS ZADD z 1 a
     COMMAND GETKEYS ZUNION 2 a b
     COMMAND GETKEYS ZUNION 2 a b WEIGHTS 1 2
@@ -725,7 +725,7 @@ const TABLES: Record<string, Call[]> = {
     GEORADIUS g 1 2 3 m STORE d
     GEOSEARCHSTORE a b FROMLONLAT 1 2 BYRADIUS 1 m
   `),
-  'generic key commands on a sorted set': callsOf(`
+  'generic key commands on a sorted set': parseCalls(`
     ZADD {z}1 1 a -0 b 0.1 c
     TYPE {z}1
     OBJECT ENCODING {z}1

@@ -2,9 +2,9 @@
 
 import type { ConfigValue } from '../../src/server/config/config.js';
 import { ClientListener } from '../../src/server/io/client-listener.js';
+import { ClockController } from '../../src/server/io/clock-controller.js';
 import { scriptingHostOf } from '../../src/server/io/lua-interpreter.js';
 import { TcpConnector } from '../../src/server/io/outside-connector.js';
-import { RealTimePump } from '../../src/server/io/real-time-pump.js';
 import type { Node } from '../../src/server/node/node.js';
 import type { RedisVersion } from '../../src/server/releases/releases.js';
 import { Random } from '../../src/server/time/random.js';
@@ -32,9 +32,9 @@ export async function startStandaloneNode(
   config: Readonly<Record<string, ConfigValue>> = {},
   storage = new MemoryStorage(),
 ): Promise<StandaloneNode> {
-  const pump = new RealTimePump(new VirtualClock(Date.now()), 'flowing');
-  const network = new Network(pump.clock);
-  const listener = new ClientListener(pump);
+  const clockController = new ClockController(new VirtualClock(Date.now()), 'flowing');
+  const network = new Network(clockController.clock);
+  const listener = new ClientListener(clockController);
   const port = await listenSomewhere(listener);
   const logs: string[] = [];
   const process = new NodeProcess(
@@ -48,15 +48,15 @@ export async function startStandaloneNode(
       version,
       config: { port, 'cluster-enabled': 'no', ...config },
       storage,
-      scripting: scriptingHostOf(pump),
+      scripting: scriptingHostOf(clockController),
     },
     { onEvent: () => {}, onLog: (_process, level, text) => void logs.push(`${level}: ${text}`) },
   );
-  const connector = new TcpConnector(pump, version, false);
+  const connector = new TcpConnector(clockController, version, false);
   process.outside = connector;
   connector.attach(HOST, port + 10_000, process);
   listener.process = process;
-  pump.input(() => process.start());
+  clockController.input(() => process.start());
   const connections: RealConnection[] = [];
   return {
     port,
@@ -74,7 +74,7 @@ export async function startStandaloneNode(
       process.kill();
       await connector.closeStreams();
       await listener.close();
-      pump.stop();
+      clockController.stop();
     },
   };
 }

@@ -1,7 +1,12 @@
 /** What is replicated of streams, HyperLogLogs, bitmaps, SORT and RESTORE: our replica of a real server against a real replica of our node. */
 import { expect, it } from 'vitest';
-import { describeParity, type RealConnection, startRealRedis, untilAnswer } from '../support/real-redis.js';
-import { type Call, callsOf } from './compare.js';
+import {
+  describeParity,
+  type RealConnection,
+  startRealRedis,
+  untilReplyContains,
+} from '../support/real-redis.js';
+import { type Call, parseCalls } from './compare.js';
 import { startStandaloneNode } from './standalone-node.js';
 import { withoutTimes } from './stream-replies.js';
 import { parseTypedReply } from './typed-reply.js';
@@ -13,7 +18,7 @@ const CONFIG = {
 };
 
 /** These commands run before the replica connects, so they are part of its snapshot. */
-const BEFORE = callsOf(`
+const BEFORE = parseCalls(`
   XADD s 1-1 f v
   XADD s 2-1 f v g w
   XADD s 3-1 f v
@@ -28,7 +33,7 @@ const BEFORE = callsOf(`
   SETBIT b 9 1
 `);
 
-const AFTER = callsOf(`
+const AFTER = parseCalls(`
   XADD s * f v
   XDEL s 5-1
   XADD t 9-* f v
@@ -136,7 +141,7 @@ async function followed(master: Peer, replica: Peer): Promise<{ commands: string
   const writer = await master.connect();
   for (const call of BEFORE) await writer.raw(...call);
   await control.command('REPLICAOF', '127.0.0.1', master.port);
-  await untilAnswer(control, 'master_link_status:up', 'INFO', 'replication');
+  await untilReplyContains(control, 'master_link_status:up', 'INFO', 'replication');
   const monitor = await replica.connect();
   monitor.send('MONITOR');
   await monitor.nextPush();
@@ -153,7 +158,7 @@ async function followed(master: Peer, replica: Peer): Promise<{ commands: string
     if (line.includes('"last"')) break;
   }
   const data: unknown[] = [];
-  for (const call of callsOf(
+  for (const call of parseCalls(
     'XINFO STREAM s FULL\nXINFO STREAM t FULL\nXINFO GROUPS new\nGET h\nGET b\nLRANGE m 0 -1\nPEXPIRETIME r',
   )) {
     const atMaster = withoutTimes(parseTypedReply(await writer.raw(...call)));

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 import { withoutTimes } from './stream-replies.js';
 
 const TIMES = { normalise: withoutTimes };
@@ -15,9 +15,9 @@ const CONFIG = {
 describeParity('stream commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol, config: CONFIG });
+        pair = await ServerPair.start({ protocol, config: CONFIG });
       });
       afterAll(() => pair.stop());
 
@@ -29,7 +29,7 @@ describeParity('stream commands answer as redis-server does', () => {
       }
 
       it('HELP has as many lines as on the real server', async () => {
-        for (const call of callsOf('XGROUP HELP\nXINFO HELP')) {
+        for (const call of parseCalls('XGROUP HELP\nXINFO HELP')) {
           const { theirs, ours } = await pair.both(call);
           expect((ours.value as unknown[]).length).toBe((theirs.value as unknown[]).length);
         }
@@ -38,7 +38,7 @@ describeParity('stream commands answer as redis-server does', () => {
   }
 });
 
-const FIVE = callsOf(`
+const FIVE = parseCalls(`
   XADD s 1-0 f 1
   XADD s 2-0 f 2
   XADD s 2-5 f 3
@@ -47,7 +47,7 @@ const FIVE = callsOf(`
 `);
 
 const TABLES: Readonly<Record<string, readonly Call[]>> = {
-  'XADD and its IDs': callsOf(`
+  'XADD and its IDs': parseCalls(`
     XADD s
     XADD s *
     XADD s * f
@@ -92,7 +92,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   `),
   'MAXLEN, MINID and LIMIT': [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XADD s MAXLEN 3 11-0 f 6
       XADD s MAXLEN = 3 12-0 f 7
       XADD s MAXLEN ~ 3 13-0 f 8
@@ -134,7 +134,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
       { length: 65 },
       (_, index): Call => ['XADD', 's', `${index + 1}-1`, 'f', 'v'.repeat(index % 7)],
     ),
-    ...callsOf(`
+    ...parseCalls(`
       XINFO STREAM s
       XTRIM s MAXLEN ~ 60
       XTRIM s MAXLEN ~ 55
@@ -192,7 +192,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   XDEL: [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XDEL s
       XDEL s 1-0 x
       XDEL s 99-0
@@ -216,7 +216,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   'XRANGE and XREVRANGE': [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XRANGE s - +
       XRANGE s 2 2
       XRANGE s 2-0 2-4
@@ -253,7 +253,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   XREAD: [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XADD {s}x 5-0 a b
       XREAD STREAMS s 0
       XREAD STREAMS s 2-5
@@ -288,7 +288,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   'groups and consumers': [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XGROUP CREATE s g 0
       XGROUP CREATE s g 0
       XGROUP CREATE s end $
@@ -398,7 +398,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   'XREADGROUP syntax': [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XGROUP CREATE s g 0
       XREADGROUP
       XREADGROUP GROUP g c STREAMS s
@@ -418,7 +418,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   'XCLAIM and XAUTOCLAIM': [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XGROUP CREATE s g 0
       XREADGROUP GROUP g c1 STREAMS s >
       XCLAIM s g c2 0 1-0
@@ -478,7 +478,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   XSETID: [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XSETID s 20-0
       XSETID s 5-0
       XSETID s x
@@ -506,7 +506,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   ],
   'what a group has read, and its lag': [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XGROUP CREATE s zero 0
       XGROUP CREATE s first 1-0
       XGROUP CREATE s mid 2-0
@@ -534,7 +534,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
       XINFO GROUPS s
     `),
   ],
-  'the wrong type': callsOf(`
+  'the wrong type': parseCalls(`
     SET t v
     XADD t * f v
     XADD t 0-0 f v
@@ -569,7 +569,7 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
   `),
   'copying, renaming and digests of streams': [
     ...FIVE,
-    ...callsOf(`
+    ...parseCalls(`
       XGROUP CREATE s g 0
       XREADGROUP GROUP g c1 COUNT 3 STREAMS s >
       XDEL s 2-0

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, callsOf, Pair } from './compare.js';
+import { type Call, parseCalls, ServerPair } from './compare.js';
 
 describeParity('string commands answer as redis-server does', () => {
   for (const protocol of [2, 3] as const) {
     describe(`RESP${protocol}`, () => {
-      let pair: Pair;
+      let pair: ServerPair;
       beforeAll(async () => {
-        pair = await Pair.start({ protocol, config: { 'proto-max-bulk-len': '1048576' } });
+        pair = await ServerPair.start({ protocol, config: { 'proto-max-bulk-len': '1048576' } });
       });
       afterAll(() => pair.stop());
 
@@ -25,7 +25,7 @@ const EVERY_BYTE = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 
 const TABLES: Record<string, Call[]> = {
   'SET with every mix of options': [
-    ...callsOf(`
+    ...parseCalls(`
       SET k v
       GET k
       set k v nx
@@ -99,7 +99,7 @@ const TABLES: Record<string, Call[]> = {
     ['GET', ''],
     ['STRLEN', ''],
   ],
-  'SETNX, SETEX, PSETEX, GETSET': callsOf(`
+  'SETNX, SETEX, PSETEX, GETSET': parseCalls(`
     SETNX a 1
     SETNX a 2
     GET a
@@ -126,7 +126,7 @@ const TABLES: Record<string, Call[]> = {
     SETEX h 100 x
     GETSET h
   `),
-  'GETEX and GETDEL': callsOf(`
+  'GETEX and GETDEL': parseCalls(`
     GETEX a
     SET a 1
     GETEX a
@@ -170,7 +170,7 @@ const TABLES: Record<string, Call[]> = {
     GETDEL
     GETEX
   `),
-  'INCR, DECR, INCRBY, DECRBY': callsOf(`
+  'INCR, DECR, INCRBY, DECRBY': parseCalls(`
     INCR n
     INCR n
     DECR n
@@ -229,7 +229,7 @@ const TABLES: Record<string, Call[]> = {
     INCRBY n 1 2
     OBJECT ENCODING n
   `),
-  INCRBYFLOAT: callsOf(`
+  INCRBYFLOAT: parseCalls(`
     INCRBYFLOAT f 0.1
     INCRBYFLOAT f 0.2
     INCRBYFLOAT f -0.3
@@ -317,7 +317,7 @@ const TABLES: Record<string, Call[]> = {
     ['INCRBYFLOAT', 'g', `0.${'3'.repeat(5118)}`],
     ['INCRBYFLOAT', 'g', `${'9'.repeat(5100)}e-5099`],
   ]),
-  'APPEND, SETRANGE, GETRANGE, SUBSTR, STRLEN': callsOf(`
+  'APPEND, SETRANGE, GETRANGE, SUBSTR, STRLEN': parseCalls(`
     APPEND s hello
     APPEND s ''
     APPEND s world
@@ -389,7 +389,7 @@ const TABLES: Record<string, Call[]> = {
     APPEND s
     SETRANGE s 1
   `),
-  'MGET, MSET, MSETNX': callsOf(`
+  'MGET, MSET, MSETNX': parseCalls(`
     MSET {m}a 1 {m}b 2 {m}a 3
     MGET {m}a {m}b {m}none {m}a
     MSETNX {m}c 1 {m}a 9
@@ -413,7 +413,7 @@ const TABLES: Record<string, Call[]> = {
     MSET {m}a 1 {other}a 2
   `),
   LCS: [
-    ...callsOf(`
+    ...parseCalls(`
       MSET {l}a ohmytext {l}b mynewtext {l}e ''
       LCS {l}a {l}b
       LCS {l}a {l}b LEN
@@ -453,7 +453,7 @@ const TABLES: Record<string, Call[]> = {
     ['LCS', '{l}big', '{l}big', 'LEN'],
   ],
   'encodings and references': [
-    ...callsOf(`
+    ...parseCalls(`
       SET k 1
       OBJECT ENCODING k
       OBJECT REFCOUNT k

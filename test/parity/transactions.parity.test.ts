@@ -2,7 +2,7 @@
 import { it } from 'vitest';
 import { since } from '../../src/server/releases/since.js';
 import { describeParity } from '../support/real-redis.js';
-import { type Call, Pair } from './compare.js';
+import { type Call, ServerPair } from './compare.js';
 import type { TypedReply } from './typed-reply.js';
 
 const sizesOtherwise = since('7.2');
@@ -10,7 +10,7 @@ const sizesOtherwise = since('7.2');
 describeParity('transactions', () => {
   for (const protocol of [2, 3] as const) {
     it(`reply as on redis-server (RESP${protocol})`, async () => {
-      await using pair = await Pair.start({ protocol });
+      await using pair = await ServerPair.start({ protocol });
       for (const calls of Object.values(TRANSACTIONS)) {
         // Each later release estimates the size of a key differently.
         const compared = sizesOtherwise(pair.version) ? calls.filter(([name]) => name !== 'MEMORY') : calls;

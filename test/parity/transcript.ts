@@ -8,7 +8,7 @@ import { startCluster } from '../../src/index.js';
 import { countComparison } from '../support/compared-calls.js';
 import { startRealNode, startRealRedis } from '../support/real-redis.js';
 import { replyEnd } from '../support/reply-end.js';
-import { TELLS_ALL, type Version } from './compare.js';
+import { REPORTS_ALL_DIFFERENCES, type Version } from './compare.js';
 import { startStandaloneNode } from './standalone-node.js';
 
 /**
@@ -176,7 +176,7 @@ export class Transcript {
     };
     await vi.waitFor(alike, { interval: 2, timeout: PATIENCE_MS }).catch(() => undefined);
     for (const [name, { theirs, ours }] of this.#clients) {
-      (TELLS_ALL ? expect.soft : expect)(ours.take(), `what ${name} gets after "${line}"`).toBe(
+      (REPORTS_ALL_DIFFERENCES ? expect.soft : expect)(ours.take(), `what ${name} gets after "${line}"`).toBe(
         theirs.take(),
       );
     }
@@ -184,7 +184,7 @@ export class Transcript {
 }
 
 /** Output that has not arrived after this time counts as missing. */
-const PATIENCE_MS = TELLS_ALL ? 500 : 3000;
+const PATIENCE_MS = REPORTS_ALL_DIFFERENCES ? 500 : 3000;
 
 type Side = 'theirs' | 'ours';
 const SIDES: readonly Side[] = ['theirs', 'ours'];

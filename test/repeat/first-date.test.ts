@@ -1,6 +1,6 @@
 /** A file's first date is never a round one, so that no plain timer of its imports is due at a whole second. */
 import { expect, it } from 'vitest';
-import { RunDates } from '../../src/kit/testkit/repeat/run-dates.js';
+import { TestStartDates } from '../../src/kit/testkit/repeat/run-dates.js';
 import { VirtualClock } from '../../src/server/time/virtual-clock.js';
 
 it.each([
@@ -11,7 +11,7 @@ it.each([
   'a test file that is loaded at millisecond %i starts its clock at %i, and restores the date afterwards',
   (realMs, firstMs) => {
     const clock = new VirtualClock(1e12 + realMs);
-    const dates = RunDates.of(clock);
+    const dates = TestStartDates.of(clock);
     const leave = dates.enter(false, true);
     expect([clock.nowMs(), dates.latest?.anchorMs]).toEqual([1e12 + firstMs, 1e12 + firstMs]);
     leave();

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type ServerOptions, startServer } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
-import { useInTest } from '../../src/session/failure-report.js';
+import { attachToTest } from '../../src/session/failure-report.js';
 
 const PAST_MS = 1_600_000_000_000;
 const setVariable = (value: string) => vi.stubEnv('REDIS_TEST_CLUSTER_SEED', value);
@@ -11,7 +11,7 @@ async function noteOfFailure(options: ServerOptions): Promise<string> {
   await using one = await startServer(options);
   await using other = await startServer(options);
   const test = new RunningTest();
-  for (const server of [one, other]) await useInTest(test, server);
+  for (const server of [one, other]) await attachToTest(test, server);
   return test.fail(false);
 }
 

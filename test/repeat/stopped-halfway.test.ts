@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Server } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
-import { noteRunOf } from '../../src/session/repeat-note.js';
+import { addHandleToRepeatHint } from '../../src/session/repeat-hint.js';
 import { client, server as newServer, sleep } from '../kit/virtual-time/helpers.js';
 
 const ROWS = 150;
@@ -10,7 +10,7 @@ const ROWS = 150;
 /** Runs a test beside a blocked consumer and a job that begins after 5 s. */
 async function failAfter(server: Server, wait: (server: Server) => Promise<unknown>) {
   const test = new RunningTest();
-  noteRunOf(test, server);
+  addHandleToRepeatHint(test, server);
   return await server.inVirtualTime(async () => {
     const redis = client(server);
     client(server)

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type ClientAttempt, settingFor } from '../../src/run/launcher/advice.js';
+import { type ClientAttempt, suggestedOptionsFor } from '../../src/run/launcher/advice.js';
 import { composeProjectsFrom } from '../../src/run/stand-ins/compose/projects.js';
 
 const visit = (
@@ -24,7 +24,7 @@ it('the advised setting treats the ports after the first seed as nodes of the cl
     visit('cluster', 7000),
     visit('server', 6380),
   ];
-  expect(settingFor(visits, {}, isFree)).toEqual({
+  expect(suggestedOptionsFor(visits, {}, isFree)).toEqual({
     server: {},
     addresses: ['localhost:6380'],
     cluster: { port: 7000 },
@@ -32,14 +32,14 @@ it('the advised setting treats the ports after the first seed as nodes of the cl
 });
 
 it('the advised setting redirects the ports of a cluster if they are in use', () => {
-  expect(settingFor([visit('cluster', 7000)], {}, (port) => port !== 7001).cluster).toEqual({
+  expect(suggestedOptionsFor([visit('cluster', 7000)], {}, (port) => port !== 7001).cluster).toEqual({
     addresses: [7000, 7001, 7002, 7003, 7004, 7005].map((port) => `localhost:${port}`),
   });
 });
 
 it('the advised setting keeps the present options, and moves an address to the topology that its client expects', () => {
   const present = { strict: true, addresses: ['127.0.0.1:7000'] };
-  expect(settingFor([visit('cluster', 7000, 'server')], present, isFree)).toEqual({
+  expect(suggestedOptionsFor([visit('cluster', 7000, 'server')], present, isFree)).toEqual({
     strict: true,
     cluster: { port: 7000 },
   });
@@ -50,7 +50,9 @@ it.each([
   ['a cluster beside present Sentinels', [visit('cluster', 7000)], { sentinel: {} }],
   ['Sentinels beside its listed address', [visit('sentinel', 5000)], { addresses: ['localhost:6380'] }],
 ])('the advised setting keeps a server for a plain client when it adds %s', (_, unmet, present) => {
-  expect(settingFor([visit('server', 6380, 'server'), ...unmet], present, isFree).server).toEqual({});
+  expect(suggestedOptionsFor([visit('server', 6380, 'server'), ...unmet], present, isFree).server).toEqual(
+    {},
+  );
 });
 
 it.each([

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readCompose } from '../../src/run/stand-ins/compose/compose.js';
-import { needs, server } from '../support/needs.js';
+import { downloadedServer, needs } from '../support/needs.js';
 
-const compose = server('docker-compose');
+const compose = downloadedServer('docker-compose');
 
 const FILES = {
   '.env': 'BASE=sub/base.yml',

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseRunArguments } from '../../src/run/launcher/arguments.js';
-import { optionsOf } from '../../src/run/launcher/options.js';
+import { resolveRunOptions } from '../../src/run/launcher/options.js';
 import { readCompose } from '../../src/run/stand-ins/compose/compose.js';
 import { needs, posix } from '../support/needs.js';
 
@@ -297,7 +297,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
 
   it('makes localhost:6379 unreachable if it is published at another port', async () => {
     const composition = await read(service('ports: [6380:6379]'));
-    const unreachable = () => optionsOf(parseRunArguments(['--', 'npm']), composition).unreachable;
+    const unreachable = () => resolveRunOptions(parseRunArguments(['--', 'npm']), composition).unreachable;
     expect(unreachable()).toEqual(['localhost:6379']);
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{"passThrough":["127.0.0.1:6379"]}');
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -662,7 +662,7 @@ describe('the flag --compose', () => {
       vi.unstubAllEnvs();
       warn.mockRestore();
     });
-    optionsOf(parseRunArguments(['--', 'npm']), await read(service('')));
+    resolveRunOptions(parseRunArguments(['--', 'npm']), await read(service('')));
     expect(warn.mock.calls[0]?.[0]).toContain('these options are not applied: server.');
   });
 });

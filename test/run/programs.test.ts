@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { programOf } from '../../src/run/member/programs.js';
+import { classifySpawn } from '../../src/run/member/programs.js';
 import { needs, posix } from '../support/needs.js';
 
 const cwd = mkdtempSync(join(tmpdir(), 'rtc-'));
@@ -36,7 +36,7 @@ afterAll(() => rmSync(cwd, { recursive: true }));
 
 function uncoveredIn(args: string[]) {
   const envPairs = [`PATH=${dirname(process.execPath)}${delimiter}${cwd}`];
-  return programOf({ file: args[0] as string, args, envPairs, cwd }).uncovered;
+  return classifySpawn({ file: args[0] as string, args, envPairs, cwd }).uncovered;
 }
 
 describe('the programs that run reports as not sharing its clock or redirects', () => {

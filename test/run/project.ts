@@ -25,13 +25,13 @@ export type System = 'this system' | 'imitated macOS';
 export const SYSTEMS: readonly System[] =
   process.platform === 'linux' ? ['this system', 'imitated macOS'] : ['this system'];
 
-export interface Outcome {
+export interface RunResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-export interface Settings {
+export interface RunSettings {
   /** The options of the setup entry. */
   readonly options?: object;
   readonly flags?: readonly string[];
@@ -51,12 +51,12 @@ export interface Settings {
   readonly files?: Readonly<Record<string, string>>;
 }
 
-export interface Running {
+export interface RunningLauncher {
   readonly launcher: ChildProcess;
   readonly cwd: string;
   /** The launcher's folder for temporary files. */
   readonly temporary: string;
-  readonly outcome: Promise<Outcome>;
+  readonly outcome: Promise<RunResult>;
 }
 
 export class Project {
@@ -87,8 +87,8 @@ export class Project {
       inheritsEnv = true,
       modules,
       folder = 'c',
-    }: Settings = {},
-  ): Running {
+    }: RunSettings = {},
+  ): RunningLauncher {
     const cwd = mkdtempSync(join(this.#folder, folder));
     const temporary = mkdtempSync(join(this.#folder, 't'));
     const all = { 'package.json': JSON.stringify({ redisTestCluster: options }), ...files };
@@ -128,8 +128,8 @@ export class Project {
   async run(
     program: string,
     scenario: string,
-    settings?: Settings,
-  ): Promise<Outcome & { readonly result: unknown }> {
+    settings?: RunSettings,
+  ): Promise<RunResult & { readonly result: unknown }> {
     const outcome = await this.start([process.execPath, this.path(program), scenario], settings).outcome;
     const last = outcome.stdout.trim().split('\n').at(-1) ?? '';
     return { ...outcome, result: /^[[{]/.test(last) ? JSON.parse(last) : outcome };

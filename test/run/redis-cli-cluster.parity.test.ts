@@ -1,20 +1,20 @@
 /** `--cluster create` of the stand-in for redis-cli prints and returns what the real one of its release does. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type ClusterOptions, startCluster, startServer } from '../../src/index.js';
-import { needs, redisCli, redisServer, server } from '../support/needs.js';
+import { downloadedServer, needs, redisCli, redisServer } from '../support/needs.js';
 import { freePort } from '../support/ports.js';
-import { type RealRedis, startRealRedis, untilAnswer } from '../support/real-redis.js';
+import { type RealRedis, startRealRedis, untilReplyContains } from '../support/real-redis.js';
 import { type Output, outputOfReal, outputOfStandIn } from './redis-cli.js';
 
 const RELEASES = [
-  ['6.2', server('redis-cli-6.2')],
+  ['6.2', downloadedServer('redis-cli-6.2')],
   ['7.0', redisCli()],
-  ['7.2', server('redis-cli-7.2')],
-  ['7.4', server('redis-cli-7.4')],
-  ['8.8', server('redis-cli-8.8')],
-  ['valkey-8.0', server('valkey-cli-8.0')],
-  ['valkey-8.1', server('valkey-cli-8.1')],
-  ['valkey-9.1', server('valkey-cli-9.1')],
+  ['7.2', downloadedServer('redis-cli-7.2')],
+  ['7.4', downloadedServer('redis-cli-7.4')],
+  ['8.8', downloadedServer('redis-cli-8.8')],
+  ['valkey-8.0', downloadedServer('valkey-cli-8.0')],
+  ['valkey-8.1', downloadedServer('valkey-cli-8.1')],
+  ['valkey-9.1', downloadedServer('valkey-cli-9.1')],
 ] as const;
 
 /** `a1` is the second node on the host a. redis-cli tells hosts apart by their spelling. */
@@ -49,7 +49,7 @@ async function unformedPorts(options: ClusterOptions): Promise<number[]> {
 
 function untilSlotsAreKnown(nodes: readonly RealRedis[]): Promise<unknown> {
   return Promise.all(
-    nodes.map((node) => untilAnswer(node, 'cluster_slots_assigned:16384', 'CLUSTER', 'INFO')),
+    nodes.map((node) => untilReplyContains(node, 'cluster_slots_assigned:16384', 'CLUSTER', 'INFO')),
   );
 }
 

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
 import {
   assignRoles,
-  isBesideMaster,
-  type Pair,
+  type ReplicaAssignment,
+  sharesHostWithMaster,
   spreadOverHosts,
 } from '../../src/run/stand-ins/cluster-plan.js';
 import { SLOW } from '../support/slow.js';
@@ -72,10 +72,13 @@ describe('--cluster create', () => {
       [...'aaabbb'].map((host) => ({ host })),
       1,
     );
-    const [first, second] = pairs as [Pair<{ host: string }>, Pair<{ host: string }>];
+    const [first, second] = pairs as [
+      ReplicaAssignment<{ host: string }>,
+      ReplicaAssignment<{ host: string }>,
+    ];
     [first.master, second.master] = [second.master, first.master];
-    expect(pairs.filter(isBesideMaster)).toHaveLength(2);
+    expect(pairs.filter(sharesHostWithMaster)).toHaveLength(2);
     spreadOverHosts(pairs);
-    expect(pairs.filter(isBesideMaster)).toEqual([]);
+    expect(pairs.filter(sharesHostWithMaster)).toEqual([]);
   });
 });

@@ -3,9 +3,9 @@ import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
 import { textOfFile } from '../../src/run/stand-ins/images/mounted-files.js';
 import { redisCli } from '../../src/run/stand-ins/launcher/redis-cli.js';
-import { systemWords } from '../../src/server/io/system-words.js';
+import { strerror } from '../../src/server/io/strerror.js';
 import type { RedisVersion } from '../../src/server/releases/releases.js';
-import type { Program } from '../support/needs.js';
+import type { RequiredProgram } from '../support/needs.js';
 
 export interface Output {
   readonly code: unknown;
@@ -40,13 +40,17 @@ export async function outputOfStandIn(
           }),
         );
         socket.setEncoding('latin1').on('data', onData).on('close', onClose);
-        socket.on('error', (error) => resolve(systemWords(error)));
+        socket.on('error', (error) => resolve(strerror(error)));
       }),
   });
   return { code, ...printed };
 }
 
-export function outputOfReal({ path }: Program, args: readonly string[], input: string): Promise<Output> {
+export function outputOfReal(
+  { path }: RequiredProgram,
+  args: readonly string[],
+  input: string,
+): Promise<Output> {
   // With a TERM such as xterm, `--cluster` prints colours even into a pipe.
   const options = { encoding: 'latin1', env: { ...process.env, TERM: 'dumb' } } as const;
   return new Promise((resolve) => {

@@ -9,12 +9,12 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle, PACKAGES } from '../../scripts/build/bundle.js';
-import { isRunning } from '../../src/cli/starters.js';
+import { isRunning } from '../../src/cli/process-tree.js';
 import { startServer } from '../../src/index.js';
-import { listening } from '../kit/virtual-time/helpers.js';
+import { listenOnFreePort } from '../kit/virtual-time/helpers.js';
 import { startPostgres } from '../support/databases.js';
 import { needs, postgres, program } from '../support/needs.js';
-import { Project, type Running, SYSTEMS } from './project.js';
+import { Project, type RunningLauncher, SYSTEMS } from './project.js';
 import { SKIPPING_TESTS } from './runner-timeouts.js';
 
 const project = new Project();
@@ -22,10 +22,10 @@ const node = process.execPath;
 const isWindows = process.platform === 'win32';
 const LONG = { timeout: 120_000 };
 
-const foldersOf = ({ temporary }: Running): string[] =>
+const foldersOf = ({ temporary }: RunningLauncher): string[] =>
   readdirSync(temporary).filter((name) => name.startsWith('redis-test-cluster-run-'));
 
-async function firstOutput({ launcher }: Running): Promise<string> {
+async function firstOutput({ launcher }: RunningLauncher): Promise<string> {
   return String((await once(launcher.stdout as Readable, 'data'))[0]);
 }
 
@@ -506,7 +506,7 @@ describe('advance() after maxHold', LONG, () => {
     return (await project.run('nodes.cjs', scenario, settings)).result;
   };
   const slowService = () =>
-    listening(
+    listenOnFreePort(
       createTcpServer((socket) =>
         socket.on('error', () => undefined).on('data', () => setTimeout(() => socket.write('reply'), 200)),
       ),

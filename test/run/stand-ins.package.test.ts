@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { needs, program } from '../support/needs.js';
 import { freePorts } from '../support/ports.js';
-import { Project, type Settings } from './project.js';
+import { Project, type RunSettings } from './project.js';
 
 const project = new Project();
 const LONG = { timeout: 120_000 };
@@ -17,7 +17,7 @@ async function closedPort(): Promise<string> {
   return String(await freePorts(1));
 }
 
-async function runSpawned(scenario: string, settings: Settings) {
+async function runSpawned(scenario: string, settings: RunSettings) {
   const variables = { ...settings.env, FIRST_PORT: String(await freePorts(3)) };
   return await project.run('spawned.cjs', scenario, { ...settings, env: variables });
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Summary } from '../../src/run/launcher/summary.js';
+import { RunSummary } from '../../src/run/launcher/summary.js';
 
 it.each([
   ['docker', 'run --compose'],
@@ -7,7 +7,7 @@ it.each([
   ['ruby', 'REDIS_URL'],
 ])('the summary says once that run does not cover the program %s, and suggests %s', (name, remedy) => {
   const printed: string[] = [];
-  const summary = new Summary((text) => printed.push(text));
+  const summary = new RunSummary((text) => printed.push(text));
   summary.onEntry({ kind: 'uncovered', name });
   summary.onEntry({ kind: 'uncovered', name });
   expect(printed).toEqual([expect.stringMatching(`${name} is not covered.*${remedy}`)]);
@@ -25,7 +25,7 @@ it.each([
   'the summary suggests the option port only for a seed address that the cluster does not announce: %j',
   (options, port) => {
     const printed: string[] = [];
-    new Summary((text) => printed.push(text)).noteUnannouncedSeed(options);
+    new RunSummary((text) => printed.push(text)).noteUnannouncedSeed(options);
     expect(/"port": (\d+)/.exec(printed.join())?.[1]).toBe(port);
   },
 );
@@ -36,7 +36,7 @@ it.each([
   ['ruby', 'Start it outside the command'],
 ])('the summary says how to avoid the real time during which %s has run', (what, remedy) => {
   const printed: string[] = [];
-  const summary = new Summary((text) => printed.push(text));
+  const summary = new RunSummary((text) => printed.push(text));
   summary.addRealTime({ kind: 'child', what }, 5000);
   summary.print(5000, false, true);
   expect(printed.join()).toContain(remedy);
@@ -50,7 +50,7 @@ it.each([
   'the summary lists where the time went only after a failure or on request: %j',
   ({ hasFailed, isVerbose, lines }) => {
     const printed: string[] = [];
-    const summary = new Summary((text) => printed.push(text));
+    const summary = new RunSummary((text) => printed.push(text));
     summary.onEntry({ kind: 'joined' });
     summary.addRealTime({ kind: 'computing', what: '' }, 5000);
     summary.print(5000, hasFailed, isVerbose);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { captureCallSites, detached, stackOf } from '../../src/runtime/call-sites.js';
+import { captureCallSites, copyCallSite, stackOf } from '../../src/runtime/call-sites.js';
 
 it("a copy of an async stack frame prints like the original under the runner's source maps", async () => {
   const capture = () => captureCallSites(capture, 10);
@@ -9,5 +9,5 @@ it("a copy of an async stack frame prints like the original under the runner's s
   };
   const [sites] = await Promise.all([start()]);
   expect(sites.some((site) => site.isPromiseAll())).toBe(true);
-  expect(stackOf(sites.map(detached))).toBe(stackOf(sites));
+  expect(stackOf(sites.map(copyCallSite))).toBe(stackOf(sites));
 });

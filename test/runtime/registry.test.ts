@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cataloguePage, PAGE } from '../../scripts/generate/catalogue/page.js';
-import { addHandler, addReplacement } from '../../src/runtime/registry.js';
+import { addPatchHandler, addReplacement } from '../../src/runtime/registry.js';
 
 const plain = (): string => '';
 const marking = (owner: object, mark: unknown) =>
-  addHandler(owner, 'run', (next, self, args) => `${mark}${next.apply(self, args)}`);
+  addPatchHandler(owner, 'run', (next, self, args) => `${mark}${next.apply(self, args)}`);
 const orders = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
 
 describe('the registry of replaced functions', () => {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CATALOGUE } from '../../src/runtime/catalogue.js';
-import { type Runner, VITEST } from '../package/runners.js';
+import { type RunnerProject, VITEST } from '../package/runners.js';
 
 const SHARED = {
   'comparison.cjs': readFileSync(join(import.meta.dirname, 'comparison.cjs'), 'utf8'),
@@ -12,7 +12,13 @@ const HEAD = `
   import { assertReplaced } from './comparison.cjs';
   const during = (...others) => assertReplaced('connections', 'virtual time', ...others);`;
 
-function program(name: string, code: string, comparisons: number, flags: string[] = [], env = {}): Runner {
+function program(
+  name: string,
+  code: string,
+  comparisons: number,
+  flags: string[] = [],
+  env = {},
+): RunnerProject {
   return {
     name: `a comparison of the runtime with the catalogue ${name}`,
     needs: [],
@@ -37,7 +43,7 @@ const FIRST_USES = [
   "Object.getOwnPropertySymbols((server = require('node:https').createServer())).map((key) => server[key]?.prototype?._storeHeader).find(Boolean)",
 ];
 
-export const lateModules: Runner = {
+export const lateModules: RunnerProject = {
   name: 'the setup entry, which loads crypto, http and tls only with the code that uses them',
   needs: [],
   files: Object.fromEntries(
@@ -55,7 +61,7 @@ export const lateModules: Runner = {
   success: new RegExp(`# pass ${FIRST_USES.length}\\b`),
 };
 
-export const catalogueComparisons: readonly Runner[] = [
+export const catalogueComparisons: readonly RunnerProject[] = [
   program(
     'around calls',
     `const { explore, startCluster, startSentinel, startServer } = await import('redis-test-cluster');

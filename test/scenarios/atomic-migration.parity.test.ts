@@ -2,7 +2,7 @@
 import { Cluster as Ioredis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { keysForSlot, startCluster } from '../../src/index.js';
-import { needs, server } from '../support/needs.js';
+import { downloadedServer, needs } from '../support/needs.js';
 import { describeParity, type Reply, startRealRedis } from '../support/real-redis.js';
 import { startCountingWriter } from './counting-writer.js';
 
@@ -20,7 +20,7 @@ function jobOf(reply: Reply): Record<string, Reply> {
 }
 
 describeParity('atomic slot migration between a built-in node and a real server', () => {
-  const valkey = server('valkey-server-9.1');
+  const valkey = downloadedServer('valkey-server-9.1');
 
   describe('of Valkey 9', needs(valkey), () => {
     it('migrates in both directions without losing a write', { timeout: 120_000 }, async () => {

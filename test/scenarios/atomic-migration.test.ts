@@ -8,7 +8,7 @@ import {
   type RedisVersion,
   type TestNode,
 } from '../../src/index.js';
-import { agreeOnSlots, connectionTo, masters, refusal, replicaOf, startScenario } from './scenario.js';
+import { agreeOnSlots, connectionTo, errorReplyText, masters, replicaOf, startScenario } from './scenario.js';
 
 /** A slot of the first master. */
 const SLOT = 42;
@@ -72,7 +72,7 @@ describe.each([
     expect(await target.command('TTL', keys[0]!)).toBeGreaterThan(990);
     expect(await Promise.all([target, replicaOf(target)].map(countAt))).toEqual([5, 5]);
     expect(await Promise.all([source, replicaOf(source)].map(countAt))).toEqual([0, 0]);
-    expect(await refusal(source.command('GET', keys[0]!))).toContain('MOVED');
+    expect(await errorReplyText(source.command('GET', keys[0]!))).toContain('MOVED');
     for (const end of [source, target]) expect(field(await jobOf(end), 'state')).toBe(states.done);
   });
 
@@ -88,7 +88,7 @@ describe.each([
     expect(move.isFinished).toBe(false);
     await source.command('SET', first, 'changed');
     await source.command('DEL', second);
-    expect(await refusal(target.command('GET', first))).toContain('MOVED');
+    expect(await errorReplyText(target.command('GET', first))).toContain('MOVED');
     await move.continue();
     expect(await target.command('MGET', first, second)).toEqual(['changed', null]);
   });
@@ -112,7 +112,7 @@ describe.each([
     async (pauseAt) => {
       const { cluster, target } = await start(version);
       const move = await cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target, pauseAt });
-      cluster.parts.pump.shift(3_600_000);
+      cluster.kit.clockController.shift(3_600_000);
       await cluster.advance(200);
       await move.continue();
       expect(move.state).toBe(states.done);
@@ -133,7 +133,7 @@ describe.each([
         names.map((name) => Number(field(job, name))),
       );
     const before = await times();
-    cluster.parts.pump.shift(-3_600_000);
+    cluster.kit.clockController.shift(-3_600_000);
     expect(await times()).toEqual(before.map((time) => time - hour));
   });
 
@@ -275,11 +275,11 @@ describe('CLUSTER MIGRATION tasks, with the replies of a real Redis 8.6.3', () =
   it('run one at a time on a node, so a second target retries until the source is free', async () => {
     const { cluster, source, target } = await slowImport();
     const [, , third] = masters(cluster);
-    expect(await refusal(importAt(target, SLOT))).toContain(
+    expect(await errorReplyText(importAt(target, SLOT))).toContain(
       'overlapping import exists for slot range: 42-42',
     );
-    expect(await refusal(importAt(target, 7))).toContain('another ASM task is already in progress');
-    expect(await refusal(source.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE'))).toContain(
+    expect(await errorReplyText(importAt(target, 7))).toContain('another ASM task is already in progress');
+    expect(await errorReplyText(source.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE'))).toContain(
       'active atomic slot migration',
     );
     await importAt(third, 7);
@@ -292,7 +292,7 @@ describe('CLUSTER MIGRATION tasks, with the replies of a real Redis 8.6.3', () =
   it('do not start while a slot is migrating or importing', async () => {
     const { source, target } = await start('8.6');
     await target.command('CLUSTER', 'SETSLOT', 7, 'IMPORTING', source.id);
-    expect(await refusal(importAt(target, SLOT))).toContain('all slot states must be STABLE');
+    expect(await errorReplyText(importAt(target, SLOT))).toContain('all slot states must be STABLE');
   });
 
   it.each([

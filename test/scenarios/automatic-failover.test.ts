@@ -5,17 +5,17 @@ import { type Cluster, keysForNode, type TestNode } from '../../src/index.js';
 import { recordBus } from './bus-transcript.js';
 import {
   agreeOnSlots,
-  atOwner,
   CRON_MS,
+  clusterNodesLineOf,
   eventsOf,
   fieldsOf,
-  lineOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
+  nodeAsSeenBy,
   replicaOf,
+  runAtKeyOwner,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 function running(cluster: Cluster): TestNode[] {
@@ -24,7 +24,7 @@ function running(cluster: Cluster): TestNode[] {
 
 /** Fast-forwards until every running node has flagged the victim as FAIL. */
 async function untilFailing(cluster: Cluster, victim: TestNode): Promise<void> {
-  await cluster.waitFor(() => running(cluster).every((node) => viewOf(node, victim).isFailing), {
+  await cluster.waitFor(() => running(cluster).every((node) => nodeAsSeenBy(node, victim).isFailing), {
     what: `FAIL of ${victim.name}`,
   });
 }
@@ -44,17 +44,17 @@ describe('a master dies ("Replica election and promotion")', () => {
     const replica = replicaOf(victim);
     const { slots } = victim;
     const keys = cluster.masters.flatMap((master) => keysForNode(master, 10));
-    for (const key of keys) await atOwner(cluster, 'SET', key, `value of ${key}`);
+    for (const key of keys) await runAtKeyOwner(cluster, 'SET', key, `value of ${key}`);
     await victim.kill();
     await cluster.waitFor('ok');
 
     expect(replica.role).toBe('master');
     expect(replica.slots).toEqual(slots);
     expect(agreeOnSlots(running(cluster))).toBe(true);
-    for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+    for (const key of keys) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
     for (const node of running(cluster)) {
-      expect((await lineOf(node, victim)).flags).toEqual(['master', 'fail']);
-      expect((await lineOf(node, victim)).slots).toEqual([]);
+      expect((await clusterNodesLineOf(node, victim)).flags).toEqual(['master', 'fail']);
+      expect((await clusterNodesLineOf(node, victim)).slots).toEqual([]);
     }
   });
 
@@ -62,14 +62,14 @@ describe('a master dies ("Replica election and promotion")', () => {
     const cluster = await startScenario();
     const [victim] = masters(cluster);
     const replica = replicaOf(victim);
-    const epochBefore = Math.max(...cluster.nodes.map((node) => stateOf(node).currentEpoch));
+    const epochBefore = Math.max(...cluster.nodes.map((node) => internalStateOf(node).currentEpoch));
     await victim.kill();
     await cluster.waitFor('ok');
 
-    const newEpoch = stateOf(replica).myself.configEpoch;
+    const newEpoch = internalStateOf(replica).myself.configEpoch;
     expect(newEpoch).toBeGreaterThan(epochBefore);
     for (const node of running(cluster)) {
-      expect((await lineOf(node, replica)).configEpoch).toBe(newEpoch);
+      expect((await clusterNodesLineOf(node, replica)).configEpoch).toBe(newEpoch);
       expect((await fieldsOf(node, 'CLUSTER', 'INFO'))['cluster_current_epoch']).toBe(String(newEpoch));
     }
   });
@@ -126,13 +126,15 @@ describe('a master dies ("Replica election and promotion")', () => {
     const [a, b] = masters(cluster);
     const [replicaOfA, replicaOfB] = [replicaOf(a), replicaOf(b)];
     const keys = [...keysForNode(a, 5), ...keysForNode(b, 5)];
-    for (const key of keys) await atOwner(cluster, 'SET', key, 'kept');
+    for (const key of keys) await runAtKeyOwner(cluster, 'SET', key, 'kept');
     await a.kill();
     await b.kill();
     await cluster.waitFor('ok');
     expect([replicaOfA.role, replicaOfB.role]).toEqual(['master', 'master']);
-    expect(stateOf(replicaOfA).myself.configEpoch).not.toBe(stateOf(replicaOfB).myself.configEpoch);
-    for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe('kept');
+    expect(internalStateOf(replicaOfA).myself.configEpoch).not.toBe(
+      internalStateOf(replicaOfB).myself.configEpoch,
+    );
+    for (const key of keys) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe('kept');
   });
 });
 
@@ -144,8 +146,8 @@ describe('several replicas of a dead master ("Replica rank")', () => {
     const heal = await cutReplication(cluster, victim, behind);
     const keys = keysForNode(victim, 20);
     for (const key of keys) await victim.command('SET', key, 'late');
-    expect(stateOf(ahead).host.replication.offset()).toBeGreaterThan(
-      stateOf(behind).host.replication.offset(),
+    expect(internalStateOf(ahead).host.replication.offset()).toBeGreaterThan(
+      internalStateOf(behind).host.replication.offset(),
     );
     await victim.kill();
     heal();
@@ -233,7 +235,7 @@ describe('no failover happens ("Replica election and promotion")', () => {
     await replica.command('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
     await cluster.advance(NODE_TIMEOUT_MS);
     const [, other] = masters(cluster);
-    expect((await lineOf(other, replica)).flags).toEqual(['slave', 'nofailover']);
+    expect((await clusterNodesLineOf(other, replica)).flags).toEqual(['slave', 'nofailover']);
     await victim.kill();
     await untilFailing(cluster, victim);
     await cluster.advance('1m');
@@ -242,7 +244,7 @@ describe('no failover happens ("Replica election and promotion")', () => {
     await replica.command('CONFIG', 'SET', 'cluster-replica-no-failover', 'no');
     await cluster.waitFor('ok');
     expect(replica.role).toBe('master');
-    expect((await lineOf(other, replica)).flags).toEqual(['master']);
+    expect((await clusterNodesLineOf(other, replica)).flags).toEqual(['master']);
   });
 
   it("a no-failover sibling does not affect the other replica's rank", async () => {

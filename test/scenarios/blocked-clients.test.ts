@@ -1,7 +1,7 @@
 // Clients blocked on keys while the cluster around them changes. https://redis.io/docs/latest/commands/blpop/
 import { describe, expect, it } from 'vitest';
 import { keyForNode, slotForKey } from '../../src/index.js';
-import { CRON_MS, connectionTo, masters, refusal, replicaOf, startScenario } from './scenario.js';
+import { CRON_MS, connectionTo, errorReplyText, masters, replicaOf, startScenario } from './scenario.js';
 
 const FOR_EVER = 0;
 
@@ -126,7 +126,7 @@ describe('clients blocked on keys', () => {
     const [old] = masters(cluster);
     const replica = replicaOf(old);
     const client = connectionTo(cluster, old);
-    const reply = refusal(client.run(['BLPOP', keyForNode(old), FOR_EVER]));
+    const reply = errorReplyText(client.run(['BLPOP', keyForNode(old), FOR_EVER]));
     await replica.command('CLUSTER', 'FAILOVER');
     await cluster.waitFor(() => replica.role === 'master');
     await cluster.waitFor('ok');
@@ -142,7 +142,7 @@ describe('clients blocked on keys', () => {
     const [old] = masters(cluster);
     const replica = replicaOf(old);
     const key = keyForNode(old);
-    const reply = refusal(connectionTo(cluster, old).run(['BLPOP', key, FOR_EVER]));
+    const reply = errorReplyText(connectionTo(cluster, old).run(['BLPOP', key, FOR_EVER]));
     const waiting = connectionTo(cluster, old).run(['WAIT', 9, 60_000]);
     await replica.command('CLUSTER', 'FAILOVER');
     await cluster.waitFor(() => replica.role === 'master');
@@ -157,7 +157,7 @@ describe('clients blocked on keys', () => {
     const [from, to] = masters(cluster);
     const key = keyForNode(from);
     const slot = Number(await from.command('CLUSTER', 'KEYSLOT', key));
-    const reply = refusal(connectionTo(cluster, from).run(['BLPOP', key, FOR_EVER]));
+    const reply = errorReplyText(connectionTo(cluster, from).run(['BLPOP', key, FOR_EVER]));
     await to.command('CLUSTER', 'SETSLOT', slot, 'NODE', to.id);
     await from.command('CLUSTER', 'SETSLOT', slot, 'NODE', to.id);
     await cluster.advance(1100);

@@ -5,18 +5,18 @@ import { type Cluster, keyForNode, keysForNode, type TestNode } from '../../src/
 import { SLOW } from '../support/slow.js';
 import {
   agreeOnSlots,
-  atOwner,
   CRON_MS,
-  clusterStateOf,
+  clusterInfoStateOf,
+  errorReplyText,
   eventsOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
-  refusal,
+  nodeAsSeenBy,
   replicaOf,
   reportTimes,
+  runAtKeyOwner,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus) => {
@@ -45,7 +45,7 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
       expect(won!.atMs - failed!.atMs).toBeLessThanOrEqual(1000 + 3 * CRON_MS);
       expect(replica.role).toBe('master');
       expect(agreeOnSlots(others)).toBe(true);
-      for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+      for (const key of keys) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
 
       await victim.restart();
       await cluster.waitFor('ok');
@@ -58,7 +58,7 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
     const cluster = await startScenario({ bus, masters: 3, replicas: 0 });
     const [frozen, b, c] = masters(cluster);
     frozen.pause();
-    await cluster.waitFor(() => viewOf(b, frozen).isFailing && viewOf(c, frozen).isFailing);
+    await cluster.waitFor(() => nodeAsSeenBy(b, frozen).isFailing && nodeAsSeenBy(c, frozen).isFailing);
     frozen.resume();
     await cluster.waitFor('ok');
     expect(frozen.role).toBe('master');
@@ -73,17 +73,17 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
     const cutAtMs = cluster.now();
     const cut = cluster.partition([minority]);
     await minority.command('SET', `{${key}}:minority`, 'lost');
-    await cluster.waitFor(() => !stateOf(minority).ok);
+    await cluster.waitFor(() => !internalStateOf(minority).ok);
     expect(cluster.now() - cutAtMs).toBeGreaterThan(NODE_TIMEOUT_MS);
     expect(cluster.now() - cutAtMs).toBeLessThanOrEqual(1.5 * NODE_TIMEOUT_MS + 3 * CRON_MS);
-    expect(await refusal(minority.command('SET', key, 'x'))).toBe('CLUSTERDOWN The cluster is down');
-    await cluster.waitFor(() => successor.role === 'master' && stateOf(successor).ok);
+    expect(await errorReplyText(minority.command('SET', key, 'x'))).toBe('CLUSTERDOWN The cluster is down');
+    await cluster.waitFor(() => successor.role === 'master' && internalStateOf(successor).ok);
     await successor.command('SET', key, 'after');
 
     cut.heal();
     await cluster.waitFor('ok');
     expect(minority.master).toBe(successor);
-    expect(await atOwner(cluster, 'GET', key)).toBe('after');
+    expect(await runAtKeyOwner(cluster, 'GET', key)).toBe('after');
     expect(await minority.command('DBSIZE')).toBe(1);
   });
 
@@ -103,7 +103,7 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
     const keys = keysForNode(old, 50);
     const outcomes: Promise<unknown>[] = [];
     for (const [index, key] of keys.entries()) {
-      outcomes.push(atOwner(cluster, 'SET', key, String(index)));
+      outcomes.push(runAtKeyOwner(cluster, 'SET', key, String(index)));
       if (index === 20) expect(await replica.command('CLUSTER', 'FAILOVER')).toBe('OK');
       await cluster.advance(10);
     }
@@ -157,7 +157,7 @@ describe.each(['memory', 'tcp'] as const)('a cluster with its bus over %s', (bus
 
 async function everyNodeServes(cluster: Cluster): Promise<void> {
   for (const node of cluster.masters) {
-    expect(await clusterStateOf(node)).toBe('ok');
+    expect(await clusterInfoStateOf(node)).toBe('ok');
     expect(await node.command('SET', keyForNode(node), 'value')).toBe('OK');
   }
 }

@@ -3,15 +3,15 @@
 import { describe, expect, it } from 'vitest';
 import { keyForNode, keyForSlot } from '../../src/index.js';
 import {
-  clusterStateOf,
+  clusterInfoStateOf,
+  errorReplyText,
   fieldsOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
-  refusal,
+  nodeAsSeenBy,
   replicaOf,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 const SLOT = 42;
@@ -20,10 +20,10 @@ describe('an unassigned slot ("Availability")', () => {
   it('takes the whole cluster down, by default', async () => {
     const cluster = await startScenario();
     for (const node of cluster.nodes) await node.command('CLUSTER', 'DELSLOTS', SLOT);
-    await cluster.waitFor(() => cluster.nodes.every((node) => !stateOf(node).ok));
+    await cluster.waitFor(() => cluster.nodes.every((node) => !internalStateOf(node).ok));
     const [a, b] = masters(cluster);
-    expect(await refusal(a.command('GET', keyForSlot(SLOT)))).toBe('CLUSTERDOWN Hash slot not served');
-    expect(await refusal(b.command('GET', keyForNode(b)))).toBe('CLUSTERDOWN The cluster is down');
+    expect(await errorReplyText(a.command('GET', keyForSlot(SLOT)))).toBe('CLUSTERDOWN Hash slot not served');
+    expect(await errorReplyText(b.command('GET', keyForNode(b)))).toBe('CLUSTERDOWN The cluster is down');
     expect(await fieldsOf(a, 'CLUSTER', 'INFO')).toMatchObject({
       cluster_state: 'fail',
       cluster_slots_assigned: '16383',
@@ -38,8 +38,8 @@ describe('an unassigned slot ("Availability")', () => {
     for (const node of cluster.nodes) await node.command('CLUSTER', 'DELSLOTS', SLOT);
     await cluster.advance(NODE_TIMEOUT_MS);
     const [a, b] = masters(cluster);
-    expect(await clusterStateOf(a)).toBe('ok');
-    expect(await refusal(a.command('GET', keyForSlot(SLOT)))).toBe('CLUSTERDOWN Hash slot not served');
+    expect(await clusterInfoStateOf(a)).toBe('ok');
+    expect(await errorReplyText(a.command('GET', keyForSlot(SLOT)))).toBe('CLUSTERDOWN Hash slot not served');
     expect(await b.command('SET', keyForNode(b), 'value')).toBe('OK');
   });
 
@@ -48,16 +48,18 @@ describe('an unassigned slot ("Availability")', () => {
     const [a, b] = masters(cluster);
     await a.command('CLUSTER', 'DELSLOTS', SLOT);
     await cluster.advance(NODE_TIMEOUT_MS);
-    expect(await clusterStateOf(a)).toBe('fail');
-    expect(await clusterStateOf(b)).toBe('ok');
-    expect(stateOf(b).slots.ownerOf(SLOT)?.id).toBe(a.id);
-    expect(await refusal(b.command('GET', keyForSlot(SLOT)))).toBe(`MOVED ${SLOT} ${a.name}`);
+    expect(await clusterInfoStateOf(a)).toBe('fail');
+    expect(await clusterInfoStateOf(b)).toBe('ok');
+    expect(internalStateOf(b).slots.ownerOf(SLOT)?.id).toBe(a.id);
+    expect(await errorReplyText(b.command('GET', keyForSlot(SLOT)))).toBe(`MOVED ${SLOT} ${a.name}`);
     // A node that adds the slot owns it, even without a new config epoch.
-    expect(await refusal(b.command('CLUSTER', 'ADDSLOTS', SLOT))).toBe(`ERR Slot ${SLOT} is already busy`);
+    expect(await errorReplyText(b.command('CLUSTER', 'ADDSLOTS', SLOT))).toBe(
+      `ERR Slot ${SLOT} is already busy`,
+    );
     await b.command('CLUSTER', 'DELSLOTS', SLOT);
     await b.command('CLUSTER', 'ADDSLOTS', SLOT);
     await cluster.waitFor('ok');
-    expect(stateOf(a).slots.ownerOf(SLOT)?.id).toBe(b.id);
+    expect(internalStateOf(a).slots.ownerOf(SLOT)?.id).toBe(b.id);
   });
 
   it('blocks writes but not reads with cluster-allow-reads-when-down', async () => {
@@ -66,14 +68,14 @@ describe('an unassigned slot ("Availability")', () => {
     const key = keyForNode(a);
     await a.command('SET', key, 'value');
     for (const node of cluster.nodes) await node.command('CLUSTER', 'DELSLOTS', SLOT);
-    await cluster.waitFor(() => !stateOf(a).ok);
+    await cluster.waitFor(() => !internalStateOf(a).ok);
     expect(await a.command('GET', key)).toBe('value');
-    expect(await refusal(a.command('DEL', key))).toBe(
+    expect(await errorReplyText(a.command('DEL', key))).toBe(
       'CLUSTERDOWN The cluster is down and only accepts read commands',
     );
     // A replica in READONLY mode reads on as well.
     const replica = replicaOf(a);
-    await cluster.waitFor(() => !stateOf(replica).ok);
+    await cluster.waitFor(() => !internalStateOf(replica).ok);
     await replica.command('READONLY');
     expect(await replica.command('GET', key)).toBe('value');
     await a.command('MULTI');
@@ -87,8 +89,10 @@ describe('a dead master without a replica ("Availability")', () => {
     const cluster = await startScenario({ masters: 3, replicas: 0 });
     const [a, b, c] = masters(cluster);
     await a.kill();
-    await cluster.waitFor(() => [b, c].every((node) => viewOf(node, a).isFailing));
-    expect(await refusal(b.command('SET', keyForNode(b), 'value'))).toBe('CLUSTERDOWN The cluster is down');
+    await cluster.waitFor(() => [b, c].every((node) => nodeAsSeenBy(node, a).isFailing));
+    expect(await errorReplyText(b.command('SET', keyForNode(b), 'value'))).toBe(
+      'CLUSTERDOWN The cluster is down',
+    );
     await a.restart();
     await cluster.waitFor('ok');
   });
@@ -102,15 +106,15 @@ describe('a dead master without a replica ("Availability")', () => {
     const [a, b, c] = masters(cluster);
     const key = keyForNode(a);
     await a.kill();
-    await cluster.waitFor(() => [b, c].every((node) => viewOf(node, a).isFailing));
-    expect(await clusterStateOf(b)).toBe('ok');
+    await cluster.waitFor(() => [b, c].every((node) => nodeAsSeenBy(node, a).isFailing));
+    expect(await clusterInfoStateOf(b)).toBe('ok');
     expect(await b.command('SET', keyForNode(b), 'value')).toBe('OK');
-    expect(await refusal(b.command('GET', key))).toMatch(new RegExp(`^MOVED \\d+ ${a.name}$`));
+    expect(await errorReplyText(b.command('GET', key))).toMatch(new RegExp(`^MOVED \\d+ ${a.name}$`));
     const info = await fieldsOf(b, 'CLUSTER', 'INFO');
     expect(Number(info['cluster_slots_fail'])).toBe(5461);
     // Without a majority of the masters it is down all the same.
     await c.kill();
-    await cluster.waitFor(() => !stateOf(b).ok);
+    await cluster.waitFor(() => !internalStateOf(b).ok);
   });
 });
 
@@ -119,14 +123,14 @@ describe('CLUSTER FLUSHSLOTS', () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     await a.command('SET', keyForNode(a), 'value');
-    expect(await refusal(a.command('CLUSTER', 'FLUSHSLOTS'))).toBe(
+    expect(await errorReplyText(a.command('CLUSTER', 'FLUSHSLOTS'))).toBe(
       'ERR DB must be empty to perform CLUSTER FLUSHSLOTS.',
     );
     await a.command('FLUSHALL');
     const slots = a.slots;
     expect(await a.command('CLUSTER', 'FLUSHSLOTS')).toBe('OK');
     expect(a.slots).toEqual([]);
-    await cluster.waitFor(() => !stateOf(a).ok);
+    await cluster.waitFor(() => !internalStateOf(a).ok);
     for (const [first, last] of slots) {
       await b.command('CLUSTER', 'DELSLOTSRANGE', first, last);
       await b.command('CLUSTER', 'ADDSLOTSRANGE', first, last);

@@ -8,7 +8,7 @@ import {
   type TestNode,
 } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
-import { atOwner, masters, nodesOf, replicaOf, START_TIME, startScenario } from './scenario.js';
+import { clusterNodesOf, masters, replicaOf, runAtKeyOwner, START_TIME, startScenario } from './scenario.js';
 
 /**
  * Everything observable in a run: events, log lines and the nodes' final replies. Ports are replaced by node positions.
@@ -33,7 +33,7 @@ async function disturb(cluster: Cluster, advance: Advance): Promise<void> {
   const [a, b, c] = masters(cluster);
   const replicaOfA = replicaOf(a);
   for (const master of [a, b, c]) {
-    for (const key of keysForNode(master, 10)) await atOwner(cluster, 'SET', key, 'value');
+    for (const key of keysForNode(master, 10)) await runAtKeyOwner(cluster, 'SET', key, 'value');
   }
   await advance(cluster, 5000);
   await replicaOf(c).command('CLUSTER', 'FAILOVER');
@@ -84,7 +84,9 @@ async function run(options: ClusterOptions, advance: Advance = inOneGo): Promise
 }
 
 async function viewsOf(node: TestNode): Promise<string> {
-  return JSON.stringify([...(await nodesOf(node)).values()]) + String(await node.command('CLUSTER', 'INFO'));
+  return (
+    JSON.stringify([...(await clusterNodesOf(node)).values()]) + String(await node.command('CLUSTER', 'INFO'))
+  );
 }
 
 describe('a run with a seed', () => {

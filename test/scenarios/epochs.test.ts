@@ -4,26 +4,26 @@ import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../src/index.js';
 import {
   CRON_MS,
+  clusterNodesLineOf,
+  errorReplyText,
   eventsOf,
   fieldsOf,
-  lineOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
-  refusal,
   replicaOf,
   startScenario,
-  stateOf,
 } from './scenario.js';
 
 function configEpochs(cluster: Cluster): number[] {
-  return cluster.masters.map((node) => stateOf(node).myself.configEpoch);
+  return cluster.masters.map((node) => internalStateOf(node).myself.configEpoch);
 }
 
 async function meetAll(cluster: Cluster): Promise<void> {
   const [first, ...others] = cluster.nodes as [TestNode, ...TestNode[]];
   for (const node of others) await node.command('CLUSTER', 'MEET', first.host, first.port, first.busPort);
   await cluster.waitFor(() =>
-    cluster.nodes.every((node) => stateOf(node).nodes.list.length === cluster.nodes.length),
+    cluster.nodes.every((node) => internalStateOf(node).nodes.list.length === cluster.nodes.length),
   );
 }
 
@@ -34,7 +34,7 @@ describe('masters with the same config epoch ("Configuration epoch conflicts res
     const greatest = cluster.nodes.toSorted((one, other) => (one.id < other.id ? 1 : -1))[0]!;
     await meetAll(cluster);
     await cluster.waitFor(() => new Set(configEpochs(cluster)).size === 5);
-    expect(stateOf(greatest).myself.configEpoch).toBe(4);
+    expect(internalStateOf(greatest).myself.configEpoch).toBe(4);
     const changes = eventsOf(cluster, 'config-epoch-changed').filter(
       ({ event }) => event.reason === 'collision',
     );
@@ -62,11 +62,13 @@ describe('masters with the same config epoch ("Configuration epoch conflicts res
     const others = cluster.partition([replicaOfA, replicaOfB]);
     await replicaOfA.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
     await replicaOfB.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
-    expect(stateOf(replicaOfA).myself.configEpoch).toBe(stateOf(replicaOfB).myself.configEpoch);
+    expect(internalStateOf(replicaOfA).myself.configEpoch).toBe(
+      internalStateOf(replicaOfB).myself.configEpoch,
+    );
     others.heal();
     cut.heal();
     await cluster.waitFor(
-      () => stateOf(replicaOfA).myself.configEpoch !== stateOf(replicaOfB).myself.configEpoch,
+      () => internalStateOf(replicaOfA).myself.configEpoch !== internalStateOf(replicaOfB).myself.configEpoch,
     );
     const loser = replicaOfA.id < replicaOfB.id ? replicaOfA : replicaOfB;
     expect(eventsOf(cluster, 'config-epoch-changed').at(-1)?.node).toBe(loser.name);
@@ -82,11 +84,11 @@ describe('CLUSTER BUMPEPOCH ("Configuration epoch")', () => {
     const [a, b] = masters(cluster);
     expect(await a.command('CLUSTER', 'BUMPEPOCH')).toBe('BUMPED 7');
     expect(await a.command('CLUSTER', 'BUMPEPOCH')).toBe('STILL 7');
-    await cluster.waitFor(() => cluster.nodes.every((node) => stateOf(node).currentEpoch === 7));
+    await cluster.waitFor(() => cluster.nodes.every((node) => internalStateOf(node).currentEpoch === 7));
     expect(await b.command('CLUSTER', 'BUMPEPOCH')).toBe('BUMPED 8');
     await cluster.advance(NODE_TIMEOUT_MS);
-    expect((await lineOf(b, a)).configEpoch).toBe(7);
-    expect((await lineOf(a, b)).configEpoch).toBe(8);
+    expect((await clusterNodesLineOf(b, a)).configEpoch).toBe(7);
+    expect((await clusterNodesLineOf(a, b)).configEpoch).toBe(8);
     expect(await a.command('CLUSTER', 'BUMPEPOCH')).toBe('BUMPED 9');
   });
 
@@ -95,8 +97,8 @@ describe('CLUSTER BUMPEPOCH ("Configuration epoch")', () => {
     const [a] = masters(cluster);
     await a.command('CLUSTER', 'BUMPEPOCH');
     await a.restart();
-    expect(stateOf(a).myself.configEpoch).toBe(7);
-    expect(stateOf(a).currentEpoch).toBe(7);
+    expect(internalStateOf(a).myself.configEpoch).toBe(7);
+    expect(internalStateOf(a).currentEpoch).toBe(7);
   });
 
   it('results in distinct epochs when two nodes run it at the same time', async () => {
@@ -115,17 +117,17 @@ describe('CLUSTER SET-CONFIG-EPOCH ("Configuration epoch")', () => {
   it('works once, on a node that knows no other', async () => {
     const cluster = await startScenario({ masters: 3, replicas: 0, formed: false });
     const [a, b] = masters(cluster);
-    expect(await refusal(a.command('CLUSTER', 'SET-CONFIG-EPOCH', -1))).toBe(
+    expect(await errorReplyText(a.command('CLUSTER', 'SET-CONFIG-EPOCH', -1))).toBe(
       'ERR Invalid config epoch specified: -1',
     );
     expect(await a.command('CLUSTER', 'SET-CONFIG-EPOCH', 3)).toBe('OK');
-    expect((await lineOf(a, a)).configEpoch).toBe(3);
+    expect((await clusterNodesLineOf(a, a)).configEpoch).toBe(3);
     expect((await fieldsOf(a, 'CLUSTER', 'INFO'))['cluster_current_epoch']).toBe('3');
-    expect(await refusal(a.command('CLUSTER', 'SET-CONFIG-EPOCH', 4))).toBe(
+    expect(await errorReplyText(a.command('CLUSTER', 'SET-CONFIG-EPOCH', 4))).toBe(
       'ERR Node config epoch is already non-zero',
     );
     await meetAll(cluster);
-    expect(await refusal(b.command('CLUSTER', 'SET-CONFIG-EPOCH', 5))).toBe(
+    expect(await errorReplyText(b.command('CLUSTER', 'SET-CONFIG-EPOCH', 5))).toBe(
       'ERR The user can assign a config epoch only when the node does not know any other node.',
     );
   });
@@ -143,8 +145,8 @@ describe('the current epoch ("Cluster current epoch")', () => {
       await cluster.advance('20s');
     }
     await away.restart();
-    expect(stateOf(away).currentEpoch).toBe(6);
+    expect(internalStateOf(away).currentEpoch).toBe(6);
     await cluster.advance(3 * CRON_MS);
-    expect(stateOf(away).currentEpoch).toBe(11);
+    expect(internalStateOf(away).currentEpoch).toBe(11);
   });
 });

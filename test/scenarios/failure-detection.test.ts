@@ -3,16 +3,16 @@
 import { describe, expect, it } from 'vitest';
 import {
   CRON_MS,
-  clusterStateOf,
+  clusterInfoStateOf,
+  clusterNodesLineOf,
   eventsOf,
-  lineOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
+  nodeAsSeenBy,
   replicaOf,
   reportTimes,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 /** A ping is sent at most half a node timeout after the last pong, and gossip reports that time in whole seconds. */
@@ -34,7 +34,7 @@ describe('a dead master ("Failure detection")', () => {
       const others = cluster.nodes.filter((node) => node !== victim);
       const killedAtMs = cluster.now();
       await victim.kill();
-      await cluster.waitFor(() => others.every((node) => viewOf(node, victim).isFailing));
+      await cluster.waitFor(() => others.every((node) => nodeAsSeenBy(node, victim).isFailing));
 
       const suspected = reportTimes(cluster, 'pfail', victim, others, killedAtMs).filter(
         (ms) => !Number.isNaN(ms),
@@ -53,7 +53,7 @@ describe('a dead master ("Failure detection")', () => {
     const [victim, ...voters] = masters(cluster);
     const killedAtMs = cluster.now();
     await victim.kill();
-    await cluster.waitFor(() => voters.every((node) => viewOf(node, victim).isFailing));
+    await cluster.waitFor(() => voters.every((node) => nodeAsSeenBy(node, victim).isFailing));
 
     const [first] = eventsOf(cluster, 'fail', { since: killedAtMs });
     expect(first?.event.by).toBe('quorum');
@@ -73,8 +73,8 @@ describe('a dead master ("Failure detection")', () => {
     await cluster.advance('5m');
     expect(eventsOf(cluster, 'pfail', { by: c })).toHaveLength(2);
     expect(eventsOf(cluster, 'fail')).toHaveLength(0);
-    expect((await lineOf(c, a)).flags).toEqual(['master', 'fail?']);
-    expect(await clusterStateOf(c)).toBe('fail');
+    expect((await clusterNodesLineOf(c, a)).flags).toEqual(['master', 'fail?']);
+    expect(await clusterInfoStateOf(c)).toBe('fail');
   });
 
   it('is not suspected when it answers again before the node timeout', async () => {
@@ -96,10 +96,10 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
     const [a, b, c] = masters(cluster);
     await a.kill();
     await b.kill();
-    await cluster.waitFor(() => viewOf(c, a).isPossiblyFailing && viewOf(c, b).isPossiblyFailing);
+    await cluster.waitFor(() => nodeAsSeenBy(c, a).isPossiblyFailing && nodeAsSeenBy(c, b).isPossiblyFailing);
     const restartedAtMs = cluster.now();
     await a.restart();
-    await cluster.waitFor(() => !viewOf(c, a).isPossiblyFailing);
+    await cluster.waitFor(() => !nodeAsSeenBy(c, a).isPossiblyFailing);
     // The next cron connects, and connecting brings the ping and its answer.
     expect(cluster.now() - restartedAtMs).toBeLessThanOrEqual(3 * CRON_MS);
   });
@@ -110,13 +110,13 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
     const replica = replicaOf(master);
     await replica.kill();
     const others = cluster.nodes.filter((node) => node !== replica);
-    await cluster.waitFor(() => others.every((node) => viewOf(node, replica).isFailing));
-    expect((await lineOf(master, replica)).flags).toEqual(['slave', 'fail']);
-    for (const node of others) expect(await clusterStateOf(node)).toBe('ok');
+    await cluster.waitFor(() => others.every((node) => nodeAsSeenBy(node, replica).isFailing));
+    expect((await clusterNodesLineOf(master, replica)).flags).toEqual(['slave', 'fail']);
+    for (const node of others) expect(await clusterInfoStateOf(node)).toBe('ok');
 
     const restartedAtMs = cluster.now();
     await replica.restart();
-    await cluster.waitFor(() => others.every((node) => !viewOf(node, replica).isFailing));
+    await cluster.waitFor(() => others.every((node) => !nodeAsSeenBy(node, replica).isFailing));
     expect(cluster.now() - restartedAtMs).toBeLessThanOrEqual(3 * CRON_MS);
     await cluster.waitFor('ok');
   });
@@ -127,12 +127,12 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
     const empty = replicaOf(a);
     await empty.command('CLUSTER', 'RESET');
     await empty.command('CLUSTER', 'MEET', a.host, a.port, a.busPort);
-    await cluster.waitFor(() => [a, b, c].every((node) => viewOf(node, empty).isMaster));
+    await cluster.waitFor(() => [a, b, c].every((node) => nodeAsSeenBy(node, empty).isMaster));
     await empty.kill();
-    await cluster.waitFor(() => [a, b, c].every((node) => viewOf(node, empty).isFailing));
+    await cluster.waitFor(() => [a, b, c].every((node) => nodeAsSeenBy(node, empty).isFailing));
     const restartedAtMs = cluster.now();
     await empty.restart();
-    await cluster.waitFor(() => [a, b, c].every((node) => !viewOf(node, empty).isFailing));
+    await cluster.waitFor(() => [a, b, c].every((node) => !nodeAsSeenBy(node, empty).isFailing));
     expect(cluster.now() - restartedAtMs).toBeLessThanOrEqual(3 * CRON_MS);
   });
 
@@ -140,16 +140,16 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
     const cluster = await startScenario({ masters: 3, replicas: 0 });
     const [a, b, c] = masters(cluster);
     await a.kill();
-    await cluster.waitFor(() => [b, c].every((node) => viewOf(node, a).isFailing));
+    await cluster.waitFor(() => [b, c].every((node) => nodeAsSeenBy(node, a).isFailing));
     const failedAtMs = cluster.now();
     await a.restart();
     await cluster.advance(2 * NODE_TIMEOUT_MS);
     for (const node of [b, c]) {
-      expect((await lineOf(node, a)).flags).toEqual(['master', 'fail']);
-      expect((await lineOf(node, a)).link).toBe('connected');
-      expect(await clusterStateOf(node)).toBe('fail');
+      expect((await clusterNodesLineOf(node, a)).flags).toEqual(['master', 'fail']);
+      expect((await clusterNodesLineOf(node, a)).link).toBe('connected');
+      expect(await clusterInfoStateOf(node)).toBe('fail');
     }
-    await cluster.waitFor(() => [b, c].every((node) => !viewOf(node, a).isFailing));
+    await cluster.waitFor(() => [b, c].every((node) => !nodeAsSeenBy(node, a).isFailing));
     // The flag is cleared by a pong, and a ping is sent every half node timeout.
     expect(cluster.now() - failedAtMs).toBeGreaterThan(2 * NODE_TIMEOUT_MS);
     expect(cluster.now() - failedAtMs).toBeLessThanOrEqual(2.5 * NODE_TIMEOUT_MS + 3 * CRON_MS);
@@ -160,11 +160,11 @@ describe('the flags of a node that comes back ("Failure detection")', () => {
     const cluster = await startScenario({ masters: 3, replicas: 0 });
     const [a, b, c] = masters(cluster);
     await a.kill();
-    await cluster.waitFor(() => [b, c].every((node) => viewOf(node, a).isFailing));
+    await cluster.waitFor(() => [b, c].every((node) => nodeAsSeenBy(node, a).isFailing));
     await cluster.advance(2 * NODE_TIMEOUT_MS + 1);
     const restartedAtMs = cluster.now();
     await a.restart();
-    await cluster.waitFor(() => [b, c].every((node) => !viewOf(node, a).isFailing));
+    await cluster.waitFor(() => [b, c].every((node) => !nodeAsSeenBy(node, a).isFailing));
     expect(cluster.now() - restartedAtMs).toBeLessThanOrEqual(3 * CRON_MS);
   });
 });
@@ -176,14 +176,14 @@ describe('a paused process ("Failure detection")', () => {
     const pausedAtMs = cluster.now();
     frozen.pause();
     expect(frozen.state).toBe('paused');
-    await cluster.waitFor(() => others.every((node) => viewOf(node, frozen).isFailing));
+    await cluster.waitFor(() => others.every((node) => nodeAsSeenBy(node, frozen).isFailing));
     const suspected = reportTimes(cluster, 'pfail', frozen, others, pausedAtMs);
     expect(Math.min(...suspected)).toBeGreaterThan(NODE_TIMEOUT_MS);
     expect(Math.max(...suspected)).toBeLessThanOrEqual(latestPfailMs(NODE_TIMEOUT_MS));
 
     frozen.resume();
     await cluster.waitFor('ok');
-    expect((await lineOf(frozen, frozen)).flags).toEqual(['myself', 'master']);
+    expect((await clusterNodesLineOf(frozen, frozen)).flags).toEqual(['myself', 'master']);
   });
 
   it('comes back as a replica when another node took its place', async () => {
@@ -192,7 +192,7 @@ describe('a paused process ("Failure detection")', () => {
     const replica = replicaOf(frozen);
     frozen.pause();
     await cluster.waitFor(() => replica.role === 'master');
-    expect(stateOf(frozen).myself.isMaster).toBe(true);
+    expect(internalStateOf(frozen).myself.isMaster).toBe(true);
     frozen.resume();
     await cluster.waitFor('ok');
     expect(frozen.role).toBe('replica');

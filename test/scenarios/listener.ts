@@ -4,7 +4,7 @@ import type { Cluster, CommandReply, TestNode } from '../../src/index.js';
 import type { ClientSession } from '../../src/server/node/clients/client-session.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 
-export class Listener {
+export class RecordingSubscriber {
   /** Everything received since the last `take`. Errors are stored as their messages. */
   heard: CommandReply[] = [];
   isClosed = false;
@@ -33,7 +33,9 @@ export class Listener {
 
   send(...argv: readonly string[]): this {
     const request = Buffer.from(encodeRequest(argv), 'latin1');
-    this.#cluster.parts.pump.input(() => this.#node.process.deliver(() => this.#session.receive(request)));
+    this.#cluster.kit.clockController.input(() =>
+      this.#node.process.deliver(() => this.#session.receive(request)),
+    );
     return this;
   }
 

@@ -11,7 +11,7 @@ import {
 } from '../../src/index.js';
 import { since } from '../../src/server/releases/since.js';
 import { describeParity, findRedisServer } from '../support/real-redis.js';
-import { atOwner, masters, refusal, replicaOf } from './scenario.js';
+import { errorReplyText, masters, replicaOf, runAtKeyOwner } from './scenario.js';
 
 const givesUpLostNodes = since({ valkey: '8.1.0' });
 
@@ -46,14 +46,16 @@ async function storyOn(
   await cluster.when(async () => (await flagsOfFormer()) === ':0@0 master,noaddr');
   await cluster.when(async () => (await replica.command('DBSIZE')) === 0, { timeout: 20_000 });
   seen.push(master.id === formerId, replica.role);
-  seen.push(await refusal(other.command('GET', key)));
+  seen.push(await errorReplyText(other.command('GET', key)));
 
   await other.command('CLUSTER', 'MEET', master.host, master.port);
   await cluster.when(async () => String(await master.command('CLUSTER', 'NODES')).split('\n').length === 7);
-  seen.push(await refusal(replica.command('CLUSTER', 'FAILOVER')));
+  seen.push(await errorReplyText(replica.command('CLUSTER', 'FAILOVER')));
   seen.push(await replica.command('CLUSTER', 'FAILOVER', 'FORCE'));
   await cluster.waitFor(() => replica.role === 'master');
-  await cluster.when(async () => (await atOwner(cluster, 'SET', key, 'new').catch(() => null)) === 'OK');
+  await cluster.when(
+    async () => (await runAtKeyOwner(cluster, 'SET', key, 'new').catch(() => null)) === 'OK',
+  );
   return { version: master.version, seen };
 }
 

@@ -5,17 +5,17 @@ import { type Cluster, keyForNode, keysForNode, type TestNode } from '../../src/
 import { recordBus } from './bus-transcript.js';
 import {
   agreeOnSlots,
-  atOwner,
   CRON_MS,
   connectionTo,
+  errorReplyText,
   eventsOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
-  refusal,
+  nodeAsSeenBy,
   replicaOf,
+  runAtKeyOwner,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 /** How long a manual failover may take. */
@@ -26,7 +26,7 @@ function holdReplication(cluster: Cluster): () => void {
   const remove = cluster.nodes[0]!.process.network.addRule(({ traffic }) =>
     traffic === 'replication' ? 'hold' : 'pass',
   );
-  return () => cluster.parts.pump.input(remove);
+  return () => cluster.kit.clockController.input(remove);
 }
 
 function votersBeside(cluster: Cluster, master: TestNode): TestNode[] {
@@ -74,7 +74,7 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
     const keys = keysForNode(old, 200);
     const outcomes: Promise<unknown>[] = [];
     for (const [index, key] of keys.entries()) {
-      outcomes.push(atOwner(cluster, 'SET', key, String(index)));
+      outcomes.push(runAtKeyOwner(cluster, 'SET', key, String(index)));
       if (index === 100) await replica.command('CLUSTER', 'FAILOVER');
       await cluster.advance(10);
     }
@@ -93,8 +93,8 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
     const release = holdReplication(cluster);
     const keys = keysForNode(old, 20);
     for (const key of keys) await old.command('SET', key, 'late');
-    const masterOffset = stateOf(old).host.replication.offset();
-    expect(stateOf(replica).host.replication.offset()).toBeLessThan(masterOffset);
+    const masterOffset = internalStateOf(old).host.replication.offset();
+    expect(internalStateOf(replica).host.replication.offset()).toBeLessThan(masterOffset);
     await replica.command('CLUSTER', 'FAILOVER');
     await cluster.advance('3s');
     expect(replica.role).toBe('replica');
@@ -116,7 +116,7 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
     await replica.command('CLUSTER', 'FAILOVER');
     await untilPaused(cluster, old);
     let settled = false;
-    const write = refusal(old.command('SET', key, 'during')).finally(() => {
+    const write = errorReplyText(old.command('SET', key, 'during')).finally(() => {
       settled = true;
     });
     const reader = connectionTo(cluster, old);
@@ -139,7 +139,7 @@ describe('CLUSTER FAILOVER ("Manual failover")', () => {
     const key = keyForNode(a);
     for (let turn = 1; turn <= 6; turn++) {
       const replica = a.role === 'replica' ? a : b;
-      expect(await atOwner(cluster, 'INCR', key)).toBe(turn);
+      expect(await runAtKeyOwner(cluster, 'INCR', key)).toBe(turn);
       await replica.command('CLUSTER', 'FAILOVER');
       await cluster.waitFor(() => replica.role === 'master');
       await cluster.waitFor('ok');
@@ -162,7 +162,7 @@ describe('CLUSTER FAILOVER at a node that has won an election a moment ago', () 
       await cluster.waitFor(() => replica.role === 'master');
       await cluster.waitFor('ok');
     }
-    const epoch = stateOf(a).myself.configEpoch;
+    const epoch = internalStateOf(a).myself.configEpoch;
     const since = cluster.now();
     await b.command('CLUSTER', 'FAILOVER');
     await cluster.advance('3s');
@@ -242,8 +242,8 @@ describe('CLUSTER FAILOVER FORCE ("Manual failover")', () => {
     expect(await replica.command('CLUSTER', 'FAILOVER', 'FORCE')).toBe('OK');
     const tookMs = await cluster.waitFor(() => replica.role === 'master');
     expect(tookMs).toBeLessThanOrEqual(CRON_MS);
-    expect(viewOf(b, old).isFailing).toBe(false);
-    expect(await atOwner(cluster, 'GET', key)).toBe('kept');
+    expect(nodeAsSeenBy(b, old).isFailing).toBe(false);
+    expect(await runAtKeyOwner(cluster, 'GET', key)).toBe('kept');
   });
 
   it('does not wait for writes that the master has not replicated yet', async () => {
@@ -270,13 +270,13 @@ describe('CLUSTER FAILOVER FORCE ("Manual failover")', () => {
     await a.command('SET', keyOfA, 'of a');
     await b.command('SET', keyOfB, 'of b');
     await replica.command('CLUSTER', 'REPLICATE', b.id);
-    await cluster.waitFor(() => viewOf(b, replica).replicaOf?.id === b.id);
+    await cluster.waitFor(() => nodeAsSeenBy(b, replica).replicaOf?.id === b.id);
     await replica.command('CLUSTER', 'FAILOVER', 'FORCE');
     await cluster.waitFor(() => replica.role === 'master');
     expect(await replica.command('GET', keyOfB)).toBeNull();
     // The node keeps a key of a slot that it does not own. Clients cannot read the key, and nothing removes it.
     expect(await replica.command('DBSIZE')).toBe(1);
-    expect(await refusal(replica.command('GET', keyOfA))).toMatch(/^MOVED /);
+    expect(await errorReplyText(replica.command('GET', keyOfA))).toMatch(/^MOVED /);
   });
 
   it('still needs the votes of a majority', async () => {
@@ -320,12 +320,12 @@ describe('CLUSTER FAILOVER TAKEOVER ("Manual failover")', () => {
     const cut = cluster.partition(lost);
     await cluster.advance('1m');
     for (const replica of replicas) await replica.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
-    await cluster.waitFor(() => replicas.every((node) => stateOf(node).ok));
+    await cluster.waitFor(() => replicas.every((node) => internalStateOf(node).ok));
     for (const replica of replicas) await replica.command('SET', keyForNode(replica), 'here');
     cut.heal();
     await cluster.waitFor('ok');
     expect(lost.map(({ master }) => master)).toEqual(replicas);
-    const epochs = cluster.masters.map((node) => stateOf(node).myself.configEpoch);
+    const epochs = cluster.masters.map((node) => internalStateOf(node).myself.configEpoch);
     expect(new Set(epochs).size).toBe(3);
   });
 });
@@ -335,14 +335,14 @@ describe('CLUSTER FAILOVER, when it is refused', () => {
     const cluster = await startScenario();
     const [master] = masters(cluster);
     const replica = replicaOf(master);
-    expect(await refusal(master.command('CLUSTER', 'FAILOVER'))).toBe(
+    expect(await errorReplyText(master.command('CLUSTER', 'FAILOVER'))).toBe(
       'ERR You should send CLUSTER FAILOVER to a replica',
     );
-    expect(await refusal(replica.command('CLUSTER', 'FAILOVER', 'SOON'))).toBe('ERR syntax error');
+    expect(await errorReplyText(replica.command('CLUSTER', 'FAILOVER', 'SOON'))).toBe('ERR syntax error');
     await replica.command('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
     await master.kill();
-    await cluster.waitFor(() => viewOf(replica, master).isFailing);
-    expect(await refusal(replica.command('CLUSTER', 'FAILOVER'))).toBe(
+    await cluster.waitFor(() => nodeAsSeenBy(replica, master).isFailing);
+    expect(await errorReplyText(replica.command('CLUSTER', 'FAILOVER'))).toBe(
       'ERR Master is down or failed, please use CLUSTER FAILOVER FORCE',
     );
     // A setting that forbids automatic failover does not forbid a manual one.

@@ -5,19 +5,19 @@ import { type Cluster, keyForNode, type TestNode } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
 import {
   agreeOnSlots,
-  atOwner,
   CRON_MS,
-  clusterStateOf,
+  clusterInfoStateOf,
+  clusterNodesLineOf,
+  clusterNodesOf,
+  errorReplyText,
   eventsOf,
   fieldsOf,
-  lineOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
-  nodesOf,
-  refusal,
   replicaOf,
+  runAtKeyOwner,
   startScenario,
-  stateOf,
 } from './scenario.js';
 
 /** How long a forgotten node may not come back by gossip. */
@@ -35,7 +35,7 @@ function meet(node: TestNode, other: TestNode): Promise<unknown> {
 async function signatures(cluster: Cluster): Promise<Set<string>> {
   const texts = new Set<string>();
   for (const node of cluster.nodes) {
-    const lines = [...(await nodesOf(node)).values()].filter(({ slots }) => slots.length > 0);
+    const lines = [...(await clusterNodesOf(node)).values()].filter(({ slots }) => slots.length > 0);
     texts.add(
       lines
         .map(({ id, slots }) => `${id}:${slots.join(',')}`)
@@ -101,11 +101,12 @@ describe('fresh nodes ("Node handshake")', () => {
     for (const [index, node] of cluster.nodes.slice(1).entries()) await meet(cluster.nodes[index]!, node);
     await cluster.waitFor(() =>
       cluster.nodes.every(
-        (node) => stateOf(node).nodes.list.filter((known) => !known.inHandshake).length === 6,
+        (node) => internalStateOf(node).nodes.list.filter((known) => !known.inHandshake).length === 6,
       ),
     );
     for (const node of cluster.nodes) {
-      for (const other of cluster.nodes) expect((await lineOf(node, other)).flags).toContain('master');
+      for (const other of cluster.nodes)
+        expect((await clusterNodesLineOf(node, other)).flags).toContain('master');
     }
   });
 
@@ -115,7 +116,7 @@ describe('fresh nodes ("Node handshake")', () => {
     await b.kill();
     expect(await meet(a, b)).toBe('OK');
     expect(await meet(a, b)).toBe('OK');
-    const [, handshake] = [...(await nodesOf(a)).values()];
+    const [, handshake] = [...(await clusterNodesOf(a)).values()];
     expect(handshake?.flags).toEqual(['handshake']);
     expect(await knownNodes(a)).toBe(2);
     await cluster.advance(NODE_TIMEOUT_MS);
@@ -133,10 +134,10 @@ describe('fresh nodes ("Node handshake")', () => {
     await forgetEverywhereById(cluster, a, fresh);
     await meet(fresh, b);
     await cluster.waitFor(() =>
-      cluster.nodes.every((node) => stateOf(node).nodes.get(fresh.id) !== undefined),
+      cluster.nodes.every((node) => internalStateOf(node).nodes.get(fresh.id) !== undefined),
     );
-    expect((await lineOf(a, fresh)).flags).toEqual(['master']);
-    expect(await refusal(fresh.command('GET', keyForNode(a)))).toMatch(/^(CLUSTERDOWN|MOVED)/);
+    expect((await clusterNodesLineOf(a, fresh)).flags).toEqual(['master']);
+    expect(await errorReplyText(fresh.command('GET', keyForNode(a)))).toMatch(/^(CLUSTERDOWN|MOVED)/);
     await fresh.command('CLUSTER', 'REPLICATE', a.id);
     await cluster.waitFor('ok');
     expect(replicaOf(a)).toBe(fresh);
@@ -146,7 +147,7 @@ describe('fresh nodes ("Node handshake")', () => {
 /** Forgets the id that the node had before its reset. */
 async function forgetEverywhereById(cluster: Cluster, viewer: TestNode, node: TestNode): Promise<void> {
   const ids = new Set(cluster.nodes.map(({ id }) => id));
-  const old = [...(await nodesOf(viewer)).values()].find(
+  const old = [...(await clusterNodesOf(viewer)).values()].find(
     ({ id, address }) => !ids.has(id) && !address.startsWith(node.name),
   );
   expect(old?.flags).toContain('noaddr');
@@ -163,13 +164,15 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     await gone.kill();
     const others = cluster.nodes.filter((node) => node !== gone);
     expect(await a.command('CLUSTER', 'FORGET', gone.id)).toBe('OK');
-    await cluster.waitFor(() => others.every((node) => stateOf(node).nodes.get(gone.id) === undefined));
+    await cluster.waitFor(() =>
+      others.every((node) => internalStateOf(node).nodes.get(gone.id) === undefined),
+    );
     for (const node of others) expect(await knownNodes(node)).toBe(5);
     // Repeating FORGET is no error on a node that has already blacklisted the id.
     for (const node of others) expect(await node.command('CLUSTER', 'FORGET', gone.id)).toBe('OK');
     await cluster.advance(5 * BLACKLIST_MS);
     for (const node of others) expect(await knownNodes(node)).toBe(5);
-    expect(await refusal(a.command('CLUSTER', 'FORGET', gone.id))).toBe(`ERR Unknown node ${gone.id}`);
+    expect(await errorReplyText(a.command('CLUSTER', 'FORGET', gone.id))).toBe(`ERR Unknown node ${gone.id}`);
   });
 
   it('must reach every node within 60 s on 7.0, or gossip brings the node back', async () => {
@@ -179,9 +182,9 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     await gone.kill();
     await a.command('CLUSTER', 'FORGET', gone.id);
     await cluster.advance(BLACKLIST_MS - 1000);
-    expect(stateOf(a).nodes.get(gone.id)).toBeUndefined();
-    expect(stateOf(b).nodes.get(gone.id)).toBeDefined();
-    await cluster.waitFor(() => stateOf(a).nodes.get(gone.id) !== undefined);
+    expect(internalStateOf(a).nodes.get(gone.id)).toBeUndefined();
+    expect(internalStateOf(b).nodes.get(gone.id)).toBeDefined();
+    await cluster.waitFor(() => internalStateOf(a).nodes.get(gone.id) !== undefined);
 
     const others = cluster.nodes.filter((node) => node !== gone);
     for (const node of others) await node.command('CLUSTER', 'FORGET', gone.id);
@@ -196,15 +199,15 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     const others = cluster.nodes.filter((node) => node !== exile);
     for (const node of others) await node.command('CLUSTER', 'FORGET', exile.id);
     await cluster.advance('5s');
-    for (const node of others) expect(stateOf(node).nodes.get(exile.id)).toBeUndefined();
+    for (const node of others) expect(internalStateOf(node).nodes.get(exile.id)).toBeUndefined();
     // The forgotten node was not told, and keeps replicating from its master.
     expect(await knownNodes(exile)).toBe(6);
     expect(exile.role).toBe('replica');
 
     await meet(a, exile);
-    await cluster.waitFor(() => stateOf(a).nodes.get(exile.id)?.inHandshake === false);
+    await cluster.waitFor(() => internalStateOf(a).nodes.get(exile.id)?.inHandshake === false);
     // The others still say in their pings that they forgot it.
-    await cluster.waitFor(() => stateOf(a).nodes.get(exile.id) === undefined);
+    await cluster.waitFor(() => internalStateOf(a).nodes.get(exile.id) === undefined);
 
     await cluster.advance(BLACKLIST_MS);
     await meet(a, exile);
@@ -218,12 +221,14 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     const cluster = await startScenario();
     const [a] = masters(cluster);
     const replica = replicaOf(a);
-    expect(await refusal(a.command('CLUSTER', 'FORGET', a.id))).toBe(
+    expect(await errorReplyText(a.command('CLUSTER', 'FORGET', a.id))).toBe(
       "ERR I tried hard but I can't forget myself...",
     );
-    expect(await refusal(replica.command('CLUSTER', 'FORGET', a.id))).toBe("ERR Can't forget my master!");
+    expect(await errorReplyText(replica.command('CLUSTER', 'FORGET', a.id))).toBe(
+      "ERR Can't forget my master!",
+    );
     const nobody = 'f'.repeat(40);
-    expect(await refusal(a.command('CLUSTER', 'FORGET', nobody))).toBe(`ERR Unknown node ${nobody}`);
+    expect(await errorReplyText(a.command('CLUSTER', 'FORGET', nobody))).toBe(`ERR Unknown node ${nobody}`);
   });
 
   it('leaves the slots of a dead master unassigned', async () => {
@@ -232,10 +237,10 @@ describe('CLUSTER FORGET ("Removing a node")', () => {
     const [[first]] = b.slots as [[number, number]];
     await b.kill();
     await a.command('CLUSTER', 'FORGET', b.id);
-    await cluster.waitFor(() => stateOf(a).nodes.list.length === 3);
+    await cluster.waitFor(() => internalStateOf(a).nodes.list.length === 3);
     expect((await fieldsOf(a, 'CLUSTER', 'INFO'))['cluster_slots_assigned']).toBe('12288');
     const key = keyForNode({ slots: [[first, first]] });
-    expect(await refusal(a.command('GET', key))).toBe('CLUSTERDOWN Hash slot not served');
+    expect(await errorReplyText(a.command('GET', key))).toBe('CLUSTERDOWN Hash slot not served');
   });
 });
 
@@ -246,17 +251,17 @@ describe('CLUSTER RESET ("Node reset")', () => {
     const replica = replicaOf(a);
     await a.command('SET', keyForNode(a), 'value');
     const { id } = replica;
-    const { currentEpoch } = stateOf(replica);
+    const { currentEpoch } = internalStateOf(replica);
     expect(await replica.command('CLUSTER', 'RESET')).toBe('OK');
     expect(replica.id).toBe(id);
-    expect(stateOf(replica).currentEpoch).toBe(currentEpoch);
+    expect(internalStateOf(replica).currentEpoch).toBe(currentEpoch);
     expect(await knownNodes(replica)).toBe(1);
     expect(await replica.command('DBSIZE')).toBe(0);
-    expect((await lineOf(replica, replica)).flags).toEqual(['myself', 'master']);
+    expect((await clusterNodesLineOf(replica, replica)).flags).toEqual(['myself', 'master']);
     // The others go on talking to it, and hear that it is a master without slots now.
     await cluster.advance(NODE_TIMEOUT_MS);
-    expect((await lineOf(a, replica)).flags).toEqual(['master']);
-    expect(await clusterStateOf(a)).toBe('ok');
+    expect((await clusterNodesLineOf(a, replica)).flags).toEqual(['master']);
+    expect(await clusterInfoStateOf(a)).toBe('ok');
   });
 
   it('HARD gives the node a new id and epoch 0, and other nodes flag the old id as noaddr', async () => {
@@ -268,9 +273,9 @@ describe('CLUSTER RESET ("Node reset")', () => {
     await replica.command('CLUSTER', 'RESET', 'HARD');
     expect(replica.id).not.toBe(id);
     expect(await replica.command('CLUSTER', 'MYSHARDID')).not.toBe(shardId);
-    expect(stateOf(replica).currentEpoch).toBe(0);
+    expect(internalStateOf(replica).currentEpoch).toBe(0);
     await cluster.advance(NODE_TIMEOUT_MS);
-    const old = (await nodesOf(a)).get(id);
+    const old = (await clusterNodesOf(a)).get(id);
     expect(old?.flags).toEqual(['slave', 'noaddr']);
     expect(old?.address).toBe(':0@0');
   });
@@ -281,14 +286,14 @@ describe('CLUSTER RESET ("Node reset")', () => {
     const key = keyForNode(a);
     await a.command('SET', key, 'value');
     for (const kind of ['SOFT', 'HARD']) {
-      expect(await refusal(a.command('CLUSTER', 'RESET', kind))).toBe(
+      expect(await errorReplyText(a.command('CLUSTER', 'RESET', kind))).toBe(
         "ERR CLUSTER RESET can't be called with master nodes containing keys",
       );
     }
     await a.command('DEL', key);
     expect(await a.command('CLUSTER', 'RESET', 'SOFT')).toBe('OK');
     expect(a.slots).toEqual([]);
-    expect(await refusal(a.command('GET', key))).toBe('CLUSTERDOWN Hash slot not served');
+    expect(await errorReplyText(a.command('GET', key))).toBe('CLUSTERDOWN Hash slot not served');
   });
 
   it('lets the same nodes form another cluster', async () => {
@@ -304,7 +309,9 @@ describe('CLUSTER RESET ("Node reset")', () => {
     await e.command('CLUSTER', 'ADDSLOTSRANGE', 5001, 10_000);
     await f.command('CLUSTER', 'ADDSLOTSRANGE', 10_001, 16_383);
     await cluster.waitFor(() =>
-      cluster.nodes.every((node) => stateOf(node).nodes.list.length === 6 && stateOf(node).ok),
+      cluster.nodes.every(
+        (node) => internalStateOf(node).nodes.list.length === 6 && internalStateOf(node).ok,
+      ),
     );
     await a.command('CLUSTER', 'REPLICATE', d.id);
     await b.command('CLUSTER', 'REPLICATE', e.id);
@@ -312,7 +319,7 @@ describe('CLUSTER RESET ("Node reset")', () => {
     await cluster.waitFor('ok');
     expect(cluster.masters).toEqual([d, e, f]);
     expect(agreeOnSlots(cluster.nodes)).toBe(true);
-    expect(await atOwner(cluster, 'SET', 'key', 'value')).toBe('OK');
+    expect(await runAtKeyOwner(cluster, 'SET', 'key', 'value')).toBe('OK');
   });
 });
 
@@ -329,7 +336,7 @@ describe('CLUSTER REPLICATE', () => {
     await replica.command('READONLY');
     expect(await replica.command('GET', keyForNode(b))).toBe('of b');
     expect(await replica.command('DBSIZE')).toBe(1);
-    expect(await refusal(replica.command('GET', keyForNode(a)))).toMatch(/^MOVED /);
+    expect(await errorReplyText(replica.command('GET', keyForNode(a)))).toMatch(/^MOVED /);
     // Its shard is another one now.
     expect(await replica.command('CLUSTER', 'MYSHARDID')).toBe(await b.command('CLUSTER', 'MYSHARDID'));
   });
@@ -338,13 +345,13 @@ describe('CLUSTER REPLICATE', () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     const replica = replicaOf(a);
-    expect(await refusal(replica.command('CLUSTER', 'REPLICATE', replica.id))).toBe(
+    expect(await errorReplyText(replica.command('CLUSTER', 'REPLICATE', replica.id))).toBe(
       "ERR Can't replicate myself",
     );
-    expect(await refusal(replica.command('CLUSTER', 'REPLICATE', replicaOf(b).id))).toBe(
+    expect(await errorReplyText(replica.command('CLUSTER', 'REPLICATE', replicaOf(b).id))).toBe(
       'ERR I can only replicate a master, not a replica.',
     );
-    expect(await refusal(a.command('CLUSTER', 'REPLICATE', b.id))).toBe(
+    expect(await errorReplyText(a.command('CLUSTER', 'REPLICATE', b.id))).toBe(
       'ERR To set a master the node must be empty and without assigned slots.',
     );
   });
@@ -355,16 +362,18 @@ describe('a node that announces another name or port ("Heartbeat packet content"
     const cluster = await startScenario({ config: { 'cluster-preferred-endpoint-type': 'hostname' } });
     const [a, b] = masters(cluster);
     const key = keyForNode(a);
-    expect(await refusal(b.command('GET', key))).toMatch(/^MOVED \d+ \?:\d+$/);
+    expect(await errorReplyText(b.command('GET', key))).toMatch(/^MOVED \d+ \?:\d+$/);
     await a.command('CONFIG', 'SET', 'cluster-announce-hostname', 'node-a.example');
     await cluster.waitFor(() =>
-      cluster.nodes.every((node) => stateOf(node).nodes.get(a.id)?.hostname === 'node-a.example'),
+      cluster.nodes.every((node) => internalStateOf(node).nodes.get(a.id)?.hostname === 'node-a.example'),
     );
-    expect(await refusal(b.command('GET', key))).toMatch(new RegExp(`^MOVED \\d+ node-a.example:${a.port}$`));
-    expect((await lineOf(b, a)).address).toBe(`${a.name}@${a.busPort},node-a.example`);
+    expect(await errorReplyText(b.command('GET', key))).toMatch(
+      new RegExp(`^MOVED \\d+ node-a.example:${a.port}$`),
+    );
+    expect((await clusterNodesLineOf(b, a)).address).toBe(`${a.name}@${a.busPort},node-a.example`);
     await a.command('CONFIG', 'SET', 'cluster-announce-hostname', '');
     await cluster.waitFor(() =>
-      cluster.nodes.every((node) => stateOf(node).nodes.get(a.id)?.hostname === ''),
+      cluster.nodes.every((node) => internalStateOf(node).nodes.get(a.id)?.hostname === ''),
     );
   });
 
@@ -374,14 +383,18 @@ describe('a node that announces another name or port ("Heartbeat packet content"
     const replica = replicaOf(a);
     const since = cluster.now();
     await a.command('CONFIG', 'SET', 'cluster-announce-port', 7777);
-    await cluster.waitFor(() => cluster.nodes.every((node) => stateOf(node).nodes.get(a.id)?.port === 7777));
-    expect(await refusal(b.command('GET', keyForNode(a)))).toMatch(/^MOVED \d+ 127\.0\.0\.1:7777$/);
+    await cluster.waitFor(() =>
+      cluster.nodes.every((node) => internalStateOf(node).nodes.get(a.id)?.port === 7777),
+    );
+    expect(await errorReplyText(b.command('GET', keyForNode(a)))).toMatch(/^MOVED \d+ 127\.0\.0\.1:7777$/);
     expect(eventsOf(cluster, 'sync-started', { since, by: replica })[0]?.event.port).toBe(7777);
     await a.command('CONFIG', 'SET', 'cluster-announce-port', 0);
     await cluster.waitFor(() =>
-      cluster.nodes.every((node) => stateOf(node).nodes.get(a.id)?.port === a.port),
+      cluster.nodes.every((node) => internalStateOf(node).nodes.get(a.id)?.port === a.port),
     );
     await cluster.waitFor('ok');
-    expect(await refusal(b.command('GET', keyForNode(a)))).toMatch(new RegExp(`^MOVED \\d+ ${a.name}$`));
+    expect(await errorReplyText(b.command('GET', keyForNode(a)))).toMatch(
+      new RegExp(`^MOVED \\d+ ${a.name}$`),
+    );
   });
 });

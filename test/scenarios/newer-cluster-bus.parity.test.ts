@@ -8,7 +8,7 @@ import type { BusMessage } from '../../src/server/cluster/bus/message.js';
 import { NodeFlag } from '../../src/server/cluster/membership/node-flags.js';
 import { SlotBitmap, type SlotSet } from '../../src/server/cluster/slots/slot-bitmap.js';
 import { inValkey } from '../../src/server/releases/since.js';
-import { HandDrivenPeer } from '../server/io/hand-driven-peer.js';
+import { ManualPeer } from '../server/io/manual-peer.js';
 import { needs } from '../support/needs.js';
 import { everyServer } from '../support/newer-servers.js';
 import { RealConnection, startRealRedis } from '../support/real-redis.js';
@@ -36,7 +36,7 @@ async function clientOf({ port }: Subject): Promise<RealConnection> {
 
 /** A master that the subject has met, and that can send it any message. */
 async function masterBeside(subject: Subject, digit: string, configEpoch: number, slots: SlotSet) {
-  const peer = await HandDrivenPeer.listen(digit, subject.version);
+  const peer = await ManualPeer.listen(digit, subject.version);
   onTestFinished(() => peer.close());
   // The peer announces the subject's own port, so an attempt to replicate from it only reaches the subject itself.
   peer.header = { ...peer.header, currentEpoch: configEpoch, configEpoch, slots, port: subject.port };

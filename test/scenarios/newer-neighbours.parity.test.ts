@@ -1,7 +1,7 @@
 // Nodes of ours in one cluster with a real Valkey 9.1 or Redis 8.6: replication and failover in both directions. Takes real seconds.
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { keyForSlot, type RedisVersion, startCluster } from '../../src/index.js';
-import { needs, server as serverOf } from '../support/needs.js';
+import { needs, downloadedServer as serverOf } from '../support/needs.js';
 import { type Argument, type RealRedis, type Reply, startRealRedis } from '../support/real-redis.js';
 
 const NODE_TIMEOUT_MS = 1500;

@@ -5,17 +5,17 @@ import { type Cluster, keyForNode, type TestNode } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
 import {
   agreeOnSlots,
-  atOwner,
   CRON_MS,
-  clusterStateOf,
+  clusterInfoStateOf,
+  errorReplyText,
   eventsOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
-  refusal,
+  nodeAsSeenBy,
   replicaOf,
+  runAtKeyOwner,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 interface Write {
@@ -59,7 +59,9 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
       expect(lastMs).toBeGreaterThanOrEqual(nodeTimeout - CRON_MS);
       expect(lastMs).toBeLessThanOrEqual(1.5 * nodeTimeout + 3 * CRON_MS);
       // Reads are refused as well, by default.
-      expect(await refusal(minority.command('GET', written[0]!.key))).toBe('CLUSTERDOWN The cluster is down');
+      expect(await errorReplyText(minority.command('GET', written[0]!.key))).toBe(
+        'CLUSTERDOWN The cluster is down',
+      );
     },
   );
 
@@ -72,20 +74,22 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
     await minority.command('SET', key, 'before');
     const cut = cluster.partition([minority]);
     const { written } = await writeUntilRefused(cluster, minority, 3 * NODE_TIMEOUT_MS);
-    await cluster.waitFor(() => successor.role === 'master' && others.every((node) => stateOf(node).ok));
+    await cluster.waitFor(
+      () => successor.role === 'master' && others.every((node) => internalStateOf(node).ok),
+    );
     expect(await successor.command('GET', key)).toBe('before');
     await successor.command('SET', key, 'majority');
     expect(written.length).toBeGreaterThan(100);
 
     // Nobody told the old master; it only knows that it is alone.
-    expect(stateOf(minority).myself.isMaster).toBe(true);
-    expect(await clusterStateOf(minority)).toBe('fail');
+    expect(internalStateOf(minority).myself.isMaster).toBe(true);
+    expect(await clusterInfoStateOf(minority)).toBe('fail');
 
     cut.heal();
     await cluster.waitFor('ok');
     expect(minority.master).toBe(successor);
-    expect(await atOwner(cluster, 'GET', key)).toBe('majority');
-    for (const write of written) expect(await atOwner(cluster, 'EXISTS', write.key)).toBe(0);
+    expect(await runAtKeyOwner(cluster, 'GET', key)).toBe('majority');
+    for (const write of written) expect(await runAtKeyOwner(cluster, 'EXISTS', write.key)).toBe(0);
     expect(await minority.command('DBSIZE')).toBe(1);
     expect(agreeOnSlots(cluster.nodes)).toBe(true);
   });
@@ -96,9 +100,9 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
     const key = keyForNode(minority);
     await minority.command('SET', key, 'value');
     cluster.partition([minority]);
-    await cluster.waitFor(() => !stateOf(minority).ok);
+    await cluster.waitFor(() => !internalStateOf(minority).ok);
     expect(await minority.command('GET', key)).toBe('value');
-    expect(await refusal(minority.command('SET', key, 'other'))).toBe(
+    expect(await errorReplyText(minority.command('SET', key, 'other'))).toBe(
       'CLUSTERDOWN The cluster is down and only accepts read commands',
     );
   });
@@ -113,11 +117,11 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
       const cluster = await startScenario({ masters: 3, replicas: 0, nodeTimeout });
       const [minority] = masters(cluster);
       const cut = cluster.partition([minority]);
-      await cluster.waitFor(() => !stateOf(minority).ok);
+      await cluster.waitFor(() => !internalStateOf(minority).ok);
       await cluster.advance('1m');
       const healedAtMs = cluster.now();
       cut.heal();
-      await cluster.waitFor(() => stateOf(minority).ok);
+      await cluster.waitFor(() => internalStateOf(minority).ok);
       const [back] = eventsOf(cluster, 'state-changed', { since: healedAtMs, by: minority });
       expect(back!.atMs - healedAtMs).toBeGreaterThanOrEqual(delay - CRON_MS);
       expect(back!.atMs - healedAtMs).toBeLessThanOrEqual(delay + 4 * CRON_MS);
@@ -152,19 +156,19 @@ describe('failover during a partition ("Availability")', () => {
     await cluster.advance('2m');
     expect(eventsOf(cluster, 'promoted')).toEqual([]);
     // The slots of the other side are served by nobody, so that side is down as well.
-    expect(viewOf(b, master).isFailing).toBe(true);
-    expect(await clusterStateOf(b)).toBe('fail');
+    expect(nodeAsSeenBy(b, master).isFailing).toBe(true);
+    expect(await clusterInfoStateOf(b)).toBe('fail');
     cut.heal();
     await cluster.waitFor('ok');
     expect(master.role).toBe('master');
-    for (const { key } of written) expect(await atOwner(cluster, 'GET', key)).toBe('minority');
+    for (const { key } of written) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe('minority');
   });
 
   it('does not happen if no side has a majority', async () => {
     const cluster = await startScenario({ masters: 4 });
     const [a, b] = masters(cluster);
     const cut = cluster.partition([a, replicaOf(a), b, replicaOf(b)]);
-    await cluster.waitFor(() => cluster.nodes.every((node) => !stateOf(node).ok));
+    await cluster.waitFor(() => cluster.nodes.every((node) => !internalStateOf(node).ok));
     await cluster.advance('2m');
     expect(eventsOf(cluster, 'fail')).toEqual([]);
     expect(eventsOf(cluster, 'promoted')).toEqual([]);
@@ -178,7 +182,7 @@ describe('failover during a partition ("Availability")', () => {
     const successors = lost.map(replicaOf);
     const cut = cluster.partition(lost);
     await cluster.waitFor(() => successors.every(({ role }) => role === 'master'));
-    await cluster.waitFor(() => successors.every((node) => stateOf(node).ok));
+    await cluster.waitFor(() => successors.every((node) => internalStateOf(node).ok));
     cut.heal();
     await cluster.waitFor('ok');
     expect(lost.map(({ master }) => master)).toEqual(successors);
@@ -190,9 +194,9 @@ describe('failover during a partition ("Availability")', () => {
     const replica = replicaOf(master);
     const others = cluster.nodes.filter((node) => node !== replica);
     const cut = cluster.partition([replica]);
-    await cluster.waitFor(() => others.every((node) => viewOf(node, replica).isFailing));
+    await cluster.waitFor(() => others.every((node) => nodeAsSeenBy(node, replica).isFailing));
     await cluster.advance('2m');
-    expect(others.every((node) => stateOf(node).ok)).toBe(true);
+    expect(others.every((node) => internalStateOf(node).ok)).toBe(true);
     const key = keyForNode(master);
     await master.command('SET', key, 'meanwhile');
     const healedAtMs = cluster.now();
@@ -210,13 +214,15 @@ describe('partitions between single nodes', () => {
     const cluster = await startScenario({ masters: 5, replicas: 0 });
     const [a, b, c] = masters(cluster);
     const cut = cluster.partition([a], [b]);
-    await cluster.waitFor(() => viewOf(a, b).isPossiblyFailing && viewOf(b, a).isPossiblyFailing);
+    await cluster.waitFor(() => nodeAsSeenBy(a, b).isPossiblyFailing && nodeAsSeenBy(b, a).isPossiblyFailing);
     await cluster.advance('5m');
     expect(eventsOf(cluster, 'fail')).toEqual([]);
-    expect(viewOf(c, a).isPossiblyFailing).toBe(false);
-    expect(cluster.nodes.every((node) => stateOf(node).ok)).toBe(true);
+    expect(nodeAsSeenBy(c, a).isPossiblyFailing).toBe(false);
+    expect(cluster.nodes.every((node) => internalStateOf(node).ok)).toBe(true);
     cut.heal();
-    await cluster.waitFor(() => !viewOf(a, b).isPossiblyFailing && !viewOf(b, a).isPossiblyFailing);
+    await cluster.waitFor(
+      () => !nodeAsSeenBy(a, b).isPossiblyFailing && !nodeAsSeenBy(b, a).isPossiblyFailing,
+    );
   });
 
   it('keep a link blocked until the last partition that covers it heals', async () => {
@@ -224,10 +230,10 @@ describe('partitions between single nodes', () => {
     const [a] = masters(cluster);
     const whole = cluster.partition([a]);
     const again = cluster.partition([a]);
-    await cluster.waitFor(() => !stateOf(a).ok);
+    await cluster.waitFor(() => !internalStateOf(a).ok);
     whole.heal();
     await cluster.advance('1m');
-    expect(stateOf(a).ok).toBe(false);
+    expect(internalStateOf(a).ok).toBe(false);
     again.heal();
     again.heal();
     await cluster.waitFor('ok');

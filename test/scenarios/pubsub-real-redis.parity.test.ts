@@ -2,7 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { keysForNode } from '../../src/index.js';
 import { describeParity, startRealRedis } from '../support/real-redis.js';
-import { Listener } from './listener.js';
+import { RecordingSubscriber } from './listener.js';
 import { masters, startScenario } from './scenario.js';
 
 /** Waits in real time: to fast-forward would leave the real server behind. */
@@ -43,14 +43,16 @@ describeParity('PUBLISH with a real redis-server in our cluster', () => {
 
     // Valkey's published messages do not identify their sender, so a node ignores them until that link has carried a
     // ping.
-    const early = [node, other].map((each) => new Listener(cluster, each).send('SUBSCRIBE', 'early'));
+    const early = [node, other].map((each) =>
+      new RecordingSubscriber(cluster, each).send('SUBSCRIBE', 'early'),
+    );
     for (const listener of early) listener.take();
     await eventually(async () => {
       await real.command('PUBLISH', 'early', 'anybody?');
       for (const listener of early) expect(listener.heard).toContainEqual(['message', 'early', 'anybody?']);
     });
 
-    const here = new Listener(cluster, other).send('SUBSCRIBE', 'news');
+    const here = new RecordingSubscriber(cluster, other).send('SUBSCRIBE', 'news');
     here.take();
     const there = await real.connect();
     there.send('SUBSCRIBE', 'news');
@@ -65,7 +67,7 @@ describeParity('PUBLISH with a real redis-server in our cluster', () => {
     );
 
     const [channel] = keysForNode(node, 1) as [string];
-    const atMaster = new Listener(cluster, node).send('SSUBSCRIBE', channel);
+    const atMaster = new RecordingSubscriber(cluster, node).send('SSUBSCRIBE', channel);
     atMaster.take();
     const atReplica = await real.connect();
     atReplica.send('SSUBSCRIBE', channel);

@@ -1,17 +1,20 @@
 // Pub/sub in a cluster: https://redis.io/docs/latest/develop/interact/pubsub/ and "Pub/Sub" of the Redis Cluster specification.
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, keysForNode, type TestNode } from '../../src/index.js';
-import { Listener } from './listener.js';
+import { RecordingSubscriber } from './listener.js';
 import { masters, replicaOf, startScenario } from './scenario.js';
 
 /** Lets what is on its way over the bus arrive. */
 const ARRIVAL_MS = 100;
 
 /** One listener at each node, with the subscription confirmed. */
-function listenEverywhere(cluster: Cluster, ...subscription: readonly string[]): Map<TestNode, Listener> {
+function listenEverywhere(
+  cluster: Cluster,
+  ...subscription: readonly string[]
+): Map<TestNode, RecordingSubscriber> {
   return new Map(
     cluster.nodes.map((node) => {
-      const listener = new Listener(cluster, node).send(...subscription);
+      const listener = new RecordingSubscriber(cluster, node).send(...subscription);
       listener.take();
       return [node, listener];
     }),
@@ -34,7 +37,7 @@ describe.each(['memory', 'tcp'] as const)('PUBLISH with the bus over %s', (bus) 
     const cluster = await startScenario({ bus });
     const [node] = masters(cluster);
     const [channel] = keysForNode(node, 1) as [string];
-    const atReplica = new Listener(cluster, replicaOf(node)).send('SSUBSCRIBE', channel);
+    const atReplica = new RecordingSubscriber(cluster, replicaOf(node)).send('SSUBSCRIBE', channel);
     atReplica.take();
     await node.command('SPUBLISH', channel, 'x');
     await cluster.advance(ARRIVAL_MS);
@@ -47,8 +50,8 @@ describe('PUBLISH', () => {
     const cluster = await startScenario();
     const [node, other] = masters(cluster);
     const [channel] = keysForNode(node, 1) as [string];
-    const pattern = new Listener(cluster, other).send('PSUBSCRIBE', '*');
-    const shard = new Listener(cluster, node).send('SSUBSCRIBE', channel);
+    const pattern = new RecordingSubscriber(cluster, other).send('PSUBSCRIBE', '*');
+    const shard = new RecordingSubscriber(cluster, node).send('SSUBSCRIBE', channel);
     pattern.take();
     expect(shard.take()).toEqual([['ssubscribe', channel, 1]]);
     expect(await node.command('PUBLISH', channel, 'x')).toBe(0);
@@ -75,9 +78,9 @@ describe('SPUBLISH', () => {
     const [node, other] = masters(cluster);
     const replica = replicaOf(node);
     const [channel] = keysForNode(node, 1) as [string];
-    const atMaster = new Listener(cluster, node).send('SSUBSCRIBE', channel);
-    const atReplica = new Listener(cluster, replica).send('SSUBSCRIBE', channel);
-    const elsewhere = new Listener(cluster, other).send('SSUBSCRIBE', channel);
+    const atMaster = new RecordingSubscriber(cluster, node).send('SSUBSCRIBE', channel);
+    const atReplica = new RecordingSubscriber(cluster, replica).send('SSUBSCRIBE', channel);
+    const elsewhere = new RecordingSubscriber(cluster, other).send('SSUBSCRIBE', channel);
     expect(elsewhere.take()).toEqual([expect.stringMatching(/^MOVED /)]);
     for (const sender of [node, replica]) {
       atMaster.take();
@@ -95,7 +98,7 @@ describe('SPUBLISH', () => {
     const [source, target] = masters(cluster);
     const slot = source.slots[0]![0];
     const channels = [keyForSlot(slot), `{${keyForSlot(slot)}}other`].sort();
-    const listener = new Listener(cluster, source);
+    const listener = new RecordingSubscriber(cluster, source);
     for (const channel of channels) listener.send('SSUBSCRIBE', channel);
     listener.send('SUBSCRIBE', 'news');
     await target.command('CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id);
@@ -109,7 +112,7 @@ describe('SPUBLISH', () => {
       ['sunsubscribe', channels[1], 0],
     ]);
     await cluster.advance(1000);
-    const again = new Listener(cluster, target).send('SSUBSCRIBE', channels[0]!);
+    const again = new RecordingSubscriber(cluster, target).send('SSUBSCRIBE', channels[0]!);
     again.take();
     expect(await target.command('SPUBLISH', channels[0]!, 'here now')).toBe(1);
     expect(again.take()).toEqual([['smessage', channels[0], 'here now']]);
@@ -128,8 +131,10 @@ describe('a failover', () => {
     const replica = replicaOf(master);
     const [channel] = keysForNode(master, 1) as [string];
     const [otherChannel] = keysForNode(other, 1) as [string];
-    const atReplica = new Listener(cluster, replica).send('SSUBSCRIBE', channel).send('SUBSCRIBE', 'news');
-    const atOther = new Listener(cluster, other).send('SSUBSCRIBE', otherChannel);
+    const atReplica = new RecordingSubscriber(cluster, replica)
+      .send('SSUBSCRIBE', channel)
+      .send('SUBSCRIBE', 'news');
+    const atOther = new RecordingSubscriber(cluster, other).send('SSUBSCRIBE', otherChannel);
     atReplica.take();
     atOther.take();
     await master.kill();
@@ -152,7 +157,7 @@ describe('a failover', () => {
     const cluster = await startScenario();
     const [master] = masters(cluster);
     const replica = replicaOf(master);
-    const listener = new Listener(cluster, master).send('SUBSCRIBE', 'news');
+    const listener = new RecordingSubscriber(cluster, master).send('SUBSCRIBE', 'news');
     await replica.command('CLUSTER', 'FAILOVER');
     await cluster.waitFor(() => replica.role === 'master' && master.role === 'replica');
     await cluster.waitFor('ok');
@@ -186,8 +191,8 @@ describe('keyspace events', () => {
     const [node] = masters(cluster);
     const [key] = keysForNode(node, 1) as [string];
     await node.command('SET', key, 'v', 'PX', 5000);
-    const atMaster = new Listener(cluster, node).send('PSUBSCRIBE', '*');
-    const atReplica = new Listener(cluster, replicaOf(node)).send('PSUBSCRIBE', '*');
+    const atMaster = new RecordingSubscriber(cluster, node).send('PSUBSCRIBE', '*');
+    const atReplica = new RecordingSubscriber(cluster, replicaOf(node)).send('PSUBSCRIBE', '*');
     await cluster.advance(4900);
     atMaster.take();
     atReplica.take();

@@ -2,7 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { keyForNode, keysForSlot, type TestNode } from '../../src/index.js';
 import { describeParity, type RealRedis, startRealRedis } from '../support/real-redis.js';
-import { fieldsOf, masters, nodesOf, replicaOf, startScenario, stateOf } from './scenario.js';
+import { clusterNodesOf, fieldsOf, internalStateOf, masters, replicaOf, startScenario } from './scenario.js';
 
 const NODE_TIMEOUT_MS = 1500;
 const SLOT = 42;
@@ -70,7 +70,7 @@ describeParity('a real redis-server in our cluster', () => {
         cluster_size: '3',
       });
       for (const node of cluster.nodes) {
-        const line = (await nodesOf(node)).get(realId);
+        const line = (await clusterNodesOf(node)).get(realId);
         expect(line).toMatchObject({
           flags: ['master'],
           link: 'connected',
@@ -81,7 +81,9 @@ describeParity('a real redis-server in our cluster', () => {
     const owners = (await realNodes(real))
       .map(([id, , , , , , , , ...slots]) => `${id} ${slots.join(' ')}`)
       .sort();
-    const seen = [...(await nodesOf(a)).values()].map(({ id, slots }) => `${id} ${slots.join(' ')}`).sort();
+    const seen = [...(await clusterNodesOf(a)).values()]
+      .map(({ id, slots }) => `${id} ${slots.join(' ')}`)
+      .sort();
     expect(owners).toEqual(seen);
 
     // It takes over a slot of ours.
@@ -89,7 +91,7 @@ describeParity('a real redis-server in our cluster', () => {
     await a.command('CLUSTER', 'SETSLOT', SLOT, 'MIGRATING', realId);
     await real.command('CLUSTER', 'SETSLOT', SLOT, 'NODE', realId);
     await eventually(() => {
-      for (const node of cluster.nodes) expect(stateOf(node).slots.ownerOf(SLOT)?.id).toBe(realId);
+      for (const node of cluster.nodes) expect(internalStateOf(node).slots.ownerOf(SLOT)?.id).toBe(realId);
     });
     const [string, hash] = keysForSlot(SLOT, 2) as [string, string];
     await expect(a.command('GET', string)).rejects.toThrow(`MOVED ${SLOT} 127.0.0.1:${real.port}`);
@@ -130,7 +132,8 @@ describeParity('a real redis-server in our cluster', () => {
     await eventually(async () => {
       expect((await realFields(real, 'INFO', 'replication'))['role']).toBe('master');
       expect(await realFields(real, 'CLUSTER', 'INFO')).toMatchObject({ cluster_state: 'ok' });
-      for (const node of running(cluster.nodes)) expect(stateOf(node).slots.ownerOf(SLOT)?.id).toBe(realId);
+      for (const node of running(cluster.nodes))
+        expect(internalStateOf(node).slots.ownerOf(SLOT)?.id).toBe(realId);
     });
     await expectData((...command) => real.command(...command), string, hash, 'ours');
     expect(await b.command('SET', keyForNode(b), 'value')).toBe('OK');

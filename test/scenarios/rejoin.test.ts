@@ -4,19 +4,19 @@ import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, keysForNode, type TestNode } from '../../src/index.js';
 import {
   agreeOnSlots,
-  atOwner,
   CRON_MS,
-  clusterStateOf,
+  clusterInfoStateOf,
+  clusterNodesLineOf,
+  clusterNodesOf,
   eventsOf,
   fieldsOf,
-  lineOf,
+  internalStateOf,
   masters,
-  nodesOf,
+  nodeAsSeenBy,
   replicaOf,
+  runAtKeyOwner,
   slotMap,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 /** A master that has just started accepts no writes for this long. */
@@ -54,7 +54,7 @@ describe('a killed master that starts again ("Rejoining the cluster")', () => {
     expect(eventsOf(cluster, 'full-resync', { by: old })).toHaveLength(1);
     await expectSameData(successor, old, keys);
     for (const node of cluster.nodes) {
-      const { flags, masterId } = await lineOf(node, old);
+      const { flags, masterId } = await clusterNodesLineOf(node, old);
       expect(flags).toEqual(node === old ? ['myself', 'slave'] : ['slave']);
       expect(masterId).toBe(successor.id);
     }
@@ -119,8 +119,8 @@ describe('a killed master that starts again ("Rejoining the cluster")', () => {
     await cluster.waitFor('ok');
     expect(old.role).toBe('master');
     expect(await old.command('GET', key)).toBe('kept');
-    expect(stateOf(old).myself.configEpoch).toBe(
-      Math.max(...cluster.masters.map((node) => stateOf(node).myself.configEpoch)),
+    expect(internalStateOf(old).myself.configEpoch).toBe(
+      Math.max(...cluster.masters.map((node) => internalStateOf(node).myself.configEpoch)),
     );
   });
 });
@@ -164,9 +164,9 @@ describe('a killed replica that starts again ("Rejoining the cluster")', () => {
     await replica.kill();
     await master.kill();
     await replica.restart();
-    await cluster.waitFor(() => viewOf(b, master).isFailing);
+    await cluster.waitFor(() => nodeAsSeenBy(b, master).isFailing);
     await cluster.advance('1m');
-    expect(await clusterStateOf(b)).toBe('fail');
+    expect(await clusterInfoStateOf(b)).toBe('fail');
     await master.restart();
     await cluster.waitFor('ok');
     expect(master.role).toBe('master');
@@ -201,7 +201,8 @@ describe('a whole cluster that was down', () => {
     for (const node of cluster.nodes) await node.restart();
     await cluster.waitFor('ok');
     const [a, b, c] = masters(cluster);
-    for (const key of [a, b, c].map((node) => keyForNode(node))) await atOwner(cluster, 'SET', key, 'value');
+    for (const key of [a, b, c].map((node) => keyForNode(node)))
+      await runAtKeyOwner(cluster, 'SET', key, 'value');
     await failOver(cluster, a);
   });
 
@@ -209,17 +210,17 @@ describe('a whole cluster that was down', () => {
     const cluster = await startScenario();
     const [a, b] = masters(cluster);
     await failOver(cluster, a);
-    const { lastVoteEpoch, currentEpoch } = stateOf(b);
+    const { lastVoteEpoch, currentEpoch } = internalStateOf(b);
     expect(lastVoteEpoch).toBe(currentEpoch);
     await b.restart();
-    expect(stateOf(b).lastVoteEpoch).toBe(lastVoteEpoch);
-    expect(stateOf(b).currentEpoch).toBe(currentEpoch);
+    expect(internalStateOf(b).lastVoteEpoch).toBe(lastVoteEpoch);
+    expect(internalStateOf(b).currentEpoch).toBe(currentEpoch);
   });
 
   it('can be restarted one node at a time without losing a key, with a failover before each master', async () => {
     const cluster = await startScenario();
     const keys = cluster.masters.flatMap((master) => keysForNode(master, 5));
-    for (const key of keys) await atOwner(cluster, 'SET', key, `value of ${key}`);
+    for (const key of keys) await runAtKeyOwner(cluster, 'SET', key, `value of ${key}`);
     for (const node of cluster.nodes) {
       if (node.role === 'master') {
         await replicaOf(node).command('CLUSTER', 'FAILOVER');
@@ -229,7 +230,7 @@ describe('a whole cluster that was down', () => {
       await node.restart();
       await cluster.waitFor('ok');
     }
-    for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+    for (const key of keys) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
   });
 });
 
@@ -237,7 +238,7 @@ describe('a whole cluster that was down', () => {
 async function summary(cluster: Cluster): Promise<unknown[]> {
   const summaries: unknown[] = [];
   for (const node of cluster.nodes) {
-    const { id, address, masterId, configEpoch, slots, flags } = (await nodesOf(node)).get(node.id)!;
+    const { id, address, masterId, configEpoch, slots, flags } = (await clusterNodesOf(node)).get(node.id)!;
     const { cluster_current_epoch: currentEpoch } = await fieldsOf(node, 'CLUSTER', 'INFO');
     summaries.push({ id, address, masterId, configEpoch, slots, flags, currentEpoch });
   }

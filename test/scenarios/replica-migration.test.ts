@@ -2,7 +2,7 @@
 // https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#replica-migration
 import { describe, expect, it } from 'vitest';
 import { type Cluster, type ClusterOptions, keyForNode, type TestNode } from '../../src/index.js';
-import { CRON_MS, eventsOf, masters, replicaOf, startScenario, viewOf } from './scenario.js';
+import { CRON_MS, eventsOf, masters, nodeAsSeenBy, replicaOf, startScenario } from './scenario.js';
 
 /** A master has to be without a replica for this long. */
 const ORPHAN_DELAY_MS = 5000;
@@ -25,7 +25,7 @@ async function withOrphan(config: ClusterOptions['config'] = {}): Promise<Shards
   await middle.replicas[1]!.kill();
   const [lostReplica, other] = orphan.replicas as [TestNode, TestNode];
   await other.kill();
-  await cluster.waitFor(() => viewOf(orphan, other).isFailing);
+  await cluster.waitFor(() => nodeAsSeenBy(orphan, other).isFailing);
   await cluster.advance('1m');
   expect(eventsOf(cluster, 'replica-migration')).toEqual([]);
   return { cluster, rich, orphan, lostReplica, spare };
@@ -35,7 +35,7 @@ async function withOrphan(config: ClusterOptions['config'] = {}): Promise<Shards
 async function makeOrphan({ cluster, lostReplica }: Shards): Promise<void> {
   await lostReplica.kill();
   const running = cluster.nodes.filter(({ isRunning }) => isRunning);
-  await cluster.waitFor(() => running.every((node) => viewOf(node, lostReplica).isFailing));
+  await cluster.waitFor(() => running.every((node) => nodeAsSeenBy(node, lostReplica).isFailing));
 }
 
 describe('an orphaned master ("Replica migration")', () => {
@@ -160,7 +160,7 @@ describe('replica migration does not happen when', () => {
     await last.command('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
     await middle.kill();
     await makeOrphan(shards);
-    await cluster.waitFor(() => viewOf(spare[0]!, middle).isFailing);
+    await cluster.waitFor(() => nodeAsSeenBy(spare[0]!, middle).isFailing);
     await cluster.advance('1m');
     expect(eventsOf(cluster, 'replica-migration')).toEqual([]);
   });

@@ -41,14 +41,14 @@ export async function startScenario(options: ClusterOptions = {}): Promise<Clust
     ...options,
   });
   onTestFinished(async ({ task }) => {
-    if (task.result?.state === 'fail') process.stderr.write(`${task.name}\n${story(cluster)}\n`);
+    if (task.result?.state === 'fail') process.stderr.write(`${task.name}\n${failureContext(cluster)}\n`);
     await cluster.stop();
   });
   return cluster;
 }
 
 /** Seed, virtual time and last events: what one needs to understand a failure. */
-export function story(cluster: Cluster): string {
+export function failureContext(cluster: Cluster): string {
   return `seed ${cluster.seed}, virtual time ${new Date(cluster.now()).toISOString()}; last events:\n${cluster.timeline({ last: SHOWN_EVENTS })}`;
 }
 
@@ -68,15 +68,15 @@ export function replicaOf(master: TestNode): TestNode {
 }
 
 /** Returns a node's internal view of the cluster. */
-export function stateOf(node: TestNode): ClusterState {
+export function internalStateOf(node: TestNode): ClusterState {
   const { cluster } = node.process.node;
   if (cluster === null) throw new Error(`${node.name} is not in cluster mode`);
   return cluster.state;
 }
 
 /** A node as another one sees it. */
-export function viewOf(viewer: TestNode, subject: TestNode): ClusterNode {
-  const seen = stateOf(viewer).nodes.get(subject.id);
+export function nodeAsSeenBy(viewer: TestNode, subject: TestNode): ClusterNode {
+  const seen = internalStateOf(viewer).nodes.get(subject.id);
   if (seen === undefined) throw new Error(`${viewer.name} does not know ${subject.name}`);
   return seen;
 }
@@ -93,7 +93,7 @@ export interface NodesLine {
 }
 
 /** CLUSTER NODES of a node, by node id. */
-export async function nodesOf(viewer: TestNode): Promise<Map<string, NodesLine>> {
+export async function clusterNodesOf(viewer: TestNode): Promise<Map<string, NodesLine>> {
   const text = String(await viewer.command('CLUSTER', 'NODES'));
   const lines = new Map<string, NodesLine>();
   for (const line of text.trimEnd().split('\n')) {
@@ -113,8 +113,8 @@ export async function nodesOf(viewer: TestNode): Promise<Map<string, NodesLine>>
 }
 
 /** How CLUSTER NODES of one node shows another. */
-export async function lineOf(viewer: TestNode, subject: TestNode): Promise<NodesLine> {
-  const line = (await nodesOf(viewer)).get(subject.id);
+export async function clusterNodesLineOf(viewer: TestNode, subject: TestNode): Promise<NodesLine> {
+  const line = (await clusterNodesOf(viewer)).get(subject.id);
   if (line === undefined) throw new Error(`${viewer.name} does not list ${subject.name}`);
   return line;
 }
@@ -134,12 +134,12 @@ export async function fieldsOf(
 }
 
 /** What `cluster_state` of CLUSTER INFO says. */
-export async function clusterStateOf(node: TestNode): Promise<string> {
+export async function clusterInfoStateOf(node: TestNode): Promise<string> {
   return (await fieldsOf(node, 'CLUSTER', 'INFO'))['cluster_state'] ?? '';
 }
 
 /** The text of the error reply that a command gets. */
-export async function refusal(reply: Promise<CommandReply>): Promise<string> {
+export async function errorReplyText(reply: Promise<CommandReply>): Promise<string> {
   const outcome = await reply.then(
     (value) => ({ value }),
     (error: Error) => ({ error }),
@@ -150,11 +150,11 @@ export async function refusal(reply: Promise<CommandReply>): Promise<string> {
 
 /** One more connection to a node without a socket, beside the one of `node.command()`. */
 export function connectionTo(cluster: Cluster, node: TestNode): CommandClient {
-  return new CommandClient(node.process, cluster.parts.pump);
+  return new CommandClient(node.process, cluster.kit.clockController);
 }
 
 type EventOf<Kind extends NodeEvent['kind']> = Extract<NodeEvent, { readonly kind: Kind }>;
-export type Entry<Kind extends NodeEvent['kind']> = Omit<ClusterLogEntry, 'event'> & {
+export type EventEntry<Kind extends NodeEvent['kind']> = Omit<ClusterLogEntry, 'event'> & {
   readonly event: EventOf<Kind>;
 };
 
@@ -163,11 +163,11 @@ export function eventsOf<Kind extends NodeEvent['kind']>(
   cluster: Cluster,
   kind: Kind,
   { since = 0, by }: { readonly since?: number; readonly by?: TestNode } = {},
-): Entry<Kind>[] {
+): EventEntry<Kind>[] {
   const found = cluster.events.filter(
     ({ atMs, node, event }) => event.kind === kind && atMs >= since && (by === undefined || node === by.name),
   );
-  return found as unknown as Entry<Kind>[];
+  return found as unknown as EventEntry<Kind>[];
 }
 
 /**
@@ -189,7 +189,7 @@ export function reportTimes(
 }
 
 /** Runs a command at the owner of a key as a cluster client does: begins at any running node, follows MOVED and ASK. */
-export async function atOwner(
+export async function runAtKeyOwner(
   cluster: Cluster,
   ...command: readonly CommandArgument[]
 ): Promise<CommandReply> {
@@ -217,7 +217,7 @@ export function agreeOnSlots(nodes: readonly TestNode[]): boolean {
 
 /** Who owns which slots in the view of a node, as text. */
 export function slotMap(viewer: TestNode): string {
-  return stateOf(viewer)
+  return internalStateOf(viewer)
     .nodes.list.filter((node) => node.slots.count > 0)
     .map((node) => `${node.id} ${node.slots.ranges.join(' ')}`)
     .sort()

@@ -1,7 +1,7 @@
 // The clock of one machine is set while the others go on: mstime() of Redis jumps, the timers of its event loop do not.
 import { describe, expect, it } from 'vitest';
 import { keyForNode } from '../../src/index.js';
-import { clusterStateOf, connectionTo, eventsOf, masters, replicaOf, startScenario } from './scenario.js';
+import { clusterInfoStateOf, connectionTo, eventsOf, masters, replicaOf, startScenario } from './scenario.js';
 
 describe('a node whose clock jumps', () => {
   it('expires keys and times out clients by its new time', async () => {
@@ -45,7 +45,7 @@ describe('a node whose clock jumps', () => {
     }
     expect(eventsOf(cluster, 'pfail')).toEqual([]);
     expect(node.role).toBe('master');
-    expect(await clusterStateOf(node)).toBe('ok');
+    expect(await clusterInfoStateOf(node)).toBe('ok');
     expect(replicaOf(node).process.node.replication.isMasterLinkUp()).toBe(true);
   });
 

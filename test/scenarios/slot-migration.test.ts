@@ -4,18 +4,18 @@ import { describe, expect, it } from 'vitest';
 import { type Cluster, keysForSlot, type TestNode } from '../../src/index.js';
 import {
   agreeOnSlots,
-  atOwner,
-  clusterStateOf,
+  clusterInfoStateOf,
+  clusterNodesLineOf,
   connectionTo,
+  errorReplyText,
   eventsOf,
-  lineOf,
+  internalStateOf,
   masters,
   NODE_TIMEOUT_MS,
-  refusal,
+  nodeAsSeenBy,
   replicaOf,
+  runAtKeyOwner,
   startScenario,
-  stateOf,
-  viewOf,
 } from './scenario.js';
 
 /** A slot of the first master. */
@@ -59,7 +59,9 @@ async function closeMigration(source: TestNode, target: TestNode): Promise<void>
 
 function ownersOf(cluster: Cluster): Set<string | undefined> {
   return new Set(
-    cluster.nodes.filter(({ isRunning }) => isRunning).map((node) => stateOf(node).slots.ownerOf(SLOT)?.id),
+    cluster.nodes
+      .filter(({ isRunning }) => isRunning)
+      .map((node) => internalStateOf(node).slots.ownerOf(SLOT)?.id),
   );
 }
 
@@ -70,29 +72,31 @@ describe('a migrating slot ("ASK redirection")', () => {
     await moveKey({ source, target }, moved);
     expect(await source.command('GET', here)).toBe(`value of ${here}`);
     expect(await source.command('SET', here, 'changed')).toBe('OK');
-    expect(await refusal(source.command('GET', moved))).toBe(`ASK ${SLOT} ${target.name}`);
-    expect(await refusal(source.command('SET', `{${here}}:new`, 'value'))).toBe(`ASK ${SLOT} ${target.name}`);
+    expect(await errorReplyText(source.command('GET', moved))).toBe(`ASK ${SLOT} ${target.name}`);
+    expect(await errorReplyText(source.command('SET', `{${here}}:new`, 'value'))).toBe(
+      `ASK ${SLOT} ${target.name}`,
+    );
   });
 
   it('is served by the target only right after ASKING, which is good for one command', async () => {
     const { source, target, keys } = await openMigration();
     const [key] = keys as [string];
     await moveKey({ source, target }, key);
-    expect(await refusal(target.command('GET', key))).toBe(`MOVED ${SLOT} ${source.name}`);
+    expect(await errorReplyText(target.command('GET', key))).toBe(`MOVED ${SLOT} ${source.name}`);
     expect(await target.command('ASKING')).toBe('OK');
     expect(await target.command('GET', key)).toBe(`value of ${key}`);
-    expect(await refusal(target.command('GET', key))).toBe(`MOVED ${SLOT} ${source.name}`);
+    expect(await errorReplyText(target.command('GET', key))).toBe(`MOVED ${SLOT} ${source.name}`);
     // A command without keys uses it up as well.
     await target.command('ASKING');
     await target.command('PING');
-    expect(await refusal(target.command('GET', key))).toBe(`MOVED ${SLOT} ${source.name}`);
+    expect(await errorReplyText(target.command('GET', key))).toBe(`MOVED ${SLOT} ${source.name}`);
   });
 
   it('creates new keys only on the target, so that the source drains', async () => {
     const migration = await openMigration();
     const { cluster, source, target, keys } = migration;
     const added = keysForSlot(SLOT, 20).slice(10);
-    for (const key of added) expect(await atOwner(cluster, 'SET', key, 'new')).toBe('OK');
+    for (const key of added) expect(await runAtKeyOwner(cluster, 'SET', key, 'new')).toBe('OK');
     await moveAll(migration, keys);
     expect(await source.command('CLUSTER', 'COUNTKEYSINSLOT', SLOT)).toBe(0);
     expect(await target.command('CLUSTER', 'COUNTKEYSINSLOT', SLOT)).toBe(20);
@@ -102,9 +106,12 @@ describe('a migrating slot ("ASK redirection")', () => {
     const { cluster, source, target } = await openMigration();
     const [, , other] = masters(cluster);
     await cluster.advance(NODE_TIMEOUT_MS);
-    expect((await lineOf(source, source)).slots).toEqual(['0-5460', `[${SLOT}->-${target.id}]`]);
-    expect((await lineOf(target, target)).slots).toEqual(['5461-10922', `[${SLOT}-<-${source.id}]`]);
-    expect((await lineOf(other, source)).slots).toEqual(['0-5460']);
+    expect((await clusterNodesLineOf(source, source)).slots).toEqual(['0-5460', `[${SLOT}->-${target.id}]`]);
+    expect((await clusterNodesLineOf(target, target)).slots).toEqual([
+      '5461-10922',
+      `[${SLOT}-<-${source.id}]`,
+    ]);
+    expect((await clusterNodesLineOf(other, source)).slots).toEqual(['0-5460']);
   });
 
   it('is still migrating after the source and the target restart', async () => {
@@ -112,18 +119,18 @@ describe('a migrating slot ("ASK redirection")', () => {
     await source.restart();
     await target.restart();
     await cluster.waitFor('ok');
-    expect((await lineOf(source, source)).slots).toContain(`[${SLOT}->-${target.id}]`);
-    expect((await lineOf(target, target)).slots).toContain(`[${SLOT}-<-${source.id}]`);
+    expect((await clusterNodesLineOf(source, source)).slots).toContain(`[${SLOT}->-${target.id}]`);
+    expect((await clusterNodesLineOf(target, target)).slots).toContain(`[${SLOT}-<-${source.id}]`);
   });
 
   it('is served normally again after SETSLOT STABLE', async () => {
     const { source, target, keys } = await openMigration();
     await source.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE');
     await target.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE');
-    expect((await lineOf(source, source)).slots).toEqual(['0-5460']);
+    expect((await clusterNodesLineOf(source, source)).slots).toEqual(['0-5460']);
     expect(await source.command('GET', `{${keys[0]!}}:missing`)).toBeNull();
     await target.command('ASKING');
-    expect(await refusal(target.command('GET', keys[0]!))).toBe(`MOVED ${SLOT} ${source.name}`);
+    expect(await errorReplyText(target.command('GET', keys[0]!))).toBe(`MOVED ${SLOT} ${source.name}`);
   });
 });
 
@@ -134,19 +141,19 @@ describe('commands with several keys in a migrating slot ("Multi-key operations"
     const [a, b] = keys as [string, string];
     expect(await source.command('MGET', a, b)).toEqual([`value of ${a}`, `value of ${b}`]);
     await target.command('ASKING');
-    expect(await refusal(target.command('MGET', a, b))).toMatch(/^TRYAGAIN /);
+    expect(await errorReplyText(target.command('MGET', a, b))).toMatch(/^TRYAGAIN /);
 
     await moveKey(migration, a);
-    expect(await refusal(source.command('MGET', a, b))).toBe(
+    expect(await errorReplyText(source.command('MGET', a, b))).toBe(
       'TRYAGAIN Multiple keys request during rehashing of slot',
     );
     await target.command('ASKING');
-    expect(await refusal(target.command('MGET', a, b))).toBe(
+    expect(await errorReplyText(target.command('MGET', a, b))).toBe(
       'TRYAGAIN Multiple keys request during rehashing of slot',
     );
 
     await moveKey(migration, b);
-    expect(await refusal(source.command('MGET', a, b))).toBe(`ASK ${SLOT} ${target.name}`);
+    expect(await errorReplyText(source.command('MGET', a, b))).toBe(`ASK ${SLOT} ${target.name}`);
     await target.command('ASKING');
     expect(await target.command('MGET', a, b)).toEqual([`value of ${a}`, `value of ${b}`]);
   });
@@ -154,7 +161,7 @@ describe('commands with several keys in a migrating slot ("Multi-key operations"
   it('one key named twice does not count as several', async () => {
     const { source, target, keys } = await openMigration();
     const missing = `{${keys[0]!}}:missing`;
-    expect(await refusal(source.command('MGET', missing, missing))).toBe(`ASK ${SLOT} ${target.name}`);
+    expect(await errorReplyText(source.command('MGET', missing, missing))).toBe(`ASK ${SLOT} ${target.name}`);
     await target.command('ASKING');
     expect(await target.command('MGET', missing, missing)).toEqual([null, null]);
   });
@@ -163,10 +170,10 @@ describe('commands with several keys in a migrating slot ("Multi-key operations"
     const { source, target, keys } = await openMigration();
     expect(await source.command('MULTI')).toBe('OK');
     expect(await source.command('SET', keys[0]!, 'in transaction')).toBe('QUEUED');
-    expect(await refusal(source.command('SET', `{${keys[0]!}}:missing`, 'x'))).toBe(
+    expect(await errorReplyText(source.command('SET', `{${keys[0]!}}:missing`, 'x'))).toBe(
       `ASK ${SLOT} ${target.name}`,
     );
-    expect(await refusal(source.command('EXEC'))).toBe(
+    expect(await errorReplyText(source.command('EXEC'))).toBe(
       'EXECABORT Transaction discarded because of previous errors.',
     );
     expect(await source.command('GET', keys[0]!)).toBe(`value of ${keys[0]}`);
@@ -183,7 +190,7 @@ describe('commands with several keys in a migrating slot ("Multi-key operations"
     await target.command('ASKING');
     await target.command('SET', a, 'moved');
     await connectionTo(cluster, source).run(['DEL', a]);
-    expect(await refusal(source.command('EXEC'))).toMatch(/^TRYAGAIN /);
+    expect(await errorReplyText(source.command('EXEC'))).toMatch(/^TRYAGAIN /);
     expect(await source.command('GET', b)).toBe(`value of ${b}`);
   });
 });
@@ -192,17 +199,17 @@ describe('the end of a migration ("Cluster live reconfiguration")', () => {
   it('gives the target the slot under a new epoch, and gossip tells everybody', async () => {
     const migration = await openMigration();
     const { cluster, source, target, keys } = migration;
-    const epochBefore = stateOf(target).currentEpoch;
+    const epochBefore = internalStateOf(target).currentEpoch;
     await moveAll(migration, keys);
     await closeMigration(source, target);
-    expect(stateOf(target).myself.configEpoch).toBe(epochBefore + 1);
+    expect(internalStateOf(target).myself.configEpoch).toBe(epochBefore + 1);
     expect(eventsOf(cluster, 'config-epoch-changed', { by: target }).at(-1)?.event.reason).toBe('bump');
     await cluster.waitFor(() => ownersOf(cluster).size === 1);
     expect(ownersOf(cluster)).toEqual(new Set([target.id]));
     for (const key of keys) expect(await target.command('GET', key)).toBe(`value of ${key}`);
-    expect(await refusal(source.command('GET', keys[0]!))).toBe(`MOVED ${SLOT} ${target.name}`);
-    expect((await lineOf(source, source)).slots).toEqual(['0-41', '43-5460']);
-    expect((await lineOf(source, target)).slots).toEqual(['42', '5461-10922']);
+    expect(await errorReplyText(source.command('GET', keys[0]!))).toBe(`MOVED ${SLOT} ${target.name}`);
+    expect((await clusterNodesLineOf(source, source)).slots).toEqual(['0-41', '43-5460']);
+    expect((await clusterNodesLineOf(source, target)).slots).toEqual(['42', '5461-10922']);
     // The replica of the target has the keys.
     await cluster.waitFor('ok');
     const replica = replicaOf(target);
@@ -215,15 +222,15 @@ describe('the end of a migration ("Cluster live reconfiguration")', () => {
     const migration = await openMigration();
     const { source, target, keys } = migration;
     await target.command('CLUSTER', 'BUMPEPOCH');
-    const epoch = stateOf(target).myself.configEpoch;
+    const epoch = internalStateOf(target).myself.configEpoch;
     await moveAll(migration, keys);
     await closeMigration(source, target);
-    expect(stateOf(target).myself.configEpoch).toBe(epoch);
+    expect(internalStateOf(target).myself.configEpoch).toBe(epoch);
   });
 
   it('is refused by a source that still has keys', async () => {
     const { source, target } = await openMigration();
-    expect(await refusal(source.command('CLUSTER', 'SETSLOT', SLOT, 'NODE', target.id))).toBe(
+    expect(await errorReplyText(source.command('CLUSTER', 'SETSLOT', SLOT, 'NODE', target.id))).toBe(
       `ERR Can't assign hashslot ${SLOT} to a different node while I still hold keys for this hash slot.`,
     );
   });
@@ -278,27 +285,27 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     const left = keys.slice(5);
     await moveAll({ cluster, source, target, keys }, moved);
     await source.kill();
-    await cluster.waitFor(() => stateOf(successor).ok && successor.role === 'master');
-    expect((await lineOf(successor, successor)).slots).toEqual(['0-5460']);
+    await cluster.waitFor(() => internalStateOf(successor).ok && successor.role === 'master');
+    expect((await clusterNodesLineOf(successor, successor)).slots).toEqual(['0-5460']);
     // For the successor the moved keys do not exist.
     expect(await successor.command('GET', moved[0]!)).toBeNull();
     expect(await successor.command('GET', left[0]!)).toBe(`value of ${left[0]}`);
     // Only the operator changes the owner of an importing slot. The target still sees the dead source as the owner, and
     // therefore considers the cluster down.
     await cluster.advance('1m');
-    expect(stateOf(target).slots.ownerOf(SLOT)?.id).toBe(source.id);
-    expect(await clusterStateOf(target)).toBe('fail');
+    expect(internalStateOf(target).slots.ownerOf(SLOT)?.id).toBe(source.id);
+    expect(await clusterInfoStateOf(target)).toBe('fail');
 
     await target.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE');
     await cluster.waitFor('ok');
     expect(ownersOf(cluster)).toEqual(new Set([successor.id]));
     await target.command('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', successor.id);
     await successor.command('CLUSTER', 'SETSLOT', SLOT, 'MIGRATING', target.id);
-    for (const key of moved) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+    for (const key of moved) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
     await moveAll({ cluster, source: successor, target, keys }, left);
     await closeMigration(successor, target);
     await cluster.waitFor('ok');
-    for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+    for (const key of keys) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
     await source.restart();
     await cluster.waitFor('ok');
     // The old source replicates from whichever node took the last slot that it believed it owned.
@@ -313,8 +320,8 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     await moveAll({ cluster, source, target, keys }, moved);
     await target.kill();
     await cluster.waitFor(() => successor.role === 'master');
-    await cluster.waitFor(() => stateOf(source).ok && stateOf(successor).ok);
-    expect(await refusal(source.command('GET', moved[0]!))).toBe(`ASK ${SLOT} ${target.name}`);
+    await cluster.waitFor(() => internalStateOf(source).ok && internalStateOf(successor).ok);
+    expect(await errorReplyText(source.command('GET', moved[0]!))).toBe(`ASK ${SLOT} ${target.name}`);
     expect(await successor.command('CLUSTER', 'COUNTKEYSINSLOT', SLOT)).toBe(5);
 
     await successor.command('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', source.id);
@@ -325,7 +332,7 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     await cluster.waitFor('ok');
     expect(target.master).toBe(successor);
     expect(ownersOf(cluster)).toEqual(new Set([successor.id]));
-    for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+    for (const key of keys) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
   });
 
   it('the slot stays with the target if the source fails between SETSLOT NODE on the target and on itself', async () => {
@@ -340,8 +347,8 @@ describe('a failover in the middle of a migration ("Cluster live reconfiguration
     // The claim of the target has the greater epoch than that of the old source; the successor's election comes after it,
     // but the successor has heard by then that the slot is gone.
     expect(successor.role).toBe('master');
-    expect(viewOf(successor, successor).slots.has(SLOT)).toBe(false);
+    expect(nodeAsSeenBy(successor, successor).slots.has(SLOT)).toBe(false);
     expect(ownersOf(cluster)).toEqual(new Set([target.id]));
-    for (const key of keys) expect(await atOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
+    for (const key of keys) expect(await runAtKeyOwner(cluster, 'GET', key)).toBe(`value of ${key}`);
   });
 });

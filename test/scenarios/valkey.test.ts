@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { keyForNode, keyForSlot } from '../../src/index.js';
 import {
   connectionTo,
+  errorReplyText,
   eventsOf,
   fieldsOf,
   masters,
-  refusal,
+  nodeAsSeenBy,
   replicaOf,
   startScenario,
-  viewOf,
 } from './scenario.js';
 
 describe('SHUTDOWN FAILOVER (clusterAutoFailoverOnShutdown)', () => {
@@ -52,7 +52,7 @@ it.each([
     await one.kill();
     await two.kill();
     await cluster.advance('60s');
-    expect(viewOf(empty, one).isFailing).toBe(counts);
+    expect(nodeAsSeenBy(empty, one).isFailing).toBe(counts);
   },
 );
 
@@ -87,9 +87,9 @@ it('looks up the keys of a migrating slot in the selected database (getNodeByQue
   await client.run(['SET', key, 'in two']);
   await source.command('CLUSTER', 'SETSLOT', 7, 'MIGRATING', target.id);
   expect(await client.run(['GET', key])).toBe('in two');
-  expect(await refusal(client.run(['MOVE', key, '1']))).toMatch(/^TRYAGAIN/);
+  expect(await errorReplyText(client.run(['MOVE', key, '1']))).toMatch(/^TRYAGAIN/);
   await client.run(['SELECT', '0']);
-  expect(await refusal(client.run(['GET', key]))).toMatch(/^ASK/);
+  expect(await errorReplyText(client.run(['GET', key]))).toMatch(/^ASK/);
   for (const argv of [['MULTI'], ['SELECT', '2'], ['GET', key]]) await client.run(argv);
   expect(await client.run(['EXEC'])).toEqual(['OK', 'in two']);
 });

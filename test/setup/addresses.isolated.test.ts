@@ -16,7 +16,7 @@ import { currentDeployment, startServer } from '../../src/index.js';
 import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
-import { listening, server } from '../kit/virtual-time/helpers.js';
+import { listenOnFreePort, server } from '../kit/virtual-time/helpers.js';
 import { needs, redisServer } from '../support/needs.js';
 import { freePort } from '../support/ports.js';
 import { SLOW } from '../support/slow.js';
@@ -601,7 +601,7 @@ for (const virtualTime of [true, false])
 
     it('does not redirect the other ports of a redirected host', async () => {
       await install({ addresses: ['both.test:7000'] });
-      const port = await listening(net.createServer((socket) => socket.end('real')));
+      const port = await listenOnFreePort(net.createServer((socket) => socket.end('real')));
       const { address } = await dns.promises.lookup('both.test');
       expect(await portAt(`redis://${address}:7000`)).toBe(currentDeployment('server').port);
       const asked: string[] = [];

@@ -1,6 +1,6 @@
 /** Projects that show what the clock of the setup entry says about itself, and who else sees it. */
-import type { Runner } from '../package/runners.js';
-import { failing, jest, mocha, nodeTest, vitest } from './runners.js';
+import type { RunnerProject } from '../package/runners.js';
+import { expectedToFail, jest, mocha, nodeTest, vitest } from './runners.js';
 
 const HEAD = `
   const assert = require('node:assert/strict');
@@ -14,7 +14,7 @@ function project(name: string, code: string, passes: number, options: object = {
   return { name, files: { 'a.cjs': HEAD + code }, tests: ['a.cjs'], passes, env };
 }
 
-function printing(runner: Runner, text: string): Runner {
+function printing(runner: RunnerProject, text: string): RunnerProject {
   return { ...runner, success: new RegExp(`^(?=${text})(?=${runner.success.source})`) };
 }
 
@@ -497,15 +497,15 @@ const shortBusyWaits = project(
   { timeouts: 'real' },
 );
 
-export const clockOfEntry: readonly Runner[] = [
+export const setupClockProjects: readonly RunnerProject[] = [
   printing(nodeTest(mockedHeartbeat), '[^]*Fake timers do not move'),
   vitest(busyLeftover, '--hookTimeout=8000'),
   printing(nodeTest(shortBusyWaits), '[^]*a loop around Date.now'),
   ...[nodeTest(failingHook), mocha(viaFile(failingHook))].map((runner) =>
-    failing(runner, /^(?!.*passed after).*the hook failed/s),
+    expectedToFail(runner, /^(?!.*passed after).*the hook failed/s),
   ),
-  failing(nodeTest(lastTimer), /^(?=.*timed out after 200ms).*the next test ran/s),
-  failing(mocha(viaFile(sharedError)), /1 passing.*not found.*seed/s),
+  expectedToFail(nodeTest(lastTimer), /^(?=.*timed out after 200ms).*the next test ran/s),
+  expectedToFail(mocha(viaFile(sharedError)), /1 passing.*not found.*seed/s),
   jest(leftLoop, '--runInBand'),
   nodeTest(secondCopy),
   vitest(faultyAroundHook),
@@ -517,11 +517,11 @@ export const clockOfEntry: readonly Runner[] = [
     jestConfig: { testEnvironment: './environment.cjs', testEnvironmentOptions: { globalsCleanup: 'on' } },
   }),
   printing(mocha(viaFile(tie({}))), '(?![^]*is quick" passed)[^]*ties" passed after 30000 ms'),
-  failing(jest(tie(BOTH)), /Exceeded timeout of 30000 ms.*1 failed, 1 passed/s),
+  expectedToFail(jest(tie(BOTH)), /Exceeded timeout of 30000 ms.*1 failed, 1 passed/s),
   printing(jest(expectedTimeout), '(?![^]*hook timed out)'),
   vitest(delayedRetry(`it('is retried', { retry: { count: 1, delay: 200 } }, attempt);`)),
   jest(delayedRetry(`jest.retryTimes(1, { waitBeforeRetry: 200 }); it('is retried', attempt);`)),
-  failing(nodeTest(uncaughtInFault), /# pass 2\b/),
+  expectedToFail(nodeTest(uncaughtInFault), /# pass 2\b/),
   jest({
     ...transformed,
     files: { ...transformed.files, 'transformer.cjs': TRANSFORMER },
@@ -532,7 +532,7 @@ export const clockOfEntry: readonly Runner[] = [
   printing(vitest(slowTrips), NAMES_ROUND_TRIP),
   printing(mocha(viaFile(slowTrips)), NAMES_ROUND_TRIP),
   {
-    ...failing(
+    ...expectedToFail(
       // Otherwise Mocha waits in real time for the rest of the failed test's sleep.
       mocha(
         viaFile(project('round trips that end in a timeout', COMMANDS, 0, { ...SLOW_TRIPS, ...BOTH })),
@@ -542,7 +542,7 @@ export const clockOfEntry: readonly Runner[] = [
     ),
     status: 2, // Mocha exits with the number of failures.
   },
-  failing(nodeTest(hangingHook), LISTS_BLPOP),
+  expectedToFail(nodeTest(hangingHook), LISTS_BLPOP),
   printing(nodeTest(slowCleanUp({})), '(?![^]*is quick" passed)'),
   printing(nodeTest(slowCleanUp(BOTH)), '(?![^]*hook timed out)'),
   printing(jest(fakeHeartbeat), '[^]*Fake timers do not move .* option roundTrip'),
@@ -556,11 +556,11 @@ export const clockOfEntry: readonly Runner[] = [
   jest({ ...legacyFakes, jestConfig: { fakeTimers: { legacyFakeTimers: true, enableGlobally: true } } }),
   printing(mocha(viaFile(silencedHook)), '[^]*The "after each" hook.* passed after 90000 ms'),
   printing(mocha(viaFile(slowImport)), '(?![^]*passed after)'),
-  failing(
+  expectedToFail(
     mocha(viaFile(project('a timeout that is set midway', MIDWAY, 1, BOTH))),
     /1 passing.*1 failing.*restarts its timeout.*Timeout of 30000ms exceeded/s,
   ),
-  failing(nodeTest(project('an exceeded flag', SLEEPS, 1, BOTH), LIMIT), /timed out after 60000 ?ms/),
+  expectedToFail(nodeTest(project('an exceeded flag', SLEEPS, 1, BOTH), LIMIT), /timed out after 60000 ?ms/),
 ];
 
 const uncaughtError = project(
@@ -610,7 +610,7 @@ const legacyTimers = project(
 );
 
 /** This project needs jsdom. */
-export const timeoutsInJsdom: Runner = vitest(
+export const timeoutsInJsdom: RunnerProject = vitest(
   viaFile(project('real timeouts in jsdom', SLEEPS, 2)),
   '--pool=vmThreads',
   '--environment=jsdom',
@@ -649,30 +649,33 @@ const wrappedRefresh = project(
   1,
 );
 
-export const clockOfEntryInOtherModes: readonly Runner[] = [
-  failing(vitest(lastBlock), /Test timed out in 30000ms/),
+export const setupClockProjectsInOtherModes: readonly RunnerProject[] = [
+  expectedToFail(vitest(lastBlock), /Test timed out in 30000ms/),
   printing(jest(slowHooks), '[^]*passed after 40000 ms[^]*passed after 50000 ms'),
   printing(nodeTest(leftTimer), '[^]*still pending after the last hook[^]*timeout of 60000 ms'),
   jest(legacyTimers),
-  failing(nodeTest(abandonedTests), /^(?!.*a hook timed out)(?=.*a suite timed out).*keys: 0.*keys: 0/s),
-  failing(nodeTest(uncaughtError), /(not ok 1 -|✖) throws in a timer/),
+  expectedToFail(
+    nodeTest(abandonedTests),
+    /^(?!.*a hook timed out)(?=.*a suite timed out).*keys: 0.*keys: 0/s,
+  ),
+  expectedToFail(nodeTest(uncaughtError), /(not ok 1 -|✖) throws in a timer/),
   printing(jest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
   printing(vitest(project("timeouts: 'real'", SLEEPS, 2, { timeouts: 'real' })), '(?![^]*passed after)'),
-  ...[vitest, jest].map((run) => failing(run(hangingHook), LISTS_BLPOP)),
+  ...[vitest, jest].map((run) => expectedToFail(run(hangingHook), LISTS_BLPOP)),
   nodeTest(idleWorker),
   printing(nodeTest(slowTurns), '[^]*a loop around setImmediate'),
   nodeTest(endedCalls),
   nodeTest(wrappedRefresh),
   printing(jest(narrowOverrun), '[^]*restarts" passed after 3'),
-  failing(jest(wrongSnapshot), /To repeat its random values/),
-  failing(vitest(fakedSleep), /Fake timers were on/),
+  expectedToFail(jest(wrongSnapshot), /To repeat its random values/),
+  expectedToFail(vitest(fakedSleep), /Fake timers were on/),
   printing(jest(withoutGlobals, '--injectGlobals=false'), '[^]*gets no hooks with injectGlobals'),
   jest(equalLoops),
   jest(stubbedBuiltIns),
   nodeTest(weakInterval),
   printing(nodeTest(blockingSleeps), '[^]*deasync runs the event loop[^]*because of sleeps that block'),
   printing(nodeTest(usedUpTimeout), '[^]*real speed because of a test that has used up'),
-  failing(nodeTest(lateStart), /The nodes started at their first use in this test/),
+  expectedToFail(nodeTest(lateStart), /The nodes started at their first use in this test/),
   printing(jest(slowConcurrentTest), `(?![^]*a suite passed)${OVERRUN}`),
   printing(
     mocha(viaFile(project('an accepted timeout that is set midway', MIDWAY, 2))),
@@ -685,7 +688,7 @@ export const clockOfEntryInOtherModes: readonly Runner[] = [
 ];
 
 /** This project needs jest-environment-jsdom. */
-export const clockInJsdom: Runner = jest(
+export const clockInJsdom: RunnerProject = jest(
   project(
     "the file's clock in jsdom",
     `it('ends cookies, and shows in events and frames', async () => {

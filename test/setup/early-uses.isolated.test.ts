@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { REAL } from '../../src/kit/addresses/address-book.js';
-import { Boundary } from '../../src/kit/guard/boundary.js';
+import { PASS_THROUGH } from '../../src/kit/addresses/address-book.js';
+import { Redirector } from '../../src/kit/guard/redirector.js';
 import { refuseOrWarn } from '../../src/kit/guard/unlisted.js';
 import { warnOfWrongTopology } from '../../src/kit/guard/wrong-topology.js';
-import type { Runner } from '../../src/runners/adapter.js';
+import type { TestRunnerInfo } from '../../src/runners/adapter.js';
 import { warnOfGlobalSetup } from '../../src/setup/early-use/global-setups.js';
 import { requiredByMocha } from '../../src/setup/early-use/mocha-requires.js';
 import { Installation } from '../../src/setup/installation.js';
@@ -25,8 +25,8 @@ const lastWarning = () => vi.mocked(process.emitWarning).mock.lastCall?.[0];
 const port = await freePort();
 
 function installationWith(passThrough?: string[]): Installation {
-  const boundary = new Boundary({ env: {} });
-  boundary.book.list(passThrough, REAL);
+  const boundary = new Redirector({ env: {} });
+  boundary.book.list(passThrough, PASS_THROUGH);
   return { options: { passThrough }, boundary } as unknown as Installation;
 }
 
@@ -74,20 +74,24 @@ it.each([
       cwd.mockRestore();
       process.argv.pop();
     });
-    warnOfGlobalSetup({ folders: [folder], configFiles } as unknown as Runner, installationWith());
+    warnOfGlobalSetup({ folders: [folder], configFiles } as unknown as TestRunnerInfo, installationWith());
     expect(lastWarning()).toMatch(new RegExp(`^early.mjs imports a Redis client.*${setting}`));
   },
 );
 
 function warningFor(
   folder: string,
-  runner: Partial<Runner>,
+  runner: Partial<TestRunnerInfo>,
   passThrough?: string[],
   caller?: string,
 ): unknown {
   const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folder);
   onTestFinished(() => cwd.mockRestore());
-  warnOfGlobalSetup({ folders: [folder], ...runner } as Runner, installationWith(passThrough), caller);
+  warnOfGlobalSetup(
+    { folders: [folder], ...runner } as TestRunnerInfo,
+    installationWith(passThrough),
+    caller,
+  );
   return lastWarning();
 }
 
@@ -201,7 +205,7 @@ it('names the options for Cluster and Sentinel clients at an unlisted address', 
 });
 
 it('names the setup entry for runners other than Jest when a file has no nodes', () => {
-  const boundary = new Boundary({ env: {} });
+  const boundary = new Redirector({ env: {} });
   boundary.close();
   boundary.route('localhost', 6379, false);
   expect(lastWarning()).toContain('In a runner other than Jest');

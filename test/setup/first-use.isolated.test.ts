@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { currentDeployment, startServer } from '../../src/index.js';
-import { setUpDeployments } from '../../src/kit/start/current-deployment.js';
+import { setupEntryDeployments } from '../../src/kit/start/current-deployment.js';
 import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
@@ -34,7 +34,7 @@ describe("the setup entry's server", () => {
     const startMs = Date.now();
     await sleep(HOUR_MS);
     await once(connect(1, '127.0.0.1'), 'error');
-    expect(setUpDeployments).toEqual([]);
+    expect(setupEntryDeployments).toEqual([]);
     const pending = sleep(1000).then(() => Date.now());
     const nowMs = Date.now();
     expect(currentDeployment('server').now()).toBe(nowMs);
@@ -47,7 +47,7 @@ describe("the setup entry's server", () => {
 
   it.each([true, false])('starts at the first connection (virtualTime: %s)', async (virtualTime) => {
     await install({ virtualTime, server: { version: '7.4' } });
-    expect(setUpDeployments).toEqual([]);
+    expect(setupEntryDeployments).toEqual([]);
     expect(await ask('INFO', 'server')).toContain('redis_version:7.4');
   });
 
@@ -85,9 +85,9 @@ describe("the setup entry's server", () => {
   });
 
   it('starts when a child process is given the addresses of the nodes', async () => {
-    const { boundary } = await install();
-    const { nodes } = boundary.handOver({}, false);
-    expect(nodes.deployments[0]?.ports).toContain(setUpDeployments[0]?.nodes[0]?.port);
+    const { redirector } = await install();
+    const { nodes } = redirector.handOver({}, false);
+    expect(nodes.deployments[0]?.ports).toContain(setupEntryDeployments[0]?.nodes[0]?.port);
   });
 
   it('is repaired after the test that has started it, and attributes its calls to that test', async () => {
@@ -97,7 +97,7 @@ describe("the setup entry's server", () => {
     await installation.beginTest(test, true);
     const server = currentDeployment('server');
     await server.primary.kill();
-    expect(server.parts.calls.owners.size).toBe(1);
+    expect(server.kit.calls.owners.size).toBe(1);
     await test.end();
     expect(await ask('PING')).toBe('PONG');
   });
@@ -110,8 +110,8 @@ describe("the setup entry's server", () => {
       await installation.beginTest(new RunningTest(), true);
       await sleep(HOUR_MS / 2);
       await ask('SADD', 'letters', ...'abcdefghijklmnopqrstuvwxyz');
-      const { seed, primary, parts } = currentDeployment('server');
-      const drawn = [await ask('SPOP', 'letters', '5'), parts.faults.random.nextUint32(), Math.random()];
+      const { seed, primary, kit } = currentDeployment('server');
+      const drawn = [await ask('SPOP', 'letters', '5'), kit.faults.random.nextUint32(), Math.random()];
       await installation.close();
       return { seed, id: primary.id, atImport, drawn };
     };
@@ -122,6 +122,6 @@ describe("the setup entry's server", () => {
   it('starts at once if it has options that only a start can validate', async () => {
     await expect(install({ server: { version: '1.0' } })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     await install({ server: { config: { maxmemory: '1mb' } } });
-    expect(setUpDeployments).toHaveLength(1);
+    expect(setupEntryDeployments).toHaveLength(1);
   });
 });

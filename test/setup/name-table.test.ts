@@ -7,10 +7,10 @@ import type { Server } from '../../src/index.js';
 import { client, server, sleep } from '../kit/virtual-time/helpers.js';
 
 function named(handle: Server, name: string): string {
-  const { nameTable } = handle.parts;
+  const { dnsTable } = handle.kit;
   const address = '127.77.0.1';
-  nameTable.setRecord(name, () => ({ address }));
-  nameTable.setRoute(address, (port) =>
+  dnsTable.setRecord(name, () => ({ address }));
+  dnsTable.setRoute(address, (port) =>
     port === 7000 ? handle.primary : port === 7001 ? 'swallowed' : 'refused',
   );
   return address;
@@ -42,8 +42,8 @@ describe('the name table inside inVirtualTime()', () => {
   it('gives ENOTFOUND, ECONNREFUSED and hanging connections as a network does', async () => {
     const handle = await server();
     const address = named(handle, 'cache.test');
-    handle.parts.nameTable.setRecord('gone.test', () => ({ error: 'ENOTFOUND' }));
-    handle.parts.nameTable.setRecord('slow.test', () => 'hangs');
+    handle.kit.dnsTable.setRecord('gone.test', () => ({ error: 'ENOTFOUND' }));
+    handle.kit.dnsTable.setRecord('slow.test', () => 'hangs');
     await handle.inVirtualTime(async () => {
       expect((await errorOf(7000, 'gone.test')).message).toBe('getaddrinfo ENOTFOUND gone.test');
       expect((await errorOf(7002, 'cache.test')).message).toBe(`connect ECONNREFUSED ${address}:7002`);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { currentDeployment } from '../../src/index.js';
-import { readOptions, writtenOptions } from '../../src/project/options.js';
+import { rawProjectOptions, readOptions } from '../../src/project/options.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -81,7 +81,7 @@ describe('a file as the layout in package.json', () => {
   });
 
   it('keeps its file name in the setting that run prints', () => {
-    expect(writtenOptions(withFile(TABLE))).toEqual({ cluster });
+    expect(rawProjectOptions(withFile(TABLE))).toEqual({ cluster });
   });
 
   it('is refused if it is missing or damaged, and its source is named', () => {

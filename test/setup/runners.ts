@@ -1,7 +1,7 @@
 /** Projects that use the setup entry of the installed package: two applications, and the entry's own behaviour. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { JEST, type Runner, VITEST } from '../package/runners.js';
+import { JEST, type RunnerProject, VITEST } from '../package/runners.js';
 
 const ENTRY = 'redis-test-cluster/setup';
 export const APPLICATION_PACKAGES = ['ioredis@6', 'redis@6', 'bullmq@6', 'pg@8'];
@@ -17,9 +17,15 @@ interface Project {
   readonly jestConfig?: object;
 }
 
-type Run = (project: Project, ...flags: string[]) => Runner;
+type Run = (project: Project, ...flags: string[]) => RunnerProject;
 
-function runner(name: string, needs: string, project: Project, command: string[], passed: string): Runner {
+function runner(
+  name: string,
+  needs: string,
+  project: Project,
+  command: string[],
+  passed: string,
+): RunnerProject {
   return {
     name: `${project.name} in ${name}`,
     needs: [needs, 'ioredis'].filter(Boolean),
@@ -172,7 +178,7 @@ function exploresLayout(): Project {
   };
 }
 
-function exploresTooLong(): Runner {
+function exploresTooLong(): RunnerProject {
   const code = `${HEAD}
     const redis = new Redis().on('error', () => {});
     it('times out', { timeout: 500 }, async () => {
@@ -189,7 +195,7 @@ function exploresTooLong(): Runner {
     tests: ['a.cjs'],
     passes: 1,
   };
-  return failing(nodeTest(project), /timed out.*# pass 1\b/s);
+  return expectedToFail(nodeTest(project), /timed out.*# pass 1\b/s);
 }
 
 function twice(project: Project): Project {
@@ -345,10 +351,10 @@ function ownSetup(file: string, code: string): Project {
 }
 
 /** The client connects at its import, before any hook can fail. */
-function uncalledExport(): Runner {
+function uncalledExport(): RunnerProject {
   const project = ownSetup('setup.cjs', 'exports.default = () => setUpTests(options);');
   const test = "require('node:net').connect(6379).on('error', () => {}); it('passes', () => {});";
-  return failing(
+  return expectedToFail(
     jest({
       ...project,
       name: 'a setup file with a default export',
@@ -358,23 +364,23 @@ function uncalledExport(): Runner {
   );
 }
 
-export function failing(runner: Runner, success: RegExp): Runner {
+export function expectedToFail(runner: RunnerProject, success: RegExp): RunnerProject {
   return { ...runner, status: 1, success };
 }
 
-function hangs(run: Run): Runner {
+function hangs(run: Run): RunnerProject {
   const code = `${HEAD}
     const redis = new Redis();
     it('hangs', ...('it' in globalThis ? [] : [{ timeout: 30_000 }]), () => redis.blpop('jobs', 0));
     it('runs after it', () => redis.disconnect());`;
   const files = { 'a.cjs': code, 'package.json': JSON.stringify({ redisTestCluster: { timeouts: 'both' } }) };
-  return failing(
+  return expectedToFail(
     run({ name: 'a test that hangs', files, tests: ['a.cjs'], passes: 1 }),
     /^(?=.*still waiting after \d+ ms of virtual time)(?=.*BLPOP).*(1 passed|1 passing|# pass 1)/is,
   );
 }
 
-const script = (name: string, env: Record<string, string>, success: RegExp): Runner => ({
+const script = (name: string, env: Record<string, string>, success: RegExp): RunnerProject => ({
   name,
   needs: ['ioredis'],
   files: {
@@ -395,7 +401,7 @@ const drilled: Project = {
 };
 
 /** Only a busy machine's warning about the speed of the clock may appear. */
-function withoutWarning(runner: Runner): Runner {
+function withoutWarning(runner: RunnerProject): RunnerProject {
   return {
     ...runner,
     success: new RegExp(
@@ -404,7 +410,7 @@ function withoutWarning(runner: Runner): Runner {
   };
 }
 
-export const setupEntry: readonly Runner[] = [
+export const setupEntryProjects: readonly RunnerProject[] = [
   ...[vitest(drilled), jest(drilled), nodeTest(drilled), mocha({ ...drilled, setup: './setup.mjs' })].map(
     withoutWarning,
   ),
@@ -426,7 +432,7 @@ export const setupEntry: readonly Runner[] = [
   uncalledExport(),
   hangs(vitest),
   nodeTest(withoutEntry),
-  failing(
+  expectedToFail(
     script('the setup entry refuses an unknown runner', {}, /^/),
     /^(?!.*PONG).*this test runner is not recognised/s,
   ),
@@ -453,7 +459,7 @@ const leftFakes: Project = {
   passes: 3,
 };
 
-export const setupEntryInOtherModes: readonly Runner[] = [
+export const setupEntryProjectsInOtherModes: readonly RunnerProject[] = [
   vitest(leftFakes, '--pool=vmThreads', '--maxWorkers=1'),
   vitest(twoFiles, '--pool=threads'),
   vitest(twoFiles, '--pool=vmThreads', '--maxWorkers=1'),
@@ -471,7 +477,7 @@ export const setupEntryInOtherModes: readonly Runner[] = [
   ...[jest, mocha, nodeTest].map(hangs),
   ...[vitest, jest, mocha, nodeTest].flatMap((run) => [run(ofHooks), run(withoutEntry)]),
   jest({ ...fakeTimers, jestConfig: { fakeTimers: { enableGlobally: true }, injectGlobals: false } }),
-  failing(jest(brokenFile, '--runInBand', '--no-cache', '--forceExit'), /Tests: +1 passed, 1 total/),
+  expectedToFail(jest(brokenFile, '--runInBand', '--no-cache', '--forceExit'), /Tests: +1 passed, 1 total/),
   olderJest(defaults),
   { ...jest(leakedClient, '--runInBand', '--forceExit'), success: /^(?!.*was closed).*Tests: +2 passed/s },
   { ...jest(twoFiles, '--runInBand', '-t', 'nothing'), success: /^(?!.*did not exit).*Tests: +2 skipped/s },

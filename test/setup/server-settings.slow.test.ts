@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { settingsOf } from '../../src/kit/processes/server-settings.js';
+import { readServerSettings } from '../../src/kit/processes/server-settings.js';
 
 it.skipIf(process.platform === 'win32')(
   "the guard reads a server's configuration file, but leaves a pipe to the server",
@@ -15,6 +15,6 @@ it.skipIf(process.platform === 'win32')(
     // With a writer, reading the pipe fails this test instead of blocking it.
     const writer = spawn('sh', ['-c', 'echo port 7001 > pipe'], { cwd });
     onTestFinished(() => void writer.kill());
-    expect(settingsOf(['redis.conf'], cwd)).toMatchObject({ unixsocket: ['café.sock'], port: [] });
+    expect(readServerSettings(['redis.conf'], cwd)).toMatchObject({ unixsocket: ['café.sock'], port: [] });
   },
 );

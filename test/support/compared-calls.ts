@@ -7,17 +7,17 @@ import { join } from 'node:path';
 import { threadId } from 'node:worker_threads';
 import { afterAll, afterEach } from 'vitest';
 
-export interface Count {
+export interface ComparisonCount {
   calls: number;
   /** How many of the compared calls the real server answered with an error. */
   errors: number;
 }
 
 /** What tests of one suite have compared. */
-export interface KeptCounts {
+export interface SuiteComparisonCounts {
   /** Whether none of these tests has failed. */
   readonly isAlike: boolean;
-  readonly commands: Readonly<Record<string, Count>>;
+  readonly commands: Readonly<Record<string, ComparisonCount>>;
 }
 
 const DIRECTORY = process.env['PARITY_COUNTS'];
@@ -29,7 +29,7 @@ const CONTAINERS = new Set(
 );
 const ERROR = '-'.charCodeAt(0);
 
-const counts = new Map<string, Count>();
+const counts = new Map<string, ComparisonCount>();
 
 /** @param reply the real server's reply, or null if it is compared as part of something else. */
 export function countComparison(argv: readonly (string | number | Uint8Array)[], reply: Buffer | null): void {
@@ -47,10 +47,10 @@ export function countComparison(argv: readonly (string | number | Uint8Array)[],
  * Call this in each suite that compares. It writes the counts after the suite, separately for the tests that found no
  * difference.
  */
-export function keepCounts(): void {
+export function saveComparisonCounts(): void {
   if (DIRECTORY === undefined) return;
-  const alike = new Map<string, Count>();
-  const others = new Map<string, Count>();
+  const alike = new Map<string, ComparisonCount>();
+  const others = new Map<string, ComparisonCount>();
   afterEach(({ task }) => {
     const kept = task.result?.state === 'fail' ? others : alike;
     for (const [name, { calls, errors }] of counts) {
@@ -63,7 +63,7 @@ export function keepCounts(): void {
     mkdirSync(DIRECTORY, { recursive: true });
     for (const kept of [alike, others]) {
       const name = `${process.pid}-${threadId}-${process.hrtime.bigint()}.json`;
-      const content: KeptCounts = { isAlike: kept === alike, commands: Object.fromEntries(kept) };
+      const content: SuiteComparisonCounts = { isAlike: kept === alike, commands: Object.fromEntries(kept) };
       writeFileSync(join(DIRECTORY, name), JSON.stringify(content));
       kept.clear();
     }

@@ -74,10 +74,10 @@ export class RedisContainers {
     const create = ['--cluster', 'create', ...addresses, '--cluster-replicas', '1', '--cluster-yes'];
     const created = await this.#started.at(-1)?.container.exec(['redis-cli', ...create]);
     if (created?.exitCode !== 0) throw new Error(`redis-cli did not create the cluster: ${created?.output}`);
-    await untilEach(nodes.slice(3), async (client) =>
+    await untilEveryNode(nodes.slice(3), async (client) =>
       (await client.info()).includes('master_link_status:up'),
     );
-    await untilEach(nodes, isUp);
+    await untilEveryNode(nodes, isUp);
     return nodes;
   }
 
@@ -92,7 +92,7 @@ export async function isUp(client: Redis): Promise<boolean> {
   return String(await client.cluster('INFO')).includes('cluster_state:ok');
 }
 
-export async function untilEach(
+export async function untilEveryNode(
   nodes: readonly RedisContainer[],
   holds: (client: Redis) => Promise<boolean>,
 ): Promise<void> {

@@ -1,13 +1,13 @@
 /** For the files named `*.docker.test.ts`. No other test may use Docker. */
 import { spawnSync } from 'node:child_process';
 import { folderWith } from '../matrix/folders.js';
-import type { Need } from './needs.js';
+import type { Prerequisite } from './needs.js';
 
 /** Docker Hub has this tag, and so does the engine that CI starts for itself. */
 export const REDIS_IMAGE = 'redis:7.0';
 
 /** A running engine that the program `docker` can reach. Its tests are never retried. */
-export function docker(): Need {
+export function docker(): Prerequisite {
   const isMet = spawnSync('docker', ['version'], { timeout: 60_000 }).status === 0;
   return { name: 'docker', isMet, remedy: 'start Docker' };
 }

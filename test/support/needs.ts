@@ -16,7 +16,7 @@ import { delimiter, join } from 'node:path';
 import { namespaceProblem } from '../../scripts/long-runs/comparison/namespace.js';
 import { envForRegistry } from './registry.js';
 
-export interface Need {
+export interface Prerequisite {
   readonly name: string;
   readonly isMet: boolean;
   /** How to meet the need. It is printed in the last line of the run. */
@@ -25,14 +25,14 @@ export interface Need {
   readonly dependsOnLoad?: boolean;
 }
 
-export interface Program extends Need {
+export interface RequiredProgram extends Prerequisite {
   /** Empty if the program is missing. */
   readonly path: string;
 }
 
 declare module 'vitest' {
   interface TaskMeta {
-    missing?: Need[];
+    missing?: Prerequisite[];
   }
 }
 
@@ -49,10 +49,10 @@ interface TestOptions {
   tags: string[];
   retry?: number;
   skip?: true;
-  meta?: { missing: Need[] };
+  meta?: { missing: Prerequisite[] };
 }
 
-export function needs(...all: Need[]): TestOptions {
+export function needs(...all: Prerequisite[]): TestOptions {
   const missing = all.filter(({ isMet }) => !isMet);
   const required = missing.find(isRequired);
   if (required !== undefined) {
@@ -66,28 +66,28 @@ export function needs(...all: Need[]): TestOptions {
   };
 }
 
-function isRequired({ name }: Need): boolean {
+function isRequired({ name }: Prerequisite): boolean {
   const names = (process.env[REQUIRE] ?? '').split(',');
   return names.includes(name) || (names.includes('all') && !names.includes(`-${name}`));
 }
 
 /** A program on the PATH, under the first of these names that is found. */
-export function program(name: string, ...otherNames: string[]): Program {
+export function program(name: string, ...otherNames: string[]): RequiredProgram {
   return found(name, [name, ...otherNames].flatMap(onPath)[0]);
 }
 
 /** The server of the parity tests: REDIS_SERVER, or redis-server on the PATH. */
-export function redisServer(): Program {
+export function redisServer(): RequiredProgram {
   return found('redis-server', process.env['REDIS_SERVER'] || onPath('redis-server')[0]);
 }
 
 /** REDIS_CLI, or redis-cli on the PATH. */
-export function redisCli(): Program {
+export function redisCli(): RequiredProgram {
   return found('redis-cli', process.env['REDIS_CLI'] || onPath('redis-cli')[0]);
 }
 
 /** A release that .ci/newer-servers has downloaded, such as `valkey-server-9.1` or `redis-server-7.2`. */
-export function server(release: string): Program {
+export function downloadedServer(release: string): RequiredProgram {
   const cache = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache');
   const folder = join(process.env['NEWER_SERVERS'] || join(cache, 'redis-test-cluster/servers'), 'bin');
   const files = existsSync(folder) ? readdirSync(folder) : [];
@@ -96,7 +96,7 @@ export function server(release: string): Program {
 }
 
 /** The `postgres` program, with `initdb` beside it. Debian keeps both off the PATH. */
-export function postgres(): Program {
+export function postgres(): RequiredProgram {
   const debian = '/usr/lib/postgresql';
   const installed = (existsSync(debian) ? readdirSync(debian) : []).map((one) =>
     join(debian, one, 'bin/postgres'),
@@ -104,25 +104,25 @@ export function postgres(): Program {
   return found('postgres', [...onPath('postgres'), ...installed.filter(isExecutable)][0]);
 }
 
-export function browser(): Program {
+export function browser(): RequiredProgram {
   return program('chromium', 'chromium-browser', 'google-chrome');
 }
 
 /** The first Python 3 on the PATH that can import these modules. */
-export function python(...modules: string[]): Program {
+export function python(...modules: string[]): RequiredProgram {
   const script = `import ${['sys', ...modules].join(', ')}`;
   const path = onPath('python3').find((each) => spawnSync(each, ['-c', script]).status === 0);
   return found(['python3', ...modules].join('+'), path);
 }
 
 /** For tests that use fixed ports, or drop packets. */
-export function networkNamespaces(): Need {
+export function networkNamespaces(): Prerequisite {
   const remedy = 'install nftables and iproute2, on a Linux that allows unshare --map-root-user --net';
   return { name: 'network-namespaces', isMet: namespaceProblem() === null, remedy };
 }
 
 /** Linux and Windows route all of 127.0.0.0/8 to the loopback interface, but macOS has only 127.0.0.1. */
-export async function loopbackAddress(ip: string): Promise<Need> {
+export async function loopbackAddress(ip: string): Promise<Prerequisite> {
   const probe = createServer();
   const isMet = await new Promise<boolean>((resolve) =>
     probe.on('error', () => resolve(false)).listen(0, ip, () => probe.close(() => resolve(true))),
@@ -131,25 +131,25 @@ export async function loopbackAddress(ip: string): Promise<Need> {
 }
 
 /** For tests of signals, file modes, Unix sockets, or what only a POSIX shell does. */
-export function posix(): Need {
+export function posix(): Prerequisite {
   return { name: 'posix', isMet: process.platform !== 'win32', remedy: 'use WSL' };
 }
 
 /** valkey-glide has no build for Windows. */
-export function glide(): Need {
+export function glide(): Prerequisite {
   return { ...posix(), name: 'valkey-glide' };
 }
 
 let hasRegistry: boolean | undefined;
 
 /** The registry that npm is configured to install from. */
-export function registry(): Need {
+export function registry(): Prerequisite {
   const command = 'npm view get-port version --prefer-online --fetch-retries=0 --fetch-timeout=20000';
   hasRegistry ??= spawnSync(command, { shell: true, env: envForRegistry() }).status === 0;
   return { name: 'registry', isMet: hasRegistry, remedy: 'connect to the npm registry' };
 }
 
-function found(name: string, path: string | undefined, remedy = 'install what is missing'): Program {
+function found(name: string, path: string | undefined, remedy = 'install what is missing'): RequiredProgram {
   const dependsOnLoad = /^(redis-server|valkey-server|chromium|postgres)/.test(name);
   return { name, path: path ?? '', isMet: path !== undefined, remedy, dependsOnLoad };
 }

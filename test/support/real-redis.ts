@@ -15,7 +15,7 @@ import {
   type ReleaseFamily,
   releaseOf,
 } from '../../src/server/releases/releases.js';
-import { countComparison, keepCounts } from './compared-calls.js';
+import { countComparison, saveComparisonCounts } from './compared-calls.js';
 import { needs, redisServer } from './needs.js';
 import { freePort } from './ports.js';
 import { replyEnd } from './reply-end.js';
@@ -215,7 +215,7 @@ export function findRedisServer(): string | undefined {
 /** A suite that needs a real redis-server to compare with. */
 export function describeParity(name: string, suite: () => void): void {
   describe(name, needs(redisServer()), () => {
-    keepCounts();
+    saveComparisonCounts();
     suite();
   });
 }
@@ -259,12 +259,12 @@ export async function startRealRedis({
 export async function startRealNode({ args = [] }: RealRedisOptions = {}): Promise<RealRedis> {
   const server = await startRealRedis({ args: ['--cluster-enabled', 'yes', ...args] });
   await server.command('CLUSTER', 'ADDSLOTS', ...Array.from({ length: 16_384 }, (_, slot) => slot));
-  await untilAnswer(server, 'cluster_state:ok', 'CLUSTER', 'INFO');
+  await untilReplyContains(server, 'cluster_state:ok', 'CLUSTER', 'INFO');
   return server;
 }
 
 /** Repeats the command until the reply contains that text, and lets other work run in between. */
-export function untilAnswer(
+export function untilReplyContains(
   server: Pick<RealRedis, 'command'>,
   text: string,
   ...call: readonly Argument[]
@@ -313,11 +313,11 @@ async function handle(port: number, directory: string, release: () => Promise<vo
 function releaseIn(info: string): Pick<RealRedis, 'version' | 'ours'> {
   const valkey = /^valkey_version:(\S+)/m.exec(info)?.[1];
   const version = valkey ?? /^redis_version:(\S+)/m.exec(info)?.[1] ?? 'unknown';
-  return { version, ours: versionLike(version, valkey === undefined ? 'redis' : 'valkey') };
+  return { version, ours: nearestBuiltInVersion(version, valkey === undefined ? 'redis' : 'valkey') };
 }
 
 /** The `version` of built-in nodes for that release number, or else the latest one before it. */
-export function versionLike(number: string, family: ReleaseFamily): RedisVersion {
+export function nearestBuiltInVersion(number: string, family: ReleaseFamily): RedisVersion {
   const known = REDIS_VERSIONS.filter((each) => releaseOf(each).family === family);
   const isReached = (each: RedisVersion): boolean => minorOf(number) >= minorOf(releaseOf(each).number);
   return known.findLast(isReached) ?? (known[0] as RedisVersion);

@@ -15,7 +15,7 @@ export const NPM_DATE = readFileSync('.ci/npm-date', 'utf8').trim();
 const KEPT = 'TEST_REGISTRY_CA_CERTS';
 
 /** Call it before the workers start. */
-export function setCertificatesAside(): void {
+export function hideExtraCertificates(): void {
   const file = process.env['NODE_EXTRA_CA_CERTS'];
   if (file === undefined) return;
   process.env[KEPT] = file;

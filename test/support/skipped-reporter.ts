@@ -1,11 +1,11 @@
 /** Ends a run with one line on what was skipped, how to run it, and why some tests fail. */
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
-import type { Need } from './needs.js';
+import type { Prerequisite } from './needs.js';
 
 /** The skipped tests of a run, by their reason. */
 interface Skipped {
   /** For each test, the needs that are not met. */
-  readonly missing: readonly Need[][];
+  readonly missing: readonly Prerequisite[][];
   readonly slow: number;
   /** The number of tests that a filter has skipped, or that do not apply to this platform or release. */
   readonly other: number;

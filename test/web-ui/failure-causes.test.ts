@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startServer, writeReport } from '../../src/index.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
 async function openReport(handle: Parameters<typeof writeReport>[0], failure: string) {
@@ -49,7 +49,7 @@ describeWithBrowser('the first screen of a failure report', () => {
   });
 
   it('shows the beginning of a long message, and the state only once', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.masters[0]!.kill();
     const lines = Array.from({ length: 30 }, (_, index) => `line ${index + 1}.`);
     const { page, causes } = await openReport(cluster, [cluster.problem('ok'), ...lines].join('\n'));
@@ -59,7 +59,7 @@ describeWithBrowser('the first screen of a failure report', () => {
   });
 
   it('shows a partition, without lines that look like links', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.masters[2]!;
     cluster.partition([master]);
     await cluster.advance('30s');
@@ -77,7 +77,7 @@ describeWithBrowser('the first screen of a failure report', () => {
   });
 
   it('shows a partitioned master among 30 nodes first, apart from its replica', async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       masters: 15,
       replicas: 1,
       config: { 'cluster-replica-no-failover': 'yes' },
@@ -100,7 +100,7 @@ describeWithBrowser('the first screen of a failure report', () => {
   });
 
   it('shows the stopped master among 100 nodes, with labels and without repeated rows', async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       masters: 50,
       replicas: 1,
       config: { 'cluster-replica-no-failover': 'yes' },

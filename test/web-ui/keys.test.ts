@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { type Cluster, slotForKey, startServer } from '../../src/index.js';
-import { numbered } from '../kit/report/key-browsing.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { numberedNames } from '../kit/report/key-browsing.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -30,8 +30,8 @@ const click = (page: Page, name: string) => page.getByRole('button', { name, exa
 
 describeWithBrowser('the Keys tab', () => {
   it('searches all masters by pattern, and pages', async () => {
-    const cluster = await startStill();
-    const users = numbered('user:', 120);
+    const cluster = await startWithManualClock();
+    const users = numberedNames('user:', 120);
     for (const key of [...users, 'other']) await cluster.nodeForKey(key).command('SET', key, 'x', 'EX', 1800);
     const page = await openKeys(cluster);
     await page.getByText('1–50 of 121 keys').waitFor();
@@ -53,7 +53,7 @@ describeWithBrowser('the Keys tab', () => {
   });
 
   it('opens each type, and shows markup in names and values as text', async () => {
-    const cluster = await startStill({ modules: true });
+    const cluster = await startWithManualClock({ modules: true });
     const page = await openKeys(cluster);
     const create = async (type: string, command: string, ...args: (string | number)[]) => {
       const key = `${MARKUP}${type}`;
@@ -83,7 +83,7 @@ describeWithBrowser('the Keys tab', () => {
     expect(await text()).toBe(`{\n  "a": [\n    "${MARKUP},\\"",\n    9007199254740993\n  ],\n  "1": {}\n}`);
     await create('MBbloom--', 'BF.ADD', 'x');
     await page.getByText('Values of the type MBbloom-- are not shown here').waitFor();
-    await create('list', 'RPUSH', ...numbered('item', 50), MARKUP, 'x'.repeat(3000));
+    await create('list', 'RPUSH', ...numberedNames('item', 50), MARKUP, 'x'.repeat(3000));
     await page.getByLabel('Pages of the value').getByText('Next').click();
     await expect.poll(elementsOn(page)).toEqual([
       ['50', MARKUP],
@@ -94,7 +94,7 @@ describeWithBrowser('the Keys tab', () => {
   });
 
   it('shows the other keys during an outage, and says which are missing until a replica takes over', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     for (const key of ['a', 'b', 'c']) await cluster.nodeForKey(key).command('SET', key, 'x');
     await cluster.advance('1s');
     const page = await openKeys(cluster);
@@ -110,7 +110,7 @@ describeWithBrowser('the Keys tab', () => {
   });
 
   it("lists the keys of a key's slot, and migrates the slot", async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     for (const key of ['a', '{a}2', 'b']) await cluster.nodeForKey(key).command('SET', key, 'x');
     const page = await openKeys(cluster);
     await page
@@ -137,7 +137,7 @@ describeWithBrowser('the Keys tab', () => {
   });
 
   it("fits an opened value and every column into a phone's width, as the Nodes tab does", async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const key = 'session:0123456789abcdef0123456789abcdef';
     await cluster.nodeForKey(key).command('HSET', key, 'address', 'a long value '.repeat(9));
     await cluster.nodeForKey(key).command('EXPIRE', key, 5000);

@@ -13,8 +13,8 @@ import {
   type TestNode,
   writeReport,
 } from '../../src/index.js';
-import { scattered } from '../kit/start/layout/layouts.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { scatteredLayout } from '../kit/start/layout/layouts.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
 const PATIENT = { timeout: 30_000 };
@@ -58,8 +58,8 @@ async function factsOf(page: Page, node: TestNode): Promise<Record<string, strin
   return Object.fromEntries((await facts.allInnerTexts()).map((fact) => fact.split('\n')));
 }
 
-async function startWithKeys(options: Parameters<typeof startStill>[0] = {}) {
-  const cluster = await startStill(options);
+async function startWithKeys(options: Parameters<typeof startWithManualClock>[0] = {}) {
+  const cluster = await startWithManualClock(options);
   for (const master of cluster.masters) await master.command('SET', keyForNode(master), 'value');
   await cluster.waitFor('in-sync');
   return { cluster, masters: cluster.masters as [TestNode, TestNode, TestNode] };
@@ -67,7 +67,7 @@ async function startWithKeys(options: Parameters<typeof startStill>[0] = {}) {
 
 describeWithBrowser('an outage', () => {
   it('shows each of 1,000 slot ranges, and fades those of a stopped master', async () => {
-    const cluster = await startStill({ layout: scattered(4, 1000) });
+    const cluster = await startWithManualClock({ layout: scatteredLayout(4, 1000) });
     const page = await open(cluster);
     // An outline would cover such thin arcs.
     const outlines = await page
@@ -118,7 +118,7 @@ describeWithBrowser('an outage', () => {
   );
 
   it('keeps the last column of the node table visible after a crash', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const page = await open(cluster);
     await page.setViewportSize({ width: 1300, height: 850 });
     await page.getByRole('tab', { name: 'Nodes' }).click();
@@ -177,7 +177,7 @@ describeWithBrowser('an outage', () => {
   it('has the same places and colours in a report that is written after two failovers', async () => {
     const report = mkdtempSync(join(tmpdir(), 'report-'));
     onTestFinished(() => rmSync(report, { recursive: true }));
-    const cluster = await startStill({ replicas: 2, report });
+    const cluster = await startWithManualClock({ replicas: 2, report });
     const before = await placesOn(await open(cluster));
     for (let count = 0; count < 2; count++) await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
     const page = await openPage(pathToFileURL((await writeReport(cluster, 'failed'))!).href);

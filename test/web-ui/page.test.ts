@@ -1,11 +1,11 @@
 /** The page at a control address, in a real browser. */
 import { expect, it, onTestFinished } from 'vitest';
 import { type Cluster, keyForSlot, startServer } from '../../src/index.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
 async function open(): Promise<{ cluster: Cluster; page: Awaited<ReturnType<typeof openPage>> }> {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const control = await cluster.openControl();
   onTestFinished(() => control.close());
   const page = await openPage(control.address);

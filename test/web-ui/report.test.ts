@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, expect, it, onTestFinished, test, vi } from 'vitest';
 import { startCluster } from '../../src/hooks/vitest.js';
 import { simulate, writeReport } from '../../src/index.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'report-'));
@@ -29,7 +29,7 @@ describeWithBrowser('a report', () => {
   it('opens offline with the seed, timeline and last commands of a wait, and shows markup as plain text', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_REPORT', folder);
     onTestFinished(() => void vi.unstubAllEnvs());
-    const cluster = await startStill({ seed: 42 });
+    const cluster = await startWithManualClock({ seed: 42 });
     const client = cluster.connect(cluster.nodes[0]);
     const answered = new Promise((resolve) => client.once('data', resolve));
     client.write('PING "<img src=x onerror=alert(2)>"\r\n');

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { keyForSlot } from '../../src/index.js';
-import { startStill } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
 const key = keyForSlot(0);
@@ -30,7 +30,7 @@ const linesOn = (page: Page) => async () =>
 
 describeWithBrowser('the Shell', () => {
   it('shows a blocking command at once, and puts each reply below its own line', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const page = await openPage((await cluster.openControl()).address);
     const { name } = cluster.nodeForSlot(0);
     await enter(page, name, `BLPOP ${key} 5`, 'ECHO behind');
@@ -50,7 +50,7 @@ describeWithBrowser('the Shell', () => {
   });
 
   it('can resume a paused node while more commands wait than a browser has connections', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const page = await openPage((await cluster.openControl()).address);
     const node = cluster.nodeForSlot(0);
     node.pause();
@@ -63,7 +63,7 @@ describeWithBrowser('the Shell', () => {
   });
 
   it.each(['a control address', 'the playground'])('cancels waiting commands at %s', async (where) => {
-    const cluster = where === 'the playground' ? null : await startStill();
+    const cluster = where === 'the playground' ? null : await startWithManualClock();
     const playground = pathToFileURL(resolve(import.meta.dirname, '../../dist/playground/index.html'));
     const page = await openPage((await cluster?.openControl())?.address ?? playground.href);
     const node = cluster?.nodeForKey('foo').name ?? '127.0.0.1:7002';
@@ -79,7 +79,7 @@ describeWithBrowser('the Shell', () => {
   });
 
   it('follows no redirect inside MULTI, and shows an error among the replies of EXEC', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const page = await openPage((await cluster.openControl()).address);
     const owner = cluster.nodeForSlot(0);
     await page.getByRole('tab', { name: 'Shell' }).click();

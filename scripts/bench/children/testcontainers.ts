@@ -1,5 +1,5 @@
 /** In a fresh process, without the time of the imports: the start of a server, or the start of six nodes and then a crash. */
-import { isUp, RedisContainers, untilEach } from '../../../test/support/container-cluster.js';
+import { isUp, RedisContainers, untilEveryNode } from '../../../test/support/container-cluster.js';
 import { importLibrary } from '../built-package.js';
 import { costOf } from '../measure.js';
 
@@ -46,7 +46,7 @@ export async function useContainers([topology, folder = '', image = '']: readonl
     const [, crashMs] = await wallMsOf(async () => {
       await master?.kill();
       // The cluster still reports that it is up until the node timeout has passed.
-      await untilEach(others, async (client) => {
+      await untilEveryNode(others, async (client) => {
         const nodes = String(await client.cluster('NODES')).split('\n');
         const hasSlots = nodes.some(
           (line) => line.includes(` ${master?.announced}@`) && /\d-\d+$/.test(line),

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeListpack } from '../../../src/server/rdb/listpack.js';
-import { OPCODE, RDB_VERSION_74, signatureOf } from '../../../src/server/rdb/rdb-file.js';
+import { OPCODE, RDB_VERSION_74, rdbSignatureOf } from '../../../src/server/rdb/rdb-file.js';
 import { RdbWriter } from '../../../src/server/rdb/rdb-writer.js';
 import { RDB_TYPE } from '../../../src/server/rdb/value-codec.js';
 import { builtPackage } from '../built-package.js';
@@ -54,7 +54,7 @@ async function measure(built: string, keys: number, rounds: number): Promise<See
 /** A dump of Redis 7.4 with hashes of three fields, which the default release has to convert. */
 function dumpOfHashes(count: number): Uint8Array {
   const writer = new RdbWriter();
-  writer.rawString(signatureOf(RDB_VERSION_74));
+  writer.rawString(rdbSignatureOf(RDB_VERSION_74));
   for (let id = 0; id < count; id++) {
     writer.byte(RDB_TYPE.hashListpack);
     writer.string(`user:${id}`);

@@ -1,10 +1,10 @@
 /** The manual's list of what the package replaces in Node.js, made from the catalogue. */
-import { CATALOGUE, type Group, type Period } from '../../../src/runtime/catalogue.js';
+import { CATALOGUE, type PatchGroup, type PatchPeriod } from '../../../src/runtime/catalogue.js';
 import { OBJECT_CHANGES } from '../../../src/runtime/object-changes.js';
 
 export const PAGE = 'docs/replaced.md';
 
-const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
+const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
   guard: [
     'Under the setup entry',
     'These parts of Node.js are replaced from the moment at which the [setup entry](setup.md) is loaded until the process ends. They are also replaced in every Node.js process and thread that a test starts.',
@@ -41,10 +41,10 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
 };
 
 export function cataloguePage(): string {
-  const groups: readonly Group[] = CATALOGUE;
+  const groups: readonly PatchGroup[] = CATALOGUE;
   const sections = Object.entries(PERIODS).map(([period, [heading, text]]) => {
     const rows = groups
-      .filter(({ periods }) => periods.includes(period as Period))
+      .filter(({ periods }) => periods.includes(period as PatchPeriod))
       .map(({ targets, purpose, only }) => {
         const names = targets.map((target) => `\`${target}\``).join(', ');
         return `| ${names} | ${purpose}${only === undefined ? '' : ` Only ${only}.`} |`;

@@ -2,17 +2,28 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TopologyKind } from '../../../src/api/capabilities.js';
-import { ENDPOINT_NAMES, type Endpoint, endpointOf, subjectOf } from '../../../src/api/endpoints.js';
-import { signatureOf } from '../../../src/api/method.js';
-import { type Kind, notesOf, type Schema } from '../../../src/api/schema.js';
-import { formsOf, isLocal, isOptional, type Structure, wordsOf } from '../../../src/api/structure.js';
+import {
+  ENDPOINT_NAMES,
+  endpointOf,
+  type MethodEndpoint,
+  receiverParamOf,
+} from '../../../src/api/endpoints.js';
+import { methodSchemasOf } from '../../../src/api/method.js';
+import { metadataOf, type Schema, type ValueKind } from '../../../src/api/schema.js';
+import {
+  alternativesOf,
+  enumValuesOf,
+  isInProcessOnly,
+  isOptional,
+  type SchemaNode,
+} from '../../../src/api/schema-walk.js';
 import { TOPOLOGY_KINDS } from '../../../src/api/topologies.js';
 
 const HEADER =
   '"""Generated from the method declarations. Do not edit."""\n\nfrom __future__ import annotations\n';
 const KEYWORDS = ['from', 'continue', 'not', 'in', 'is', 'as', 'with', 'for', 'if'];
 
-const PARAMETERS: Partial<Record<Kind, string>> = {
+const PARAMETERS: Partial<Record<ValueKind, string>> = {
   node: 'str | int | tuple[str, int]',
   place: 'str | int',
   reporter: 'str | int',
@@ -29,8 +40,8 @@ const PARAMETERS: Partial<Record<Kind, string>> = {
 };
 
 /** The Python functions that convert a parameter to JSON, or a result from JSON. For a list, its items decide. */
-const ENCODERS: Partial<Record<Kind, string>> = { data: 'to_entries' };
-const DECODERS: Partial<Record<Kind, string>> = {
+const ENCODERS: Partial<Record<ValueKind, string>> = { data: 'to_entries' };
+const DECODERS: Partial<Record<ValueKind, string>> = {
   'bytes-reply': 'decode_bytes',
   entries: 'from_entries',
   key: 'from_names',
@@ -48,7 +59,7 @@ export function writePythonClient(folder: string, version: string): void {
   const results = new Map<string, string>();
   const methodsOf = (topology?: TopologyKind): string =>
     ENDPOINT_NAMES.flatMap((name) => {
-      const endpoint = endpointOf(name, topology) as Endpoint;
+      const endpoint = endpointOf(name, topology) as MethodEndpoint;
       const differs = new Set(TOPOLOGY_KINDS.map((kind) => endpointOf(name, kind)?.method)).size > 1;
       const own = endpoint.method.topology ?? (differs ? topology : undefined);
       return own === topology && (topology !== undefined || !differs)
@@ -124,13 +135,13 @@ ${methodsOf('sentinel')}`,
 
 function methodOf(
   short: string,
-  { name, method, summary, entries }: Endpoint,
+  { name, method, summary, entries }: MethodEndpoint,
   results: Map<string, string>,
 ): string {
-  const positional = [subjectOf(name), ...signatureOf(method).positional];
+  const positional = [receiverParamOf(name), ...methodSchemasOf(method).positional];
   const isPositional = ([key]: [string, Schema]): boolean =>
     positional.includes(key) || (key === 'node' && Object.keys(entries).length === 1);
-  const parameterOf = ([key, schema]: [string, Structure]): string => {
+  const parameterOf = ([key, schema]: [string, SchemaNode]): string => {
     if (key === 'handle') return 'handle: int | Mapping[str, object]';
     if (method.isVariadic && schema.item !== undefined) return `*${key}: ${typeOf(schema.item)}`;
     return `${snakeCase(key)}: ${typeOf(schema)}${isOptional(schema) ? ' | None = None' : ''}`;
@@ -145,7 +156,7 @@ function methodOf(
   ];
   const notes = all
     .flatMap(([key, schema]) =>
-      notesOf(schema).about ? `        ${snakeCase(key)}: ${notesOf(schema).about}\n` : [],
+      metadataOf(schema).about ? `        ${snakeCase(key)}: ${metadataOf(schema).about}\n` : [],
     )
     .join('');
   const result = method.result?.();
@@ -160,31 +171,31 @@ function methodOf(
 `;
 }
 
-function converted(functions: Partial<Record<Kind, string>>, schema: Structure, code: string): string {
-  const { kind } = notesOf(schema.item ?? schema);
+function converted(functions: Partial<Record<ValueKind, string>>, schema: SchemaNode, code: string): string {
+  const { kind } = metadataOf(schema.item ?? schema);
   const name = kind && functions[kind];
   return name === undefined ? code : `${name}(${code})`;
 }
 
 /** @param results given for a result; receives a TypedDict for each named object. */
 function typeOf(schema: Schema, results?: Map<string, string>): string {
-  const types = formsOf(schema)
-    .filter((form) => !isLocal(form))
+  const types = alternativesOf(schema)
+    .filter((form) => !isInProcessOnly(form))
     .map((form) => formOf(form, results));
   return [...new Set(types), ...(schema.type === 'nullable' ? ['None'] : [])].join(' | ');
 }
 
 function formOf(
-  form: Structure & { pipe?: { type: string }[]; value?: Schema },
+  form: SchemaNode & { pipe?: { type: string }[]; value?: Schema },
   results?: Map<string, string>,
 ): string {
-  const { kind, name } = notesOf(form);
+  const { kind, name } = metadataOf(form);
   const known = results !== undefined && kind === 'node' ? 'str' : kind && PARAMETERS[kind];
   if (known !== undefined) return known;
   if (form.item !== undefined) return `${results ? 'list' : 'Sequence'}[${typeOf(form.item, results)}]`;
   if (form.value !== undefined) return `dict[str, ${typeOf(form.value, results)}]`;
   if (form.type === 'picklist')
-    return `Literal[${wordsOf(form)
+    return `Literal[${enumValuesOf(form)
       .map((word) => `"${word}"`)
       .join(', ')}]`;
   if (form.type === 'number') return form.pipe?.some(({ type }) => type === 'integer') ? 'int' : 'float';

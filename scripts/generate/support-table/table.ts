@@ -1,6 +1,6 @@
 /** The table of commands for readers: which release has which, and whether its server was compared with ours. */
 
-import { REFUSED_SUMMARY } from '../../../src/server/commands/redis-module.js';
+import { UNSUPPORTED_COMMAND_SUMMARY } from '../../../src/server/commands/redis-module.js';
 import type { ResolvedCommand } from '../../../src/server/commands/table.js';
 import { commandTableOf } from '../../../src/server/modules/command-table.js';
 import { MODULE_NAMES, modulesProblem, moduleWithCommand } from '../../../src/server/modules/index.js';
@@ -8,7 +8,7 @@ import {
   REDIS_VERSIONS,
   type RedisVersion,
   releaseOf,
-  wordsOf,
+  termsFor,
 } from '../../../src/server/releases/releases.js';
 import { IDLE_DIRECTIVES, SERVER_COMMAND_DIRECTIVES } from './idle-directives.js';
 
@@ -112,7 +112,7 @@ function serverOf(version: RedisVersion): string {
 
 function titleOf(version: RedisVersion): string {
   const [major, minor] = releaseOf(version).number.split('.');
-  return `${wordsOf(version).title} ${major}.${minor}`;
+  return `${termsFor(version).title} ${major}.${minor}`;
 }
 
 function allRows(): Row[] {
@@ -125,7 +125,7 @@ function allRows(): Row[] {
       const row = rows.get(name) ?? {
         name,
         group: moduleOf(name) ?? declaration.group,
-        isRefused: declaration.summary === REFUSED_SUMMARY,
+        isRefused: declaration.summary === UNSUPPORTED_COMMAND_SUMMARY,
         versions: new Set<RedisVersion>(),
       };
       row.versions.add(version);

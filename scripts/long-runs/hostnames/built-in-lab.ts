@@ -32,13 +32,13 @@ function start(domain: string, setup: Setup, seed: number): Promise<Deployment> 
 
 export async function startBuiltInLab(domain: string, setup: Setup, seed: number): Promise<Lab> {
   const group = await start(domain, setup, seed);
-  const nodeOf = (member: Member) => group.parts.members[membersOf(setup).indexOf(member)] as TestNode;
+  const nodeOf = (member: Member) => group.kit.members[membersOf(setup).indexOf(member)] as TestNode;
   const lab: Lab = {
     domain,
     play: (scenario) =>
       setup.topology === 'server' ? group.inVirtualTime(() => scenario.run(lab)) : scenario.run(lab),
     addressOf: (member) => {
-      const { ip, port, busPort } = nodeOf(member).instance.addressForNodes;
+      const { ip, port, busPort } = nodeOf(member).backendNode.addressForNodes;
       return { host: ip, port, busPort };
     },
     pause: (member) => void nodeOf(member).pause(),

@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { Cluster as IoRedis } from 'ioredis';
 import { type Cluster, keysForSlot, startCluster, type TestNode } from '../../../src/index.js';
-import { stateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
 import { Random } from '../../../src/server/time/random.js';
 
 const FILLED_SLOTS = 360;
@@ -27,7 +27,7 @@ export interface Crash {
 
 function openSlots({ nodes }: Cluster): string[] {
   return nodes.flatMap((node) => {
-    const slots = node.isRunning ? stateOf(node)?.slots : undefined;
+    const slots = node.isRunning ? clusterStateOf(node)?.slots : undefined;
     const open = [...(slots?.importingFrom.keys() ?? []), ...(slots?.migratingTo.keys() ?? [])];
     return open.map((slot) => `${slot} on ${node.name}`);
   });

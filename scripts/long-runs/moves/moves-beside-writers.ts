@@ -5,7 +5,7 @@
 import { type Cluster, hashTagForSlot, type TestNode } from '../../../src/index.js';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
 import { CommandClient } from '../../../src/kit/testkit/nodes/command-client.js';
-import type { RealTimePump } from '../../../src/server/io/real-time-pump.js';
+import type { ClockController } from '../../../src/server/io/clock-controller.js';
 import { Random } from '../../../src/server/time/random.js';
 
 /** A change takes a master's lowest slots, and at most about this many. The writers aim at those. */
@@ -51,19 +51,19 @@ class Writers {
   readonly acknowledged: string[] = [];
   isStopped = false;
   readonly #cluster: Cluster;
-  readonly #pump: RealTimePump;
+  readonly #clockController: ClockController;
   readonly #random: Random;
   #count = 0;
 
-  constructor(cluster: Cluster, pump: RealTimePump, random: Random) {
+  constructor(cluster: Cluster, clockController: ClockController, random: Random) {
     this.#cluster = cluster;
-    this.#pump = pump;
+    this.#clockController = clockController;
     this.#random = random;
   }
 
   /** Writes a new key to a master that claims its slot, whether or not the others agree. */
   writeWithin(limitMs: number, slots: number): void {
-    this.#pump.clock.scheduleAfter(this.#random.below(limitMs + 1), () => {
+    this.#clockController.clock.scheduleAfter(this.#random.below(limitMs + 1), () => {
       if (this.isStopped) return;
       const node = pick(this.#random, owners(this.#cluster));
       const slot = Math.min(lowestSlot(node) + this.#random.below(slots), node.slots[0]?.[1] ?? 0);
@@ -72,7 +72,7 @@ class Writers {
   }
 
   async #write(node: TestNode, key: string, before: string[][]): Promise<void> {
-    const client = new CommandClient(node.instance, this.#pump);
+    const client = new CommandClient(node.backendNode, this.#clockController);
     let asked: TestNode | undefined;
     try {
       await client.runAll([...before, ['SET', key, 'value']]);
@@ -81,7 +81,7 @@ class Writers {
       const port = Number(/^ASK \d+ .*:(\d+)/.exec((error as Error).message)?.[1]);
       asked = this.#cluster.nodes.find((other) => other.port === port);
     }
-    this.#pump.clock.scheduleAfter(0, () => {
+    this.#clockController.clock.scheduleAfter(0, () => {
       client.close();
       if (asked !== undefined) void this.#write(asked, key, [['ASKING']]);
     });
@@ -100,17 +100,19 @@ export async function runMovesBesideWriters(seed: number, steps: number): Promis
     version,
     nodeTimeout: '2s',
   });
-  const { pump } = cluster.parts;
+  const { clockController } = cluster.kit;
   cluster.delayMessages({ min: 0, max: delayMs });
   if (random.below(2) === 0) cluster.delayMessages({ min: 0, max: delayMs }, { scope: 'replication' });
 
-  const writers = new Writers(cluster, pump, random);
+  const writers = new Writers(cluster, clockController, random);
   writers.writeWithin(0, 1);
-  const input = pump.input.bind(pump);
-  pump.input = (run) => {
-    if (!pump.isHandling && !writers.isStopped) {
+  const input = clockController.input.bind(clockController);
+  clockController.input = (run) => {
+    if (!clockController.isHandling && !writers.isStopped) {
       if (random.below(3) === 0) writers.writeWithin(2 * delayMs, MOVED_SLOTS / 2);
-      pump.jumpTo(pump.clock.nowMs() + random.below(random.below(40) === 0 ? STALL_MS : 3));
+      clockController.jumpTo(
+        clockController.clock.nowMs() + random.below(random.below(40) === 0 ? STALL_MS : 3),
+      );
     }
     input(run);
   };

@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Count, KeptCounts } from '../../../test/support/compared-calls.js';
+import type { ComparisonCount, SuiteComparisonCounts } from '../../../test/support/compared-calls.js';
 import { askRealServer } from './real-commands.js';
 
 /** Rounds of each of the four random runs: more than 200,000 commands together. */
@@ -66,7 +66,7 @@ async function run(): Promise<number> {
 }
 
 /** @returns the names that were neither compared nor are an exception. */
-function show(names: readonly string[], counts: ReadonlyMap<string, Count>): string[] {
+function show(names: readonly string[], counts: ReadonlyMap<string, ComparisonCount>): string[] {
   const missing: string[] = [];
   let total = 0;
   for (const name of names) {
@@ -85,11 +85,13 @@ function show(names: readonly string[], counts: ReadonlyMap<string, Count>): str
 }
 
 /** How often each command was compared, and which were in a test without a difference. */
-function readCounts(): { counts: Map<string, Count>; alike: Set<string> } {
-  const counts = new Map<string, Count>();
+function readCounts(): { counts: Map<string, ComparisonCount>; alike: Set<string> } {
+  const counts = new Map<string, ComparisonCount>();
   const alike = new Set<string>();
   for (const file of readdirSync(directory)) {
-    const { isAlike, commands } = JSON.parse(readFileSync(join(directory, file), 'utf8')) as KeptCounts;
+    const { isAlike, commands } = JSON.parse(
+      readFileSync(join(directory, file), 'utf8'),
+    ) as SuiteComparisonCounts;
     for (const [name, { calls, errors }] of Object.entries(commands)) {
       if (isAlike) alike.add(name);
       const before = counts.get(name) ?? { calls: 0, errors: 0 };

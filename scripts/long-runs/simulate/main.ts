@@ -17,8 +17,8 @@ import {
   type SimulateOptions,
   simulate,
 } from '../../../src/index.js';
-import { runPlan } from '../../../src/kit/simulation/simulate.js';
-import { FAULT_KINDS, planRuns } from '../../../src/kit/simulation/simulation-options.js';
+import { simulateSeed } from '../../../src/kit/simulation/simulate.js';
+import { planSimulations, SIMULATION_FAULT_KINDS } from '../../../src/kit/simulation/simulation-options.js';
 import { Tally } from './tally.js';
 import type { Share, ThreadMessage } from './thread-message.js';
 
@@ -32,7 +32,7 @@ function say(line: string): void {
 }
 
 function faultsOf(names: string): readonly FaultKind[] {
-  return names === 'all' ? FAULT_KINDS : (names.split(',') as FaultKind[]);
+  return names === 'all' ? SIMULATION_FAULT_KINDS : (names.split(',') as FaultKind[]);
 }
 
 /** Divides the seeds among the threads in turn. */
@@ -114,8 +114,8 @@ async function runShare({ seeds, options }: Share): Promise<void> {
 async function digestOf(shares: readonly Share[]): Promise<string> {
   const hash = createHash('sha256');
   for (const { options, seeds } of shares) {
-    for (const plan of planRuns({ ...options, seeds })) {
-      const { record } = await runPlan(plan);
+    for (const plan of planSimulations({ ...options, seeds })) {
+      const { record } = await simulateSeed(plan);
       hash.update(record.join('\n'));
     }
   }

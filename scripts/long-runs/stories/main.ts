@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { REDIS_VERSIONS, type RedisVersion } from '../../../src/index.js';
-import { ServerGuard } from '../../../src/kit/backends/process/server-guard.js';
+import { ServerReaper } from '../../../src/kit/backends/process/server-reaper.js';
 import { serverOfRelease } from '../../../test/support/newer-servers.js';
 import { judgeAll, print, saveLogs, type Verdict } from '../comparison/verdicts.js';
 import type { Reference } from './faults/job.js';
@@ -63,7 +63,7 @@ function compareFaults(): Promise<boolean> {
 }
 
 async function compareViews(): Promise<boolean> {
-  const guard = new ServerGuard();
+  const guard = new ServerReaper();
   const stories = seeds.flatMap((seed) => versions.map((group) => ({ group, seed })));
   const isSame = await judgeAll(stories, parallel, ({ group, seed }) => judge(group, seed, guard));
   await guard.end();
@@ -71,7 +71,7 @@ async function compareViews(): Promise<boolean> {
 }
 
 /** A story that differs runs again, because a real cluster may lose a race that it usually wins. Each difference is printed. */
-async function judge(version: RedisVersion, seed: number, guard: ServerGuard): Promise<Verdict> {
+async function judge(version: RedisVersion, seed: number, guard: ServerReaper): Promise<Verdict> {
   const server = servers.get(version) ?? '';
   let isKnown = true;
   for (let attempt = 1; attempt <= attempts; attempt++) {

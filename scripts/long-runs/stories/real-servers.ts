@@ -6,7 +6,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import type { ServerGuard } from '../../../src/kit/backends/process/server-guard.js';
+import type { ServerReaper } from '../../../src/kit/backends/process/server-reaper.js';
 import { choosePort, giveBackPort } from '../../../src/server/io/port-range.js';
 import { RedisProcess } from '../comparison/redis-process.js';
 import { sleep } from '../comparison/until.js';
@@ -15,7 +15,7 @@ import { NODE_COUNT, type Servers } from './side.js';
 
 export async function realServers(
   path: string,
-  guard: ServerGuard,
+  guard: ServerReaper,
   nodesConfs: readonly string[],
   config: Directives,
 ): Promise<Servers> {

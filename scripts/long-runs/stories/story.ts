@@ -1,7 +1,7 @@
 /** Runs one seeded story on built-in nodes and on real servers, and compares the two clusters after each step. */
 
 import type { RedisVersion } from '../../../src/index.js';
-import type { ServerGuard } from '../../../src/kit/backends/process/server-guard.js';
+import type { ServerReaper } from '../../../src/kit/backends/process/server-reaper.js';
 import { Random } from '../../../src/server/time/random.js';
 import { builtInServers, type Directives } from './built-in-servers.js';
 import { WATCHED_SLOTS } from './data.js';
@@ -16,7 +16,7 @@ export interface StoryOptions {
   readonly version: RedisVersion;
   /** The path of a real server of that release. */
   readonly server: string;
-  readonly guard: ServerGuard;
+  readonly guard: ServerReaper;
   readonly seed: number;
   readonly steps: number;
   readonly nodeTimeoutMs: number;

@@ -1,9 +1,9 @@
 /** A running test, as the owner of the calls that it makes. */
 import { runAs, trackCallers } from './caller.js';
-import type { Owner } from './pending-call.js';
+import type { TestCaller } from './pending-call.js';
 import type { PendingCalls } from './pending-calls.js';
 
-export class CallOwner implements Owner {
+export class CallOwner implements TestCaller {
   readonly kind = 'test';
   readonly #handles = new Set<PendingCalls>();
   #hasFailed = false;

@@ -42,7 +42,7 @@ export function boundToCall<Result>(callback: () => Result): () => Result {
 }
 
 /** The user's code that a call has started cannot be stopped. While it runs on after a cancellation, its calls are refused. */
-export function refuseCallsOf(userCode: Promise<unknown>): void {
+export function refuseCallsAfterCancel(userCode: Promise<unknown>): void {
   const call = currentCall();
   if (call === undefined) return;
   const stopTracking = trackCallers();

@@ -2,10 +2,10 @@
 import { RedisTestClusterError } from '../../base/error.js';
 import { ignoreCancelledRejections } from '../../runtime/errors.js';
 
-export const BY_RESET = 'reset({ cancel: true }) was called';
+export const CANCELLED_BY_RESET = 'reset({ cancel: true }) was called';
 
 /** @param reason completes "cancelled, because". */
-export function cancelled(reason: string): RedisTestClusterError {
+export function cancelledError(reason: string): RedisTestClusterError {
   ignoreCancelledRejections();
   return new RedisTestClusterError('CANCELLED', `cancelled, because ${reason}`);
 }

@@ -2,7 +2,7 @@
 import type { CallSite } from '../../base/call-site.js';
 
 /** A test: see call-owner.ts. */
-export interface Owner {
+export interface TestCaller {
   readonly kind: 'test';
   /** It has failed and ended, but its code may still be running. */
   readonly isAbandoned: boolean;
@@ -13,7 +13,7 @@ export interface FileCaller {
   readonly kind: 'file';
 }
 
-export type Caller = PendingCall | Owner | FileCaller | undefined;
+export type Caller = PendingCall | TestCaller | FileCaller | undefined;
 
 export class PendingCall {
   readonly kind = 'call';
@@ -22,7 +22,7 @@ export class PendingCall {
   /** Who made it. */
   readonly outer: Caller;
   /** It is cancelled when the last of them ends. Empty: it belongs to the file. */
-  readonly owners: Set<Owner>;
+  readonly owners: Set<TestCaller>;
   cancellation: Error | null = null;
   /** Its steps cannot be cancelled, and neither can the calls that they make. */
   isShielded = false;
@@ -31,7 +31,7 @@ export class PendingCall {
   readonly #listeners = new Set<(error: Error) => void>();
   #hasEnded = false;
 
-  constructor(name: string, site: CallSite, outer: Caller, owners: Iterable<Owner>) {
+  constructor(name: string, site: CallSite, outer: Caller, owners: Iterable<TestCaller>) {
     this.name = name;
     this.site = site;
     this.outer = outer;

@@ -1,8 +1,8 @@
 /** The pending calls of one handle, and whom they belong to. Every asynchronous method passes through run(). */
 import { type CallSite, callerLineOf } from '../../base/call-site.js';
 import { currentCall, currentCaller, runAs, trackCallers } from './caller.js';
-import { cancelled } from './cancelled-error.js';
-import { type Caller, type Owner, PendingCall } from './pending-call.js';
+import { cancelledError } from './cancelled-error.js';
+import { type Caller, PendingCall, type TestCaller } from './pending-call.js';
 
 /** Real time for which the last steps of cancelled calls are waited for. Only a real server that hangs needs it. */
 const MAX_UNWIND_MS = 5000;
@@ -13,16 +13,16 @@ type StartTimer = (delayMs: number, run: () => void) => { cancel(): void };
 
 export class PendingCalls {
   /** The running tests that use this handle. */
-  readonly owners = new Set<Owner>();
+  readonly owners = new Set<TestCaller>();
   /** Those that have ever used it. Nodes that a test starts by hand are not its own, and later tests may need them. */
-  readonly formerOwners = new WeakSet<Owner>();
+  readonly formerOwners = new WeakSet<TestCaller>();
   /** How often the last of them has ended. */
   endedTests = 0;
   /** Takes the place of `describeNodes` while the application is in virtual time. */
   describeVirtualTime: (() => string) | null = null;
   /** Set in virtual time: brings the nodes to the present before a call changes them. */
   beforeChange: (() => void) | null = null;
-  readonly #skippedCleanups = new WeakMap<Owner, number>();
+  readonly #skippedCleanups = new WeakMap<TestCaller, number>();
   readonly #describeNodes: () => string;
   /** Each with a promise that resolves after its last step. */
   readonly #pending = new Map<PendingCall, Promise<void>>();
@@ -55,7 +55,7 @@ export class PendingCalls {
     const caller = currentCaller();
     if (caller?.kind === 'call' && caller.cancellation !== null) throw caller.cancellation;
     if (caller?.kind === 'test' && caller.isAbandoned && this.formerOwners.has(caller))
-      throw cancelled('the test that made this call has failed and ended');
+      throw cancelledError('the test that made this call has failed and ended');
   }
 
   /**
@@ -103,7 +103,7 @@ export class PendingCalls {
   }
 
   /** Cancels the calls of which `owner` is the last owner. @param reason completes "cancelled, because". */
-  cancelOwnedBy(owner: Owner, reason: string): void {
+  cancelOwnedBy(owner: TestCaller, reason: string): void {
     this.#cancel(reason, ({ owners }) => owners.delete(owner) && owners.size === 0);
   }
 
@@ -151,7 +151,7 @@ export class PendingCalls {
   }
 
   /** Where the runner does not tell which test is calling, a call belongs to all that are running. */
-  #ownersFor(caller: Caller): Iterable<Owner> {
+  #ownersFor(caller: Caller): Iterable<TestCaller> {
     if (caller?.kind === 'call' && this.#pending.has(caller)) return caller.owners;
     if (caller?.kind === 'test' && this.owners.has(caller)) return [caller];
     return caller?.kind === 'file' ? [] : this.owners;
@@ -159,6 +159,6 @@ export class PendingCalls {
 
   #cancel(reason: string, applies: (call: PendingCall) => boolean): void {
     const calls = [...this.#pending.keys()].filter(applies);
-    for (const call of calls) call.cancel(cancelled(reason));
+    for (const call of calls) call.cancel(cancelledError(reason));
   }
 }

@@ -2,21 +2,21 @@
  * A key with its value, in the form that setData() and getData() use between processes. An entry names its
  * type, because JSON cannot tell a list from a set, or a hash from a sorted set.
  */
-import type { Text } from './text.js';
+import type { StringOrBytes } from './text.js';
 
-export type Pair = readonly [name: Text, value: Text];
+export type FieldValuePair = readonly [name: StringOrBytes, value: StringOrBytes];
 
 export interface StreamItem {
   /** Absent if the server is to generate it. */
   readonly id?: string;
-  readonly fields: readonly Pair[];
+  readonly fields: readonly FieldValuePair[];
 }
 
-export type Entry = { readonly key: Text } & (
-  | { readonly type: 'string'; readonly value: Text }
-  | { readonly type: 'hash'; readonly value: readonly Pair[] }
-  | { readonly type: 'list' | 'set'; readonly value: readonly Text[] }
-  | { readonly type: 'zset'; readonly value: readonly (readonly [member: Text, score: number])[] }
+export type DataEntry = { readonly key: StringOrBytes } & (
+  | { readonly type: 'string'; readonly value: StringOrBytes }
+  | { readonly type: 'hash'; readonly value: readonly FieldValuePair[] }
+  | { readonly type: 'list' | 'set'; readonly value: readonly StringOrBytes[] }
+  | { readonly type: 'zset'; readonly value: readonly (readonly [member: StringOrBytes, score: number])[] }
   | { readonly type: 'stream'; readonly value: readonly StreamItem[] }
   // The value is JSON text, which keeps long integers, and tells 1.0 from 1.
   | { readonly type: 'json'; readonly value: string }
@@ -27,4 +27,4 @@ export type Entry = { readonly key: Text } & (
 /** The types that setData() can write. */
 export const WRITABLE_TYPES = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'json'] as const;
 
-export type WritableEntry = Exclude<Entry, { type: 'other' }>;
+export type WritableEntry = Exclude<DataEntry, { type: 'other' }>;

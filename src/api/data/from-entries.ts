@@ -2,16 +2,16 @@
 import { tagLongIntegers } from '../../base/json.js';
 import { setOwnValue } from '../../base/own-values.js';
 import type { DataValue, StreamData } from '../types/data.js';
-import type { Entry, Pair, StreamItem } from './entry.js';
-import { nameOfText, type Text } from './text.js';
+import type { DataEntry, FieldValuePair, StreamItem } from './entry.js';
+import { type StringOrBytes, toPropertyName } from './text.js';
 
-export function fromEntries(entries: readonly Entry[]): Record<string, DataValue> {
+export function fromEntries(entries: readonly DataEntry[]): Record<string, DataValue> {
   const data: Record<string, DataValue> = {};
-  for (const entry of entries) setOwnValue(data, nameOfText(entry.key), plainValueOf(entry));
+  for (const entry of entries) setOwnValue(data, toPropertyName(entry.key), plainValueOf(entry));
   return data;
 }
 
-function plainValueOf(entry: Entry): DataValue {
+function plainValueOf(entry: DataEntry): DataValue {
   switch (entry.type) {
     case 'string':
       return entry.value;
@@ -32,16 +32,16 @@ function plainValueOf(entry: Entry): DataValue {
   }
 }
 
-function objectOf(pairs: readonly Pair[]): Record<string, Text> {
-  const object: Record<string, Text> = {};
-  for (const [name, value] of pairs) setOwnValue(object, nameOfText(name), value);
+function objectOf(pairs: readonly FieldValuePair[]): Record<string, StringOrBytes> {
+  const object: Record<string, StringOrBytes> = {};
+  for (const [name, value] of pairs) setOwnValue(object, toPropertyName(name), value);
   return object;
 }
 
 function plainStreamItemOf({ id = '', fields }: StreamItem): StreamData['$stream'][number] {
   const object = objectOf(fields);
   const names = Object.keys(object);
-  const keepsAll = fields.every(([name], index) => nameOfText(name) === names[index]);
+  const keepsAll = fields.every(([name], index) => toPropertyName(name) === names[index]);
   return { id, fields: keepsAll ? object : fields.map(([name, value]) => [name, value]) };
 }
 

@@ -1,9 +1,9 @@
 /** Checks the argument of setData(), and converts it to entries. */
 import { types } from 'node:util';
-import { invalid, isPlainObject, show } from '../../base/arguments.js';
+import { describeValue, isPlainObject, throwInvalidArgument } from '../../base/arguments.js';
 import { asBuffer } from '../../server/resp/byte-string.js';
-import { type Pair, type StreamItem, WRITABLE_TYPES, type WritableEntry } from './entry.js';
-import { nameOfText, type Text, textOfName } from './text.js';
+import { type FieldValuePair, type StreamItem, WRITABLE_TYPES, type WritableEntry } from './entry.js';
+import { fromPropertyName, type StringOrBytes, toPropertyName } from './text.js';
 
 const STRING = 'a string, a finite number or a Buffer';
 /** The JSON module's limit. It also ends the walk through a circular document. */
@@ -25,24 +25,27 @@ export function toEntries(data: object): WritableEntry[] {
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function refuseKey(key: Text, problem: string): never {
-  return invalid('setData()', `key ${show(nameOfText(key))}: ${problem}. Nothing was written.`);
+export function refuseKey(key: StringOrBytes, problem: string): never {
+  return throwInvalidArgument(
+    'setData()',
+    `key ${describeValue(toPropertyName(key))}: ${problem}. Nothing was written.`,
+  );
 }
 
 function checkedEntry(entry: unknown): WritableEntry {
   if (!isPlainObject(entry) || !(typeof entry['key'] === 'string' || Buffer.isBuffer(entry['key'])))
-    invalid(
+    throwInvalidArgument(
       'setData()',
-      `data must be an object with a property for each key, or entries of the form { key, type, value }; got an array with ${show(entry)}`,
+      `data must be an object with a property for each key, or entries of the form { key, type, value }; got an array with ${describeValue(entry)}`,
     );
   const { key: name, type, value, ...rest } = entry;
-  return forKey(name as Text, (key) => {
+  return forKey(name as StringOrBytes, (key) => {
     refuseExtra('an entry', rest);
     return entryOf(key, type, value);
   });
 }
 
-function forKey(name: Text, convert: (key: Text) => WritableEntry): WritableEntry {
+function forKey(name: StringOrBytes, convert: (key: StringOrBytes) => WritableEntry): WritableEntry {
   try {
     return convert(textOf(name, 'its name'));
   } catch (error) {
@@ -75,7 +78,7 @@ function typed(value: unknown): [type: string, value: unknown] {
   return ['json', jsonOf(inner['value'], 0)];
 }
 
-function entryOf(key: Text, type: unknown, value: unknown): WritableEntry {
+function entryOf(key: StringOrBytes, type: unknown, value: unknown): WritableEntry {
   switch (type) {
     case 'string':
       return { key, type, value: textOf(value, 'the value') };
@@ -99,7 +102,9 @@ function entryOf(key: Text, type: unknown, value: unknown): WritableEntry {
         value: typeof value === 'string' ? value : refuse('the value', 'JSON text', value),
       };
     case 'other':
-      throw new BadValue(`the type ${show(value)} cannot be written; copy it with snapshot() and restore()`);
+      throw new BadValue(
+        `the type ${describeValue(value)} cannot be written; copy it with snapshot() and restore()`,
+      );
     default:
       return refuse('the type', `one of ${WRITABLE_TYPES.join(', ')}`, type);
   }
@@ -114,10 +119,10 @@ function isString(value: unknown): value is string | number | bigint | ArrayBuff
   );
 }
 
-function textOf(value: unknown, what: string): Text {
+function textOf(value: unknown, what: string): StringOrBytes {
   if (!isString(value)) return refuse(what, STRING, value);
   if (typeof value === 'object') return asBuffer(value);
-  const text = textOfName(String(value));
+  const text = fromPropertyName(String(value));
   if (text === null) throw new BadValue(`${what} must be valid Unicode, but has half of a surrogate pair`);
   return text;
 }
@@ -139,12 +144,12 @@ function pairsOf(value: unknown): [unknown, unknown][] {
   );
 }
 
-function fieldsOf(pairs: unknown): Pair[] {
+function fieldsOf(pairs: unknown): FieldValuePair[] {
   return pairsOf(pairs).map(([name, value]) => {
     if (!isString(value)) {
       const advice = '; store nested data with JSON.stringify(), or as { $json: { value } }';
       refuse(
-        `the field ${show(name)}`,
+        `the field ${describeValue(name)}`,
         STRING,
         value,
         typeof value === 'object' && value !== null ? advice : '',
@@ -168,7 +173,7 @@ function streamOf(items: unknown): StreamItem[] {
     const position = id === undefined ? last + 1n : positionOf(id);
     if (position <= last || position >> 64n > LAST_ID_PART || (hasGeneratedId && id !== undefined))
       throw new BadValue(
-        `stream ids must be greater than 0-0 and increase, and entries without an id must come last; got ${show(id)}`,
+        `stream ids must be greater than 0-0 and increase, and entries without an id must come last; got ${describeValue(id)}`,
       );
     last = position;
     hasGeneratedId = id === undefined;
@@ -203,9 +208,9 @@ function jsonOf(value: unknown, depth: number): string {
 
 function refuseExtra(what: string, rest: object): void {
   const [name] = Object.keys(rest);
-  if (name !== undefined) throw new BadValue(`${what} has the unknown property ${show(name)}`);
+  if (name !== undefined) throw new BadValue(`${what} has the unknown property ${describeValue(name)}`);
 }
 
 function refuse(what: string, expected: string, value: unknown, advice = ''): never {
-  throw new BadValue(`${what} must be ${expected}, got ${show(value)}${advice}`);
+  throw new BadValue(`${what} must be ${expected}, got ${describeValue(value)}${advice}`);
 }

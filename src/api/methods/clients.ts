@@ -9,27 +9,27 @@ import {
   list,
   named,
   node,
+  nodeOrAddress,
   nonEmpty,
-  noted,
   nullish,
   oneOf,
   oneOrMore,
   optional,
   pair,
   pattern,
-  place,
-  realTimeouts,
+  realTimeoutOptionSchemas,
   slot,
   text,
+  withMetadata,
 } from '../schema.js';
 import { HAZARD_KINDS } from '../types/hazards.js';
-import { delay, hitOptions } from './faults.js';
-import { client, commandCall, commandFields, count, fault } from './results.js';
+import { delaySchema, triggerOptionSchemas } from './faults.js';
+import { clientSchema, commandCallSchema, commandFields, countSchema, faultSchema } from './results.js';
 
-export const commandName = () =>
-  noted(text(), { kind: 'command', expects: "a name such as 'GET' or 'CLUSTER SLOTS'" });
-export const address = () =>
-  noted(v.pipe(v.string(), v.regex(/:\d+$/)), {
+export const commandNameSchema = () =>
+  withMetadata(text(), { kind: 'command', expects: "a name such as 'GET' or 'CLUSTER SLOTS'" });
+export const addressSchema = () =>
+  withMetadata(v.pipe(v.string(), v.regex(/:\d+$/)), {
     kind: 'address',
     expects: "an address such as '10.0.0.1:6379'",
   });
@@ -38,14 +38,18 @@ const connectionFilter = () => ({
   client: optional(
     named(
       'ClientFilter',
-      v.strictObject({ name: optional(pattern()), id: optional(integer(1)), address: optional(address()) }),
+      v.strictObject({
+        name: optional(pattern()),
+        id: optional(integer(1)),
+        address: optional(addressSchema()),
+      }),
     ),
     'Only these clients.',
   ),
 });
 
 function argumentFilter() {
-  const one = noted(slot(), { code: 'INVALID_ARGUMENT' });
+  const one = withMetadata(slot(), { code: 'INVALID_ARGUMENT' });
   return {
     key: optional(pattern(), "One of the command's keys."),
     slot: optional(v.union([one, pair(one)]), 'The hash slot of the first key, or a range of slots.'),
@@ -54,8 +58,8 @@ function argumentFilter() {
   };
 }
 
-export const callFilter = () => ({
-  command: optional(oneOrMore(commandName()), 'Only these commands.'),
+export const callFilterSchemas = () => ({
+  command: optional(oneOrMore(commandNameSchema()), 'Only these commands.'),
   ...argumentFilter(),
 });
 
@@ -64,33 +68,35 @@ function clientFault() {
   const ending = optional(oneOf('close', 'reset', 'stall'));
   return v.union([
     v.strictObject({
-      error: noted(text(), { expects: "a prefix such as 'LOADING' or a whole message such as 'ERR no'" }),
+      error: withMetadata(text(), {
+        expects: "a prefix such as 'LOADING' or a whole message such as 'ERR no'",
+      }),
     }),
-    v.strictObject({ moved: place(), slot: optional(count()) }),
-    v.strictObject({ ask: place(), slot: optional(count()) }),
-    v.strictObject({ delay: delay(), at: optional(at), clock: nullish(oneOf('virtual', 'real')) }),
+    v.strictObject({ moved: nodeOrAddress(), slot: optional(countSchema()) }),
+    v.strictObject({ ask: nodeOrAddress(), slot: optional(countSchema()) }),
+    v.strictObject({ delay: delaySchema(), at: optional(at), clock: nullish(oneOf('virtual', 'real')) }),
     v.strictObject({ hold: at }),
     v.strictObject({ reset: at }),
     v.strictObject({ close: at }),
     v.strictObject({ stall: at }),
-    v.strictObject({ truncate: count(), ending }),
+    v.strictObject({ truncate: countSchema(), ending }),
     v.strictObject({ closeAfterReplies: integer(1), ending }),
     v.strictObject({ handler: callback() }),
   ]);
 }
 
 function pushMessage() {
-  const sequence = optional(count());
+  const sequence = optional(countSchema());
   const within = optional(duration());
   const shards = optional(text());
-  const slots = noted(v.union([text(), count(), list(pair(count()))]), {
+  const slots = withMetadata(v.union([text(), countSchema(), list(pair(countSchema()))]), {
     expects: "a hash slot, ranges such as [[0, 99], [200, 200]], or a string such as '0-99,200'",
   });
-  const moves = nonEmpty(v.strictObject({ from: place(), to: place(), slots }));
-  return noted(
+  const moves = nonEmpty(v.strictObject({ from: nodeOrAddress(), to: nodeOrAddress(), slots }));
+  return withMetadata(
     v.union([
       nonEmpty(v.unknown()),
-      v.strictObject({ notice: oneOf('MOVING'), sequence, to: nullish(place()), within }),
+      v.strictObject({ notice: oneOf('MOVING'), sequence, to: nullish(nodeOrAddress()), within }),
       v.strictObject({ notice: oneOf('MIGRATING', 'FAILING_OVER'), sequence, within, shards }),
       v.strictObject({ notice: oneOf('MIGRATED', 'FAILED_OVER'), sequence, shards }),
       v.strictObject({ notice: oneOf('SMIGRATING'), sequence, slots }),
@@ -105,19 +111,22 @@ function pushMessage() {
 
 const blockedClients = () =>
   list(
-    named('BlockedClient', v.object({ node: node(), client: client(), command: text(), keys: list(text()) })),
+    named(
+      'BlockedClient',
+      v.object({ node: node(), client: clientSchema(), command: text(), keys: list(text()) }),
+    ),
   );
 
 const inject = {
   summary: "Injects a fault into clients' commands.",
   params: () => ({
-    fault: noted(clientFault(), {
+    fault: withMetadata(clientFault(), {
       name: 'ClientFault',
       expects: "an object such as { error: 'LOADING' }, { delay: '2s' } or { reset: 'reply' }",
     }),
   }),
-  options: () => ({ ...callFilter(), ...hitOptions() }),
-  result: fault,
+  options: () => ({ ...callFilterSchemas(), ...triggerOptionSchemas() }),
+  result: faultSchema,
   form: 'sync',
 } as const;
 
@@ -125,14 +134,14 @@ const push = {
   summary: 'Sends a push message to RESP3 clients. Returns the number of connections that receive it.',
   params: () => ({ message: pushMessage() }),
   options: connectionFilter,
-  result: count,
+  result: countSchema,
   form: 'sync',
 } as const;
 
 const resetConnections = {
   summary: 'Resets client connections, including idle ones. Returns their number.',
   options: connectionFilter,
-  result: count,
+  result: countSchema,
   form: 'sync',
 } as const;
 
@@ -145,13 +154,16 @@ export const CLIENT_METHODS = {
   'node.resetConnections': resetConnections,
   'node.refuseConnections': {
     summary: 'Rejects new client connections to a node. Open connections stay.',
-    options: () => ({ how: optional(oneOf('refuse', 'reset', 'stall'), 'Default refuse.'), ...hitOptions() }),
-    result: fault,
+    options: () => ({
+      how: optional(oneOf('refuse', 'reset', 'stall'), 'Default refuse.'),
+      ...triggerOptionSchemas(),
+    }),
+    result: faultSchema,
     form: 'sync',
   },
   offerMaintenanceNotices: {
     summary: 'Replies OK to CLIENT MAINT_NOTIFICATIONS until it is disposed.',
-    result: fault,
+    result: faultSchema,
     form: 'sync',
   },
   connect: {
@@ -169,20 +181,20 @@ export const CLIENT_METHODS = {
   },
   whenCommand: {
     summary: 'Waits in real time until clients send a command, and returns the matching calls.',
-    params: () => ({ command: oneOrMore(commandName()) }),
+    params: () => ({ command: oneOrMore(commandNameSchema()) }),
     options: () => ({
       ...argumentFilter(),
       node: optional(node(), 'Only commands sent to this node.'),
       times: optional(integer(1), 'The number of commands. Default 1.'),
-      ...realTimeouts(),
+      ...realTimeoutOptionSchemas(),
     }),
-    result: () => list(commandCall()),
+    result: () => list(commandCallSchema()),
     effect: 'none',
   },
   whenBlocked: {
     summary: 'Waits in real time until a client blocks on a key, and returns the blocked clients.',
     params: () => ({ key: optional(text(), 'Default: any key.') }),
-    options: () => ({ node: optional(node(), 'Only clients of this node.'), ...realTimeouts() }),
+    options: () => ({ node: optional(node(), 'Only clients of this node.'), ...realTimeoutOptionSchemas() }),
     result: blockedClients,
     effect: 'none',
   },
@@ -196,10 +208,10 @@ export const CLIENT_METHODS = {
     summary: "Returns a count of clients' commands, connections or redirects.",
     params: () => ({ count: oneOf('commands', 'byCommand', 'topologyRequests', 'connections', 'redirects') }),
     options: () => ({
-      name: nullish(commandName(), 'Count only this command.'),
+      name: nullish(commandNameSchema(), 'Count only this command.'),
       node: optional(node(), 'Default: all nodes.'),
     }),
-    result: () => v.union([count(), v.record(v.string(), count())]),
+    result: () => v.union([countSchema(), v.record(v.string(), countSchema())]),
     effect: 'none',
     only: 'control',
   },

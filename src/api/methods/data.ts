@@ -1,12 +1,12 @@
 /** Methods that write and read keys as plain values. */
 import { isPlainObject } from '../../base/arguments.js';
 import type { Methods } from '../method.js';
-import { duration, integer, key, leaf, list, optional } from '../schema.js';
+import { customSchema, duration, integer, key, list, optional } from '../schema.js';
 import type { DataInput, DataValue } from '../types/data.js';
 
 /** The values are checked when they are converted, so that an error can name the key. */
 const data = () =>
-  leaf<Readonly<Record<string, DataInput>>>(
+  customSchema<Readonly<Record<string, DataInput>>>(
     'data',
     'an object with a property for each key',
     (value) => isPlainObject(value) || Array.isArray(value),
@@ -29,7 +29,7 @@ export const DATA_METHODS = {
     summary: 'Returns the matching keys of all masters with their values, sorted by name.',
     params: pattern,
     options: database,
-    result: () => leaf<Record<string, DataValue>>('entries', 'keys with their values', Array.isArray),
+    result: () => customSchema<Record<string, DataValue>>('entries', 'keys with their values', Array.isArray),
     effect: 'none',
   },
   keys: {

@@ -3,12 +3,11 @@ import * as v from 'valibot';
 import type { Methods } from '../method.js';
 import {
   callback,
+  customSchema,
   flag,
-  leaf,
   list,
   named,
   node,
-  noted,
   nullish,
   oneOf,
   oneOrMore,
@@ -17,11 +16,12 @@ import {
   slot,
   text,
   time,
+  withMetadata,
 } from '../schema.js';
 import type { EventFilter, EventKind } from '../types/events.js';
-import { callFilter } from './clients.js';
-import { HIT_NAMES, messageFilter } from './faults.js';
-import { count, handle } from './results.js';
+import { callFilterSchemas } from './clients.js';
+import { messageFilter, TRIGGER_OPTION_NAMES } from './faults.js';
+import { countSchema, handleSchema } from './results.js';
 
 const KINDS: Readonly<Record<EventKind, true>> = {
   started: true,
@@ -69,21 +69,21 @@ const KINDS: Readonly<Record<EventKind, true>> = {
   command: true,
 };
 
-export const eventKind = () => named('EventKind', oneOf(...(Object.keys(KINDS) as EventKind[])));
+export const eventKindSchema = () => named('EventKind', oneOf(...(Object.keys(KINDS) as EventKind[])));
 
 const reporter = () =>
-  leaf<EventFilter['node']>(
+  customSchema<EventFilter['node']>(
     'reporter',
     'a node of this cluster, its host:port, its port or its id',
     (value) => ['string', 'number'].includes(typeof (Object(value).name ?? value)),
   );
 
 const eventFilter = () => ({
-  kind: optional(oneOrMore(eventKind()), 'Only these kinds of event.'),
+  kind: optional(oneOrMore(eventKindSchema()), 'Only these kinds of event.'),
   node: optional(reporter(), 'Only events that this node reported.'),
   since: nullish(time(), 'Not before this virtual time.'),
   until: optional(time(), 'Not after this virtual time.'),
-  last: optional(count(), 'Only this many of the latest events.'),
+  last: optional(countSchema(), 'Only this many of the latest events.'),
   match: optional(callback()),
 });
 
@@ -96,7 +96,7 @@ export const EVENT_METHODS = {
       list(
         named(
           'LogEntry',
-          v.object({ atMs: v.number(), node: text(), event: v.looseObject({ kind: eventKind() }) }),
+          v.object({ atMs: v.number(), node: text(), event: v.looseObject({ kind: eventKindSchema() }) }),
         ),
       ),
     form: 'sync',
@@ -114,14 +114,17 @@ export const EVENT_METHODS = {
   record: {
     summary: "Adds clients' commands or messages between nodes to the event log, until it is disposed.",
     options: () => ({
-      commands: optional(v.union([v.literal(true), v.strictObject(callFilter())]), 'The commands to record.'),
+      commands: optional(
+        v.union([v.literal(true), v.strictObject(callFilterSchemas())]),
+        'The commands to record.',
+      ),
       messages: optional(
         v.union([v.literal(true), v.strictObject(messageFilter())]),
         'The messages to record.',
       ),
     }),
-    ignores: HIT_NAMES,
-    result: () => handle('Recording', {}),
+    ignores: TRIGGER_OPTION_NAMES,
+    result: () => handleSchema('Recording', {}),
     form: 'sync',
   },
   writeReport: {
@@ -135,7 +138,7 @@ export const EVENT_METHODS = {
     summary: 'Returns the state that the web UI shows: nodes, views, clients, faults and messages in flight.',
     result: () =>
       v.looseObject({
-        seed: count(),
+        seed: countSchema(),
         nowMs: v.number(),
         problem: v.nullable(text()),
         nodes: list(v.looseObject({ name: text() })),
@@ -146,9 +149,9 @@ export const EVENT_METHODS = {
   pictureChanges: {
     summary: 'Returns the parts of the web UI state that have changed.',
     options: () => ({
-      since: optional(count(), 'The number in an earlier result. Default: return everything.'),
+      since: optional(countSchema(), 'The number in an earlier result. Default: return everything.'),
     }),
-    result: () => v.looseObject({ number: count(), nodes: list(v.looseObject({ name: text() })) }),
+    result: () => v.looseObject({ number: countSchema(), nodes: list(v.looseObject({ name: text() })) }),
     effect: 'none',
     only: 'http',
   },
@@ -164,8 +167,8 @@ export const EVENT_METHODS = {
             id: text(),
             flags: list(text()),
             master: v.nullable(text()),
-            configEpoch: count(),
-            slots: list(pair(count())),
+            configEpoch: countSchema(),
+            slots: list(pair(countSchema())),
             isLinked: flag(),
           }),
         ),
@@ -177,17 +180,22 @@ export const EVENT_METHODS = {
     summary: 'Returns 50 keys as the web UI lists them, sorted by name, and the masters that did not answer.',
     options: () => ({
       pattern: optional(
-        noted(v.pipe(v.string(), v.maxLength(2000)), { expects: 'a string of at most 2000 characters' }),
+        withMetadata(v.pipe(v.string(), v.maxLength(2000)), {
+          expects: 'a string of at most 2000 characters',
+        }),
         'A pattern as for KEYS. Default: all keys.',
       ),
       slot: optional(slot(), 'Only the keys of this hash slot.'),
-      db: optional(count(), 'The database. Default: 0.'),
-      offset: optional(count(), 'The number of keys to skip. Beyond the end, the last page is returned.'),
+      db: optional(countSchema(), 'The database. Default: 0.'),
+      offset: optional(
+        countSchema(),
+        'The number of keys to skip. Beyond the end, the last page is returned.',
+      ),
     }),
     result: () =>
       v.looseObject({
-        total: count(),
-        offset: count(),
+        total: countSchema(),
+        offset: countSchema(),
         keys: list(v.looseObject({ id: text(), master: text() })),
         missing: list(v.looseObject({ master: text(), reason: text() })),
       }),
@@ -199,8 +207,11 @@ export const EVENT_METHODS = {
       'Returns a value as the web UI shows it: 50 elements of up to 1 KiB each, or 64 KiB of a text. Takes the master and id that searchKeys lists.',
     params: () => ({ on: node(), id: text() }),
     options: () => ({
-      db: optional(count(), 'The database. Default: 0.'),
-      offset: optional(count(), 'The number of elements to skip. Beyond the end, the last page is returned.'),
+      db: optional(countSchema(), 'The database. Default: 0.'),
+      offset: optional(
+        countSchema(),
+        'The number of elements to skip. Beyond the end, the last page is returned.',
+      ),
     }),
     result: () => v.nullable(v.looseObject({ type: text(), ttlMs: v.nullable(v.number()) })),
     effect: 'none',

@@ -15,21 +15,27 @@ import {
   oneOf,
   oneOrMore,
   optional,
-  realTimeouts,
+  realTimeoutOptionSchemas,
   type Schema,
   text,
 } from '../schema.js';
 import { MESSAGE_TYPES } from '../types/faults.js';
-import { commandCall, count, fault, inFlightMessage, messageFields } from './results.js';
+import {
+  commandCallSchema,
+  countSchema,
+  faultSchema,
+  inFlightMessageSchema,
+  messageFields,
+} from './results.js';
 
-export const delay = () =>
+export const delaySchema = () =>
   named('Delay', v.union([duration(), v.strictObject({ min: duration(), max: duration() })]));
 
-export const HIT_NAMES = ['times', 'after', 'probability'];
+export const TRIGGER_OPTION_NAMES = ['times', 'after', 'probability'];
 
-export const hitOptions = () => ({
+export const triggerOptionSchemas = () => ({
   times: optional(integer(1), 'Trigger at most this many times.'),
-  after: optional(count(), 'Skip this many matches first.'),
+  after: optional(countSchema(), 'Skip this many matches first.'),
   probability: optional(number(0, 1), 'Trigger with this probability.'),
 });
 
@@ -53,14 +59,14 @@ const partitionOptions = () => ({
   oneWay: optional(flag(), 'Block only outgoing traffic.'),
 });
 
-const messageOptions = () => ({ ...messageFilter(), ...hitOptions() });
-const linkFault = { result: fault, form: 'sync', needs: ['node-links'] } as const;
+const messageOptions = () => ({ ...messageFilter(), ...triggerOptionSchemas() });
+const linkFault = { result: faultSchema, form: 'sync', needs: ['node-links'] } as const;
 const property = { form: 'property', effect: 'none' } as const;
 
 export const FAULT_METHODS = {
   faults: {
     summary: 'Lists the active faults.',
-    result: () => list(named('ActiveFault', v.object({ description: text(), hits: count() }))),
+    result: () => list(named('ActiveFault', v.object({ description: text(), hits: countSchema() }))),
     ...property,
   },
   heal: {
@@ -85,7 +91,7 @@ export const FAULT_METHODS = {
   },
   delayMessages: {
     summary: 'Delays messages between nodes, in virtual time.',
-    params: () => ({ by: delay() }),
+    params: () => ({ by: delaySchema() }),
     options: messageOptions,
     ...linkFault,
   },
@@ -103,24 +109,28 @@ export const FAULT_METHODS = {
   inFlight: {
     summary: 'Lists messages between nodes that have been sent but not delivered.',
     options: messageFilter,
-    ignores: HIT_NAMES,
-    result: () => list(inFlightMessage()),
+    ignores: TRIGGER_OPTION_NAMES,
+    result: () => list(inFlightMessageSchema()),
     form: 'sync',
     effect: 'none',
     needs: ['node-links'],
   },
   'node.blackhole': { summary: "Blocks all of a node's traffic, including its clients.", ...linkFault },
-  'node.lag': { summary: 'Delays replication to a replica.', params: () => ({ by: delay() }), ...linkFault },
+  'node.lag': {
+    summary: 'Delays replication to a replica.',
+    params: () => ({ by: delaySchema() }),
+    ...linkFault,
+  },
   'node.pauseReplication': { summary: 'Holds replication to a replica.', ...linkFault },
 
-  'fault.hits': { summary: 'Returns how often a fault has triggered.', result: count, ...property },
+  'fault.hits': { summary: 'Returns how often a fault has triggered.', result: countSchema, ...property },
   'fault.isActive': { summary: 'Returns whether a fault is still active.', result: flag, ...property },
   'fault.log': {
     summary: 'Lists the commands, messages or connections that a fault has triggered on.',
     result: () =>
       list(
         v.union([
-          commandCall(),
+          commandCallSchema(),
           named('Message', v.object(messageFields())),
           named('RefusedConnection', v.object({ atMs: v.number(), node: node(), address: text() })),
           named('MissedNews', v.object({ atMs: v.number(), from: v.nullable(node()), type: text() })),
@@ -132,19 +142,22 @@ export const FAULT_METHODS = {
     summary: 'Lists the messages or commands that a fault is holding.',
     result: () =>
       list(
-        v.union([inFlightMessage(), named('HeldCall', v.object({ number: count(), call: commandCall() }))]),
+        v.union([
+          inFlightMessageSchema(),
+          named('HeldCall', v.object({ number: countSchema(), call: commandCallSchema() })),
+        ]),
       ),
     ...property,
   },
   'fault.whenHit': {
     summary: 'Waits in real time until a fault has triggered.',
     params: () => ({ times: optional(integer(1), 'The number of hits. Default 1.') }),
-    options: realTimeouts,
+    options: realTimeoutOptionSchemas,
     effect: 'none',
   },
   dispose: {
     summary: 'Removes a fault, stops a recording, or aborts an unfinished slot migration.',
-    params: () => ({ handle: named('Handle', count()) }),
+    params: () => ({ handle: named('Handle', countSchema()) }),
     effect: 'own',
     only: 'control',
   },

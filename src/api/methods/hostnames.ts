@@ -1,22 +1,22 @@
 /** Methods for the deployment's table of names. */
 import * as v from 'valibot';
 import type { Methods } from '../method.js';
-import { duration, node, nonEmpty, noted, oneOf, oneOrMore, optional } from '../schema.js';
+import { duration, node, nonEmpty, oneOf, oneOrMore, optional, withMetadata } from '../schema.js';
 import { NODE_METHODS } from './nodes.js';
-import { fault } from './results.js';
+import { faultSchema } from './results.js';
 
 /** Labels of at most 63 characters. The last one is no number, which rules out IP addresses. JSON Schema allows no flags. */
 const HOSTNAME = /^(?![Ll][Oo][Cc][Aa][Ll][Hh][Oo][Ss][Tt]\.?$)(?:[\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/;
 
-export const hostname = (maxLength = 253) =>
-  noted(v.pipe(v.string(), v.maxLength(maxLength), v.regex(HOSTNAME)), {
+export const hostnameSchema = (maxLength = 253) =>
+  withMetadata(v.pipe(v.string(), v.maxLength(maxLength), v.regex(HOSTNAME)), {
     expects: `a hostname of at most ${maxLength} characters other than localhost, such as 'redis.example.test' (only ASCII letters, digits, hyphens, underscores and dots)`,
   });
 
 const delay = () => optional(duration(), 'Virtual time for which lookups still get the former answer.');
 const needs = ['hostnames'] as const;
 const certified = () =>
-  noted(
+  withMetadata(
     v.union([
       v.pipe(v.string(), v.maxLength(253), v.regex(/^(?:\*\.)?[\w.-]+$/)),
       v.pipe(v.string(), v.ipv6()),
@@ -30,7 +30,7 @@ export const HOSTNAME_METHODS = {
   pointHostname: {
     summary:
       'Points a hostname at one or more nodes, for the nodes, the Sentinels and clients in virtual time.',
-    params: () => ({ hostname: hostname(), node: oneOrMore(node()) }),
+    params: () => ({ hostname: hostnameSchema(), node: oneOrMore(node()) }),
     options: () => ({ delay: delay() }),
     form: 'sync',
     needs,
@@ -43,7 +43,7 @@ export const HOSTNAME_METHODS = {
   },
   followPrimary: {
     summary: 'Points a hostname at the primary, and moves it after each failover.',
-    params: () => ({ hostname: hostname() }),
+    params: () => ({ hostname: hostnameSchema() }),
     options: () => ({ delay: delay() }),
     form: 'sync',
     topology: 'standalone',
@@ -51,9 +51,9 @@ export const HOSTNAME_METHODS = {
   },
   failHostname: {
     summary: 'Makes the lookups of a hostname fail or hang.',
-    params: () => ({ hostname: hostname() }),
+    params: () => ({ hostname: hostnameSchema() }),
     options: () => ({ how: optional(oneOf('ENOTFOUND', 'EAI_AGAIN', 'hang'), 'Default ENOTFOUND.') }),
-    result: fault,
+    result: faultSchema,
     form: 'sync',
     needs,
   },

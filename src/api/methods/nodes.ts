@@ -3,36 +3,36 @@ import * as v from 'valibot';
 import { type Duration, parseSignedDuration } from '../../base/duration.js';
 import type { Methods } from '../method.js';
 import {
+  customSchema,
   duration,
   flag,
   integer,
   key,
-  leaf,
   list,
   named,
   node,
   nonEmpty,
-  noted,
   nullish,
   oneOf,
   optional,
   type Schema,
   slot,
   text,
+  withMetadata,
 } from '../schema.js';
 import { TOPOLOGY_KINDS } from '../topologies.js';
 import type { BufferReply, CommandArgument, CommandReply } from '../types/nodes.js';
-import { count, hostAndPort, nodeState, role } from './results.js';
+import { countSchema, hostAndPortSchema, nodeStateSchema, roleSchema } from './results.js';
 
 const argument = () =>
-  leaf<CommandArgument>(
+  customSchema<CommandArgument>(
     'argument',
     'a string, a number, a bigint or bytes',
     (value) => ['string', 'number', 'bigint'].includes(typeof value) || ArrayBuffer.isView(value),
   );
 
 export const commandArguments = () =>
-  noted(nonEmpty(argument()), { expects: "a command name and its arguments, such as 'GET', 'key'" });
+  withMetadata(nonEmpty(argument()), { expects: "a command name and its arguments, such as 'GET', 'key'" });
 
 const command = {
   params: () => ({ args: commandArguments() }),
@@ -42,7 +42,7 @@ const command = {
 
 /** restore() checks the content. */
 const snapshot = (): Schema<{ readonly format: string }> =>
-  noted(v.looseObject({ format: text() }), {
+  withMetadata(v.looseObject({ format: text() }), {
     kind: 'snapshot',
     name: 'Snapshot',
     expects: 'the result of snapshot(), or JSON.parse() of its file',
@@ -62,12 +62,12 @@ export const NODE_METHODS = {
           v.object({
             name: text(),
             id: text(),
-            role: role(),
-            state: nodeState(),
+            role: roleSchema(),
+            state: nodeStateSchema(),
             slots: text(),
             master: v.nullable(text()),
             host: text(),
-            port: count(),
+            port: countSchema(),
             uri: text(),
             zone: v.nullable(text()),
           }),
@@ -90,9 +90,9 @@ export const NODE_METHODS = {
               v.object({
                 name: text(),
                 id: text(),
-                state: nodeState(),
+                state: nodeStateSchema(),
                 host: text(),
-                port: count(),
+                port: countSchema(),
                 uri: text(),
               }),
             ),
@@ -125,12 +125,12 @@ export const NODE_METHODS = {
     summary:
       'Runs a command on a node and returns the reply. Calls share one connection, which keeps its state.',
     ...command,
-    result: () => leaf<CommandReply>('reply', 'a reply', () => true),
+    result: () => customSchema<CommandReply>('reply', 'a reply', () => true),
   },
   'node.commandBuffer': {
     summary: 'Runs a command on a node and returns the reply with bytes in place of strings.',
     ...command,
-    result: () => leaf<BufferReply>('bytes-reply', 'a reply', () => true),
+    result: () => customSchema<BufferReply>('bytes-reply', 'a reply', () => true),
   },
   'node.kill': { summary: 'Kills a node, like SIGKILL.', allow: ['kill'], worksWithFakeTicks: true },
   'node.restart': {
@@ -154,7 +154,7 @@ export const NODE_METHODS = {
   'node.jumpClock': {
     summary: "Moves one node's clock forward or back.",
     params: () => ({
-      by: leaf<Duration>(
+      by: customSchema<Duration>(
         'signed-duration',
         "milliseconds or a string such as '1h' or '-30s'",
         (value) => parseSignedDuration(value) !== null,
@@ -214,8 +214,8 @@ export const NODE_METHODS = {
         'Info',
         v.object({
           topology: oneOf(...TOPOLOGY_KINDS),
-          seed: count(),
-          seeds: list(hostAndPort()),
+          seed: countSchema(),
+          seeds: list(hostAndPortSchema()),
           ca: v.nullable(text()),
         }),
       ),

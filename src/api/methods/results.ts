@@ -1,21 +1,32 @@
 /** Results that several methods share. */
 import * as v from 'valibot';
-import { type Entries, integer, list, named, node, noted, oneOf, type Schema, text } from '../schema.js';
+import {
+  type FieldSchemas,
+  integer,
+  list,
+  named,
+  node,
+  oneOf,
+  type Schema,
+  text,
+  withMetadata,
+} from '../schema.js';
 import { MESSAGE_TYPES } from '../types/faults.js';
 
-export const count = () => integer(0);
-export const role = () => oneOf('master', 'replica');
-export const nodeState = () => oneOf('running', 'paused', 'stopped');
+export const countSchema = () => integer(0);
+export const roleSchema = () => oneOf('master', 'replica');
+export const nodeStateSchema = () => oneOf('running', 'paused', 'stopped');
 
 /** An object that stays in the cluster's process. Other processes get these fields and a number to refer to it. */
-export const handle = (name: string, fields: Entries): Schema<object> =>
-  noted(v.object({ handle: count(), type: text(), ...fields }), { kind: 'handle', name });
+export const handleSchema = (name: string, fields: FieldSchemas): Schema<object> =>
+  withMetadata(v.object({ handle: countSchema(), type: text(), ...fields }), { kind: 'handle', name });
 
-export const fault = () => handle('Fault', { description: text() });
+export const faultSchema = () => handleSchema('Fault', { description: text() });
 
-export const hostAndPort = () => named('Address', v.object({ host: text(), port: count() }));
+export const hostAndPortSchema = () => named('Address', v.object({ host: text(), port: countSchema() }));
 
-export const client = () => named('Client', v.object({ id: count(), name: text(), address: text() }));
+export const clientSchema = () =>
+  named('Client', v.object({ id: countSchema(), name: text(), address: text() }));
 
 export const commandFields = () => ({
   atMs: v.number(),
@@ -23,11 +34,11 @@ export const commandFields = () => ({
   command: text(),
   args: list(text()),
   keys: list(text()),
-  slot: v.nullable(count()),
-  client: client(),
+  slot: v.nullable(countSchema()),
+  client: clientSchema(),
 });
 
-export const commandCall = () => named('CommandCall', v.object(commandFields()));
+export const commandCallSchema = () => named('CommandCall', v.object(commandFields()));
 
 export const messageFields = () => ({
   type: oneOf(...MESSAGE_TYPES),
@@ -35,15 +46,20 @@ export const messageFields = () => ({
   from: v.nullable(node()),
   to: v.nullable(node()),
   summary: text(),
-  bytes: count(),
-  currentEpoch: v.nullable(count()),
-  configEpoch: v.nullable(count()),
-  offset: v.nullable(count()),
+  bytes: countSchema(),
+  currentEpoch: v.nullable(countSchema()),
+  configEpoch: v.nullable(countSchema()),
+  offset: v.nullable(countSchema()),
   about: v.nullable(text()),
 });
 
-export const inFlightMessage = () =>
+export const inFlightMessageSchema = () =>
   named(
     'InFlightMessage',
-    v.object({ number: count(), ...messageFields(), sentAtMs: v.number(), dueAtMs: v.nullable(v.number()) }),
+    v.object({
+      number: countSchema(),
+      ...messageFields(),
+      sentAtMs: v.number(),
+      dueAtMs: v.nullable(v.number()),
+    }),
   );

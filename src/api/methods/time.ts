@@ -3,28 +3,28 @@ import * as v from 'valibot';
 import type { Methods } from '../method.js';
 import {
   callback,
+  customSchema,
   duration,
   flag,
   integer,
-  leaf,
   named,
   node,
   nullish,
   oneOf,
   optional,
-  realTimeouts,
+  realTimeoutOptionSchemas,
   slot,
   text,
   time,
-  timeouts,
+  timeoutOptionSchemas,
 } from '../schema.js';
 import type { FakeTimers } from '../types/time.js';
-import { eventKind } from './events.js';
-import { nodeState, role } from './results.js';
+import { eventKindSchema } from './events.js';
+import { nodeStateSchema, roleSchema } from './results.js';
 
 const timers = () =>
   optional(
-    leaf<FakeTimers>(
+    customSchema<FakeTimers>(
       'timers',
       "the fake timers of the test: vi, jest, a sinon clock, or node:test's mock.timers",
       (value) =>
@@ -50,15 +50,19 @@ const wait = {
       'Condition',
       v.union([
         health(),
-        v.strictObject({ role: role(), node: node() }),
-        v.strictObject({ state: nodeState(), node: node() }),
+        v.strictObject({ role: roleSchema(), node: node() }),
+        v.strictObject({ state: nodeStateSchema(), node: node() }),
         v.strictObject({ slot: slot(), node: optional(node()), not: nullish(node()) }),
-        v.strictObject({ event: eventKind(), node: optional(node()), times: optional(integer(0)) }),
+        v.strictObject({ event: eventKindSchema(), node: optional(node()), times: optional(integer(0)) }),
         callback(),
       ]),
     ),
   }),
-  options: () => ({ ...timeouts('Virtual time to wait. Default 120s.'), what: what(), timers: timers() }),
+  options: () => ({
+    ...timeoutOptionSchemas('Virtual time to wait. Default 120s.'),
+    what: what(),
+    timers: timers(),
+  }),
 };
 
 export const TIME_METHODS = {
@@ -138,7 +142,7 @@ export const TIME_METHODS = {
   when: {
     summary: 'Waits in real time until a function returns true.',
     params: () => ({ condition: callback() }),
-    options: () => ({ ...realTimeouts(), what: what() }),
+    options: () => ({ ...realTimeoutOptionSchemas(), what: what() }),
     effect: 'none',
     only: 'process',
   },

@@ -4,32 +4,32 @@ import * as v from 'valibot';
 import type { Methods } from '../method.js';
 import {
   callback,
+  customSchema,
   flag,
   integer,
   key,
-  leaf,
   list,
   type NodeLike,
   named,
   node,
   nonEmpty,
-  noted,
   nullish,
   number,
   oneOf,
   oneOrMore,
   optional,
   pair,
-  realTimeouts,
+  realTimeoutOptionSchemas,
   slot,
   text,
   version,
+  withMetadata,
 } from '../schema.js';
-import { address, commandName } from './clients.js';
+import { addressSchema, commandNameSchema } from './clients.js';
 import { HOSTNAME_METHODS } from './hostnames.js';
-import { count, fault, handle, hostAndPort } from './results.js';
+import { countSchema, faultSchema, handleSchema, hostAndPortSchema } from './results.js';
 
-export const movePoint = () =>
+export const migrationPausePointSchema = () =>
   v.union([
     oneOf('importing', 'migrating', 'node-dst', 'node-src'),
     v.strictObject({ keys: v.union([integer(1), nonEmpty(text())]) }),
@@ -39,20 +39,20 @@ export const movePoint = () =>
 const progressFields = () => ({
   state: text(),
   isFinished: flag(),
-  moved: optional(count()),
+  moved: optional(countSchema()),
   movedKeys: optional(list(text())),
-  left: optional(count()),
+  left: optional(countSchema()),
 });
 
 const weights = () =>
-  leaf<ReadonlyMap<NodeLike, number>>(
+  customSchema<ReadonlyMap<NodeLike, number>>(
     'weights',
     'a Map from masters to numbers of at least 0',
     (value) => types.isMap(value) && v.is(list(number(0)), [...value.values()]),
   );
 
-const moved = () => named('SlotsMoved', v.object({ moved: count() }));
-const addressMap = () => v.record(v.string(), hostAndPort());
+const moved = () => named('SlotsMoved', v.object({ moved: countSchema() }));
+const addressMap = () => v.record(v.string(), hostAndPortSchema());
 const oneNode = () => ({ node: node() });
 const topology = 'cluster';
 const moveStep = {
@@ -72,14 +72,18 @@ export const TOPOLOGY_METHODS = {
         'Default: dead after a crash, otherwise replica.',
       ),
       after: optional(
-        v.strictObject({ commands: integer(1), command: optional(commandName()), ...realTimeouts() }),
+        v.strictObject({
+          commands: integer(1),
+          command: optional(commandNameSchema()),
+          ...realTimeoutOptionSchemas(),
+        }),
         'Start after clients have sent the master this many commands.',
       ),
     }),
     result: () =>
       named(
         'FailoverResult',
-        v.object({ promoted: node(), demoted: node(), ms: v.number(), partition: v.nullable(fault()) }),
+        v.object({ promoted: node(), demoted: node(), ms: v.number(), partition: v.nullable(faultSchema()) }),
       ),
     allow: ['failover'],
     cases: [
@@ -105,11 +109,14 @@ export const TOPOLOGY_METHODS = {
       key: optional(key(), 'Migrate the slot of this key.'),
       to: node(),
       // The states of an atomic migration depend on the release.
-      pauseAt: optional(v.union([movePoint(), text()]), 'The step to pause at. Default: run to the end.'),
+      pauseAt: optional(
+        v.union([migrationPausePointSchema(), text()]),
+        'The step to pause at. Default: run to the end.',
+      ),
       batch: optional(integer(1), 'Keys per MIGRATE command. Default 10.'),
       how: optional(oneOf('atomic'), 'Default: key by key, like redis-cli.'),
     }),
-    result: () => handle('Move', { slot: slot(), source: node(), target: node(), ...progressFields() }),
+    result: () => handleSchema('Move', { slot: slot(), source: node(), target: node(), ...progressFields() }),
     topology,
     allow: ['move'],
     cases: [
@@ -125,7 +132,7 @@ export const TOPOLOGY_METHODS = {
   'move.continue': { summary: 'Runs a paused slot migration to its end.', ...moveStep },
   'move.continueTo': {
     summary: 'Runs a paused slot migration up to a step.',
-    params: () => ({ point: movePoint() }),
+    params: () => ({ point: migrationPausePointSchema() }),
     ...moveStep,
   },
   'move.abort': { summary: 'Rolls back a paused slot migration.', ...moveStep },
@@ -200,11 +207,11 @@ export const TOPOLOGY_METHODS = {
     options: () => ({
       ip: optional(text(), 'Sets cluster-announce-ip.'),
       port: optional(
-        v.union([noted(v.number(), { expects: 'a port' }), text()]),
+        v.union([withMetadata(v.number(), { expects: 'a port' }), text()]),
         'Sets cluster-announce-port.',
       ),
       busPort: optional(
-        v.union([noted(v.number(), { expects: 'a port' }), text()]),
+        v.union([withMetadata(v.number(), { expects: 'a port' }), text()]),
         'Sets cluster-announce-bus-port.',
       ),
       hostname: optional(text(), 'Sets cluster-announce-hostname.'),
@@ -222,7 +229,7 @@ export const TOPOLOGY_METHODS = {
       'Reports other addresses to clients, as behind a NAT. Returns the map back to the real addresses.',
     params: () => ({
       addresses: nullish(
-        v.union([list(address()), callback()]),
+        v.union([list(addressSchema()), callback()]),
         'One for each node, in order. Default: the real addresses.',
       ),
     }),
@@ -240,7 +247,7 @@ export const TOPOLOGY_METHODS = {
   staleView: {
     summary: "Freezes a node's view of the cluster.",
     params: oneNode,
-    result: fault,
+    result: faultSchema,
     form: 'sync',
     topology,
     needs: ['node-links'],
@@ -249,7 +256,7 @@ export const TOPOLOGY_METHODS = {
     summary: "Makes two masters claim one slot without learning of each other's claim.",
     params: () => ({ slot: slot(), claimants: pair(node()) }),
     options: () => ({ epochs: optional(pair(integer(1)), 'Their config epochs. Default: unchanged.') }),
-    result: fault,
+    result: faultSchema,
     topology,
     needs: ['node-links'],
     cases: [{ label: 'epochs', when: ({ epochs }) => epochs !== undefined, needs: ['node-state'] }],

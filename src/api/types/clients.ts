@@ -1,5 +1,5 @@
 /** What clients send, and filters for it. */
-import type { LimitOptions } from '../../base/limit.js';
+import type { LimitOptions } from '../../base/timeout-option.js';
 import type { MessageFilterOf } from './faults.js';
 import type { OneOrMore } from './nodes.js';
 

@@ -1,5 +1,5 @@
 /** Entries of the event log, and filters for them. */
-import type { LogLevel, NodeEvent } from '../../server/node/ports.js';
+import type { LogLevel, NodeEvent } from '../../server/node/node-host.js';
 import type { MessageType } from './faults.js';
 
 /** An event recorded by the test kit rather than by a node. */

@@ -1,6 +1,6 @@
 /** Options of the methods that move time or wait. */
 import type { Duration } from '../../base/duration.js';
-import type { LimitOptions } from '../../base/limit.js';
+import type { LimitOptions } from '../../base/timeout-option.js';
 import type { EventKind } from './events.js';
 
 /** vitest's `vi`, `jest`, a sinon or @sinonjs/fake-timers clock, or node:test's `mock.timers`. */

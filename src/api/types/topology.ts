@@ -1,5 +1,5 @@
 /** Options and results of topology changes. */
-import type { LimitOptions } from '../../base/limit.js';
+import type { LimitOptions } from '../../base/timeout-option.js';
 import type { VersionInput } from '../../server/releases/read-version.js';
 import type { OneOrMore } from './nodes.js';
 

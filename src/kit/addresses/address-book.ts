@@ -7,14 +7,14 @@ import { setOwnValue } from '../../base/own-values.js';
 import {
   type Address,
   canonicalHost,
-  isSame,
-  madeUpAddress,
-  mappedAddressIn,
-  socketAt,
+  isSameAddress,
+  mappedIpv4Of,
+  syntheticIp,
+  unixSocketAddress,
 } from '../routing/hosts.js';
-import { addressesIn, type NamedAddress, type Variables } from './environment.js';
-import { type OwnChange, OwnServers, type OwnTable } from './own-servers.js';
-import { restVariableIn } from './rest-services.js';
+import { addressesInEnvironment, type VariableAddress, type Variables } from './environment.js';
+import { type OwnServerChange, OwnServers, type OwnServerTable } from './own-servers.js';
+import { findRestUrlVariable } from './rest-services.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
 /**
@@ -22,30 +22,30 @@ import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
  * wraps around, and an empty list refuses connections. `source` says why the address is redirected: `option`,
  * `port`, or `$NAME` for an environment variable.
  */
-export type Place = readonly [list: string, index: number, source: string];
+export type RedirectTarget = readonly [list: string, index: number, source: string];
 
 /**
  * The name of the default list of nodes, which serves port 6379 and the addresses in environment variables.
  */
-export const USUAL = 'usual';
-export const SENTINELS = 'sentinels';
-export const NOWHERE = 'nowhere';
+export const DEFAULT_NODES = 'usual';
+export const SENTINEL_NODES = 'sentinels';
+export const REFUSED_ADDRESSES = 'nowhere';
 /** The name of the list for the addresses in the option `passThrough`, which are not redirected. */
-export const REAL = 'real';
+export const PASS_THROUGH = 'real';
 
 /** Matches an address in the options that is the path of a Unix socket. */
 export const SOCKET_PATH = /^\.{0,2}\/[^/]/;
 
-export type BookChange =
+export type AddressBookChange =
   | { readonly kind: 'place'; readonly key: string; readonly list: string; readonly source: string }
   | { readonly kind: 'alias'; readonly key: string }
-  | OwnChange;
+  | OwnServerChange;
 
 export interface AddressBookData {
   /** The target of each redirected address, keyed by `host:port` or `*:port`. */
-  readonly places: Record<string, Place>;
+  readonly places: Record<string, RedirectTarget>;
   /** The ports of this machine and the Unix sockets at which the suite has listened, by `host:port`. */
-  readonly own: OwnTable;
+  readonly own: OwnServerTable;
   /** The synthetic IP address that DNS lookups return for each redirected hostname. */
   readonly aliases: Record<string, string>;
   hasSentinels: boolean;
@@ -67,7 +67,7 @@ export interface ComposeTargets {
   readonly examples: Partial<Record<Topology, string>>;
 }
 
-export function keyOf({ host, port }: Address): string {
+export function addressKeyOf({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 
@@ -78,8 +78,8 @@ export class AddressBook {
    * Passes a change to apply() in every process that shares this address book, in the same order everywhere.
    * It is null while the book is not shared.
    */
-  broadcast: ((change: BookChange) => void) | null = null;
-  readonly #seen = new Map<string, NamedAddress>();
+  broadcast: ((change: AddressBookChange) => void) | null = null;
+  readonly #seen = new Map<string, VariableAddress>();
   readonly #environments: () => readonly Variables[];
 
   /**
@@ -104,7 +104,7 @@ export class AddressBook {
    * Applies a change to the address book. Node indexes and IP aliases are assigned here instead of by the
    * sender, because two processes may submit different addresses at the same time.
    */
-  apply(change: BookChange): void {
+  apply(change: AddressBookChange): void {
     const { places, aliases } = this.data;
     if (change.kind === 'own') this.own.apply(change);
     else if (change.kind === 'place') {
@@ -115,7 +115,7 @@ export class AddressBook {
       setOwnValue(
         aliases,
         change.key,
-        madeUpAddress((block) => 77 + block, Object.keys(aliases).length),
+        syntheticIp((block) => 77 + block, Object.keys(aliases).length),
       );
   }
 
@@ -123,9 +123,9 @@ export class AddressBook {
    * The Redis addresses in environment variables, including those seen in earlier reads, because a client may
    * connect after a test has restored the environment.
    */
-  get named(): NamedAddress[] {
-    for (const address of this.#environments().flatMap(addressesIn))
-      if (!this.#seen.has(keyOf(address))) this.#seen.set(keyOf(address), address);
+  get named(): VariableAddress[] {
+    for (const address of this.#environments().flatMap(addressesInEnvironment))
+      if (!this.#seen.has(addressKeyOf(address))) this.#seen.set(addressKeyOf(address), address);
     return [...this.#seen.values()];
   }
 
@@ -135,7 +135,7 @@ export class AddressBook {
       const colon = address.lastIndexOf(':');
       const host = canonicalHost(address.slice(0, colon));
       const port = Number(address.slice(colon + 1));
-      this.#add(SOCKET_PATH.test(address) ? socketAt(address) : { host, port }, list, 'option');
+      this.#add(SOCKET_PATH.test(address) ? unixSocketAddress(address) : { host, port }, list, 'option');
     }
   }
 
@@ -143,19 +143,20 @@ export class AddressBook {
    * Returns the redirect target of an address, or undefined if the address is not redirected.
    * @param named the addresses to consider instead of those in environment variables.
    */
-  placeOf(address: Address, named?: readonly NamedAddress[]): Place | undefined {
+  placeOf(address: Address, named?: readonly VariableAddress[]): RedirectTarget | undefined {
     const { port } = address;
     // A proxy, deployment or real server that the suite has started keeps its address.
     const own = this.own.stateOf(address);
     if (own === 'open' || own === 'server') return undefined;
     const known = this.#known(address);
-    if (known !== undefined) return known[0] === REAL ? undefined : known;
-    if (port === SENTINEL_PORT) return this.#add(address, SENTINELS, 'port');
-    if (port === REDIS_PORT) return this.#add(address, USUAL, 'port');
-    const found = own === undefined ? (named ?? this.named).find((one) => isSame(one, address)) : undefined;
+    if (known !== undefined) return known[0] === PASS_THROUGH ? undefined : known;
+    if (port === SENTINEL_PORT) return this.#add(address, SENTINEL_NODES, 'port');
+    if (port === REDIS_PORT) return this.#add(address, DEFAULT_NODES, 'port');
+    const found =
+      own === undefined ? (named ?? this.named).find((one) => isSameAddress(one, address)) : undefined;
     if (found === undefined) return undefined;
     const isOfSentinel = found.isOfSentinel === true && (this.data.hasSentinels || !found.isCertain);
-    return this.#add(address, isOfSentinel ? SENTINELS : USUAL, `$${found.variable}`);
+    return this.#add(address, isOfSentinel ? SENTINEL_NODES : DEFAULT_NODES, `$${found.variable}`);
   }
 
   /**
@@ -169,7 +170,7 @@ export class AddressBook {
    * Records addresses from environment variables, so that they stay redirected after that environment is
    * gone, and in a child process that lacks the variables.
    */
-  remember(named: readonly NamedAddress[]): void {
+  remember(named: readonly VariableAddress[]): void {
     for (const address of named) this.placeOf(address, [address]);
   }
 
@@ -185,18 +186,22 @@ export class AddressBook {
    * Whether the address belongs to a server that the suite has started, or is in the option `passThrough`.
    */
   isMeantAsReal(address: Address): boolean {
-    return this.own.stateOf(address) !== undefined || this.#known(address)?.[0] === REAL;
+    return this.own.stateOf(address) !== undefined || this.#known(address)?.[0] === PASS_THROUGH;
   }
 
   /** The name of the variable that has this address as the URL of a REST service, such as Upstash. */
   restVariableOf(address: Address): string | undefined {
-    return restVariableIn(this.#environments(), address);
+    return findRestUrlVariable(this.#environments(), address);
   }
 
   hasName(name: string): boolean {
     const { places, aliases } = this.data;
     if (Object.hasOwn(aliases, name)) return true;
-    if (Object.entries(places).some(([address, [list]]) => list !== REAL && address.startsWith(`${name}:`)))
+    if (
+      Object.entries(places).some(
+        ([address, [list]]) => list !== PASS_THROUGH && address.startsWith(`${name}:`),
+      )
+    )
       return true;
     return this.named.some((address) => address.host === name && !this.isMeantAsReal(address));
   }
@@ -228,38 +233,41 @@ export class AddressBook {
 
   #aliasKeyOf(given: string): string[] | undefined {
     const { aliases } = this.data;
-    const host = mappedAddressIn(given) ?? given;
+    const host = mappedIpv4Of(given) ?? given;
     if (!host.startsWith('127.')) return undefined;
     return Object.keys(aliases)
       .find((key) => aliases[key] === host)
       ?.split(' ');
   }
 
-  #known(address: Address): Place | undefined {
+  #known(address: Address): RedirectTarget | undefined {
     const { places } = this.data;
-    return places[keyOf(address)] ?? places[`*:${address.port}`];
+    return places[addressKeyOf(address)] ?? places[`*:${address.port}`];
   }
 
-  #add(address: Address, list: string, source: string): Place {
-    const key = keyOf(address);
+  #add(address: Address, list: string, source: string): RedirectTarget {
+    const key = addressKeyOf(address);
     this.#submit({ kind: 'place', key, list, source });
-    return this.data.places[key] as Place;
+    return this.data.places[key] as RedirectTarget;
   }
 
-  #submit(change: BookChange): void {
+  #submit(change: AddressBookChange): void {
     if (this.broadcast === null) this.apply(change);
     else this.broadcast(change);
   }
 }
 
-export function nodeAt<Node>([, index]: Place, list: readonly (Node | null)[] = []): Node | 'refused' {
+export function nodeOfTarget<Node>(
+  [, index]: RedirectTarget,
+  list: readonly (Node | null)[] = [],
+): Node | 'refused' {
   return list[index % list.length] ?? 'refused';
 }
 
 /** Returns the reason why an address is redirected, as a clause that follows "because" in a message. */
-export function reasonFor([list, , source]: Place, port: number): string {
+export function redirectReasonOf([list, , source]: RedirectTarget, port: number): string {
   if (source === 'option')
-    return list === NOWHERE ? 'the option unreachable lists it' : 'the options list it';
+    return list === REFUSED_ADDRESSES ? 'the option unreachable lists it' : 'the options list it';
   return source === 'port'
     ? `port ${port} is redirected on every host`
     : `the variable ${source.slice(1)} names it`;

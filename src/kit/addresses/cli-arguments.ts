@@ -1,9 +1,9 @@
 /** Finds the address in the arguments of redis-cli or redis-benchmark, and replaces it. */
-import { type Address, canonicalHost, socketAt } from '../routing/hosts.js';
+import { type Address, canonicalHost, unixSocketAddress } from '../routing/hosts.js';
 import {
-  addressOfClient,
+  type AddressMapper,
+  parseIoredisAddress,
   REDIS_PORT,
-  type Replacement,
   withHostsAndPortsReplaced,
   withUrlsReplaced,
 } from './urls.js';
@@ -16,13 +16,13 @@ const WITH_VALUE_IN_BENCHMARK =
 const WITHOUT_SERVER = /^(-v|--version|--help|--intrinsic-latency)$/;
 
 /** An argument of the rewritten command line: the index of an original argument, or a new string. */
-export type Word = number | string;
+export type RewrittenArgument = number | string;
 
 export function withCliAddressReplaced(
   args: readonly string[],
-  replace: Replacement,
+  replace: AddressMapper,
   program = 'redis-cli',
-): Word[] {
+): RewrittenArgument[] {
   const isBenchmark = program.endsWith('-benchmark');
   const options = optionsIn(args, isBenchmark ? WITH_VALUE_IN_BENCHMARK : WITH_VALUE);
   const unchanged = args.map((_, index) => index);
@@ -37,7 +37,7 @@ export function withCliAddressReplaced(
   const real = replace(addressIn(options));
   if (real === undefined) return unchanged;
   const isSecure = options.some(({ name, value }) => name === '--tls' || /^(rediss|valkeys):/.test(value));
-  const kept = options.flatMap(({ name, value, words }): readonly Word[] => {
+  const kept = options.flatMap(({ name, value, words }): readonly RewrittenArgument[] => {
     if (name === '-u') return [name, withUrlsReplaced(value, () => real)];
     return /^(-[hps]|--tls)$/.test(name) ? [] : words;
   });
@@ -74,7 +74,7 @@ function addressIn(options: readonly Option[]): Address {
   for (const { name, value } of options)
     if (name === '-h') address = { ...address, host: canonicalHost(value) };
     else if (name === '-p') address = { ...address, port: Number.parseInt(value, 10) };
-    else if (name === '-u') address = addressOfClient(value) ?? address;
+    else if (name === '-u') address = parseIoredisAddress(value) ?? address;
   const socket = options.findLast(({ name }) => name === '-s');
-  return socket === undefined ? address : socketAt(socket.value);
+  return socket === undefined ? address : unixSocketAddress(socket.value);
 }

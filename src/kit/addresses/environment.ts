@@ -1,32 +1,32 @@
 /** Finds the addresses and logins of Redis in environment variables, and rewrites the addresses for a child process. */
-import { type Address, canonicalHost, isSame } from '../routing/hosts.js';
-import { addressesInJson, separateLoginsInJson, withJsonReplaced } from './json-addresses.js';
+import { type Address, canonicalHost, isSameAddress } from '../routing/hosts.js';
+import { addressesInJson, separateLoginsInJson, withJsonAddressesReplaced } from './json-addresses.js';
 import {
+  type AddressMapper,
   addressesOfUrls,
   addressesWithoutScheme,
-  addressOfClient,
   type Login,
-  loginWith,
+  loginOrNull,
+  type ParsedAddress,
+  parseIoredisAddress,
   REDIS_PORT,
-  type Replacement,
   SENTINEL_PORT,
-  type WrittenAddress,
   withHostsAndPortsReplaced,
   withSocketReplaced,
   withUrlsReplaced,
 } from './urls.js';
 import {
-  isOfHttp,
-  isOwnVariable,
+  isHttpVariable,
+  isPackageVariable,
   isPassword,
   mayBePassword,
-  meaningOf,
   type VariableRole,
+  variableRoleOf,
 } from './variable-names.js';
 
 export type Variables = Record<string, string | undefined>;
 
-export interface NamedAddress extends WrittenAddress {
+export interface VariableAddress extends ParsedAddress {
   readonly variable: string;
   /**
    * Whether the address is unambiguous: a `redis://` URL, another URL with a password, or a pair such as
@@ -50,7 +50,7 @@ const HTTP_URL = /\b(?:http|ws)s?:\/\/(?:[^\s/]*@)?(\[[\da-f:.]+\]|[\w.-]+):(\d+
 /** The limit on the addresses that result from combining host variables with port variables. */
 const MAX_COMBINATIONS = 10_000;
 
-export function addressesIn(variables: Variables): NamedAddress[] {
+export function addressesInEnvironment(variables: Variables): VariableAddress[] {
   // The variables are copied once, because each read of process.env is a native call.
   const texts = textsOf(variables);
   const urls = texts
@@ -58,7 +58,7 @@ export function addressesIn(variables: Variables): NamedAddress[] {
     .flatMap(([variable, value]) =>
       addressesOfUrls(withoutJsonEscapes(value)).map((address) => ({
         ...address,
-        isOfSentinel: address.isOfSentinel === true || meaningOf(variable)?.isOfSentinel === true,
+        isOfSentinel: address.isOfSentinel === true || variableRoleOf(variable)?.isOfSentinel === true,
         variable,
         isCertain: address.isOfSentinel !== true,
       })),
@@ -81,17 +81,18 @@ export function addressesIn(variables: Variables): NamedAddress[] {
       : [],
   );
   const others = [...pairsIn(named, variables), ...alone];
-  return [...urls, ...others.filter((one) => !http.some((address) => isSame(address, one)))];
+  return [...urls, ...others.filter((one) => !http.some((address) => isSameAddress(address, one)))];
 }
 
 /** Whether there is an address for which both environments have a login. */
 export function sharesLogin(one: Variables, other: Variables): boolean {
-  const withLogin = (variables: Variables) => addressesIn(variables).filter(({ login }) => login !== null);
-  return withLogin(one).some((address) => withLogin(other).some((same) => isSame(same, address)));
+  const withLogin = (variables: Variables) =>
+    addressesInEnvironment(variables).filter(({ login }) => login !== null);
+  return withLogin(one).some((address) => withLogin(other).some((same) => isSameAddress(same, address)));
 }
 
 /** The logins in variables of their own, such as REDIS_PASSWORD. They may belong to any address. */
-export function separateLoginsIn(variables: Variables): Login[] {
+export function loginsInOwnVariables(variables: Variables): Login[] {
   const named = variablesOfRedis(variables);
   const users = named.filter(({ role }) => role === 'username');
   const inUrls = textsOf(variables).flatMap(([, value]) => /^rediss?:\/\/([\w.-]+)@/.exec(value)?.[1] ?? []);
@@ -101,7 +102,7 @@ export function separateLoginsIn(variables: Variables): Login[] {
   // Read the credentials in Azure connection strings, such as `cache:6380,password=secret,ssl=True`.
   const inStrings = named.flatMap(
     ({ value }) =>
-      loginWith(
+      loginOrNull(
         /,\s*user=([^,]+)/i.exec(value)?.[1]?.trim(),
         /,\s*password=([^,]+)/i.exec(value)?.[1]?.trim(),
       ) ?? [],
@@ -113,18 +114,19 @@ export function separateLoginsIn(variables: Variables): Login[] {
         own.length > 0
           ? own.map((user) => user.value)
           : ['default', ...users.map((user) => user.value), ...inUrls];
-      return names.flatMap((name) => loginWith(name, value) ?? []);
+      return names.flatMap((name) => loginOrNull(name, value) ?? []);
     },
   );
   return [...plain, ...inStrings, ...named.flatMap(({ value }) => separateLoginsInJson(value))];
 }
 
-export function withAddressesReplaced(variables: Variables, replace: Replacement): Variables {
+export function withAddressesReplaced(variables: Variables, replace: AddressMapper): Variables {
   const result: Variables = { ...variables };
-  const named = variablesOfRedis(variables).filter((one) => !isOfHttp(one));
+  const named = variablesOfRedis(variables).filter((one) => !isHttpVariable(one));
   for (const [name, value] of textsOf(variables)) result[name] = withUrlsReplaced(value, replace);
   // Vaguely named variables get a stricter check: in REDIS_QUEUE, `jobs:1` is a key and not `host:port`.
-  const replaceEvident: Replacement = (address) => (isEvidentAddress(address) ? replace(address) : undefined);
+  const replaceEvident: AddressMapper = (address) =>
+    isEvidentAddress(address) ? replace(address) : undefined;
   for (const { name, role, value } of named) {
     if (role === 'username' || role === 'password') continue;
     const isPort = /UR[LI]$/i.test(name) && /^\d{4,5}$/.test(value);
@@ -134,7 +136,7 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
   }
   for (const { name, value } of named)
     result[name] =
-      withSocketReplaced(name, value, replace) ?? withJsonReplaced(result[name] as string, replace);
+      withSocketReplaced(name, value, replace) ?? withJsonAddressesReplaced(result[name] as string, replace);
   for (const { hosts, ports } of groupsOf(named)) {
     const [host, port] = [hosts.at(-1), ports.at(-1)];
     const [hostText, ...moreHosts] = host === undefined ? ['localhost'] : hostsIn(host);
@@ -178,27 +180,27 @@ function textsOf(variables: Variables): [name: string, value: string][] {
   const texts: [string, string][] = [];
   for (const name of Object.keys(variables)) {
     const value = variables[name];
-    if (value !== undefined && !isOwnVariable(name)) texts.push([name, String(value)]);
+    if (value !== undefined && !isPackageVariable(name)) texts.push([name, String(value)]);
   }
   return texts;
 }
 
 function variablesOfRedis(variables: Variables, texts = textsOf(variables)): Variable[] {
   return texts.flatMap(([name, value]) => {
-    const meaning = value.trim() === '' ? undefined : meaningOf(name);
+    const meaning = value.trim() === '' ? undefined : variableRoleOf(name);
     return meaning === undefined ? [] : [{ ...meaning, name, value }];
   });
 }
 
 /** Returns the addresses in one variable that are not written as Redis URLs. */
-function addressesOfValue(variable: Variable): (WrittenAddress & { readonly isCertain?: boolean })[] {
+function addressesOfValue(variable: Variable): (ParsedAddress & { readonly isCertain?: boolean })[] {
   const { role, value } = variable;
   if (role === 'username' || role === 'password') return [];
   const isWhole =
     role === 'location' || (role === 'host' && value.startsWith('/')) || ABSOLUTE_SOCKET.test(value);
   const whole =
     isWhole && !/^\s*(rediss?|valkeys?)\b.{0,12}:\/\//i.test(value)
-      ? addressOfClient(unquoted(value))
+      ? parseIoredisAddress(unquoted(value))
       : undefined;
   // Redis Commander puts a label before each address, as in `local:cache:6380:0`.
   const labelled = [...value.matchAll(/(?:^|,)[\w-]+:([\w.-]+:\d+)/g)].flatMap(([, rest = '']) =>
@@ -230,19 +232,19 @@ function groupsOf(named: readonly Variable[]): { hosts: Variable[]; ports: Varia
   return [...groups.values()];
 }
 
-function pairsIn(named: readonly Variable[], variables: Variables): NamedAddress[] {
+function pairsIn(named: readonly Variable[], variables: Variables): VariableAddress[] {
   const groups = groupsOf(named);
-  const pairs: NamedAddress[] = [];
-  const guesses: NamedAddress[] = [];
+  const pairs: VariableAddress[] = [];
+  const guesses: VariableAddress[] = [];
   const add = (
-    list: NamedAddress[],
+    list: VariableAddress[],
     source: Variable,
     hosts: readonly string[],
     ports: readonly number[],
   ): void => {
     const prefix = list === pairs ? PLAIN_PAIR.exec(source.name)?.[1] : undefined;
     const username = variables[`${prefix}USERNAME`] ?? variables[`${prefix}USER`];
-    const login = prefix === undefined ? null : loginWith(username, variables[`${prefix}PASSWORD`]);
+    const login = prefix === undefined ? null : loginOrNull(username, variables[`${prefix}PASSWORD`]);
     const { name: variable, isOfSentinel } = source;
     for (const host of hosts)
       for (const port of ports)

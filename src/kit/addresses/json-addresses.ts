@@ -1,9 +1,9 @@
 /** Reads and rewrites addresses that are objects in JSON. */
 import { canonicalHost } from '../routing/hosts.js';
-import { type Login, loginWith, type Replacement, type WrittenAddress } from './urls.js';
+import { type AddressMapper, type Login, loginOrNull, type ParsedAddress } from './urls.js';
 
 /** Returns the addresses in a JSON text such as `[{ "host": "cache", "port": 7000 }]`. */
-export function addressesInJson(text: string): WrittenAddress[] {
+export function addressesInJson(text: string): ParsedAddress[] {
   return objectsIn(text).flatMap((object) => {
     const { host = '', port } = object;
     return Number(port) > 0
@@ -27,7 +27,7 @@ export function separateLoginsInJson(text: string): Login[] {
 }
 
 function loginOf({ username, password }: Record<string, unknown>): Login | null {
-  return typeof password === 'string' ? loginWith(username ? String(username) : undefined, password) : null;
+  return typeof password === 'string' ? loginOrNull(username ? String(username) : undefined, password) : null;
 }
 
 function objectsIn(text: string): Record<string, unknown>[] {
@@ -44,7 +44,7 @@ function objectsIn(text: string): Record<string, unknown>[] {
   return found;
 }
 
-export function withJsonReplaced(text: string, replace: Replacement): string {
+export function withJsonAddressesReplaced(text: string, replace: AddressMapper): string {
   if (!addressesInJson(text).some(replace)) return text;
   const replaced = JSON.parse(text, (_key, value) => {
     const { host = '', port } = Object(value);

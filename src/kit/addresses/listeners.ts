@@ -4,11 +4,11 @@ import { subscribe } from 'node:diagnostics_channel';
 import type { Server, Socket } from 'node:net';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
-import { type Address, canonicalHost, isSame, socketAt } from '../routing/hosts.js';
+import { type Address, canonicalHost, isSameAddress, unixSocketAddress } from '../routing/hosts.js';
 import type { AddressBook } from './address-book.js';
-import { vacatePort } from './own-servers.js';
+import { releaseHeldPort } from './own-servers.js';
 
-export function noteListeners(patches: Patches, bookOf: () => AddressBook | undefined): void {
+export function trackListeningServers(patches: Patches, bookOf: () => AddressBook | undefined): void {
   const served = new WeakSet<object>();
   subscribe('net.server.socket', (message) => {
     served.add(Object(Reflect.get((message as { socket: Socket }).socket, 'server')));
@@ -19,14 +19,14 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
     if (book === undefined) return real.apply(self, args);
     const port = Number(Object(args[0]).port ?? args[0]);
     const isChosen = port > 0;
-    if (isChosen) vacatePort(port);
+    if (isChosen) releaseHeldPort(port);
     const note = (): void => {
       const address = addressOf(listener, isChosen);
       if (address === undefined) return;
       // If a variable such as REDIS_URL names this address, record its redirect to the nodes first. The
       // listener may only be checking that the port is free, and the redirect must apply again once it has
       // closed.
-      if (isChosen) book.remember(book.named.filter((named) => isSame(named, address)));
+      if (isChosen) book.remember(book.named.filter((named) => isSameAddress(named, address)));
       const wasServer = book.own.stateOf(address) === 'server';
       book.own.listening(address);
       listener.once('close', () => book.own.closed(address, wasServer || served.has(listener)));
@@ -48,7 +48,7 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
 function addressOf(listener: Server, isChosen: boolean): Address | undefined {
   const bound = listener.address();
   if (bound === null) return undefined;
-  if (typeof bound === 'string') return socketAt(bound);
+  if (typeof bound === 'string') return unixSocketAddress(bound);
   const { address, port } = bound;
   if (isChosen && address === '::1' && isPortInUse('127.0.0.1', port)) return undefined;
   return { host: canonicalHost(address), port };

@@ -1,11 +1,17 @@
 /** The interface between the redirects and their target nodes, which run in this thread or in an ancestor. */
 import type { Address } from '../routing/hosts.js';
-import type { Answer, Route, RoutedNode, Rule, TlsShortcut } from '../routing/rule.js';
-import type { Place } from './address-book.js';
+import type {
+  LookupResult,
+  RedirectedTlsMode,
+  RoutedNode,
+  RouteTarget,
+  RoutingRule,
+} from '../routing/rule.js';
+import type { RedirectTarget } from './address-book.js';
 import type { Variables } from './environment.js';
 
 /** A serializable description of the nodes, which is passed to child processes. */
-export interface NodesData {
+export interface SerializedNodes {
   /**
    * The real addresses of the nodes, in named lists. Each redirected address refers to its node by a list
    * name and an index. Connections that lead to a null entry are refused.
@@ -13,12 +19,12 @@ export interface NodesData {
   readonly lists: Record<string, readonly (Address | null)[]>;
   readonly deployments: readonly { readonly ca: string | null; readonly ports: readonly number[] }[];
   /** The redirect targets of the addresses from the option `mapAddresses`. They override the address book. */
-  readonly announced: Record<string, Place>;
+  readonly announced: Record<string, RedirectTarget>;
 }
 
 /** The hostnames of one deployment, and the node that has, or had, each of its made-up IP addresses. */
-export interface NameTableData {
-  readonly answers: readonly (readonly [name: string, Answer])[];
+export interface SerializedNameTable {
+  readonly answers: readonly (readonly [name: string, LookupResult])[];
   readonly routes: readonly (readonly [
     ip: string,
     node: RoutedNode,
@@ -28,9 +34,9 @@ export interface NameTableData {
 }
 
 /** A serializable description of the test's DNS records and network faults, for child processes. */
-export interface NamesData {
+export interface SerializedDns {
   /** The DNS tables of the deployments, in the order in which lookups consult them. */
-  readonly tables: readonly NameTableData[];
+  readonly tables: readonly SerializedNameTable[];
   /**
    * The real ports of the nodes for which TLS clients verify the hostname. These are the nodes whose
    * certificate names the test has chosen.
@@ -45,11 +51,11 @@ export interface NamesData {
   readonly relocations: Record<number, { readonly latest: number; readonly published: number }>;
 }
 
-export const NO_NODES: NodesData = { lists: {}, deployments: [], announced: {} };
+export const NO_NODES: SerializedNodes = { lists: {}, deployments: [], announced: {} };
 
-export interface Nodes {
+export interface RedirectNodes {
   /** The routing rules for the nodes' hostnames, which take precedence over the redirects. */
-  readonly rules: readonly Rule[];
+  readonly rules: readonly RoutingRule[];
   /** Whether the nodes run in this thread, and so cannot answer while it blocks on a child process. */
   readonly runInThisThread: boolean;
   /**
@@ -66,16 +72,16 @@ export interface Nodes {
     address: Address,
     relocation?: number,
     variables?: Variables,
-  ): { readonly route: Route; readonly why: string } | undefined;
+  ): { readonly route: RouteTarget; readonly why: string } | undefined;
   /** Whether the nodes announce this hostname to clients. */
   announces(name: string): boolean;
-  tlsAt(host: string, port: number): TlsShortcut | undefined;
+  tlsAt(host: string, port: number): RedirectedTlsMode | undefined;
   /**
    * Describes the nodes for a child process.
    * @param environment the child's environment, whose credentials the nodes accept from now on.
    */
-  describe(environment?: Variables): NodesData;
-  describeNames?(): NamesData;
+  describe(environment?: Variables): SerializedNodes;
+  describeNames?(): SerializedDns;
   /**
    * Whether a second set of nodes is temporarily used instead of the test file's usual nodes. Child processes
    * that start during that time use the second set. Those that are already running keep the usual nodes.

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import { perThread } from '../../runtime/thread.js';
-import { type Address, UNIX } from '../routing/hosts.js';
+import { type Address, UNIX_SOCKET_PREFIX } from '../routing/hosts.js';
 
 /**
  * The state of an address that the suite uses for a server of its own.
@@ -17,18 +17,18 @@ type Ownership = 'open' | 'closed' | 'server';
  * The state of each address of the suite's own servers, keyed by `host:port`, with the newest last.
  * `possible` means that a conditional branch of a script starts a server there.
  */
-export type OwnTable = Record<string, Ownership | 'possible'>;
+export type OwnServerTable = Record<string, Ownership | 'possible'>;
 
-export interface OwnChange {
+export interface OwnServerChange {
   readonly kind: 'own';
   readonly key: string;
-  readonly state: OwnTable[string] | null;
+  readonly state: OwnServerTable[string] | null;
   /** Whether this change reports that a Redis server has started at the address. */
   readonly isTaken: boolean;
 }
 
 /** A wildcard host, which stands for a server that listens at every address of 127.0.0.0/8. */
-export const EVERY_LOOPBACK = '127.*';
+export const ANY_LOOPBACK_HOST = '127.*';
 /**
  * The limit on closed ports that are passed to a child process, so that they fit in an environment variable.
  */
@@ -40,13 +40,13 @@ type Where = Address | string;
 export class OwnServers {
   /** Called in every process when it learns that the suite has started a Redis server at this `host:port`. */
   onTaken: ((key: string) => void) | undefined;
-  #table: OwnTable = {};
-  readonly #submit: (change: OwnChange) => void;
+  #table: OwnServerTable = {};
+  readonly #submit: (change: OwnServerChange) => void;
 
   /**
    * @param submit delivers a change to apply() in every process that shares this table, including this one.
    */
-  constructor(submit: (change: OwnChange) => void) {
+  constructor(submit: (change: OwnServerChange) => void) {
     this.#submit = submit;
   }
 
@@ -62,7 +62,7 @@ export class OwnServers {
    */
   expect(address: Address, how: 'likely' | 'possible'): (() => void) | null {
     const before = this.#table[keyAt(address)] ?? null;
-    if (!isFree(address)) return null;
+    if (!isAddressFree(address)) return null;
     this.#set(address, how === 'likely' ? 'server' : (before ?? 'possible'));
     return () => this.#set(address, before);
   }
@@ -96,9 +96,9 @@ export class OwnServers {
    */
   lookAt(address: Address): void {
     const state = this.#table[keyAt(address)];
-    if (state === 'possible' && !isFree(address)) this.opened(address);
+    if (state === 'possible' && !isAddressFree(address)) this.opened(address);
     const isLoopback = state === undefined && /^127(\.\d+){3}$/.test(address.host);
-    if (isLoopback && this.stateOf({ ...address, host: EVERY_LOOPBACK }) === 'open')
+    if (isLoopback && this.stateOf({ ...address, host: ANY_LOOPBACK_HOST }) === 'open')
       this.#set(address, 'server');
   }
 
@@ -120,23 +120,23 @@ export class OwnServers {
    * Returns the server table for a child process. The oldest closed ports are omitted, because a suite that
    * starts an HTTP server for each request uses thousands of ports.
    */
-  describe(): OwnTable {
+  describe(): OwnServerTable {
     const all = Object.entries(this.#table);
     const closed = all.filter(([, state]) => state !== 'open').slice(-MAX_CLOSED_PORTS);
     return Object.fromEntries([...all.filter(([, state]) => state === 'open'), ...closed]);
   }
 
-  load(table: OwnTable): void {
+  load(table: OwnServerTable): void {
     this.#table = { ...table };
   }
 
-  apply({ key, state, isTaken }: OwnChange): void {
+  apply({ key, state, isTaken }: OwnServerChange): void {
     delete this.#table[key];
     if (state !== null) this.#table[key] = state;
     if (isTaken) this.onTaken?.(key);
   }
 
-  #set(address: Where, state: OwnChange['state'], isTaken = false): void {
+  #set(address: Where, state: OwnServerChange['state'], isTaken = false): void {
     this.#submit({ kind: 'own', key: keyAt(address), state, isTaken });
   }
 }
@@ -146,18 +146,21 @@ function keyAt(address: Where): string {
 }
 
 /** Callbacks that release a port held by this package, because a server of the suite is about to bind it. */
-export const beforeBind = perThread('before-bind', (realm) => new realm.Set<(port: number) => void>());
+export const beforeBindListeners = perThread(
+  'before-bind',
+  (realm) => new realm.Set<(port: number) => void>(),
+);
 
 /** Releases a port if this package holds it. Call it before a server of the suite binds the port. */
-export function vacatePort(port: number): void {
-  for (const vacate of beforeBind) vacate(port);
+export function releaseHeldPort(port: number): void {
+  for (const vacate of beforeBindListeners) vacate(port);
 }
 
 /**
  * Whether nothing listens at an address. It binds the port to find out, so no real server sees a connection.
  */
-export function isFree({ host, port }: Address): boolean {
-  if (port === 0) return !existsSync(host.slice(UNIX.length));
+export function isAddressFree({ host, port }: Address): boolean {
+  if (port === 0) return !existsSync(host.slice(UNIX_SOCKET_PREFIX.length));
   return isIP(host) === 0 ? !isLocalPortInUse(port) : !isPortInUse(host, port);
 }
 

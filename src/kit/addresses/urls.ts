@@ -1,7 +1,7 @@
 /** Reads and rewrites the addresses of Redis in a text. The URL parsers of ioredis and node-redis are the reference. */
 // URL is imported because the global one may be jsdom's, whose older releases lack canParse().
 import { URL } from 'node:url';
-import { type Address, canonicalHost, socketAt, textOf } from '../routing/hosts.js';
+import { type Address, canonicalHost, formatAddress, unixSocketAddress } from '../routing/hosts.js';
 
 export const REDIS_PORT = 6379;
 export const SENTINEL_PORT = 26_379;
@@ -11,7 +11,7 @@ export interface Login {
   readonly password: string;
 }
 
-export interface WrittenAddress extends Address {
+export interface ParsedAddress extends Address {
   readonly login: Login | null;
   /** Whether the address is a Sentinel's, as in a `redis+sentinel://` URL. */
   readonly isOfSentinel?: boolean;
@@ -21,7 +21,7 @@ export interface WrittenAddress extends Address {
  * Maps a redirected address to the real address of its node, for programs whose sockets cannot be
  * intercepted. It returns undefined for an address that stays unchanged.
  */
-export type Replacement = (address: Address) => (Address & { readonly isSecure: boolean }) | undefined;
+export type AddressMapper = (address: Address) => (Address & { readonly isSecure: boolean }) | undefined;
 
 const HOST = String.raw`(?:\[[\da-f:.]+\]|[\p{L}\p{N}_.%-]+)`;
 const SCHEME = String.raw`(redis|valkey)s?([+-][a-z]{1,12})?:\/\/`;
@@ -46,7 +46,7 @@ const HOST_AND_PORT = new RegExp(
 const RELATIVE_SOCKET = /^(\.\.?\/[^:]+|[^:]+\.sock(et)?)$/;
 
 /** Returns the addresses of the Redis and Valkey URLs in a text. */
-export function addressesOfUrls(text: string): WrittenAddress[] {
+export function addressesOfUrls(text: string): ParsedAddress[] {
   if (!text.includes('://') || !/redis|valkey/i.test(text)) return [];
   const whole = wholeUrlIn(text);
   if (whole !== undefined) return [whole];
@@ -58,7 +58,7 @@ export function addressesOfUrls(text: string): WrittenAddress[] {
 }
 
 /** Returns the addresses in a text that are written as `host:port`, alone or in a list. */
-export function addressesWithoutScheme(text: string): WrittenAddress[] {
+export function addressesWithoutScheme(text: string): ParsedAddress[] {
   return [...text.matchAll(HOST_AND_PORT)].map(([, , credentials = '', host = '', port]) => ({
     host: canonicalHost(host),
     port: Number(port),
@@ -70,17 +70,17 @@ export function addressesWithoutScheme(text: string): WrittenAddress[] {
  * Returns the address that ioredis connects to for `new Redis(given)`. Besides a URL, ioredis accepts a port,
  * a host, a socket path, and options in a query string.
  */
-export function addressOfClient(given: string): WrittenAddress | undefined {
+export function parseIoredisAddress(given: string): ParsedAddress | undefined {
   const text = given.trim();
   if (/^\d+$/.test(text)) return { host: 'localhost', port: Number(text), login: null };
   const [, credentials = '', path] =
     /^(?:(?:redis\+)?unix:\/\/(?:([^/]*)@)?)?(\/(?!\/)[^?#]*)/.exec(text) ?? [];
   if (path !== undefined) {
     const query = new URLSearchParams(/\?[^#]*/.exec(text)?.[0]);
-    const login = loginOf(credentials) ?? loginWith(query.get('username'), query.get('password'));
-    return { ...socketAt(decoded(path)), login };
+    const login = loginOf(credentials) ?? loginOrNull(query.get('username'), query.get('password'));
+    return { ...unixSocketAddress(decoded(path)), login };
   }
-  if (RELATIVE_SOCKET.test(text)) return { ...socketAt(text), login: null };
+  if (RELATIVE_SOCKET.test(text)) return { ...unixSocketAddress(text), login: null };
   const hasScheme = WHOLE_URL.test(text);
   if (!hasScheme && /^[\w+.-]+:\/\//.test(text)) return undefined;
   const full = hasScheme ? text : `redis://${text.replace(/^\/\//, '')}`;
@@ -90,9 +90,9 @@ export function addressOfClient(given: string): WrittenAddress | undefined {
   const login =
     username || password
       ? loginOf(`${username}:${password}`)
-      : loginWith(query.get('username'), query.get('password'));
+      : loginOrNull(query.get('username'), query.get('password'));
   const socket = query.get('path');
-  if (socket) return { ...socketAt(socket), login };
+  if (socket) return { ...unixSocketAddress(socket), login };
   return {
     host: canonicalHost(hostname || (query.get('host') ?? '')),
     port: Number.parseInt(port || (query.get('port') ?? ''), 10) || defaultPort(isOfSentinel),
@@ -101,7 +101,7 @@ export function addressOfClient(given: string): WrittenAddress | undefined {
   };
 }
 
-export function withUrlsReplaced(text: string, replace: Replacement): string {
+export function withUrlsReplaced(text: string, replace: AddressMapper): string {
   // JSON may escape its slashes. A URL that is not redirected keeps its escapes.
   return withPlainUrlsReplaced(text, replace).replace(ESCAPED_URL_START, (escaped) => {
     const url = escaped.replaceAll('\\/', '/');
@@ -110,7 +110,7 @@ export function withUrlsReplaced(text: string, replace: Replacement): string {
   });
 }
 
-function withPlainUrlsReplaced(text: string, replace: Replacement): string {
+function withPlainUrlsReplaced(text: string, replace: AddressMapper): string {
   if (!text.includes('://')) return text;
   const whole = wholeUrlIn(text);
   if (whole !== undefined) {
@@ -121,7 +121,7 @@ function withPlainUrlsReplaced(text: string, replace: Replacement): string {
     const tail = rest
       .replace(/(?<=[?&]port=)\d+/, String(real.port))
       .replace(/(?<=[?&]host=)[^&#]+/, real.host);
-    return `${schemeOf(product, kind, real.isSecure)}${credentials}${textOf(real)}${tail}`;
+    return `${schemeOf(product, kind, real.isSecure)}${credentials}${formatAddress(real)}${tail}`;
   }
   return text.replace(
     URL_START,
@@ -130,17 +130,17 @@ function withPlainUrlsReplaced(text: string, replace: Replacement): string {
       const reals = given.map((one) => replace(splitHost(one, isSentinelScheme(kind))));
       const first = reals.find((real) => real !== undefined);
       if (first === undefined) return url;
-      const list = reals.map((real, index) => (real === undefined ? given[index] : textOf(real)));
+      const list = reals.map((real, index) => (real === undefined ? given[index] : formatAddress(real)));
       return `${schemeOf(product, kind ?? '', first.isSecure)}${credentials === undefined ? '' : `${credentials}@`}${list.join()}`;
     },
   );
 }
 
-export function withHostsAndPortsReplaced(text: string, replace: Replacement): string {
+export function withHostsAndPortsReplaced(text: string, replace: AddressMapper): string {
   return text.replace(HOST_AND_PORT, (all, ...groups: (string | undefined)[]) => {
     const [scheme = '', credentials = '', host = '', port] = groups;
     const real = replace({ host: canonicalHost(host), port: Number(port) });
-    return real === undefined ? all : `${scheme}${credentials}${textOf(real)}`;
+    return real === undefined ? all : `${scheme}${credentials}${formatAddress(real)}`;
   });
 }
 
@@ -149,19 +149,23 @@ export function withHostsAndPortsReplaced(text: string, replace: Replacement): s
  * URL, and a plain path becomes one that does not exist.
  * @returns undefined for any other text.
  */
-export function withSocketReplaced(variable: string, text: string, replace: Replacement): string | undefined {
+export function withSocketReplaced(
+  variable: string,
+  text: string,
+  replace: AddressMapper,
+): string | undefined {
   const [, scheme, credentials = ''] = /^((?:redis\+)?unix:\/\/)?([^/]*@)?\//.exec(text) ?? [];
   // A path counts only if it or its variable is named like a socket. REDIS_PATH may be a program or folder.
   const isPath =
     /^[^:]+\.sock(et)?$/.test(text) || (text.startsWith('/') && /SOCK(ET)?(_?PATH)?$/i.test(variable));
-  const address = scheme !== undefined || isPath ? addressOfClient(text) : undefined;
+  const address = scheme !== undefined || isPath ? parseIoredisAddress(text) : undefined;
   const real = address && replace(address);
   if (real === undefined) return undefined;
   if (scheme === undefined) return '/redis-test-cluster-has-no-unix-socket';
-  return `${schemeOf('redis', '', real.isSecure)}${credentials}${textOf(real)}/${/[?&]db=(\d+)/.exec(text)?.[1] ?? 0}`;
+  return `${schemeOf('redis', '', real.isSecure)}${credentials}${formatAddress(real)}/${/[?&]db=(\d+)/.exec(text)?.[1] ?? 0}`;
 }
 
-export function loginWith(
+export function loginOrNull(
   username: string | null | undefined,
   password: string | null | undefined,
 ): Login | null {
@@ -171,8 +175,8 @@ export function loginWith(
 /**
  * Parses a text that is exactly one URL, as clients do. Returns undefined for a host list or any other text.
  */
-function wholeUrlIn(text: string): WrittenAddress | undefined {
-  const address = WHOLE_URL.test(text) ? addressOfClient(text) : undefined;
+function wholeUrlIn(text: string): ParsedAddress | undefined {
+  const address = WHOLE_URL.test(text) ? parseIoredisAddress(text) : undefined;
   return address === undefined || /[,;"']/.test(address.host) ? undefined : address;
 }
 
@@ -198,7 +202,7 @@ function loginOf(credentials: string): Login | null {
   const password = decoded(rest.join(':'));
   // For a username without a password, ioredis and node-redis send AUTH with an empty password.
   if (username !== '' && username !== 'default') return { username: decoded(username), password };
-  return loginWith(username, password);
+  return loginOrNull(username, password);
 }
 
 function decoded(text: string): string {

@@ -4,10 +4,10 @@
  * The kind of value that a variable holds, judging by its name. A `location` is a URL, a host, `host:port` or
  * a list of them. A variable with the role `other` may still hold `host:port`.
  */
-export type Role = 'host' | 'location' | 'port' | 'username' | 'password' | 'other';
+export type VariableKind = 'host' | 'location' | 'port' | 'username' | 'password' | 'other';
 
 export interface VariableRole {
-  readonly role: Role;
+  readonly role: VariableKind;
   /**
    * The variable's name without the word for its role. It pairs a host with its port, and a password with its
    * user.
@@ -31,7 +31,7 @@ const OF_HTTP = /(REDIS|VALKEY)(HTTPS?|REST|G?UI|WEB|DASHBOARD|INSIGHT|COMMANDER
  * The words in a variable name that indicate each role. `ending` matches a last word that is joined to the
  * one before it, as in REDIS_CACHEHOST.
  */
-const ROLES: readonly (readonly [Role, RegExp, ending?: RegExp])[] = [
+const ROLES: readonly (readonly [VariableKind, RegExp, ending?: RegExp])[] = [
   ['password', /^(PASSWORD|PASSWD|PASS|PWD|PW|AUTH)$/, /PASSWORD$/],
   ['username', /^(USERNAME|USER)$/, /USER(NAME)?$/],
   ['port', /^PORTS?$/, /(?<!TRANS|SUP|RE|EX|IM)PORT$/],
@@ -46,11 +46,11 @@ const ROLES: readonly (readonly [Role, RegExp, ending?: RegExp])[] = [
  * Whether a variable refers to an HTTP service, as REDIS_UI_PORT does. Programs other than Node.js get it
  * unchanged. In Node.js, its address is redirected unless an HTTP client connects.
  */
-export function isOfHttp({ group }: VariableRole): boolean {
+export function isHttpVariable({ group }: VariableRole): boolean {
   return OF_HTTP.test(group);
 }
 
-export function isPassword(name: string, role: Role): boolean {
+export function isPassword(name: string, role: VariableKind): boolean {
   return role === 'password' && !ABOUT_PASSWORD.test(name.toUpperCase());
 }
 
@@ -63,15 +63,15 @@ export function mayBePassword(name: string): boolean {
 }
 
 /** Whether a variable configures redis-test-cluster itself. */
-export function isOwnVariable(name: string): boolean {
+export function isPackageVariable(name: string): boolean {
   return name.toUpperCase().startsWith('REDIS_TEST_CLUSTER_');
 }
 
 /**
  * Derives the role of a variable from its name. Returns undefined unless the name contains REDIS or VALKEY.
  */
-export function meaningOf(name: string): VariableRole | undefined {
-  if (!PRODUCT.test(name.toUpperCase()) || isOwnVariable(name)) return undefined;
+export function variableRoleOf(name: string): VariableRole | undefined {
+  if (!PRODUCT.test(name.toUpperCase()) || isPackageVariable(name)) return undefined;
   const words = name
     .replace(/([a-z])([A-Z])/g, '$1_$2')
     .toUpperCase()

@@ -3,25 +3,25 @@
  * a real server, in a container, or elsewhere.
  */
 
-import type { Abilities, TopologyKind } from '../../api/capabilities.js';
+import type { BackendAbilities, TopologyKind } from '../../api/capabilities.js';
 import type { LogLine } from '../../api/types/events.js';
 import type { Strict } from '../../base/strict.js';
 import type { BusMessage } from '../../server/cluster/bus/message.js';
 import type { ClusterState } from '../../server/cluster/cluster-state.js';
 import type { AdvertisedAddresses } from '../../server/cluster/describe/endpoint.js';
-import type { PreconfiguredState } from '../../server/cluster/membership/formed-view.js';
 import type { NodeIdentity } from '../../server/cluster/membership/node-identity.js';
+import type { PreconfiguredState } from '../../server/cluster/membership/preconfigured-view.js';
 import type { SlotMigrations } from '../../server/cluster/slots/slot-migrations.js';
 import type { KnownCommand } from '../../server/commands/known-command.js';
 import type { Session } from '../../server/commands/session.js';
 import type { CommandTable } from '../../server/commands/table.js';
 import type { Config, ConfigValue } from '../../server/config/config.js';
-import type { Identity } from '../../server/io/certificate.js';
+import type { TlsIdentity } from '../../server/io/certificate.js';
+import type { ClockController } from '../../server/io/clock-controller.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
-import type { RealTimePump } from '../../server/io/real-time-pump.js';
 import type { ModuleName } from '../../server/modules/index.js';
 import type { ClientSession } from '../../server/node/clients/client-session.js';
-import type { NodeEvent } from '../../server/node/ports.js';
+import type { NodeEvent } from '../../server/node/node-host.js';
 import type { RedisVersion } from '../../server/releases/releases.js';
 import type { ByteString } from '../../server/resp/byte-string.js';
 import type { Random } from '../../server/time/random.js';
@@ -30,18 +30,18 @@ import type { Network } from '../../server/virtual-network/network.js';
 import type { NodeProcess, ProcessState } from '../../server/virtual-network/node-process.js';
 import type { NodeProcessOptions } from '../../server/virtual-network/process-options.js';
 
-export interface Backend extends Abilities {
+export interface Backend extends BackendAbilities {
   /** The default release of the backend's nodes. */
   readonly version: RedisVersion;
   /** The optional modules of built-in nodes. */
   readonly modules?: readonly ModuleName[];
   /** The modules that a new node of this release must load. */
   modulesFor?(version: RedisVersion): readonly ModuleName[];
-  readonly pump: RealTimePump;
+  readonly clockController: ClockController;
   readonly network: Network;
   readonly random: Random;
   /** The generated certificate and its key; null without TLS. */
-  readonly identity: Identity | null;
+  readonly identity: TlsIdentity | null;
   /**
    * Opens ports for `count` nodes and creates them, stopped. `plan` gets the addresses at which they reach
    * each other.
@@ -50,11 +50,11 @@ export interface Backend extends Abilities {
    */
   createNodes(
     count: number,
-    plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
+    plan: (addresses: readonly NodeAddress[]) => readonly NewNodeOptions[],
     firstPort?: number,
-  ): Promise<Instance[]>;
-  /** Lets new nodes in a container take over the ports of the stopped servers that are not in `instances`. */
-  reusePortsExcept?(instances: readonly Instance[]): void;
+  ): Promise<BackendNode[]>;
+  /** Lets new nodes in a container take over the ports of the stopped servers that are not in `backendNodes`. */
+  reusePortsExcept?(backendNodes: readonly BackendNode[]): void;
   /** Gives each node that is created from now on a made-up IP address of its own. */
   useOwnAddresses?(next: () => string): void;
   /** The nodes have TLS with a certificate that certify() can replace. */
@@ -64,19 +64,19 @@ export interface Backend extends Abilities {
    * call added are removed.
    * @param chosen the nodes that get a certificate of their own, each with the only hosts that it lists.
    */
-  certify?(hosts: readonly string[], chosen: ReadonlyMap<Instance, readonly string[]>): void;
-  /** Creates the time control for real servers. Absent when the nodes run on the virtual clock of `pump`. */
-  createTime?(underWay: () => UnderWay | null): BackendTime;
+  certify?(hosts: readonly string[], chosen: ReadonlyMap<BackendNode, readonly string[]>): void;
+  /** Creates the time control for real servers. Absent when the nodes run on the virtual clock of `clockController`. */
+  createTime?(inProgress: () => ActivityInProgress | null): BackendTime;
   /**
    * Records the state to which reset() returns. Absent for built-in nodes, which the test kit resets
    * directly.
    */
-  captureBaseline?(host: BaselineHost): Promise<Baseline>;
+  captureBaseline?(host: BaselineHost): Promise<ResetBaseline>;
   /**
-   * Frees the ports and memory of every node that is not in `instances`. The freed nodes are already stopped,
+   * Frees the ports and memory of every node that is not in `backendNodes`. The freed nodes are already stopped,
    * and will not be used again.
    */
-  retainOnly?(instances: readonly Instance[]): Promise<void>;
+  retainOnly?(backendNodes: readonly BackendNode[]): Promise<void>;
   /** Stops the nodes that the backend started and releases all ports, processes and files. */
   close(): Promise<void>;
 }
@@ -104,12 +104,12 @@ export interface BackendOptions {
 }
 
 /** The value that the user gave a directive, ignoring the case of its name. Empty if it is not set. */
-export function directive(config: BackendOptions['config'], wanted: string): string {
+export function configuredDirective(config: BackendOptions['config'], wanted: string): string {
   return String(Object.entries(config).find(([name]) => name.toLowerCase() === wanted)?.[1] ?? '');
 }
 
 /** Picks the user's TLS directives, the only ones that apply to Sentinels too. */
-export function onlyTls(config: BackendOptions['config']): BackendOptions['config'] {
+export function onlyTlsDirectives(config: BackendOptions['config']): BackendOptions['config'] {
   return Object.fromEntries(Object.entries(config).filter(([name]) => /^tls-/i.test(name)));
 }
 
@@ -127,7 +127,7 @@ export interface NodeAddress {
 }
 
 /** What distinguishes a new node from the others. */
-export interface NodePlan {
+export interface NewNodeOptions {
   readonly version?: RedisVersion | undefined;
   /** Directives of this node alone. Those of the user take precedence. */
   readonly config?: Readonly<Record<string, ConfigValue>>;
@@ -164,7 +164,7 @@ export interface Disk {
 }
 
 /** One node on a backend. It keeps its ports and its disk across restarts. */
-export interface Instance extends ClientHost {
+export interface BackendNode extends ClientHost {
   readonly version: RedisVersion;
   readonly state: ProcessState;
   readonly ports: NodePorts;
@@ -322,7 +322,7 @@ export interface BackendTime {
   readonly nowMs: number;
   /** The default timeout of waits for clients, in real time. */
   readonly clientWaitTimeoutMs: number;
-  advanceBy(durationMs: number, timers: SteppedTimers | null, skipsIdle: boolean): Promise<void>;
+  advanceBy(durationMs: number, timers: SyncedFakeTimers | null, skipsIdle: boolean): Promise<void>;
   /**
    * Lets time pass until the condition holds.
    * @returns whether the condition held within the limit.
@@ -330,7 +330,7 @@ export interface BackendTime {
   advanceUntil(
     condition: () => boolean | Promise<boolean>,
     limitMs: number,
-    timers: SteppedTimers | null,
+    timers: SyncedFakeTimers | null,
   ): Promise<boolean>;
   /** Resolves when the sockets are quiet and the views of the nodes are current. */
   settle(): Promise<void>;
@@ -342,7 +342,7 @@ export interface BackendTime {
 }
 
 /** The test's fake timers, which advance together with the nodes. */
-export interface SteppedTimers {
+export interface SyncedFakeTimers {
   advance(ms: number): Promise<void>;
   /** Advances the timers synchronously, over a period in which none of them is due. */
   skip(ms: number): void;
@@ -351,8 +351,8 @@ export interface SteppedTimers {
 }
 
 /** A time-dependent activity in progress, such as a failover. TTLs do not count. */
-export interface UnderWay {
-  readonly words: string;
+export interface ActivityInProgress {
+  readonly description: string;
   /** Whether the activity soon ends by itself. */
   readonly isTransient: boolean;
   /** The longest time that this activity, such as a failover, can take. Default: ten seconds. */
@@ -360,7 +360,7 @@ export interface UnderWay {
 }
 
 /** The state of the nodes after the start, to which reset() returns. */
-export interface Baseline {
+export interface ResetBaseline {
   /**
    * Returns the nodes to their initial state. Called after all faults have ended and the original members are
    * back.
@@ -369,7 +369,7 @@ export interface Baseline {
 }
 
 export interface BaselineNode {
-  readonly instance: Instance;
+  readonly backendNode: BackendNode;
   readonly role: 'master' | 'replica';
   command(...args: readonly string[]): Promise<unknown>;
   kill(): Promise<void>;

@@ -6,14 +6,14 @@ import { realNowMs } from '../../runtime/natives.js';
 import { Config, type ConfigValue } from '../../server/config/config.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
-import { LATER_DIRECTIVES } from '../../server/config/later-directives.js';
-import { createCertificate, type Identity } from '../../server/io/certificate.js';
+import { IGNORED_NEWER_DIRECTIVES } from '../../server/config/ignored-directives.js';
+import { createCertificate, type TlsIdentity } from '../../server/io/certificate.js';
 import { type TlsSettings, tlsSettingsOf } from '../../server/io/tls-settings.js';
 import { modulesOf, moduleWithDirective } from '../../server/modules/index.js';
 import type { BackendOptions } from './backend.js';
 
 /** Generates the cluster's certificate and key; null without TLS. */
-export function identityFor({ tls, host }: Pick<BackendOptions, 'tls' | 'host'>): Identity | null {
+export function generateTlsIdentity({ tls, host }: Pick<BackendOptions, 'tls' | 'host'>): TlsIdentity | null {
   return tls ? createCertificate([host, 'localhost'], realNowMs()) : null;
 }
 
@@ -33,9 +33,9 @@ export function tlsDirectives(config: BackendOptions['config'], port: number): R
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT when `config` names files that cannot be read. */
-export function tlsFor(
+export function tlsSettingsFor(
   { config, version, modules }: Pick<BackendOptions, 'config' | 'version' | 'modules'>,
-  identity: Identity | null,
+  identity: TlsIdentity | null,
 ): TlsSettings | null {
   if (identity === null) return null;
   try {
@@ -44,7 +44,7 @@ export function tlsFor(
       identity,
     );
   } catch (error) {
-    throw configProblem(error);
+    throw invalidConfigError(error);
   }
 }
 
@@ -52,11 +52,11 @@ export function tlsFor(
  * Wraps a configuration error as INVALID_ARGUMENT, with a hint.
  * @param option the start option that has the directive.
  */
-export function configProblem(cause: unknown, option = 'config'): RedisTestClusterError {
+export function invalidConfigError(cause: unknown, option = 'config'): RedisTestClusterError {
   const text = cause instanceof Error ? cause.message : String(cause);
   const name = /^Bad directive .*\(in '([\w-]+)/.exec(text)?.[1] ?? '';
   const module = moduleWithDirective(name);
-  const known = [...Object.keys(DIRECTIVES), ...LATER_DIRECTIVES.keys()];
+  const known = [...Object.keys(DIRECTIVES), ...IGNORED_NEWER_DIRECTIVES.keys()];
   const similar = known.includes(name) ? '' : didYouMean(name, known);
   const meant = module === undefined ? similar : `. It needs the option modules: ['${module}']`;
   const addsRemedy = cause instanceof ConfigError && !cause.remedy.includes(`{ modules: ['${module}'] }`);

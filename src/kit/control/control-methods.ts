@@ -1,22 +1,22 @@
 /** The control protocol methods that need more than a call of the cluster's method of the same name. */
-import { planOf } from '../../api/between-tests-plan.js';
+import { betweenTestsPlanOf } from '../../api/between-tests-plan.js';
 import { tagBytes } from '../../api/data/tagged-bytes.js';
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
 import type { NodeLike } from '../../api/schema.js';
-import { writeReport } from '../report/reported.js';
-import { uiStateOf, viewOf } from '../report/ui-state.js';
-import { changesOf } from '../report/ui-state-changes.js';
+import { writeReport } from '../report/failure-report.js';
+import { uiClusterViewOf, uiStateOf } from '../report/ui-state.js';
+import { uiStateChangesOf } from '../report/ui-state-changes.js';
 import { Fault } from '../testkit/faults/fault.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
-import { endOf, type Handles } from './handles.js';
-import { runCommand } from './run-command.js';
+import { endHandle, type HandleRegistry } from './handle-registry.js';
+import { runRemoteCommand } from './run-command.js';
 
 export interface CallContext {
   readonly cluster: Deployment;
-  readonly handles: Handles;
+  readonly handles: HandleRegistry;
   /** Aborts when the caller disconnects. */
   readonly signal: AbortSignal | undefined;
   /** Whether the nodes have changed since the caller's last reply. */
@@ -54,7 +54,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   // The HTTP server stops the cluster once it has sent the reply.
   stop: () => null,
   info: ({ cluster }) => ({
-    topology: cluster.parts.topology.kind,
+    topology: cluster.kit.topology.kind,
     seed: cluster.seed,
     seeds: seedsOf(cluster),
     ca: cluster.tls?.ca ?? null,
@@ -83,43 +83,44 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
     const startMs = cluster.now();
     const hasChanged = changeDetector(context);
     let tries = 0;
-    await cluster.parts.time.runUntil(() => tries++ > 0 && (until !== 'news' || hasChanged()), options);
+    await cluster.kit.time.runUntil(() => tries++ > 0 && (until !== 'news' || hasChanged()), options);
     return cluster.now() - startMs;
   },
   // Bypass cluster.when(), which would write an HTML report each time that the caller's poll times out.
   whenNews: (context, { what: _, ...options }) =>
-    context.cluster.parts.time.when(changeDetector(context), options),
+    context.cluster.kit.time.when(changeDetector(context), options),
   beforeTest: ({ cluster }, { resets, waitMs }) =>
-    cluster.betweenTests(planOf(resets ? 'reset' : 'flush', waitMs)),
-  endOutage: ({ cluster }, { waitMs }) => cluster.parts.life.endOutage(waitMs),
-  dispose: ({ handles }, { handle }) => endOf(handles.get('dispose()', handle)),
+    cluster.betweenTests(betweenTestsPlanOf(resets ? 'reset' : 'flush', waitMs)),
+  endOutage: ({ cluster }, { waitMs }) => cluster.kit.lifecycle.endOutage(waitMs),
+  dispose: ({ handles }, { handle }) => endHandle(handles.get('dispose()', handle)),
   'message.deliver': ({ handles }, { number }) => {
     const message = handles.message('deliver()', number);
     return 'release' in message ? message.release() : message.deliver();
   },
-  'node.command': ({ cluster, signal }, params) => runCommand(cluster, 'command', params, signal),
-  'node.commandBuffer': ({ cluster, signal }, params) => runCommand(cluster, 'commandBuffer', params, signal),
+  'node.command': ({ cluster, signal }, params) => runRemoteCommand(cluster, 'command', params, signal),
+  'node.commandBuffer': ({ cluster, signal }, params) =>
+    runRemoteCommand(cluster, 'commandBuffer', params, signal),
   keys: async ({ cluster }, { pattern, ...options }) => tagBytes(await cluster.keys(pattern, options)),
   getData: async ({ cluster }, { pattern, ...options }) => {
     const { readEntries } = await import('../testkit/data/values/read-values.js');
-    return tagBytes(await readEntries(cluster.parts, pattern, options));
+    return tagBytes(await readEntries(cluster.kit, pattern, options));
   },
   writeReport: ({ cluster }, { failure }) => writeReport(cluster, failure),
   picture: ({ cluster, handles }) => uiStateOf(cluster, handles),
   pictureChanges: async ({ cluster, handles }, { since = 0 }) =>
-    changesOf(cluster, await uiStateOf(cluster, handles), since),
-  view: ({ cluster }, { of }) => viewOf(cluster, of),
+    uiStateChangesOf(cluster, await uiStateOf(cluster, handles), since),
+  view: ({ cluster }, { of }) => uiClusterViewOf(cluster, of),
   searchKeys: async ({ cluster }, params) => (await keyBrowser()).searchKeys(cluster, params),
   viewKey: async ({ cluster }, params) => (await keyBrowser()).viewKey(cluster, params),
 };
 
 /** The addresses to give a client. */
 export function seedsOf(cluster: Deployment): NodeLike[] {
-  return cluster.parts.topology.seeds;
+  return cluster.kit.topology.seeds;
 }
 
 /** The returned function reports whether the nodes have changed, or a client's connection has carried data. */
 function changeDetector({ cluster, hasUpdates }: CallContext): () => boolean {
-  const { traffic } = cluster.parts.pump;
-  return () => hasUpdates() || cluster.parts.pump.traffic !== traffic;
+  const { traffic } = cluster.kit.clockController;
+  return () => hasUpdates() || cluster.kit.clockController.traffic !== traffic;
 }

@@ -1,24 +1,29 @@
 import { checkTopology } from '../../api/check-calls.js';
 import { checkFields } from '../../api/check-value.js';
-import { subjectOf, wireEntries } from '../../api/endpoints.js';
-import { argumentsOf, type Method, type Params, shortName } from '../../api/method.js';
+import { receiverParamOf, remoteParamSchemas } from '../../api/endpoints.js';
+import {
+  type Method,
+  type MethodParams,
+  toPositionalArguments,
+  unprefixedMethodName,
+} from '../../api/method.js';
 import { METHODS, methodOf } from '../../api/methods/index.js';
-import { didYouMean, invalid, show } from '../../base/arguments.js';
+import { describeValue, didYouMean, throwInvalidArgument } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { markChecked } from '../testkit/faults/checked-faults.js';
+import { markFaultChecked } from '../testkit/faults/checked-faults.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type CallContext, CONTROL_METHODS } from './control-methods.js';
-import { type Move, progressOf } from './handles.js';
+import { type Migration, migrationProgressOf } from './handle-registry.js';
 
 /**
  * Looks up the declaration of a control method.
  * @throws RedisTestClusterError PROTOCOL_ERROR if this transport has no such method.
  */
-export function declarationOf(cluster: Deployment, name: string, transport: 'rpc' | 'http'): Method {
-  const method = methodOf(name, cluster.parts.topology.kind);
+export function controlMethodOf(cluster: Deployment, name: string, transport: 'rpc' | 'http'): Method {
+  const method = methodOf(name, cluster.kit.topology.kind);
   if (method !== undefined && [undefined, 'control', transport].includes(method.only)) return method;
   const meant = method === undefined ? didYouMean(name, Object.keys(METHODS)) : '';
-  throw new RedisTestClusterError('PROTOCOL_ERROR', `there is no method ${show(name)}${meant}`);
+  throw new RedisTestClusterError('PROTOCOL_ERROR', `there is no method ${describeValue(name)}${meant}`);
 }
 
 /**
@@ -29,26 +34,33 @@ export async function dispatch(
   context: CallContext,
   name: string,
   method: Method,
-  params: Params,
+  params: MethodParams,
 ): Promise<unknown> {
-  const key = shortName(name);
+  const key = unprefixedMethodName(name);
   const call = `${key}()`;
-  checkTopology(call, method, context.cluster.parts.topology.kind);
-  checkFields(call, wireEntries(name, method), params);
+  checkTopology(call, method, context.cluster.kit.topology.kind);
+  checkFields(call, remoteParamSchemas(name, method), params);
   const own = CONTROL_METHODS[name as keyof typeof CONTROL_METHODS];
   if (own !== undefined) return await own(context, params as never);
   const receiver = receiverOf(context, call, name, params);
-  if (!(key in receiver)) invalid(call, 'this kind of handle has no such method');
+  if (!(key in receiver)) throwInvalidArgument(call, 'this kind of handle has no such method');
   const member: unknown = Reflect.get(receiver, key);
   const result: unknown =
-    typeof member === 'function' ? await member.apply(receiver, argumentsOf(method, params)) : member;
+    typeof member === 'function'
+      ? await member.apply(receiver, toPositionalArguments(method, params))
+      : member;
   // A warning about an unmatched fault would appear in this process, and could not name the caller's line.
-  markChecked(result);
-  return name.startsWith('move.') ? progressOf(receiver as Move) : result;
+  markFaultChecked(result);
+  return name.startsWith('move.') ? migrationProgressOf(receiver as Migration) : result;
 }
 
-function receiverOf({ cluster, handles }: CallContext, call: string, name: string, params: Params): object {
-  const subject = subjectOf(name);
+function receiverOf(
+  { cluster, handles }: CallContext,
+  call: string,
+  name: string,
+  params: MethodParams,
+): object {
+  const subject = receiverParamOf(name);
   if (subject === undefined) return cluster;
   if (subject === 'node') return params[subject] as object;
   return subject === 'handle' ? handles.get(call, params[subject]) : handles.message(call, params[subject]);

@@ -7,7 +7,7 @@ import type { Deployment } from '../topologies/deployment.js';
 /** The limit on redirects to follow, because nodes with stale views can redirect in a loop. */
 const MAX_REDIRECTS = 16;
 
-export async function runCommand(
+export async function runRemoteCommand(
   cluster: Deployment,
   method: 'command' | 'commandBuffer',
   params: { readonly node: TestNode; readonly args: readonly CommandArgument[]; readonly follow?: boolean },
@@ -56,6 +56,6 @@ async function isPartOfTransaction(node: TestNode, [name]: readonly CommandArgum
  * Finds the node of a redirect by its port. The address may be a mapped one, or have an announced hostname or
  * no host.
  */
-function nodeAt({ nodes, parts }: Deployment, address: string): TestNode | undefined {
-  return findNode(nodes, parts.addresses.natMap[address]?.port ?? address.split(':').at(-1));
+function nodeAt({ nodes, kit }: Deployment, address: string): TestNode | undefined {
+  return findNode(nodes, kit.addresses.natMap[address]?.port ?? address.split(':').at(-1));
 }

@@ -1,8 +1,8 @@
 /** Starts the calls of a drill, and keeps the outcome and duration of each. */
 
-import { show } from '../../base/arguments.js';
+import { describeValue } from '../../base/arguments.js';
 
-export interface Call {
+export interface DrillCall {
   readonly startMs: number;
   /** Null while the call is pending. */
   endMs: number | null;
@@ -10,11 +10,11 @@ export interface Call {
   failure: { readonly message: string; readonly error: unknown } | null;
 }
 
-export class Calls {
+export class DrillCalls {
   /** In the order of their start. */
-  readonly all: Call[] = [];
+  readonly all: DrillCall[] = [];
   /** In the order of their start. */
-  readonly pending = new Set<Call>();
+  readonly pending = new Set<DrillCall>();
   readonly #request: () => unknown;
   readonly #now: () => number;
 
@@ -24,8 +24,8 @@ export class Calls {
   }
 
   /** Starts a call without waiting for it. Its failure is only recorded, however late it comes. */
-  start(): Call {
-    const call: Call = { startMs: this.#now(), endMs: null, failure: null };
+  start(): DrillCall {
+    const call: DrillCall = { startMs: this.#now(), endMs: null, failure: null };
     this.all.push(call);
     this.pending.add(call);
     void this.#run(call);
@@ -33,11 +33,11 @@ export class Calls {
   }
 
   /** How long the call took, or has taken so far. */
-  durationOf({ startMs, endMs }: Call): number {
+  durationOf({ startMs, endMs }: DrillCall): number {
     return (endMs ?? this.#now()) - startMs;
   }
 
-  async #run(call: Call): Promise<void> {
+  async #run(call: DrillCall): Promise<void> {
     const request = this.#request;
     try {
       assertNoServerError(await request());
@@ -62,6 +62,6 @@ function assertNoServerError(result: unknown): void {
 function messageOf(error: unknown): string {
   if (typeof error !== 'object' || error === null) return String(error);
   const { message, code } = error as { message?: unknown; code?: unknown };
-  if (typeof message !== 'string') return show(error);
+  if (typeof message !== 'string') return describeValue(error);
   return message || (typeof code === 'string' ? code : error.constructor.name);
 }

@@ -1,20 +1,20 @@
 /** Runs a drill: three calls in turn, then steady calls through an outage, until there is a verdict. */
 
-import { refuseCallsOf, unlessCancelled } from '../../api/calls/cancellation.js';
+import { refuseCallsAfterCancel, unlessCancelled } from '../../api/calls/cancellation.js';
 import type { DrillName } from '../../api/drill-names.js';
-import { invalid } from '../../base/arguments.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { type RealTimer, startHoldingTimer } from '../../runtime/natives.js';
+import { type RealTimer, startRefedClientTimer } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { DrillDamage, DrillOptions, DrillResult } from '../testkit/types.js';
 import type { Deployment } from '../topologies/deployment.js';
-import { Calls } from './calls.js';
-import { Commands, isDataCommand } from './commands.js';
+import { DrillCalls } from './calls.js';
+import { DrillCommandWatcher, isDataCommand } from './command-watcher.js';
 import { OUTAGES, type Outage } from './outages.js';
-import { quoted, Recovery, type Symptom, seconds } from './recovery.js';
-import { assertCanDrill, assertNodesCanRecover, CALL } from './refusals.js';
+import { assertCanDrill, assertNodesCanRecover, DRILL_CALL } from './preconditions.js';
+import { formatDuration, formatErrorMessage, RecoveryCheck, type Symptom } from './recovery.js';
 import { untilOk } from './until-ok.js';
 
 const FIRST_CALLS = 3;
@@ -30,7 +30,7 @@ export async function drill(
   request: () => unknown,
   options: DrillOptions,
 ): Promise<DrillResult> {
-  assertCanDrill(handle.parts, typeof name === 'string' ? name : null);
+  assertCanDrill(handle.kit, typeof name === 'string' ? name : null);
   const run = new Drill(handle, name, request, options);
   try {
     return await run.run();
@@ -47,8 +47,8 @@ class Drill {
   readonly #givenNode: TestNode | undefined;
   readonly #everyMs: number;
   readonly #withinMs: number;
-  readonly #calls: Calls;
-  readonly #commands: Commands;
+  readonly #calls: DrillCalls;
+  readonly #commands: DrillCommandWatcher;
   #held: Disposable | undefined;
 
   constructor(
@@ -57,7 +57,7 @@ class Drill {
     request: () => unknown,
     { node, every = DEFAULT_EVERY_MS, within = DEFAULT_WITHIN_MS }: DrillOptions,
   ) {
-    const kit = handle.parts;
+    const kit = handle.kit;
     this.#handle = handle;
     this.#kit = kit;
     this.#name = typeof name === 'string' ? name : null;
@@ -65,14 +65,15 @@ class Drill {
     this.#givenNode = node;
     this.#everyMs = toMilliseconds(every, 'every');
     this.#withinMs = toMilliseconds(within, 'within');
-    if (this.#everyMs < 1) invalid(CALL, `every must be at least 1 ms, got ${this.#everyMs}`);
+    if (this.#everyMs < 1)
+      throwInvalidArgument(DRILL_CALL, `every must be at least 1 ms, got ${this.#everyMs}`);
     if (this.#withinMs < this.#everyMs)
-      invalid(
-        CALL,
-        `within (${seconds(this.#withinMs)}) must not be shorter than every (${seconds(this.#everyMs)}), or no call might start in that time`,
+      throwInvalidArgument(
+        DRILL_CALL,
+        `within (${formatDuration(this.#withinMs)}) must not be shorter than every (${formatDuration(this.#everyMs)}), or no call might start in that time`,
       );
-    this.#calls = new Calls(request, () => kit.time.now());
-    this.#commands = new Commands(kit);
+    this.#calls = new DrillCalls(request, () => kit.time.now());
+    this.#commands = new DrillCommandWatcher(kit);
   }
 
   async run(): Promise<DrillResult> {
@@ -85,13 +86,13 @@ class Drill {
     const lostBefore = backend.kind === 'built-in' ? new Set(clients.lostWrites()) : null;
 
     const { outageMs, recovery, verdict } = await this.#callUntilVerdict(node, usualMs);
-    const notRecovered = ({ words, ...cause }: Symptom): RedisTestClusterError =>
+    const notRecovered = ({ description, ...cause }: Symptom): RedisTestClusterError =>
       new RedisTestClusterError(
         'NOT_RECOVERED',
         [
-          `${CALL}: your code has not recovered from ${this.#name === null ? 'the outage' : `'${this.#name}'`} within ${seconds(this.#withinMs)}.`,
-          `${subject} ${this.#outage.words}, and the nodes were ok again after ${seconds(outageMs)}.`,
-          words,
+          `${DRILL_CALL}: your code has not recovered from ${this.#name === null ? 'the outage' : `'${this.#name}'`} within ${formatDuration(this.#withinMs)}.`,
+          `${subject} ${this.#outage.description}, and the nodes were ok again after ${formatDuration(outageMs)}.`,
+          description,
           `See ${TABLE}`,
         ].join('\n'),
         cause,
@@ -99,7 +100,7 @@ class Drill {
     if (typeof verdict !== 'number') throw notRecovered(verdict);
     const { all, pending } = this.#calls;
     if (pending.size > 0 && !(await time.runUntil(() => pending.size === 0, { timeout: this.#patienceMs })))
-      throw notRecovered({ words: `Calls hang again: ${recovery.describePending()}.` });
+      throw notRecovered({ description: `Calls hang again: ${recovery.describePending()}.` });
 
     const messages = all.flatMap(({ failure }) => failure?.message ?? []);
     return {
@@ -132,18 +133,18 @@ class Drill {
       const refuse = (problem: string, cause?: unknown): RedisTestClusterError =>
         new RedisTestClusterError(
           'INVALID_ARGUMENT',
-          `${CALL}: before any outage, call ${number} of the request ${problem}`,
+          `${DRILL_CALL}: before any outage, call ${number} of the request ${problem}`,
           cause === undefined ? {} : { cause },
         );
       const sentBefore = this.#commands.count;
       const call = this.#calls.start();
       if (!(await time.runUntil(() => call.endMs !== null, { timeout: this.#patienceMs })))
         throw refuse(
-          `got no answer for ${seconds(this.#patienceMs)}. Check that the client is connected, and that something answers each call, such as a worker.`,
+          `got no answer for ${formatDuration(this.#patienceMs)}. Check that the client is connected, and that something answers each call, such as a worker.`,
         );
       if (call.failure !== null)
         throw refuse(
-          `failed with: ${quoted(call.failure.message)}\nThe request must succeed each time on healthy nodes. Connect the client first, and write the data that it needs.`,
+          `failed with: ${formatErrorMessage(call.failure.message)}\nThe request must succeed each time on healthy nodes. Connect the client first, and write the data that it needs.`,
           call.failure.error,
         );
       // A request may resolve before its command has arrived.
@@ -178,7 +179,7 @@ class Drill {
         },
       },
     );
-    let outcome = null as { outageMs: number; recovery: Recovery } | { error: unknown } | null;
+    let outcome = null as { outageMs: number; recovery: RecoveryCheck } | { error: unknown } | null;
     begun
       .then(() => this.#causeOutage(node, usualMs))
       .then(
@@ -201,7 +202,10 @@ class Drill {
   }
 
   /** Resolves when the nodes are ok again. */
-  async #causeOutage(node: TestNode, usualMs: number): Promise<{ outageMs: number; recovery: Recovery }> {
+  async #causeOutage(
+    node: TestNode,
+    usualMs: number,
+  ): Promise<{ outageMs: number; recovery: RecoveryCheck }> {
     const kit = this.#kit;
     // Let the node run the command whose reply is held. A real server may not have read it yet.
     await kit.time.settle();
@@ -218,7 +222,7 @@ class Drill {
     await untilOk(this.#kit);
     const okAtMs = kit.time.now();
     const limits = { okAtMs, withinMs: this.#withinMs, usualMs };
-    return { outageMs: okAtMs - startMs, recovery: new Recovery(this.#calls, this.#commands, limits) };
+    return { outageMs: okAtMs - startMs, recovery: new RecoveryCheck(this.#calls, this.#commands, limits) };
   }
 
   /** On real servers, advance() would only age the keys. */
@@ -227,7 +231,7 @@ class Drill {
     if (kit.backend.capabilities.has('virtual-time')) return await kit.time.advance(durationMs);
     let timer: RealTimer | undefined;
     const due = new Promise<void>((resolve) => {
-      timer = startHoldingTimer(durationMs, resolve);
+      timer = startRefedClientTimer(durationMs, resolve);
     });
     await unlessCancelled(due, () => timer?.cancel());
     kit.assertRunning();
@@ -236,10 +240,10 @@ class Drill {
 
 function outageOf(damage: DrillDamage): Outage {
   return {
-    words: 'was passed to your function',
+    description: 'was passed to your function',
     cause: ({ node }) => {
       const running = (async () => await damage(node))();
-      refuseCallsOf(running);
+      refuseCallsAfterCancel(running);
       return unlessCancelled(running);
     },
   };

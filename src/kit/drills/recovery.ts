@@ -1,10 +1,10 @@
 /** Decides whether the user's code has recovered, from the calls that start once the nodes are ok again. */
 
-import { escaped } from '../../base/arguments.js';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import { redactText } from '../../base/secrets.js';
-import { counted } from '../../base/words.js';
-import type { Call, Calls } from './calls.js';
-import type { Commands } from './commands.js';
+import { countWithNoun } from '../../base/words.js';
+import type { DrillCall, DrillCalls } from './calls.js';
+import type { DrillCommandWatcher } from './command-watcher.js';
 
 /** How many calls in a row must succeed. */
 const GOOD_CALLS = 5;
@@ -15,7 +15,7 @@ const QUOTED_CHARS = 300;
 
 /** What the calls do instead of recovering. */
 export interface Symptom {
-  readonly words: string;
+  readonly description: string;
   readonly cause?: unknown;
 }
 
@@ -27,9 +27,9 @@ interface Limits {
   readonly usualMs: number;
 }
 
-export class Recovery {
-  readonly #calls: Calls;
-  readonly #commands: Commands;
+export class RecoveryCheck {
+  readonly #calls: DrillCalls;
+  readonly #commands: DrillCommandWatcher;
   readonly #limits: Limits;
   /** The index of the first call after the nodes were ok. */
   readonly #firstAfterOk: number;
@@ -39,7 +39,7 @@ export class Recovery {
   #rowStart: number;
 
   /** Create it at the moment when the nodes are ok again. */
-  constructor(calls: Calls, commands: Commands, limits: Limits) {
+  constructor(calls: DrillCalls, commands: DrillCommandWatcher, limits: Limits) {
     this.#calls = calls;
     this.#commands = commands;
     this.#limits = limits;
@@ -62,19 +62,19 @@ export class Recovery {
     const hasRow = this.#undecided - this.#rowStart >= GOOD_CALLS;
     if (hasRow && !this.#commands.haveSucceededAgain)
       return isLate
-        ? { words: 'Calls succeed without Redis: no command like those before the outage succeeds.' }
+        ? { description: 'Calls succeed without Redis: no command like those before the outage succeeds.' }
         : null;
     if (earlier === null) return hasRow ? rowStartMs - okAtMs : null;
     if (!isLate || !this.#isSlow(earlier)) return null;
     if (this.#undecided === this.#rowStart) return this.#symptomOfBadCalls();
-    return { words: `New calls succeed, but earlier ones hang: ${this.describePending()}.` };
+    return { description: `New calls succeed, but earlier ones hang: ${this.describePending()}.` };
   }
 
   describePending(): string {
     const { pending } = this.#calls;
     const [oldest] = pending;
     const longest = oldest === undefined ? 0 : this.#calls.durationOf(oldest);
-    return `${counted(pending.size, 'call')} got no answer for up to ${seconds(longest)}`;
+    return `${countWithNoun(pending.size, 'call')} got no answer for up to ${formatDuration(longest)}`;
   }
 
   #judgeCalls(): void {
@@ -87,7 +87,7 @@ export class Recovery {
     }
   }
 
-  #isSlow(call: Call): boolean {
+  #isSlow(call: DrillCall): boolean {
     return this.#calls.durationOf(call) > 2 * this.#limits.usualMs + MARGIN_MS;
   }
 
@@ -98,28 +98,31 @@ export class Recovery {
       (call) => call.endMs !== null && (call.failure !== null || this.#isSlow(call)),
     );
     if (ended === undefined || this.#outlasts(judged, ended))
-      return { words: `Calls hang: ${this.describePending()}.` };
+      return { description: `Calls hang: ${this.describePending()}.` };
     if (ended.failure !== null)
-      return { words: `Calls fail with: ${quoted(ended.failure.message)}`, cause: ended.failure.error };
+      return {
+        description: `Calls fail with: ${formatErrorMessage(ended.failure.message)}`,
+        cause: ended.failure.error,
+      };
     const tookMs = this.#calls.durationOf(ended);
     return {
-      words: `Calls are slow: one took ${seconds(tookMs)}, instead of ${seconds(this.#limits.usualMs)}.`,
+      description: `Calls are slow: one took ${formatDuration(tookMs)}, instead of ${formatDuration(this.#limits.usualMs)}.`,
     };
   }
 
   /** Whether a pending call has already taken much longer than the one that has ended. */
-  #outlasts(calls: readonly Call[], ended: Call): boolean {
+  #outlasts(calls: readonly DrillCall[], ended: DrillCall): boolean {
     const limitMs = 2 * this.#calls.durationOf(ended) + MARGIN_MS;
     return calls.some((call) => call.endMs === null && this.#calls.durationOf(call) > limitMs);
   }
 }
 
 /** An error's message in one line, without passwords. */
-export function quoted(message: string): string {
+export function formatErrorMessage(message: string): string {
   const text = redactText(message);
-  return escaped(text.length > QUOTED_CHARS ? `${text.slice(0, QUOTED_CHARS)}...` : text);
+  return escapeControlCharacters(text.length > QUOTED_CHARS ? `${text.slice(0, QUOTED_CHARS)}...` : text);
 }
 
-export function seconds(ms: number): string {
+export function formatDuration(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${Math.round(ms / 100) / 10} s`;
 }

@@ -4,7 +4,7 @@ import { TOPOLOGIES } from '../../api/topologies.js';
 import type { Kit } from '../testkit/kit.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import { untilOkApartFromLag } from '../topologies/cluster/moves/settling.js';
-import { hasStreamFault } from '../topologies/replication.js';
+import { hasReplicationFault } from '../topologies/replication.js';
 import { promotionLimitMs } from '../topologies/sentinel/sentinel-failover.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
 
@@ -17,7 +17,7 @@ const ELECTION_TIMEOUTS = 8;
 export async function untilOk(kit: Kit): Promise<void> {
   const { topology, links, nodes, time } = kit;
   const timeout = LIMIT_MS + electionMs(kit);
-  const mayLag = (replica: TestNode): boolean => hasStreamFault(links, replica);
+  const mayLag = (replica: TestNode): boolean => hasReplicationFault(links, replica);
   const problem = (): string | null => topology.problem('ok', mayLag);
   if (TOPOLOGIES[topology.kind].hasClusterMode) await untilOkApartFromLag(kit, { timeout });
   else if (!nodes.replicas.some(mayLag)) await time.waitFor('ok', { timeout });

@@ -1,31 +1,31 @@
 /** The option `accept`: known findings that are listed but do not fail an exploration. */
 import * as v from 'valibot';
-import { nonEmpty, noted, oneOf, optional, text } from '../../api/schema.js';
-import { escaped } from '../../base/arguments.js';
+import { nonEmpty, oneOf, optional, text, withMetadata } from '../../api/schema.js';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import { type ByteString, fromByteString } from '../../server/resp/byte-string.js';
 import { globMatches } from '../../server/structures/glob.js';
-import { clientTextOf } from './diagnosis/client-error.js';
+import { clientErrorText } from './diagnosis/client-error.js';
 import type { Diagnosis } from './diagnosis/diagnose.js';
-import { commandGroupOf, type Difference, evidenceOf } from './diagnosis/evidence.js';
-import { History, historyOf } from './diagnosis/history.js';
-import { guessesOf, proposalsOf } from './diagnosis/proposals.js';
-import { releasedCauseOf } from './diagnosis/released-causes.js';
-import { failureIdOf, failureIdOfRelease10, isWordedByNode, releasedFailureIdsOf } from './failure-id.js';
-import { FAULT_NAMES, kindOf, kindsIn } from './faults.js';
-import { messageOf } from './report/error-text.js';
-import { familyOf } from './run/command-facts.js';
+import { commandGroupOf, evidenceOf, type SuspectedCause } from './diagnosis/evidence.js';
+import { CommandHistory, commandHistoryOf } from './diagnosis/history.js';
+import { legacyCauseOf } from './diagnosis/legacy-causes.js';
+import { likelyCausesOf, suspectedCauseBatches } from './diagnosis/suspected-causes.js';
+import { failureIdOf, hasGeneratedMessage, legacyFailureId, oldestFailureIds } from './failure-id.js';
+import { FAULT_NAMES, faultKindOf, faultKindsInSet } from './faults.js';
+import { thrownMessageOf } from './report/error-text.js';
+import { commandFamilyOf } from './run/command-facts.js';
 import type { Secrets } from './secrets.js';
-import { asReadByRelease10 } from './stack-frames.js';
-import { type Exchange, keyPatternOf, type Run, type RunFailure } from './trace.js';
+import { withLegacyFramesOnly } from './stack-frames.js';
+import { keyPatternOf, type RunFailure, type RunTrace, type TracedCommand } from './trace.js';
 import { type AcceptedFinding, FINDING_CAUSES, type FindingPattern } from './types.js';
 
-export const SCRIPT_DIGITS = 6;
+export const SCRIPT_HASH_DIGITS = 6;
 const LONGEST_KEY = 100;
 const LONGEST_ERROR = 60;
 
-type Blame = Pick<Difference, 'cause' | 'subject'>;
+type Blame = Pick<SuspectedCause, 'cause' | 'subject'>;
 
-export function acceptedFinding() {
+export function acceptedFindingSchema() {
   const cause = oneOf(...FINDING_CAUSES);
   const pattern = v.pipe(
     v.strictObject({
@@ -43,7 +43,7 @@ export function acceptedFinding() {
   );
   return v.union([
     cause,
-    noted(pattern, {
+    withMetadata(pattern, {
       expects: 'an object with a cause, fault, faults, command, script, key, keys, error or failure',
     }),
   ]);
@@ -57,10 +57,12 @@ export function isAccepted(accept: readonly AcceptedFinding[], diagnosis: Diagno
     const pattern: FindingPattern = typeof given === 'string' ? { cause: given } : given;
     const { fault, faults, error = '' } = pattern;
     return (
-      (fault === undefined || kinds.includes(kindOf(fault))) &&
-      (faults === undefined || faults.some((one) => kindOf(one) === kinds.at(-1))) &&
-      messageOf(failure.error).includes(error) &&
-      blamedFor(pattern, diagnosis).some(({ cause, subject }) => namesBlame(pattern, cause, subject))
+      (fault === undefined || kinds.includes(faultKindOf(fault))) &&
+      (faults === undefined || faults.some((one) => faultKindOf(one) === kinds.at(-1))) &&
+      thrownMessageOf(failure.error).includes(error) &&
+      blamedFor(pattern, diagnosis).some(({ cause, subject }) =>
+        matchesCauseAndCommand(pattern, cause, subject),
+      )
     );
   });
 }
@@ -68,15 +70,15 @@ export function isAccepted(accept: readonly AcceptedFinding[], diagnosis: Diagno
 /**
  * Whether the pattern's fields `cause`, `command`, `script`, `key` and `keys` match this cause and command.
  */
-export function namesBlame(
+export function matchesCauseAndCommand(
   pattern: FindingPattern,
   cause: Blame['cause'],
-  subject: Pick<Exchange, 'name' | 'script' | 'keys'>,
+  subject: Pick<TracedCommand, 'name' | 'script' | 'keys'>,
 ): boolean {
   const { command, script = '', key, keys } = pattern;
   return (
     (pattern.cause ?? cause) === cause &&
-    (command === undefined || familyOf(command.toUpperCase()) === familyOf(subject.name)) &&
+    (command === undefined || commandFamilyOf(command.toUpperCase()) === commandFamilyOf(subject.name)) &&
     subject.script.startsWith(script.toLowerCase()) &&
     (keys === undefined ||
       subject.keys.every((one) => keys.some((glob) => globMatches(glob, fromByteString(one))))) &&
@@ -94,20 +96,22 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
   if (id !== undefined) {
     // A replay does not rerun the scenario to test suspected causes. So it cannot tell which of them the
     // original search reported, and the `accept` entry may match any of them.
-    const current = run.baseline === null ? [...proposalsOf(evidenceOf(run))].flat() : causes;
-    const released = isOld && releasedFailureIdsOf(run).includes(id) ? guessesOfRelease3(run) : [];
-    if (id !== failureIdOfRelease10(failure))
+    const current = run.baseline === null ? [...suspectedCauseBatches(evidenceOf(run))].flat() : causes;
+    const released = isOld && oldestFailureIds(run).includes(id) ? guessesOfRelease3(run) : [];
+    if (id !== legacyFailureId(failure))
       return [...(id === failureIdOf(failure) ? current : []), ...released];
     // The frames that release 0.10 could not read may also have hidden that a client threw the error.
-    const clientText = clientTextOf(failure.error, asReadByRelease10);
+    const clientText = clientErrorText(failure.error, withLegacyFramesOnly);
     const misread =
-      clientText === clientTextOf(failure.error) ? [] : [...proposalsOf({ ...evidenceOf(run), clientText })];
+      clientText === clientErrorText(failure.error)
+        ? []
+        : [...suspectedCauseBatches({ ...evidenceOf(run), clientText })];
     return [...current, ...misread.flat(), ...released];
   }
   if (!isOld) return causes.slice(0, 1);
   const released: Blame[] = guessesOfRelease3(run).slice(0, 1);
-  if (run.triggered.every(({ fault }) => kindsIn('all').includes(fault.kind))) {
-    const [cause, subject] = releasedCauseOf(asReleased(run));
+  if (run.triggered.every(({ fault }) => faultKindsInSet('all').includes(fault.kind))) {
+    const [cause, subject] = legacyCauseOf(asReleased(run));
     released.push({ cause, subject });
   }
   // An `accept` entry without a failure id matches any failure, so it could hide a second bug in the run. To
@@ -126,7 +130,7 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
  * delivered even if the node died before the end of the pipeline. They also counted a connection as open
  * until its close was noticed.
  */
-function asReleased(run: Run): Run {
+function asReleased(run: RunTrace): RunTrace {
   return {
     ...run,
     entries: run.entries.map((one) => ('isUnsent' in one ? { ...one, lost: null } : one)),
@@ -141,37 +145,42 @@ function asReleased(run: Run): Run {
  * Returns the causes that release 0.3 of this package would report for a failed run. That release treated
  * every error as if a Redis client had thrown it.
  */
-function guessesOfRelease3(recorded: Run): Difference[] {
+function guessesOfRelease3(recorded: RunTrace): SuspectedCause[] {
   const run = asReleased(recorded);
   const { error } = run.failure as RunFailure;
-  return guessesOf({
+  return likelyCausesOf({
     ...evidenceOf(run),
-    history: new History(run, { asReleased: true }),
+    history: new CommandHistory(run, { asReleased: true }),
     asReleased: true,
-    clientText: `${Object(error).name} ${messageOf(error)}`,
+    clientText: `${Object(error).name} ${thrownMessageOf(error)}`,
   });
 }
 
 /** The narrowest `accept` pattern that matches this failure and this cause in every run. */
-export function patternOf(run: Run, { cause, subject }: Difference, secrets: Secrets): FindingPattern {
+export function acceptPatternOf(
+  run: RunTrace,
+  { cause, subject }: SuspectedCause,
+  secrets: Secrets,
+): FindingPattern {
   const failure = failureIdOf(run.failure as RunFailure);
   const isPrintable = (value: string): boolean =>
-    value !== '' && secrets.redact(value) === value && escaped(value) === value;
+    value !== '' && secrets.redact(value) === value && escapeControlCharacters(value) === value;
   // Cut the message at its first digit, because ports and ids differ between runs.
-  const error = messageOf(run.failure?.error)
+  const error = thrownMessageOf(run.failure?.error)
     .replace(/[\d\n].*/s, '')
     .slice(0, LONGEST_ERROR);
-  const namesError = cause === 'unhandled-error' && isPrintable(error) && !isWordedByNode(run.failure?.error);
+  const namesError =
+    cause === 'unhandled-error' && isPrintable(error) && !hasGeneratedMessage(run.failure?.error);
   const globs = keyGlobsOf(run, subject).map((glob) =>
     glob.length <= LONGEST_KEY && isPrintable(glob) ? glob : '*',
   );
   const [key = '*'] = globs;
   return {
     cause,
-    command: familyOf(subject.name),
-    ...(subject.script !== '' && { script: subject.script.slice(0, SCRIPT_DIGITS) }),
+    command: commandFamilyOf(subject.name),
+    ...(subject.script !== '' && { script: subject.script.slice(0, SCRIPT_HASH_DIGITS) }),
     ...(key !== '*' && { key }),
-    ...keysField(subject, globs),
+    ...acceptKeysField(subject, globs),
     ...(namesError && { error }),
     failure,
   };
@@ -182,8 +191,8 @@ export function patternOf(run: Run, { cause, subject }: Difference, secrets: Sec
  * identify. A script needs none, because its SHA1 identifies it.
  * @param globs patterns that cover all keys of the command.
  */
-export function keysField(
-  { name, script, keys }: Pick<Exchange, 'name' | 'script' | 'keys'>,
+export function acceptKeysField(
+  { name, script, keys }: Pick<TracedCommand, 'name' | 'script' | 'keys'>,
   globs: readonly string[],
 ): Pick<FindingPattern, 'keys'> {
   const isNeeded = script === '' && keys.length > (name === 'EXEC' ? 0 : 1);
@@ -191,8 +200,8 @@ export function keysField(
 }
 
 /** A glob pattern for each key of the command, with `*` for the parts that can differ between runs. */
-function keyGlobsOf(run: Run, { id, signatures, keys }: Exchange): string[] {
-  const { baseline } = historyOf(run);
+function keyGlobsOf(run: RunTrace, { id, signatures, keys }: TracedCommand): string[] {
+  const { baseline } = commandHistoryOf(run);
   const usual =
     baseline === null || keys.length < 2 ? null : new Set(baseline.sent.flatMap((one) => one.keys));
   return keys.map((key, index) =>
@@ -234,7 +243,7 @@ export function acceptText(patterns: readonly FindingPattern[], isFlag: boolean)
 }
 
 /** Removes duplicate patterns. More than `most` are merged into one with the fields that they share. */
-export function merged(patterns: readonly FindingPattern[], most: number): FindingPattern[] {
+export function mergePatterns(patterns: readonly FindingPattern[], most: number): FindingPattern[] {
   const distinct = [...new Map(patterns.map((pattern) => [JSON.stringify(pattern), pattern])).values()];
   if (distinct.length <= most) return distinct;
   const shared = Object.entries(distinct[0] ?? {}).filter(([name, value]) =>

@@ -1,15 +1,15 @@
 /**
  * An experiment repeats a failed run with one suspected cause removed, to see whether it still fails. It is
- * plain data: the rules of a diagnosis describe it, and run/remover.ts carries it out.
+ * plain data: the rules of a diagnosis describe it, and run/effect-undoer.ts carries it out.
  */
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
-import type { CommandId, PlannedFault, Schedule } from './schedule.js';
+import type { CommandId, FaultSchedule, PlannedFault } from './schedule.js';
 
 /**
  * One effect of a fault that is undone in a rerun, to test whether that effect caused the failure. A string
  * in `at` identifies a command, and is the value of its `Exchange.place`.
  */
-export type Removal =
+export type UndoneEffect =
   /**
    * Skips a command, so the node never sees it. The client gets the reply of the failed run, unless the fault
    * drops it.
@@ -63,7 +63,7 @@ export type Removal =
   | { readonly kind: 'fault'; readonly at: CommandId; readonly milder: PlannedFault | null };
 
 export interface Experiment {
-  readonly removals: readonly Removal[];
+  readonly removals: readonly UndoneEffect[];
   /** The text that completes the sentence "The scenario passes if ..." in a finding. */
   readonly condition: string;
   /**
@@ -71,16 +71,16 @@ export interface Experiment {
    * rerun keeps the fault's whole delay, but restores the order of commands. If it fails, the delay was the
    * cause.
    */
-  readonly control?: readonly Removal[];
+  readonly control?: readonly UndoneEffect[];
   /**
    * The changes for a second rerun that tests the same suspected cause in a different way. If the second
    * rerun fails, the cause is ruled out. This is needed where `removals` has a side effect: concurrent
    * clients see a write later.
    */
-  readonly crossCheck?: readonly Removal[] | undefined;
+  readonly crossCheck?: readonly UndoneEffect[] | undefined;
 }
 
-export function withMilderFaults(schedule: Schedule, removals: readonly Removal[]): Schedule {
+export function withMilderFaults(schedule: FaultSchedule, removals: readonly UndoneEffect[]): FaultSchedule {
   const faults = schedule.faults.flatMap((fault) => {
     const removal = removals.find((one) => one.kind === 'fault' && one.at === fault.at);
     return removal?.kind === 'fault' ? (removal.milder ?? []) : fault;

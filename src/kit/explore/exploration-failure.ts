@@ -1,12 +1,12 @@
 /** The error with which explore() rejects. */
 import { RedisTestClusterError } from '../../base/error.js';
-import { acrossBuilds } from '../../base/realms.js';
+import { shareInstanceofAcrossBuilds } from '../../base/realms.js';
 import type { ExploreCoverage, ExploreResult, Finding } from './types.js';
 
 /** A scenario of `explore()` failed. The message explains each finding. Its `code` is EXPLORATION_FAILED. */
 export class ExplorationFailure extends RedisTestClusterError {
   static {
-    acrossBuilds(ExplorationFailure, 'ExplorationFailure');
+    shareInstanceofAcrossBuilds(ExplorationFailure, 'ExplorationFailure');
   }
 
   /**

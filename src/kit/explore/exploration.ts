@@ -2,37 +2,37 @@
  * The steps of one explore() call: record a run without faults, search for failing fault schedules, shrink
  * and confirm them, and report the findings.
  */
-import { invalid, show } from '../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { holdProcessFor, realNowMs } from '../../runtime/natives.js';
+import { keepProcessAliveUntil, realNowMs } from '../../runtime/natives.js';
 import { isAccepted } from './accept.js';
+import { CommandIndex } from './command-index.js';
 import { Diagnoser, type Diagnosis } from './diagnosis/diagnose.js';
-import { Failures, type Group } from './failures.js';
-import { needsSerial } from './faults.js';
-import { commandCountOf, targetsOf } from './generate.js';
-import type { Plan } from './plan.js';
-import { type CallSites, callSitesOf, mayPoll } from './polling.js';
-import { Progress } from './report/progress.js';
-import { Reporter } from './report/reporter.js';
-import type { Status } from './report/summary.js';
-import { watchingOwners } from './run/code-owner.js';
-import { MAX_ENTRIES } from './run/recorder.js';
-import type { RunOptions, Subject } from './run/scenario-run.js';
-import { MAX_ATTEMPTS, Runner } from './runner.js';
-import type { Schedule } from './schedule.js';
-import { CoverageCounter, search } from './search.js';
-import { repeats, shrink, withFewestLost } from './shrink.js';
-import type { Run } from './trace.js';
-import { Traffic } from './traffic.js';
+import type { ResolvedExploreOptions } from './explore-options.js';
+import { type FailureGroup, FailureGroups } from './failures.js';
+import { needsSerialRun } from './faults.js';
+import { commandCountOf, faultTargetsOf } from './generate.js';
+import { type CallSiteHashes, callSiteHashesOf, mayHavePollingLoop } from './polling.js';
+import { ProgressLine } from './report/progress.js';
+import { ExploreReporter } from './report/reporter.js';
+import type { ExplorationStatus } from './report/summary.js';
+import { withAsyncOwnerTracking } from './run/async-owner.js';
+import { MAX_TRACE_ENTRIES } from './run/recorder.js';
+import type { CodeUnderTest, ScenarioRunOptions } from './run/scenario-run.js';
+import { MAX_ATTEMPTS, ScheduleRunner } from './runner.js';
+import type { FaultSchedule } from './schedule.js';
+import { CoverageCounter, searchSchedules } from './search.js';
+import { failsAgainOnReplay, shrink, shrinkLostWrites } from './shrink.js';
+import type { RunTrace } from './trace.js';
 import type { ExploreResult } from './types.js';
-import { exploreInFile } from './under-setup.js';
+import { exploreUnderSetup } from './under-setup.js';
 
 /** How many runs without faults check for a flaky scenario when a finding is in doubt. */
 const CONTROL_RUNS = 20;
 /** The search stops at this many causes: each one costs runs to confirm, and nobody reads more. */
 const MAX_CAUSES = 50;
 
-const hasFailed = ({ failure }: Run): boolean => failure !== null;
+const hasFailed = ({ failure }: RunTrace): boolean => failure !== null;
 
 /** Whether the trace leaves it unclear how the fault led to the failure. */
 function isVague({ run, causes: [{ cause }] }: Diagnosis): boolean {
@@ -41,9 +41,12 @@ function isVague({ run, causes: [{ cause }] }: Diagnosis): boolean {
 
 export function exploreScenario(options: unknown, scenario: unknown): Promise<ExploreResult> {
   if (typeof scenario !== 'function')
-    invalid('explore()', `needs a scenario function after the options, got ${show(scenario)}`);
-  return exploreInFile(options, (plan, onCluster) =>
-    exploreSubject(plan, {
+    throwInvalidArgument(
+      'explore()',
+      `needs a scenario function after the options, got ${describeValue(scenario)}`,
+    );
+  return exploreUnderSetup(options, (plan, onCluster) =>
+    exploreCodeUnderTest(plan, {
       isProgram: false,
       run: (handle, tools) => {
         const context = { [plan.topology.handleName]: handle, ...tools };
@@ -57,43 +60,46 @@ export function exploreScenario(options: unknown, scenario: unknown): Promise<Ex
   );
 }
 
-export function exploreSubject(plan: Plan, subject: Subject): Promise<ExploreResult> {
-  return holdProcessFor(watchingOwners(() => new Exploration(plan, subject).run()));
+export function exploreCodeUnderTest(
+  plan: ResolvedExploreOptions,
+  subject: CodeUnderTest,
+): Promise<ExploreResult> {
+  return keepProcessAliveUntil(withAsyncOwnerTracking(() => new Exploration(plan, subject).run()));
 }
 
 class Exploration {
-  readonly #plan: Plan;
-  readonly #subject: Subject;
+  readonly #plan: ResolvedExploreOptions;
+  readonly #subject: CodeUnderTest;
   readonly #tally: CoverageCounter;
-  readonly #progress: Progress;
-  readonly #reporter: Reporter;
-  readonly #failures: Failures;
-  readonly #accepted: Failures;
-  readonly #unconfirmed: Group[] = [];
-  readonly #runner: Runner;
+  readonly #progress: ProgressLine;
+  readonly #reporter: ExploreReporter;
+  readonly #failures: FailureGroups;
+  readonly #accepted: FailureGroups;
+  readonly #unconfirmed: FailureGroup[] = [];
+  readonly #runner: ScheduleRunner;
   readonly #diagnoser: Diagnoser;
-  readonly #fewestLost = new Map<string, Run>();
+  readonly #fewestLost = new Map<string, RunTrace>();
   #commands = 0;
   #hasConflicts = false;
   /** A fault has made a client of the application give up for good, so nothing more can be tried or confirmed. */
   #hasLostClient = false;
-  #located: Run | null = null;
+  #located: RunTrace | null = null;
   #stoppedBy: string | null = null;
 
-  constructor(plan: Plan, subject: Subject) {
+  constructor(plan: ResolvedExploreOptions, subject: CodeUnderTest) {
     this.#plan = plan;
     this.#subject = subject;
-    this.#failures = new Failures(plan.secrets);
-    this.#accepted = new Failures(plan.secrets);
+    this.#failures = new FailureGroups(plan.secrets);
+    this.#accepted = new FailureGroups(plan.secrets);
     this.#tally = new CoverageCounter(plan.kinds);
-    this.#progress = new Progress(plan.progress, process.stderr);
-    this.#runner = new Runner(plan, subject, () =>
+    this.#progress = new ProgressLine(plan.progress, process.stderr);
+    this.#runner = new ScheduleRunner(plan, subject, () =>
       this.#progress.update(this.#runner.runs, this.#tally.coverage, this.#failures.size),
     );
     this.#diagnoser = new Diagnoser(
       plan.replay === null ? (schedule, removals) => this.#runner.experiment(schedule, removals) : null,
     );
-    this.#reporter = new Reporter(plan, subject.isProgram, () => ({
+    this.#reporter = new ExploreReporter(plan, subject.isProgram, () => ({
       runs: this.#runner.runs,
       commands: this.#commands,
       coverage: this.#tally.coverage,
@@ -131,7 +137,7 @@ class Exploration {
   /**
    * Explains why the search has tried no race although several commands use the same keys; otherwise null.
    */
-  get #untriedRace(): Status['untriedRace'] {
+  get #untriedRace(): ExplorationStatus['untriedRace'] {
     const { kinds } = this.#plan;
     if (!this.#hasConflicts || this.#tally.hasTriedRace || this.#stoppedBy !== null) return null;
     if (kinds.includes('slow-task'))
@@ -139,7 +145,7 @@ class Exploration {
     return kinds.includes('reorder') ? 'needs slow-task' : null;
   }
 
-  async #replay(schedule: Schedule): Promise<readonly Group[]> {
+  async #replay(schedule: FaultSchedule): Promise<readonly FailureGroup[]> {
     const run = await this.#runner.runUntil(schedule, hasFailed);
     this.#commands = commandCountOf(run);
     this.#tally.schedules = 1;
@@ -149,23 +155,23 @@ class Exploration {
     return this.#failures.groups;
   }
 
-  async #explore(): Promise<readonly Group[]> {
+  async #explore(): Promise<readonly FailureGroup[]> {
     const { maxRuns, timeoutMs } = this.#plan;
     const deadlineMs = realNowMs() + timeoutMs;
     const baseline = await this.#record();
-    const baselines: [Run, ...Run[]] = [baseline];
+    const baselines: [RunTrace, ...RunTrace[]] = [baseline];
     const usedRuns = (): number => this.#runner.runs - this.#runner.experiments;
     const hasSpareRuns = (): boolean => usedRuns() < maxRuns / 2 && realNowMs() < deadlineMs - timeoutMs / 2;
     while (baseline.isAmbiguous && baselines.length < MAX_ATTEMPTS && hasSpareRuns())
       baselines.push(await this.#runWithoutFaults(baseline.schedule));
-    const needsSites = mayPoll(targetsOf(baseline)) && hasSpareRuns();
+    const needsSites = mayHavePollingLoop(faultTargetsOf(baseline)) && hasSpareRuns();
     const sites = needsSites ? await this.#findCallSites(baseline.schedule) : new Map();
     const hasTwoOrders = this.#plan.triesArrivalOrder && baselines.some((run) => run.leftArrivalOrder);
     const arrivals =
       hasTwoOrders && usedRuns() < maxRuns ? await this.#recordArrivalOrder(baseline, hasSpareRuns) : [];
     const race = arrivals.find(hasFailed);
     if (race === undefined) baselines.push(...arrivals);
-    await search(baselines, this.#plan, this.#tally, {
+    await searchSchedules(baselines, this.#plan, this.#tally, {
       sites,
       run: (schedule) =>
         this.#runner.runUntil(
@@ -192,7 +198,7 @@ class Exploration {
    * run is repeated.
    * @returns the runs, of which only the last can have failed.
    */
-  async #recordArrivalOrder(serial: Run, hasSpareRuns: () => boolean): Promise<Run[]> {
+  async #recordArrivalOrder(serial: RunTrace, hasSpareRuns: () => boolean): Promise<RunTrace[]> {
     let run = await this.#runner.run({ ...serial.schedule, isSerial: false, order: [] });
     const runs = [run];
     const { schedule } = run;
@@ -208,24 +214,24 @@ class Exploration {
    * Records the baseline by running the scenario twice without faults. The second run shows which keys are
    * random, and whether the scenario can be repeated at all.
    */
-  async #record(): Promise<Run> {
+  async #record(): Promise<RunTrace> {
     const { seed, kinds, maxRuns } = this.#plan;
     const first = await this.#runWithoutFaults({
       seed,
       faults: [],
-      isSerial: kinds.some(needsSerial),
+      isSerial: kinds.some(needsSerialRun),
       hasMarkers: false,
       order: [],
       known: null,
     });
-    if (first.entries.length >= MAX_ENTRIES)
-      invalid(
+    if (first.entries.length >= MAX_TRACE_ENTRIES)
+      throwInvalidArgument(
         'explore()',
-        `the scenario must send fewer than ${MAX_ENTRIES} commands inside withFaults(). Move its setup outside.`,
+        `the scenario must send fewer than ${MAX_TRACE_ENTRIES} commands inside withFaults(). Move its setup outside.`,
       );
     const schedule = {
       ...first.schedule,
-      known: [...new Set(targetsOf(first).flatMap(({ signatures }) => signatures))],
+      known: [...new Set(faultTargetsOf(first).flatMap(({ signatures }) => signatures))],
     };
     const baseline =
       maxRuns > 2 && schedule.known.length > 0
@@ -234,7 +240,7 @@ class Exploration {
     this.#commands = commandCountOf(baseline);
     this.#tally.hasUnseenCommands = baseline.hasUnseenCommands;
     if (this.#commands === 0) throw this.#reporter.noCommands(baseline);
-    this.#hasConflicts = new Traffic(targetsOf(baseline)).hasConflicts;
+    this.#hasConflicts = new CommandIndex(faultTargetsOf(baseline)).hasConflicts;
     this.#runner.addBaseline(baseline);
     return baseline;
   }
@@ -243,38 +249,39 @@ class Exploration {
    * Runs the scenario once to find the code that sends each command. That run delivers replies one at a time,
    * which alone can break the scenario, so its failure is ignored.
    */
-  async #findCallSites(schedule: Schedule): Promise<CallSites> {
+  async #findCallSites(schedule: FaultSchedule): Promise<CallSiteHashes> {
     if (this.#subject.isProgram) return new Map();
     const run = await this.#runner.run(schedule, { locatesCommands: true });
     if (!hasFailed(run)) this.#located = run;
-    return callSitesOf(targetsOf(run));
+    return callSiteHashesOf(faultTargetsOf(run));
   }
 
   /**
    * Shrinks and repeats each failure, and returns those that fail again. The runs are sequential, so a
    * failure that only comes from concurrent runs is not confirmed.
    */
-  async #confirm(withoutFaults: Schedule): Promise<readonly Group[]> {
-    const rerun = (schedule: Schedule): Promise<Run> => this.#runner.runUntil(schedule, hasFailed);
-    const shrunk = new Failures(this.#plan.secrets);
+  async #confirm(withoutFaults: FaultSchedule): Promise<readonly FailureGroup[]> {
+    const rerun = (schedule: FaultSchedule): Promise<RunTrace> => this.#runner.runUntil(schedule, hasFailed);
+    const shrunk = new FailureGroups(this.#plan.secrets);
     for (const group of this.#failures.groups) {
       const run = await shrink(group.run, rerun);
       for (const diagnosis of run === group.run ? [group] : await this.#diagnose(run))
         (isAccepted(this.#plan.accept, diagnosis) ? this.#accepted : shrunk).add(diagnosis, group);
     }
     this.#runner.doubleTimeout();
-    const confirmed: Group[] = [];
-    const late = new Failures(this.#plan.secrets);
+    const confirmed: FailureGroup[] = [];
+    const late = new FailureGroups(this.#plan.secrets);
     let isSuspect = false;
     for (const group of shrunk.groups) {
       const { run } = group;
-      const failedAgain = await repeats(group, rerun);
+      const failedAgain = await failsAgainOnReplay(group, rerun);
       // Run without faults again, so that state left by earlier runs is not blamed on a fault.
       const locatesCommands = this.#located === null && !this.#subject.isProgram;
       const control = await this.#runWithoutFaults(withoutFaults, { locatesCommands });
       this.#located ??= control;
       isSuspect ||= !failedAgain || run.isAmbiguous || isVague(group);
-      const isConfirmed = failedAgain || ((await repeats(group, rerun)) && (await repeats(group, rerun)));
+      const isConfirmed =
+        failedAgain || ((await failsAgainOnReplay(group, rerun)) && (await failsAgainOnReplay(group, rerun)));
       if (isConfirmed) confirmed.push(group);
       else {
         const diagnoses = await this.#diagnoseLateFailure(run);
@@ -293,7 +300,7 @@ class Exploration {
   }
 
   /** Repeats a hung run with the doubled timeout. If it now ends in an error, diagnoses that error. */
-  async #diagnoseLateFailure(run: Run): Promise<Diagnosis[]> {
+  async #diagnoseLateFailure(run: RunTrace): Promise<Diagnosis[]> {
     if (run.failure?.source !== 'hang') return [];
     const again = await this.#runner.runUntil(run.schedule, hasFailed);
     if (again.failure === null || again.failure.source === 'hang') return [];
@@ -304,19 +311,20 @@ class Exploration {
    * Finds the causes of a failed run. The run's first failure can hide further failures. Those are returned
    * only if the option `accept` matches the first. Otherwise the user sees them after fixing the first.
    */
-  async #diagnose(run: Run): Promise<Diagnosis[]> {
+  async #diagnose(run: RunTrace): Promise<Diagnosis[]> {
     const all = await this.#diagnoser.diagnose(run);
     const visible = all.filter(({ isMasked }) => !isMasked);
     return visible.every((one) => isAccepted(this.#plan.accept, one)) ? all : visible;
   }
 
-  async #onFailure(run: Run): Promise<void> {
+  async #onFailure(run: RunTrace): Promise<void> {
     if (run.triggered.length > 0) {
       // Pass empty `removals`, so that these reruns count as diagnosis and not towards `maxRuns`. A replay
       // makes no such reruns.
-      const rerun = (schedule: Schedule): Promise<Run> =>
+      const rerun = (schedule: FaultSchedule): Promise<RunTrace> =>
         this.#runner.runUntil(schedule, hasFailed, { removals: [] });
-      const simplest = this.#plan.replay === null ? await withFewestLost(run, rerun, this.#fewestLost) : run;
+      const simplest =
+        this.#plan.replay === null ? await shrinkLostWrites(run, rerun, this.#fewestLost) : run;
       for (const diagnosis of await this.#diagnose(simplest))
         (isAccepted(this.#plan.accept, diagnosis) ? this.#accepted : this.#failures).add(diagnosis);
       return;
@@ -326,7 +334,7 @@ class Exploration {
     throw this.#reporter.failsWithoutFaults(run);
   }
 
-  async #runWithoutFaults(schedule: Schedule, options: RunOptions = {}): Promise<Run> {
+  async #runWithoutFaults(schedule: FaultSchedule, options: ScenarioRunOptions = {}): Promise<RunTrace> {
     const run = await this.#runner.run(schedule, options);
     if (run.failure !== null) await this.#onFailure(run);
     if (run.obstacle !== null)

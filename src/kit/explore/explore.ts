@@ -1,6 +1,6 @@
 /** The public function explore(). Everything else in this folder is loaded at its first call. */
 import type { OptionsInput } from '../../api/types/options-input.js';
-import { tracedAsync } from '../../base/call-site.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
 import type {
   ExploreContext,
   ExploreOptions,
@@ -45,7 +45,7 @@ export function explore(scenario: (context: ExploreContext) => unknown): Promise
 export function explore(first: unknown, second?: unknown): Promise<ExploreResult> {
   const [options, scenario] =
     typeof first === 'function' && second === undefined ? [{}, first] : [first, second];
-  return tracedAsync('explore()', explore, async () => {
+  return withCallSiteAsync('explore()', explore, async () => {
     const { exploreScenario } = await import('./exploration.js');
     return await exploreScenario(options, scenario);
   });

@@ -3,10 +3,10 @@ import type { AssertionError } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual, types } from 'node:util';
-import { messageOf } from './report/error-text.js';
-import { hashOf } from './run/command-facts.js';
-import { asReadByRelease10, callersIn, type Frame, framesOf } from './stack-frames.js';
-import type { Run, RunFailure } from './trace.js';
+import { thrownMessageOf } from './report/error-text.js';
+import { stableHash } from './run/command-facts.js';
+import { parseStack, type StackFrame, userFramesIn, withLegacyFramesOnly } from './stack-frames.js';
+import type { RunFailure, RunTrace } from './trace.js';
 
 /** How many stack frames identify an assertion. The second tells the callers of a shared helper apart. */
 const ASSERTION_FRAMES = 2;
@@ -41,12 +41,12 @@ export function failureIdOf(failure: RunFailure): string {
 }
 
 /** The id that releases 0.4 to 0.10 printed. It differs only in a folder with an unusual name. */
-export function failureIdOfRelease10(failure: RunFailure): string {
-  return idOf(failure, stableMessageOf(failure.error), asReadByRelease10);
+export function legacyFailureId(failure: RunFailure): string {
+  return idOf(failure, stableMessageOf(failure.error), withLegacyFramesOnly);
 }
 
 function idOf(failure: RunFailure, message: string, readStack: StackReader): string {
-  return hashOf([
+  return stableHash([
     ...partsOf(failure, message, readStack),
     ...programSitesOf(failure.error, readStack).map(codeAt),
   ]);
@@ -56,28 +56,29 @@ function idOf(failure: RunFailure, message: string, readStack: StackReader): str
  * The failure ids that release 0.3 may have printed for this run. It hashed the whole message, and its stack
  * traces lacked the async callers if an `await` was delayed.
  */
-export function releasedFailureIdsOf(run: Run): string[] {
+export function oldestFailureIds(run: RunTrace): string[] {
   const failure = run.failure as RunFailure;
   const wasCut = run.triggered.some(({ fault }) => fault.kind === 'slow-task' && fault.at.name !== 'TIMER');
   return [ASSERTION_FRAMES, ...(wasCut ? [1, 0] : [])].map((depth) =>
-    hashOf(partsOf(failure, messageOf(failure.error), asReadByRelease10, depth)),
+    stableHash(partsOf(failure, thrownMessageOf(failure.error), withLegacyFramesOnly, depth)),
   );
 }
 
-export function failsAlike({ failure: one }: Run, { failure: other }: Run): boolean {
+export function hasSameFailure({ failure: one }: RunTrace, { failure: other }: RunTrace): boolean {
   return one !== null && other !== null && failureIdOf(one) === failureIdOf(other);
 }
 
 /** Whether node:assert generated the error's message. Such messages differ between Node.js releases. */
-export function isWordedByNode(error: unknown): boolean {
+export function hasGeneratedMessage(error: unknown): boolean {
   const { code, generatedMessage } = Object(error) as Partial<AssertionError>;
   return code === 'ERR_ASSERTION' && generatedMessage === true;
 }
 
 function stableMessageOf(error: unknown): string {
   const { code, actual, expected } = Object(error) as Partial<AssertionError>;
-  if (isWordedByNode(error)) return `${valueText(actual, expected, 0)} ${valueText(expected, actual, 0)}`;
-  return messageOf(error).replace(code === 'ERR_ASSERTION' ? ADDED_DIFF : ADDED_POSITION, '');
+  if (hasGeneratedMessage(error))
+    return `${valueText(actual, expected, 0)} ${valueText(expected, actual, 0)}`;
+  return thrownMessageOf(error).replace(code === 'ERR_ASSERTION' ? ADDED_DIFF : ADDED_POSITION, '');
 }
 
 /**
@@ -122,7 +123,7 @@ function partsOf(
   // Drop the end of a hang's message, which lists whatever happened to be pending.
   if (source === 'hang') return [source, message.replace(/ did not finish.*/s, '')];
   const { name, stack } = Object(error) as Partial<Error>;
-  const frames = callersIn(readStack(stack));
+  const frames = userFramesIn(readStack(stack));
   // If a library threw the error, leave the source line out of the failure id. The failure is the same
   // whichever command a Redis client happened to reject.
   const sites = isAssertion(error)
@@ -143,16 +144,16 @@ function partsOf(
  * The frames that locate the failed assertion of an `--exec` program. They come from the last stack trace
  * with user code in the program's output.
  */
-function programSitesOf(error: unknown, readStack: StackReader): Frame[] {
+function programSitesOf(error: unknown, readStack: StackReader): StackFrame[] {
   const { programOutput = '' } = Object(error) as { readonly programOutput?: string };
   const stacks = (programOutput.match(STACK_TRACE) ?? []).map((stack) =>
-    framesOf(readStack(stack.replace(/ \{$|\r/gm, ''))).filter(({ library }) => library === null),
+    parseStack(readStack(stack.replace(/ \{$|\r/gm, ''))).filter(({ library }) => library === null),
   );
   return stacks.findLast((frames) => frames.length > 0)?.slice(0, ASSERTION_FRAMES) ?? [];
 }
 
 /** Identifies a source line without its number: by its text, and by how many equal lines precede it. */
-function codeAt({ file, line }: Frame): string {
+function codeAt({ file, line }: StackFrame): string {
   try {
     const lines = readFileSync(file, 'utf8').split('\n', line);
     const code = lines.at(-1)?.trim();

@@ -1,17 +1,17 @@
 /** Groups failed runs into findings. */
-import { merged, patternOf } from './accept.js';
+import { acceptPatternOf, mergePatterns } from './accept.js';
 import type { Diagnosis } from './diagnosis/diagnose.js';
 import { failureIdOf } from './failure-id.js';
-import { type ExploreFaultKind, FAULT_KINDS, needsNewMaster } from './schedule.js';
+import { EXPLORE_FAULT_KINDS, type ExploreFaultKind, needsNewMaster } from './schedule.js';
 import type { Secrets } from './secrets.js';
-import type { Run, RunFailure } from './trace.js';
+import type { RunFailure, RunTrace } from './trace.js';
 import type { FindingPattern } from './types.js';
 
 /** The maximum number of `accept` entries that a finding shows. */
 const MAX_PATTERNS = 8;
 
 /** The runs of one finding, with the diagnosis of the simplest one. */
-export interface Group extends Diagnosis {
+export interface FailureGroup extends Diagnosis {
   readonly count: number;
   /** The kind of the last fault of each run. The run passed without that fault. */
   readonly kinds: ReadonlySet<ExploreFaultKind>;
@@ -29,10 +29,10 @@ interface Bucket {
 }
 
 /** Failed runs, grouped by their failure, and within it by their cause. */
-export class Failures {
+export class FailureGroups {
   readonly #buckets = new Map<string, Bucket>();
   readonly #secrets: Secrets;
-  #groups: Group[] | undefined;
+  #groups: FailureGroup[] | undefined;
 
   constructor(secrets: Secrets) {
     this.#secrets = secrets;
@@ -46,9 +46,9 @@ export class Failures {
    * The failed runs, in one group per finding, simplest first. A run with several causes can join a run with
    * fewer. For example, a run with causes A and B joins one that fails the same assertion with only A.
    */
-  get groups(): Group[] {
+  get groups(): FailureGroup[] {
     if (this.#groups !== undefined) return this.#groups;
-    const groups = new Map<string, Group>();
+    const groups = new Map<string, FailureGroup>();
     const buckets = [...this.#buckets.values()].sort(
       (one, other) => one.patterns.size - other.patterns.size || byClarity(one.simplest, other.simplest),
     );
@@ -61,7 +61,7 @@ export class Failures {
         ...(isBetter ? simplest : group),
         count: (group?.count ?? 0) + count,
         kinds: new Set([...(group?.kinds ?? []), ...kinds]),
-        patterns: merged([...(group?.patterns ?? []), ...(patterns.get(key) ?? [])], MAX_PATTERNS),
+        patterns: mergePatterns([...(group?.patterns ?? []), ...(patterns.get(key) ?? [])], MAX_PATTERNS),
       });
     }
     this.#groups = [...groups.values()].sort((one, other) => bySimplicity(one.run, other.run));
@@ -72,7 +72,7 @@ export class Failures {
    * Adds a failed run.
    * @param from the group that the run represents, whose count, faults and patterns are carried over.
    */
-  add(diagnosis: Diagnosis, from?: Group): void {
+  add(diagnosis: Diagnosis, from?: FailureGroup): void {
     const { run, causes } = diagnosis;
     const keys = keysOf(diagnosis);
     const bucket: Bucket = this.#buckets.get(keys.join()) ?? {
@@ -86,12 +86,15 @@ export class Failures {
     for (const [index, found] of causes.entries()) {
       const key = keys[index] as string;
       const isUnchanged = from !== undefined && keysOf(from)[0] === key;
-      const own = patternOf(run, found, this.#secrets);
+      const own = acceptPatternOf(run, found, this.#secrets);
       // Keep the `accept` patterns that the group already has. After unneeded faults were removed from this
       // run, it may blame a different command, but the rest of the group still blames the original one.
       const before = from?.patterns.filter((one) => one.cause === own.cause && one.failure === own.failure);
       const patterns = isUnchanged ? from.patterns : [own, ...(before ?? [])];
-      bucket.patterns.set(key, merged([...(bucket.patterns.get(key) ?? []), ...patterns], MAX_PATTERNS));
+      bucket.patterns.set(
+        key,
+        mergePatterns([...(bucket.patterns.get(key) ?? []), ...patterns], MAX_PATTERNS),
+      );
     }
     for (const kind of from?.kinds ?? []) bucket.kinds.add(kind);
     for (const { fault } of run.triggered.slice(-1)) bucket.kinds.add(fault.kind);
@@ -114,15 +117,17 @@ function byClarity(one: Diagnosis, other: Diagnosis): number {
   return lacksProof(one) - lacksProof(other) || bySimplicity(one.run, other.run);
 }
 
-function bySimplicity(one: Run, other: Run): number {
-  const weight = ({ triggered }: Run): number =>
+function bySimplicity(one: RunTrace, other: RunTrace): number {
+  const weight = ({ triggered }: RunTrace): number =>
     triggered.reduce(
       (sum, { fault }) =>
-        sum + FAULT_KINDS.indexOf(fault.kind) + (needsNewMaster(fault) || fault.stage === 'after' ? 0.5 : 0),
+        sum +
+        EXPLORE_FAULT_KINDS.indexOf(fault.kind) +
+        (needsNewMaster(fault) || fault.stage === 'after' ? 0.5 : 0),
       0,
     );
-  const position = ({ entries, triggered }: Run): number =>
-    Math.min(...triggered.map(({ exchange }) => entries.indexOf(exchange)));
+  const position = ({ entries, triggered }: RunTrace): number =>
+    Math.min(...triggered.map(({ tracedCommand }) => entries.indexOf(tracedCommand)));
   return (
     one.triggered.length - other.triggered.length ||
     Number(other.schedule.isSerial) - Number(one.schedule.isSerial) ||

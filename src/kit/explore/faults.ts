@@ -1,6 +1,6 @@
 /** What is fixed about each kind of fault: which sets have it, what it needs, and where it can hit. */
-import { invalid } from '../../base/arguments.js';
-import { type ExploreFaultKind, FAULT_KINDS } from './schedule.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
+import { EXPLORE_FAULT_KINDS, type ExploreFaultKind } from './schedule.js';
 
 /**
  * The sets of faults. Each set includes those before it. `default` and `all` are released and never change.
@@ -8,7 +8,7 @@ import { type ExploreFaultKind, FAULT_KINDS } from './schedule.js';
 const SETS = ['default', 'all', 'latest', 'by name'] as const;
 
 /** What a deployment or a scenario must have for a fault to be possible. */
-export type Requirement =
+export type FaultRequirement =
   | 'replicas'
   | 'shards'
   | 'elections'
@@ -19,7 +19,7 @@ export type Requirement =
 interface FaultFacts {
   /** The smallest preset of the option `faults` that includes this fault, or `by name` if none does. */
   readonly set: (typeof SETS)[number];
-  readonly needs?: readonly Requirement[];
+  readonly needs?: readonly FaultRequirement[];
   /**
    * When the fault acts. `before`: before the command runs, so for a transaction it is tried at MULTI.
    * `command`: on the command itself. `reply`: on what the node sends.
@@ -107,19 +107,19 @@ export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
 };
 
 /** The fault names that options accept. `migrate` is the name that simulate() has for `migration`. */
-export const FAULT_NAMES = [...FAULT_KINDS, 'migrate'] as const;
+export const FAULT_NAMES = [...EXPLORE_FAULT_KINDS, 'migrate'] as const;
 type FaultName = (typeof FAULT_NAMES)[number];
 
-export function kindOf(name: FaultName): ExploreFaultKind {
+export function faultKindOf(name: FaultName): ExploreFaultKind {
   return name === 'migrate' ? 'migration' : name;
 }
 
-export function needsSerial(kind: ExploreFaultKind): boolean {
+export function needsSerialRun(kind: ExploreFaultKind): boolean {
   return FAULTS[kind].needsSerial === true;
 }
 
-export function kindsIn(set: (typeof SETS)[number]): ExploreFaultKind[] {
-  return FAULT_KINDS.filter((kind) => SETS.indexOf(FAULTS[kind].set) <= SETS.indexOf(set));
+export function faultKindsInSet(set: (typeof SETS)[number]): ExploreFaultKind[] {
+  return EXPLORE_FAULT_KINDS.filter((kind) => SETS.indexOf(FAULTS[kind].set) <= SETS.indexOf(set));
 }
 
 /**
@@ -127,16 +127,16 @@ export function kindsIn(set: (typeof SETS)[number]): ExploreFaultKind[] {
  * is left out if it comes from a set.
  * @param missing for each requirement, what the user would have to pass; null if it is met.
  */
-export function selectedKinds(
+export function selectedFaultKinds(
   faults: readonly FaultName[] | 'all' | 'latest' | undefined,
-  missing: Readonly<Record<Requirement, string | null>>,
+  missing: Readonly<Record<FaultRequirement, string | null>>,
 ): ExploreFaultKind[] {
   const isNamed = typeof faults === 'object';
-  const wanted = isNamed ? faults.map(kindOf) : kindsIn(faults ?? 'default');
-  return FAULT_KINDS.filter((kind) => {
+  const wanted = isNamed ? faults.map(faultKindOf) : faultKindsInSet(faults ?? 'default');
+  return EXPLORE_FAULT_KINDS.filter((kind) => {
     if (!wanted.includes(kind)) return false;
     const lack = FAULTS[kind].needs?.map((need) => missing[need]).find(Boolean);
-    if (lack && isNamed) invalid('explore()', `the fault '${kind}' needs ${lack}.`);
+    if (lack && isNamed) throwInvalidArgument('explore()', `the fault '${kind}' needs ${lack}.`);
     return !lack;
   });
 }

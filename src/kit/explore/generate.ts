@@ -1,19 +1,27 @@
 /** Derives schedules from a run that passed: its own faults, plus one more at a later command. */
-import { groupedBy, hasRun, historyOf } from './diagnosis/history.js';
-import { hasEffect } from './diagnosis/repeat-rules.js';
-import { FAULTS, needsSerial } from './faults.js';
-import { type CallSites, latePolls } from './polling.js';
+
+import { CommandIndex, OVERTAKE_LOOKAHEAD } from './command-index.js';
+import { commandHistoryOf, groupedBy, wasExecuted } from './diagnosis/history.js';
+import { hasEffect } from './diagnosis/retry-rules.js';
+import { FAULTS, needsSerialRun } from './faults.js';
+import { type CallSiteHashes, excessPolls } from './polling.js';
 import {
-  ALL_COMMANDS,
   type CommandId,
   type ExploreFaultKind,
+  type FaultSchedule,
+  MAX_OVERTAKING_COMMANDS,
   type MigrationStage,
   type PlannedFault,
-  type Schedule,
 } from './schedule.js';
 import type { ExploredTopology } from './topologies.js';
-import { BLOCKS, type Exchange, isAwaitedBy, isExchange, type Run, signatureOf } from './trace.js';
-import { LOOKAHEAD, Traffic } from './traffic.js';
+import {
+  BLOCKING_COMMANDS,
+  commandSignatureOf,
+  isAwaitedBy,
+  isTracedCommand,
+  type RunTrace,
+  type TracedCommand,
+} from './trace.js';
 
 /** A delayed command waits as long as the competing command took to arrive, plus twice this margin. */
 const WAIT_MARGIN_MS = 50;
@@ -29,10 +37,10 @@ const SHORT_WAIT_MS = 1000;
 const LOOP_ROUNDS = 3;
 
 type Variant = Omit<PlannedFault, 'kind' | 'at'>;
-type Target = Exchange & { readonly id: CommandId };
+type Target = TracedCommand & { readonly id: CommandId };
 
 /** The faults, and the variants of them, that a search tries. */
-export interface FaultChoice {
+export interface FaultSelection {
   /** The selected fault kinds that the topology allows. */
   readonly kinds: readonly ExploreFaultKind[];
   /** Whether a `migration` also moves the slot to a master that has just joined. */
@@ -66,13 +74,13 @@ export interface FaultChoice {
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
 }
 
-export interface Extension {
+export interface CandidateFault {
   readonly fault: PlannedFault;
-  readonly target: Exchange;
+  readonly target: TracedCommand;
 }
 
-export interface Extensions {
-  readonly extensions: readonly Extension[];
+export interface CandidateFaults {
+  readonly candidates: readonly CandidateFault[];
   /** How many schedules were left out because they are equivalent to others. */
   readonly equivalent: number;
   /** How many commands conflict with more commands of other connections than can be tried. */
@@ -80,67 +88,71 @@ export interface Extensions {
 }
 
 /** The commands and timers that faults can hit. */
-export function targetsOf({ entries }: Pick<Run, 'entries'>): Target[] {
-  return entries.filter((entry): entry is Target => isExchange(entry) && entry.id !== null);
+export function faultTargetsOf({ entries }: Pick<RunTrace, 'entries'>): Target[] {
+  return entries.filter((entry): entry is Target => isTracedCommand(entry) && entry.id !== null);
 }
 
-export function commandCountOf(run: Run): number {
-  return targetsOf(run).filter(({ role }) => role !== 'timer').length;
+export function commandCountOf(run: RunTrace): number {
+  return faultTargetsOf(run).filter(({ role }) => role !== 'timer').length;
 }
 
-export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): Extensions {
-  const kinds = choice.kinds.filter((kind) => run.schedule.isSerial || !needsSerial(kind));
+export function candidateFaultsOf(
+  run: RunTrace,
+  choice: FaultSelection,
+  sites: CallSiteHashes,
+): CandidateFaults {
+  const kinds = choice.kinds.filter((kind) => run.schedule.isSerial || !needsSerialRun(kind));
   // Nothing of the application runs after its crash.
   if (run.triggered.some(({ fault }) => fault.kind === 'app-crash'))
-    return { extensions: [], equivalent: 0, dropped: 0 };
+    return { candidates: [], equivalent: 0, dropped: 0 };
   const targets = targetsAfterFaults(run);
-  const traffic = new Traffic(targets);
-  const polls = latePolls(targets, sites);
+  const commandIndex = new CommandIndex(targets);
+  const polls = excessPolls(targets, sites);
   const isBeforeRetry = kinds.includes('key-expiry') ? untilRetries(run) : () => false;
-  const extensions: Extension[] = [];
+  const candidates: CandidateFault[] = [];
   let equivalent = 0;
   let dropped = 0;
   for (const target of targets)
     for (const kind of kinds) {
-      if (!canHit(kind, target, traffic) || (kind === 'key-expiry' && isBeforeRetry(target))) continue;
-      if (!fitsHolds(kind, target, run, traffic)) continue;
-      const race = kind === 'reorder' ? traffic.rivalsOf(target) : null;
-      const unnamed = race === null ? null : traffic.unnamedRivalsOf(target);
+      if (!canHit(kind, target, commandIndex) || (kind === 'key-expiry' && isBeforeRetry(target))) continue;
+      if (!fitsHolds(kind, target, run, commandIndex)) continue;
+      const race = kind === 'reorder' ? commandIndex.rivalsOf(target) : null;
+      const unnamed = race === null ? null : commandIndex.unnamedRivalsOf(target);
       const variants: Variant[] =
         race === null
-          ? variantsOf(kind, target, traffic, choice)
+          ? variantsOf(kind, target, commandIndex, choice)
           : [
-              ...multiClientWaits(target, race.rivals, traffic, polls),
-              ...[...groupedBy(unnamed?.rivals ?? [], signatureOf)].flatMap(([signature, rivals]) =>
-                multiClientWaits(target, rivals, traffic, polls, signature),
+              ...multiClientWaits(target, race.rivals, commandIndex, polls),
+              ...[...groupedBy(unnamed?.rivals ?? [], commandSignatureOf)].flatMap(([signature, rivals]) =>
+                multiClientWaits(target, rivals, commandIndex, polls, signature),
               ),
               ...waitsFor(target, race.rivals, polls),
-              ...waitsBySignature(target, unnamed?.rivals ?? [], traffic, polls),
+              ...waitsBySignature(target, unnamed?.rivals ?? [], commandIndex, polls),
             ];
       const isEquivalent = polls.has(target) || hasEquivalent(kind, target, kinds);
       for (const variant of variants)
         if (isEquivalent && variant.stage !== 'after') equivalent++;
-        else extensions.push({ target, fault: { kind, at: target.id, ...variant } });
+        else candidates.push({ target, fault: { kind, at: target.id, ...variant } });
       if (kind === 'lost-request' && choice.splitsTransactions)
         for (let nthQueued = 1, steps = stepsAfter(target, run); nthQueued <= steps; nthQueued++)
-          extensions.push({ target, fault: { kind, at: target.id, nthQueued } });
+          candidates.push({ target, fault: { kind, at: target.id, nthQueued } });
       const isCutShort = [race, unnamed].some(
-        (one) => one?.hasMore && !polls.has(one.rivals.at(-1) as Exchange),
+        (one) => one?.hasMore && !polls.has(one.rivals.at(-1) as TracedCommand),
       );
       if (!isEquivalent && isCutShort) dropped++;
     }
-  return { extensions, equivalent, dropped };
+  return { candidates, equivalent, dropped };
 }
 
 /**
  * Counts the commands queued after a MULTI, or returns 0 if the MULTI was pipelined. Queued commands have no
  * ids, so a fault targets them by their position after the MULTI.
  */
-function stepsAfter(multi: Exchange, { entries }: Run): number {
+function stepsAfter(multi: TracedCommand, { entries }: RunTrace): number {
   if (multi.name !== 'MULTI' || multi.isPipelined) return 0;
   const later = entries
     .slice(entries.indexOf(multi) + 1)
-    .filter(isExchange)
+    .filter(isTracedCommand)
     .filter(({ connection, phase }) => connection === multi.connection && phase === 'during');
   const end = later.findIndex(({ role }) => role !== 'queued');
   return end < 0 ? later.length : end;
@@ -149,15 +161,15 @@ function stepsAfter(multi: Exchange, { entries }: Run): number {
 /**
  * The commands and timers after the run's last fault. Adding faults only there avoids duplicate schedules.
  */
-function targetsAfterFaults(run: Run): Target[] {
+function targetsAfterFaults(run: RunTrace): Target[] {
   const starts = new Set(
-    run.triggered.flatMap(({ fault, exchange, overtakers, heldAfter }) => {
+    run.triggered.flatMap(({ fault, tracedCommand, overtakers, heldAfter }) => {
       if (heldAfter !== undefined) return heldAfter ?? [];
       // A `lost-write` with a delayed crash spans all commands from its write until the master dies.
-      return fault.stage === 'later' ? [exchange, ...overtakers] : exchange;
+      return fault.stage === 'later' ? [tracedCommand, ...overtakers] : tracedCommand;
     }),
   );
-  return targetsOf({
+  return faultTargetsOf({
     entries: run.entries.slice(run.entries.findLastIndex((entry) => starts.has(entry)) + 1),
   });
 }
@@ -166,18 +178,25 @@ function targetsAfterFaults(run: Run): Target[] {
  * Whether the fault is worth trying at a command that an earlier fault has delayed, or that runs while other
  * commands are delayed.
  */
-function fitsHolds(kind: ExploreFaultKind, target: Exchange, run: Run, traffic: Traffic): boolean {
-  const held = run.triggered.flatMap(({ exchange, heldAfter }) => (heldAfter === undefined ? [] : exchange));
+function fitsHolds(
+  kind: ExploreFaultKind,
+  target: TracedCommand,
+  run: RunTrace,
+  commandIndex: CommandIndex,
+): boolean {
+  const held = run.triggered.flatMap(({ tracedCommand, heldAfter }) =>
+    heldAfter === undefined ? [] : tracedCommand,
+  );
   if (held.length === 0) return true;
   // Delaying a command twice equals one longer delay, which is already a variant of the first fault.
   if (held.includes(target) && (kind === 'reorder' || kind === 'stall')) return false;
-  const history = historyOf(run);
+  const history = commandHistoryOf(run);
   const waiting = held.filter((one) => history.positionOf(one) > history.positionOf(target));
   if (waiting.length === 0) return true;
   // Try a second `reorder` only if a third connection sends commands. With two connections that delay each
   // other, the resulting order is one that a single `reorder` already covers.
   if (kind === 'reorder')
-    return traffic.hasOthersAfter(
+    return commandIndex.hasOthersAfter(
       target,
       [target, ...waiting].map(({ connection }) => connection),
     );
@@ -189,9 +208,10 @@ function fitsHolds(kind: ExploreFaultKind, target: Exchange, run: Run, traffic: 
  * can tell that a key has expired too early, and may call TIME only once the key is gone.
  * @returns the schedule to run instead; null if the run needs no change.
  */
-export function withMovingDate({ schedule, triggered, entries }: Run): Schedule | null {
+export function withMovingDate({ schedule, triggered, entries }: RunTrace): FaultSchedule | null {
   if (triggered.every(({ expired }) => expired === undefined)) return null;
-  if (!entries.some((one) => isExchange(one) && one.calls.some(({ name }) => name === 'TIME'))) return null;
+  if (!entries.some((one) => isTracedCommand(one) && one.calls.some(({ name }) => name === 'TIME')))
+    return null;
   const faults = triggered.map(
     ({ fault, expired }): PlannedFault =>
       expired === undefined ? fault : { kind: fault.kind, at: fault.at, earliest: expired, movesDate: true },
@@ -204,18 +224,22 @@ export function withMovingDate({ schedule, triggered, entries }: Run): Schedule 
  * tries the longest delay, during which as many commands as possible run. Each variant ends the delay after
  * fewer commands, and so gives a new order.
  */
-export function shorterWaitsOf(run: Run, { variesStalls }: FaultChoice, sites: CallSites): Extensions {
+export function shorterDelayVariants(
+  run: RunTrace,
+  { variesStalls }: FaultSelection,
+  sites: CallSiteHashes,
+): CandidateFaults {
   const last = run.triggered.at(-1);
   const wait = last?.fault.wait;
   const isStall = variesStalls && last?.fault.kind === 'stall';
   if (
     !(isStall || last?.fault.kind === 'slow-task') ||
-    wait?.commands !== (isStall ? LOOKAHEAD : ALL_COMMANDS)
+    wait?.commands !== (isStall ? OVERTAKE_LOOKAHEAD : MAX_OVERTAKING_COMMANDS)
   )
-    return { extensions: [], equivalent: 0, dropped: 0 };
-  const { fault, exchange: target, overtakers } = last;
-  const polls = latePolls(overtakers, sites);
-  const extensions = overtakers
+    return { candidates: [], equivalent: 0, dropped: 0 };
+  const { fault, tracedCommand: target, overtakers } = last;
+  const polls = excessPolls(overtakers, sites);
+  const candidates = overtakers
     .slice(0, -1)
     .flatMap((other, index) =>
       polls.has(other) ? [] : { target, fault: { ...fault, wait: { ...wait, commands: index + 1 } } },
@@ -224,9 +248,9 @@ export function shorterWaitsOf(run: Run, { variesStalls }: FaultChoice, sites: C
   const alone =
     isStall && overtakers.length > 0 ? [{ target, fault: { kind: fault.kind, at: fault.at } }] : [];
   return {
-    extensions: [...alone, ...extensions],
-    equivalent: Math.max(0, overtakers.length - 1) - extensions.length,
-    dropped: overtakers.length < ALL_COMMANDS ? 0 : 1,
+    candidates: [...alone, ...candidates],
+    equivalent: Math.max(0, overtakers.length - 1) - candidates.length,
+    dropped: overtakers.length < MAX_OVERTAKING_COMMANDS ? 0 : 1,
   };
 }
 
@@ -234,28 +258,31 @@ export function shorterWaitsOf(run: Run, { variesStalls }: FaultChoice, sites: C
  * A variant of the run's last `reorder` that lets one more command overtake. The overtaking client may have
  * taken another branch, with more commands than it sent in the run without faults.
  */
-export function longerWaitOf(run: Run): Extensions {
-  const none = { extensions: [], equivalent: 0, dropped: 0 };
+export function longerDelayVariant(run: RunTrace): CandidateFaults {
+  const none = { candidates: [], equivalent: 0, dropped: 0 };
   const last = run.triggered.at(-1);
   const wait = last?.fault.wait;
   if (run.failure !== null || !wait?.isLongest || last?.overtakers.length !== wait.commands) return none;
-  const { fault, exchange: target, overtakers } = last;
+  const { fault, tracedCommand: target, overtakers } = last;
   // Find the next command that could overtake the delayed one. Use positions in the run, and not
-  // `Exchange.follows`: the delayed command runs as soon as it is released, so a command can come right after
-  // its reply without having waited for it.
-  const targets: Exchange[] = targetsOf(run);
-  const sentBefore = (rival: Exchange): Exchange[] =>
+  // `TracedCommand.follows`: the delayed command runs as soon as it is released, so a command can come right
+  // after its reply without having waited for it.
+  const targets: TracedCommand[] = faultTargetsOf(run);
+  const sentBefore = (rival: TracedCommand): TracedCommand[] =>
     overtakers.filter(({ connection }) => connection === rival.connection);
   const next = targets
     .slice(targets.indexOf(target) + 1)
     .find((rival) => sentBefore(rival).length > 0 && isAwaitedBy(target, rival, wait.signature));
   if (next === undefined) return none;
-  if (sentBefore(next).filter((one) => signatureOf(one) === signatureOf(next)).length >= LOOP_ROUNDS)
+  if (
+    sentBefore(next).filter((one) => commandSignatureOf(one) === commandSignatureOf(next)).length >=
+    LOOP_ROUNDS
+  )
     return none;
   const ms = Math.max(wait.ms, waitMs(next.arrivedAtMs - target.arrivedAtMs));
   return {
     ...none,
-    extensions: [{ target, fault: { ...fault, wait: { ...wait, commands: wait.commands + 1, ms } } }],
+    candidates: [{ target, fault: { ...fault, wait: { ...wait, commands: wait.commands + 1, ms } } }],
   };
 }
 
@@ -263,12 +290,12 @@ export function longerWaitOf(run: Run): Extensions {
  * Returns a function that tells whether a command lies between an executed command and its retry (inclusive).
  * `key-expiry` is not tried there, because clients retry too quickly for a TTL to run out.
  */
-function untilRetries(run: Run): (target: Exchange) => boolean {
-  const history = historyOf(run);
+function untilRetries(run: RunTrace): (target: TracedCommand) => boolean {
+  const history = commandHistoryOf(run);
   const spans = [...history.retries.keys()]
-    .filter(hasRun)
+    .filter(wasExecuted)
     .map((first) =>
-      [first, history.attemptsAfter(first).find(hasRun) ?? first].map((one) => history.positionOf(one)),
+      [first, history.attemptsAfter(first).find(wasExecuted) ?? first].map((one) => history.positionOf(one)),
     );
   return (target) => {
     const position = history.positionOf(target);
@@ -278,7 +305,7 @@ function untilRetries(run: Run): (target: Exchange) => boolean {
 
 function hasEquivalent(
   kind: ExploreFaultKind,
-  target: Exchange,
+  target: TracedCommand,
   kinds: readonly ExploreFaultKind[],
 ): boolean {
   if (target.role === 'pipelined-exec') return FAULTS[kind].when === 'before';
@@ -294,9 +321,10 @@ function hasEquivalent(
   );
 }
 
-function canHit(kind: ExploreFaultKind, target: Exchange, traffic: Traffic): boolean {
+function canHit(kind: ExploreFaultKind, target: TracedCommand, commandIndex: CommandIndex): boolean {
   const { when, needsRequest, atSentinel, changesPrimary } = FAULTS[kind];
-  if (target.role === 'housekeeping') return kind === 'lost-request' && traffic.isUsed(target.connection);
+  if (target.role === 'housekeeping')
+    return kind === 'lost-request' && commandIndex.isUsed(target.connection);
   if (target.role === 'push') return when === 'reply' || kind === 'silent-connection';
   if (target.role === 'timer') return kind === 'slow-task';
   if (target.isPassive && needsRequest) return false;
@@ -307,7 +335,7 @@ function canHit(kind: ExploreFaultKind, target: Exchange, traffic: Traffic): boo
 function variantsOf(
   kind: ExploreFaultKind,
   target: Target,
-  traffic: Traffic,
+  commandIndex: CommandIndex,
   {
     addsMasters,
     movesUnnamed,
@@ -316,7 +344,7 @@ function variantsOf(
     lagsOneReplica,
     variesStalls,
     topology,
-  }: FaultChoice,
+  }: FaultSelection,
 ): Variant[] {
   const when = (applies: boolean): Variant[] => (applies ? [{}] : []);
   switch (kind) {
@@ -336,13 +364,13 @@ function variantsOf(
       const atReply: Variant[] = silencesWaits ? [{ stage: 'after' }] : [];
       if (target.role === 'push') return atReply;
       const hasData = target.isAnsweredDuringFaults && target.reply !== 'nil';
-      return BLOCKS.test(target.name) && hasData && !target.isPassive ? [{}, ...atReply] : [{}];
+      return BLOCKING_COMMANDS.test(target.name) && hasData && !target.isPassive ? [{}, ...atReply] : [{}];
     }
     case 'crash':
       return when(target.isAnsweredDuringFaults && !target.isOnReplica);
     case 'empty-restart':
       if (target.isOnReplica) return [];
-      return traffic.isLastOnNode(target) ? [{}, { stage: 'after' }] : [{}];
+      return commandIndex.isLastOnNode(target) ? [{}, { stage: 'after' }] : [{}];
     case 'app-crash':
       // Crash after the command too only if it had an effect. After a read, the state is the same as before
       // it.
@@ -351,7 +379,7 @@ function variantsOf(
         : [{}];
     case 'lost-write':
       if (!(target.wrote && target.isAnsweredDuringFaults && target.hasReplica)) return [];
-      return crashesLater && traffic.isMasterUsedAfter(target) ? [{}, { stage: 'later' }] : [{}];
+      return crashesLater && commandIndex.isMasterUsedAfter(target) ? [{}, { stage: 'later' }] : [{}];
     case 'script-flush':
       return when(target.usesScriptCache && target.errorCode !== 'NOSCRIPT');
     case 'cluster-down':
@@ -359,14 +387,14 @@ function variantsOf(
     case 'stale-read':
       if (!target.wrote) return [];
       return [
-        ...when(traffic.isReadFromReplicaAfter(target)),
-        ...(traffic.isReadUnnamedFromReplicaAfter(target) ? [{ stage: 'unnamed' } as const] : []),
-        ...(lagsOneReplica ? traffic.replicasToLagAfter(target).map((replica) => ({ replica })) : []),
+        ...when(commandIndex.isReadFromReplicaAfter(target)),
+        ...(commandIndex.isReadUnnamedFromReplicaAfter(target) ? [{ stage: 'unnamed' } as const] : []),
+        ...(lagsOneReplica ? commandIndex.replicasToLagAfter(target).map((replica) => ({ replica })) : []),
       ];
     case 'migration':
       return [
         ...stagesFor(target, addsMasters).map((stage) => ({ stage })),
-        ...(movesUnnamed && derivesKeys(traffic.endOf(target)) ? [{ stage: 'unnamed' } as const] : []),
+        ...(movesUnnamed && derivesKeys(commandIndex.endOf(target)) ? [{ stage: 'unnamed' } as const] : []),
       ];
     case 'key-expiry':
       return target.expirable;
@@ -375,35 +403,38 @@ function variantsOf(
       // node decides, by its release and the flags of the script.
       if (target.name === 'MULTI' || target.name === 'FCALL' || target.hasShebang) return [{}];
       // Only the first write of a script can be refused with OOM.
-      const writes = traffic.endOf(target).calls.filter(({ isWrite }) => isWrite);
+      const writes = commandIndex.endOf(target).calls.filter(({ isWrite }) => isWrite);
       return when((target.script === '' ? writes : writes.slice(0, 1)).some(({ mayGrow }) => mayGrow));
     }
     case 'slow-task': {
-      if (!target.isAnsweredDuringFaults || !traffic.overlapsAnother(target)) return [];
-      const ms = waitMs(traffic.endMs - target.arrivedAtMs);
-      return [{ wait: { commands: ALL_COMMANDS, ms } }];
+      if (!target.isAnsweredDuringFaults || !commandIndex.overlapsAnother(target)) return [];
+      const ms = waitMs(commandIndex.endMs - target.arrivedAtMs);
+      return [{ wait: { commands: MAX_OVERTAKING_COMMANDS, ms } }];
     }
     case 'stall': {
       // Let as many commands as possible overtake the stalled one, because other clients may send more
       // than usual once a lock has expired.
-      const other = traffic.firstConcurrentWith(target);
+      const other = commandIndex.firstConcurrentWith(target);
       if (other === undefined) return [{}];
       const ms = Math.min(waitMs(other.arrivedAtMs - target.arrivedAtMs), SHORT_WAIT_MS);
-      const rival = variesStalls ? traffic.rivalsOf(target).rivals[0] : undefined;
+      const rival = variesStalls ? commandIndex.rivalsOf(target).rivals[0] : undefined;
       const rivalMs = rival === undefined ? 0 : waitMs(rival.arrivedAtMs - target.arrivedAtMs);
-      return [{ wait: { commands: LOOKAHEAD, ms: Math.max(ms, rivalMs) } }];
+      return [{ wait: { commands: OVERTAKE_LOOKAHEAD, ms: Math.max(ms, rivalMs) } }];
     }
     default:
       return [{}];
   }
 }
 
-function derivesKeys({ slot, isOnReplica, calls, derivedKeys }: Exchange): boolean {
+function derivesKeys({ slot, isOnReplica, calls, derivedKeys }: TracedCommand): boolean {
   if (slot === null || isOnReplica) return false;
   return calls.some(({ name, keys }) => name !== 'PUBLISH' && keys.some((key) => derivedKeys.has(key)));
 }
 
-function stagesFor({ slot, keys, isOnReplica, isPassive }: Exchange, addsMasters: boolean): MigrationStage[] {
+function stagesFor(
+  { slot, keys, isOnReplica, isPassive }: TracedCommand,
+  addsMasters: boolean,
+): MigrationStage[] {
   if (slot === null) return [];
   if (isOnReplica || isPassive) return addsMasters ? ['moved', 'moved-new'] : ['moved'];
   const stages: MigrationStage[] = keys.length > 1 ? ['moved', 'ask', 'tryagain'] : ['moved', 'ask'];
@@ -415,9 +446,9 @@ function stagesFor({ slot, keys, isOnReplica, isPassive }: Exchange, addsMasters
  * commands (`rivals`) have run.
  */
 function waitsFor(
-  target: Exchange,
-  rivals: readonly Exchange[],
-  polls: ReadonlySet<Exchange>,
+  target: TracedCommand,
+  rivals: readonly TracedCommand[],
+  polls: ReadonlySet<TracedCommand>,
 ): Required<Pick<Variant, 'wait'>>[] {
   return rivals.flatMap((rival, index) =>
     polls.has(rival) && index > 0 && index < rivals.length - 1
@@ -437,13 +468,13 @@ function waitsFor(
  * conflicting commands of the connections in between.
  */
 function multiClientWaits(
-  target: Exchange,
-  rivals: readonly Exchange[],
-  traffic: Traffic,
-  polls: ReadonlySet<Exchange>,
+  target: TracedCommand,
+  rivals: readonly TracedCommand[],
+  commandIndex: CommandIndex,
+  polls: ReadonlySet<TracedCommand>,
   signature?: string,
 ): Variant[] {
-  return traffic
+  return commandIndex
     .byConnection(rivals)
     .slice(1)
     .flatMap((own, index) =>
@@ -458,18 +489,18 @@ function multiClientWaits(
  * `target` until that command has run, and recognizes it by a hash of its name and key (its signature).
  */
 function waitsBySignature(
-  target: Exchange,
-  rivals: readonly Exchange[],
-  traffic: Traffic,
-  polls: ReadonlySet<Exchange>,
+  target: TracedCommand,
+  rivals: readonly TracedCommand[],
+  commandIndex: CommandIndex,
+  polls: ReadonlySet<TracedCommand>,
 ): Variant[] {
   return rivals
     .filter((rival, index) => !polls.has(rival) || index === 0 || index === rivals.length - 1)
     .map((rival) => ({
       wait: {
-        commands: traffic.countAlikeUntil(target, rival),
+        commands: commandIndex.countAlikeUntil(target, rival),
         ms: waitMs(rival.arrivedAtMs - target.arrivedAtMs),
-        signature: signatureOf(rival),
+        signature: commandSignatureOf(rival),
         isLongest: rival === rivals.at(-1),
       },
     }));

@@ -1,6 +1,6 @@
 /** Detects polling loops, as opposed to equal reads that come from different places in the code. */
-import { idText } from './schedule.js';
-import type { Exchange } from './trace.js';
+import { commandIdText } from './schedule.js';
+import type { TracedCommand } from './trace.js';
 
 /**
  * How many rounds of a polling loop get faults. Polling means that a command keeps getting the same reply
@@ -9,15 +9,15 @@ import type { Exchange } from './trace.js';
 const POLLING_ROUNDS = 3;
 
 /** Maps the id of a command to a hash of the call stack that sent it. */
-export type CallSites = ReadonlyMap<string, string>;
+export type CallSiteHashes = ReadonlyMap<string, string>;
 
 /**
  * Collects the call site of each command.
  * @param located the commands of a run with `locatesCommands`.
  */
-export function callSitesOf(located: readonly Exchange[]): CallSites {
+export function callSiteHashesOf(located: readonly TracedCommand[]): CallSiteHashes {
   return new Map(
-    located.flatMap(({ id, site }) => (id === null || site === null ? [] : [[idText(id), site]])),
+    located.flatMap(({ id, site }) => (id === null || site === null ? [] : [[commandIdText(id), site]])),
   );
 }
 
@@ -25,21 +25,24 @@ export function callSitesOf(located: readonly Exchange[]): CallSites {
  * The commands of polling loops after the first POLLING_ROUNDS rounds. If the call site of a read is unknown,
  * the commands before and after it identify its loop.
  */
-export function latePolls(tasks: readonly Exchange[], sites: CallSites): Set<Exchange> {
+export function excessPolls(tasks: readonly TracedCommand[], sites: CallSiteHashes): Set<TracedCommand> {
   const before = neighboursIn(tasks);
   const after = neighboursIn(tasks.toReversed());
   return repeatedIn(
     tasks,
-    (one) => (one.id && sites.get(idText(one.id))) ?? `${before.get(one)} ${after.get(one)}`,
+    (one) => (one.id && sites.get(commandIdText(one.id))) ?? `${before.get(one)} ${after.get(one)}`,
   );
 }
 
 /** Whether some command repeats often enough to be polling, which makes it worth finding the call sites. */
-export function mayPoll(tasks: readonly Exchange[]): boolean {
+export function mayHavePollingLoop(tasks: readonly TracedCommand[]): boolean {
   return [...repeatedIn(tasks, () => '')].some(({ isPassive }) => !isPassive);
 }
 
-function repeatedIn(tasks: readonly Exchange[], senderOf: (one: Exchange) => string): Set<Exchange> {
+function repeatedIn(
+  tasks: readonly TracedCommand[],
+  senderOf: (one: TracedCommand) => string,
+): Set<TracedCommand> {
   const rounds = new Map<string, number>();
   let writes = 0;
   return new Set(
@@ -60,9 +63,9 @@ function repeatedIn(tasks: readonly Exchange[], senderOf: (one: Exchange) => str
  * Maps each command to a hash of the preceding command on its connection, skipping identical commands. In the
  * sequence A, B, B, both Bs map to the hash of A.
  */
-function neighboursIn(tasks: readonly Exchange[]): Map<Exchange, string | undefined> {
-  const neighbours = new Map<Exchange, string | undefined>();
-  const latest = new Map<number, Exchange>();
+function neighboursIn(tasks: readonly TracedCommand[]): Map<TracedCommand, string | undefined> {
+  const neighbours = new Map<TracedCommand, string | undefined>();
+  const latest = new Map<number, TracedCommand>();
   for (const one of tasks) {
     const previous = latest.get(one.connection);
     const isEqual = previous?.fingerprint === one.fingerprint;

@@ -1,5 +1,5 @@
 /** Orders the schedules of a search, so that a small budget is spent on different commands and faults. */
-import type { Extension } from './generate.js';
+import type { CandidateFault } from './generate.js';
 import type { ExploreFaultKind } from './schedule.js';
 import { keyPatternOf } from './trace.js';
 
@@ -15,7 +15,7 @@ const FIRST_FAULTS: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-
 const FEW_COMMANDS = 3;
 export const LAST_RANK = 7;
 
-export interface Ranked extends Extension {
+export interface RankedFault extends CandidateFault {
   /** Lower ranks run first. */
   readonly rank: number;
   /** A random number that orders equal ranks. */
@@ -31,19 +31,22 @@ export interface Ranked extends Extension {
  * 5. repeated writes, then (6) repeated reads;
  * 7. orders in which many, but not all, of the other commands run first.
  */
-export function ranked(extensions: readonly Extension[], drawTieBreaker: () => number): Ranked[] {
+export function rankFaults(
+  candidates: readonly CandidateFault[],
+  drawTieBreaker: () => number,
+): RankedFault[] {
   const seen = new Set<string>();
   const isFirst = (group: string): boolean => seen.size < seen.add(group).size;
-  const longest = new Map(extensions.map(({ fault, target }) => [`${fault.kind} ${target.endStep}`, fault]));
-  const isInBetween = ({ fault, target }: Extension): boolean =>
+  const longest = new Map(candidates.map(({ fault, target }) => [`${fault.kind} ${target.endStep}`, fault]));
+  const isInBetween = ({ fault, target }: CandidateFault): boolean =>
     (fault.wait?.commands ?? 0) + (fault.wait?.companions ?? 0) > FEW_COMMANDS &&
     longest.get(`${fault.kind} ${target.endStep}`) !== fault;
-  return extensions
-    .map((extension) => {
-      const { mayWrite, isPassive } = extension.target;
-      const index = FIRST_FAULTS.indexOf(extension.fault.kind);
+  return candidates
+    .map((candidate) => {
+      const { mayWrite, isPassive } = candidate.target;
+      const index = FIRST_FAULTS.indexOf(candidate.fault.kind);
       const order = index < 0 ? FIRST_FAULTS.length : index;
-      return { ...extension, tieBreaker: drawTieBreaker(), read: mayWrite || isPassive ? 0 : 1, order };
+      return { ...candidate, tieBreaker: drawTieBreaker(), read: mayWrite || isPassive ? 0 : 1, order };
     })
     .sort(
       (one, other) => one.read - other.read || one.order - other.order || one.tieBreaker - other.tieBreaker,

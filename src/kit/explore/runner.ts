@@ -1,11 +1,11 @@
 /** Runs the schedules of one exploration with timeouts, and repeats runs to rule out chance and slowness. */
 import { Application } from '../virtual-time/application.js';
-import type { Removal } from './experiment.js';
-import type { Plan } from './plan.js';
-import { ENDLESS_MS } from './run/hang-timers.js';
-import { type RunOptions, runSchedule, type Subject } from './run/scenario-run.js';
-import type { Schedule } from './schedule.js';
-import type { Run, RunFailure } from './trace.js';
+import type { UndoneEffect } from './experiment.js';
+import type { ResolvedExploreOptions } from './explore-options.js';
+import { HANG_LIMIT_MS } from './run/hang-timers.js';
+import { type CodeUnderTest, runSchedule, type ScenarioRunOptions } from './run/scenario-run.js';
+import type { FaultSchedule } from './schedule.js';
+import type { RunFailure, RunTrace } from './trace.js';
 
 const FIRST_RUN_MS = { scenario: 10_000, program: 120_000, virtual: 3_600_000 };
 const LATER_RUN_MS = 5000;
@@ -21,14 +21,14 @@ export const MAX_ATTEMPTS = 12;
  */
 const PROVING_PASSES = 3;
 
-export class Runner {
+export class ScheduleRunner {
   runs = 0;
   /** How many of the runs were reruns to find the cause of a failure. */
   experiments = 0;
   /** Describes the first function passed to defer() that did not end. */
   stuckCleanup: string | null = null;
-  readonly #plan: Plan;
-  readonly #subject: Subject;
+  readonly #plan: ResolvedExploreOptions;
+  readonly #subject: CodeUnderTest;
   readonly #onStart: () => void;
   /**
    * Owns the timers and connections of clients that live across runs. Set only for such clients in virtual
@@ -36,10 +36,10 @@ export class Runner {
    */
   readonly #application: Application | undefined;
   /** The runs without faults: at most one with serial clients, and one in arrival order. */
-  readonly #baselines: Run[] = [];
+  readonly #baselines: RunTrace[] = [];
   #timeoutMs: number;
 
-  constructor(plan: Plan, subject: Subject, onStart: () => void) {
+  constructor(plan: ResolvedExploreOptions, subject: CodeUnderTest, onStart: () => void) {
     this.#plan = plan;
     this.#subject = subject;
     this.#onStart = onStart;
@@ -67,11 +67,11 @@ export class Runner {
   }
 
   /** Adds a run without faults that later runs are compared with. The first one also sets their timeout. */
-  addBaseline(baseline: Run): void {
+  addBaseline(baseline: RunTrace): void {
     const { virtualTime, concurrency } = this.#plan;
     if (this.#baselines.push(baseline) > 1) return;
     this.#timeoutMs = Math.max(
-      virtualTime ? ENDLESS_MS : LATER_RUN_MS,
+      virtualTime ? HANG_LIMIT_MS : LATER_RUN_MS,
       Math.ceil(SLOWDOWN * concurrency * baseline.durationMs),
     );
   }
@@ -85,7 +85,11 @@ export class Runner {
    * Runs the scenario with a schedule of faults. If the order of the clients' commands depends on chance, the
    * run is repeated until `isDone` returns true, at most MAX_ATTEMPTS times.
    */
-  async runUntil(schedule: Schedule, isDone: (run: Run) => boolean, options: RunOptions = {}): Promise<Run> {
+  async runUntil(
+    schedule: FaultSchedule,
+    isDone: (run: RunTrace) => boolean,
+    options: ScenarioRunOptions = {},
+  ): Promise<RunTrace> {
     for (let attempt = 1; ; attempt++) {
       const run = await this.run(schedule, options);
       if (!run.isAmbiguous || attempt === MAX_ATTEMPTS || isDone(run)) return run;
@@ -96,14 +100,14 @@ export class Runner {
    * Reruns a failed scenario with a suspected cause removed. If the order of the clients' commands depends on
    * chance, the rerun is repeated until it has failed once or passed PROVING_PASSES times.
    */
-  experiment(schedule: Schedule, removals: readonly Removal[]): Promise<Run> {
+  experiment(schedule: FaultSchedule, removals: readonly UndoneEffect[]): Promise<RunTrace> {
     let passes = 0;
-    const isDone = ({ failure, hasRemoved }: Run): boolean =>
+    const isDone = ({ failure, hasRemoved }: RunTrace): boolean =>
       hasRemoved && (failure !== null || ++passes === PROVING_PASSES);
     return this.runUntil(schedule, isDone, { removals });
   }
 
-  async run(schedule: Schedule, options: RunOptions = {}): Promise<Run> {
+  async run(schedule: FaultSchedule, options: ScenarioRunOptions = {}): Promise<RunTrace> {
     let run = await this.#runOnce(schedule, options);
     if (run.failure?.source === 'hang') {
       if (run.triggered.length > 0) run = await this.#explainHang(run, options);
@@ -116,19 +120,19 @@ export class Runner {
   }
 
   /** Repeats in virtual time a run that ran out of real time, to tell a slow recovery from a hang. */
-  async #explainHang(run: Run, given: RunOptions): Promise<Run> {
+  async #explainHang(run: RunTrace, given: ScenarioRunOptions): Promise<RunTrace> {
     const { virtualTime, timers, sharesClients, runTimeoutMs, signal } = this.#plan;
     if (virtualTime || timers !== null || sharesClients || this.#subject.isProgram) return run;
     this.#count(given);
     const options = { ...given, isVirtual: true, realTimeoutMs: LATER_RUN_MS };
     // Ignore errors, because some scenarios cannot run in virtual time.
-    const again = await runSchedule(this.#plan, this.#subject, run.schedule, ENDLESS_MS, options).catch(
+    const again = await runSchedule(this.#plan, this.#subject, run.schedule, HANG_LIMIT_MS, options).catch(
       () => null,
     );
     signal?.throwIfAborted();
     if (again === null || again.obstacle !== null || again.triggered.length < run.triggered.length)
       return run;
-    const withNeeds = (needsMs: number): Run => ({
+    const withNeeds = (needsMs: number): RunTrace => ({
       ...run,
       failure: { ...(run.failure as RunFailure), needsMs },
     });
@@ -141,12 +145,12 @@ export class Runner {
       : withNeeds(again.durationMs);
   }
 
-  #count({ removals }: RunOptions): void {
+  #count({ removals }: ScenarioRunOptions): void {
     this.runs++;
     if (removals !== undefined) this.experiments++;
   }
 
-  #runOnce(schedule: Schedule, options: RunOptions): Promise<Run> {
+  #runOnce(schedule: FaultSchedule, options: ScenarioRunOptions): Promise<RunTrace> {
     this.#plan.signal?.throwIfAborted();
     this.#count(options);
     this.#onStart();

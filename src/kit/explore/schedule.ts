@@ -1,8 +1,8 @@
 /** A schedule is plain data: which faults happen at which commands. A replay string is its serialized form. */
-import { invalid, show } from '../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
 
 /** All fault kinds, simplest first: a finding is reported with the first kind that causes it. */
-export const FAULT_KINDS = [
+export const EXPLORE_FAULT_KINDS = [
   'reorder',
   'slow-task',
   'lost-request',
@@ -64,7 +64,7 @@ export const FAULT_KINDS = [
  * - `out-of-memory`: the write is refused with OOM.
  * - `empty-restart`: the node restarts without data, scripts or consumer groups before the command runs, or after its last one.
  */
-export type ExploreFaultKind = (typeof FAULT_KINDS)[number];
+export type ExploreFaultKind = (typeof EXPLORE_FAULT_KINDS)[number];
 
 /** Identifies a command across runs: the `nth` with this signature inside withFaults(). */
 export interface CommandId {
@@ -103,18 +103,18 @@ export type LagStage = 'later' | 'unnamed';
 /**
  * The stage of an `app-crash`, `empty-restart` or `silent-connection` that happens after its command has run.
  */
-export type AfterStage = 'after';
+export type AfterCommandStage = 'after';
 
 /**
  * The value of `wait.commands` that lets all commands overtake until the time is up. It also limits the wait
  * if other clients never stop sending.
  */
-export const ALL_COMMANDS = 500;
+export const MAX_OVERTAKING_COMMANDS = 500;
 
 export interface PlannedFault {
   readonly kind: ExploreFaultKind;
   readonly at: CommandId;
-  readonly stage?: MigrationStage | FailoverStage | RestartStage | LagStage | AfterStage;
+  readonly stage?: MigrationStage | FailoverStage | RestartStage | LagStage | AfterCommandStage;
   /** For `key-expiry`: which of the command's keys with a TTL, counted from 1. */
   readonly nthKey?: number;
   /** For `key-expiry`, in place of `nthKey`: this many keys with the earliest deadlines are gone before the command begins. */
@@ -150,7 +150,7 @@ export interface PlannedFault {
   };
 }
 
-export interface Schedule {
+export interface FaultSchedule {
   readonly seed: number;
   readonly faults: readonly PlannedFault[];
   /** Concurrent clients run one after the other, so that only faults interleave them. */
@@ -173,7 +173,7 @@ export function failoverStageOf({ stage }: Pick<PlannedFault, 'stage'>): Failove
   return FAILOVER_STAGES.find((one) => one === stage);
 }
 
-export function idText({ name, signature, nth }: CommandId): string {
+export function commandIdText({ name, signature, nth }: CommandId): string {
   return `${name}.${signature}.${nth}`;
 }
 
@@ -186,13 +186,13 @@ function faultsText(faults: readonly PlannedFault[]): string {
         wait === undefined
           ? (stage ?? keys ?? replica ?? nthQueued)
           : `${wait.commands}x${wait.ms}${companions}`;
-      return `${[kind, detail, wait?.signature].filter((part) => part !== undefined).join('.')}@${idText(at)}`;
+      return `${[kind, detail, wait?.signature].filter((part) => part !== undefined).join('.')}@${commandIdText(at)}`;
     })
     .join('+');
 }
 
 /** Serializes a schedule as a replay string, which has no keys or values and needs no quoting in a shell. */
-export function toReplay({ seed, faults, isSerial, hasMarkers, order, known }: Schedule): string {
+export function toReplayString({ seed, faults, isSerial, hasMarkers, order, known }: FaultSchedule): string {
   const implied = new Set(faults.map(({ at }) => at.signature));
   const others = (known ?? []).filter((signature) => !implied.has(signature));
   const mode = `${seed}${isSerial ? 's' : ''}${hasMarkers ? 'm' : ''}`;
@@ -213,9 +213,12 @@ const NUMBERED = new Map<string | undefined, keyof PlannedFault>([
  * Parses a replay string.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export function fromReplay(replay: string): Schedule {
+export function parseReplayString(replay: string): FaultSchedule {
   const refuse = (): never =>
-    invalid('explore()', `replay must be the complete replay string of a finding, got ${show(replay)}`);
+    throwInvalidArgument(
+      'explore()',
+      `replay must be the complete replay string of a finding, got ${describeValue(replay)}`,
+    );
   const [, list = '', seed, serial, markers, orderText = '', knownText = ''] =
     REPLAY.exec(replay.trim()) ?? refuse();
   const faults = list.split('+').map((text): PlannedFault => {
@@ -235,7 +238,7 @@ export function fromReplay(replay: string): Schedule {
     if (word === 'slow-task' ? commands === undefined : stage === 'sentinels' && word !== 'rolling-restart')
       refuse();
     return {
-      kind: FAULT_KINDS.find((kind) => kind === word) ?? refuse(),
+      kind: EXPLORE_FAULT_KINDS.find((kind) => kind === word) ?? refuse(),
       at: { name, signature, nth: Number(nth) },
       ...(stage !== undefined && { stage: stage as NonNullable<PlannedFault['stage']> }),
       ...(keys !== undefined &&

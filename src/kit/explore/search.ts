@@ -1,32 +1,32 @@
 /** Runs schedules breadth first, the most promising first, and counts what was covered. */
 import { Random } from '../../server/time/random.js';
-import { needsSerial } from './faults.js';
+import { needsSerialRun } from './faults.js';
 import {
-  type Extensions,
-  extensionsOf,
-  type FaultChoice,
-  longerWaitOf,
-  shorterWaitsOf,
-  targetsOf,
+  type CandidateFaults,
+  candidateFaultsOf,
+  type FaultSelection,
+  faultTargetsOf,
+  longerDelayVariant,
+  shorterDelayVariants,
   withMovingDate,
 } from './generate.js';
-import type { CallSites } from './polling.js';
-import { LAST_RANK, ranked } from './priority.js';
-import { type ExploreFaultKind, idText, type PlannedFault, type Schedule } from './schedule.js';
-import type { Run } from './trace.js';
+import type { CallSiteHashes } from './polling.js';
+import { LAST_RANK, rankFaults } from './priority.js';
+import { commandIdText, type ExploreFaultKind, type FaultSchedule, type PlannedFault } from './schedule.js';
+import type { RunTrace } from './trace.js';
 import type { ExploreCoverage } from './types.js';
 
-export interface SearchLimits extends FaultChoice {
+export interface SearchLimits extends FaultSelection {
   readonly depth: number;
   readonly maxRuns: number;
   readonly concurrency: number;
 }
 
 export interface SearchHost {
-  readonly sites: CallSites;
-  run(schedule: Schedule): Promise<Run>;
+  readonly sites: CallSiteHashes;
+  run(schedule: FaultSchedule): Promise<RunTrace>;
   mayContinue(): boolean;
-  onFailure(run: Run): Promise<void>;
+  onFailure(run: RunTrace): Promise<void>;
 }
 
 export class CoverageCounter {
@@ -51,7 +51,7 @@ export class CoverageCounter {
    * Adds a run to the coverage.
    * @returns whether every fault of the schedule triggered.
    */
-  count({ faults }: Schedule, run: Run): boolean {
+  count({ faults }: FaultSchedule, run: RunTrace): boolean {
     this.obstacle ??= run.obstacle;
     if (run.obstacle !== null || run.triggered.length < faults.length) {
       this.#notTriggered++;
@@ -87,7 +87,7 @@ export class CoverageCounter {
 interface Candidate {
   readonly rank: number;
   readonly tieBreaker: number;
-  readonly schedule: Schedule;
+  readonly schedule: FaultSchedule;
   /**
    * Whether the search has already queued a copy of this schedule in which commands run as they arrive,
    * instead of one client after the other. A copy of a shorter schedule that this one extends counts too.
@@ -121,8 +121,8 @@ class Sample {
  * @param baselines runs without faults, from which the schedules are derived. They can differ in the order of
  * commands. Each adds only the schedules that the runs before it have not produced.
  */
-export async function search(
-  baselines: readonly [Run, ...Run[]],
+export async function searchSchedules(
+  baselines: readonly [RunTrace, ...RunTrace[]],
   limits: SearchLimits,
   tally: CoverageCounter,
   host: SearchHost,
@@ -132,18 +132,18 @@ export async function search(
   // the concurrent runs ends first.
   const add = (
     to: Sample,
-    parent: Schedule,
+    parent: FaultSchedule,
     seed: number,
-    { extensions, equivalent, dropped }: Extensions,
+    { candidates, equivalent, dropped }: CandidateFaults,
     hasForked: boolean,
   ): void => {
     const random = new Random(seed);
-    tally.schedules += extensions.length + dropped;
+    tally.schedules += candidates.length + dropped;
     tally.equivalent += equivalent;
     tally.dropped += dropped;
     // Schedules that run clients serially come first, because only they allow every kind of fault.
     const firstRank = parent.isSerial ? 0 : LAST_RANK + 1;
-    for (const { fault, rank, tieBreaker } of ranked(extensions, () => random.nextUint32()))
+    for (const { fault, rank, tieBreaker } of rankFaults(candidates, () => random.nextUint32()))
       to.add({
         rank: firstRank + rank,
         tieBreaker,
@@ -154,22 +154,22 @@ export async function search(
   const seen = new Set<string>();
   const keyOf = (
     { kind, at, stage, nthKey, earliest, replica, wait }: PlannedFault,
-    { schedule }: Run,
+    { schedule }: RunTrace,
   ): string =>
-    `${schedule.isSerial} ${kind} ${idText(at)} ${stage ?? nthKey ?? replica} ${earliest} ${wait?.commands} ${wait?.signature} ${wait?.companions}`;
+    `${schedule.isSerial} ${kind} ${commandIdText(at)} ${stage ?? nthKey ?? replica} ${earliest} ${wait?.commands} ${wait?.signature} ${wait?.companions}`;
   for (const [index, run] of baselines.entries()) {
-    const all = extensionsOf(run, limits, host.sites);
-    const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault, run)));
+    const all = candidateFaultsOf(run, limits, host.sites);
+    const candidates = all.candidates.filter(({ fault }) => !seen.has(keyOf(fault, run)));
     add(
       sample,
       run.schedule,
       run.schedule.seed + index,
       baselines[index - 1]?.schedule.isSerial === run.schedule.isSerial
-        ? { extensions, equivalent: 0, dropped: 0 }
+        ? { candidates, equivalent: 0, dropped: 0 }
         : all,
       run.leftArrivalOrder,
     );
-    for (const { fault } of extensions) seen.add(keyOf(fault, run));
+    for (const { fault } of candidates) seen.add(keyOf(fault, run));
   }
   for (let depth = 1; depth <= limits.depth; depth++) {
     const deeper = new Sample(limits.maxRuns);
@@ -182,7 +182,7 @@ export async function search(
         limits.triesArrivalOrder &&
         run.leftArrivalOrder &&
         !hasForked &&
-        !schedule.faults.some(({ kind }) => needsSerial(kind));
+        !schedule.faults.some(({ kind }) => needsSerialRun(kind));
       if (forks) {
         tally.schedules++;
         sample.add({
@@ -201,12 +201,18 @@ export async function search(
           { ...schedule, faults: schedule.faults.slice(0, -1) },
           tieBreaker + 1,
           schedule.faults.at(-1)?.kind === 'reorder'
-            ? longerWaitOf(run)
-            : shorterWaitsOf(run, limits, host.sites),
+            ? longerDelayVariant(run)
+            : shorterDelayVariants(run, limits, host.sites),
           hasForked || forks,
         );
         if (run.failure === null && depth < limits.depth)
-          add(deeper, run.schedule, tieBreaker, extensionsOf(run, limits, host.sites), hasForked || forks);
+          add(
+            deeper,
+            run.schedule,
+            tieBreaker,
+            candidateFaultsOf(run, limits, host.sites),
+            hasForked || forks,
+          );
       }
     };
     for (let batch = sample.take(); batch.length > 0; batch = sample.take()) {
@@ -226,7 +232,7 @@ export async function search(
  * Whether a planned reordering proved impossible. A fault delayed a command or task, but nothing overtook it,
  * because the competing commands were waiting for its result.
  */
-function hadNoRival({ faults }: Schedule, run: Run): boolean {
+function hadNoRival({ faults }: FaultSchedule, run: RunTrace): boolean {
   const last = faults.at(-1);
   const hit = run.triggered.find(({ fault }) => fault === last);
   if (run.obstacle !== null) return false;
@@ -234,6 +240,6 @@ function hadNoRival({ faults }: Schedule, run: Run): boolean {
   // Look at all faults that did not trigger, and not only the last, because a later `reorder` can delay the
   // command that an earlier one waits for.
   const unmet = faults.filter(({ at }) => !run.triggered.some(({ fault }) => fault.at === at));
-  const sent = new Set(unmet.length === 0 ? [] : targetsOf(run).map(({ id }) => idText(id)));
-  return unmet.length > 0 && unmet.every(({ kind, at }) => kind === 'reorder' && sent.has(idText(at)));
+  const sent = new Set(unmet.length === 0 ? [] : faultTargetsOf(run).map(({ id }) => commandIdText(id)));
+  return unmet.length > 0 && unmet.every(({ kind, at }) => kind === 'reorder' && sent.has(commandIdText(at)));
 }

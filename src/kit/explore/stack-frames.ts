@@ -7,7 +7,7 @@ const FRAME = /^\s+at (?:async )?(?:.*? \((?=.*\)$))?(.+?):(\d+):\d+\)?$/;
 const UNNAMED_WITH_BRACKET = /^[ \t]+at .* \(.*\d$/gm;
 const PACKAGE = /.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 
-export interface Frame {
+export interface StackFrame {
   readonly file: string;
   readonly line: number;
   /** The npm package that contains the file. Null for the user's own code. */
@@ -15,20 +15,20 @@ export interface Frame {
 }
 
 /** The frames above the first one of this package, where the scenario or its action was called. */
-export function callersIn(stack: unknown): Frame[] {
-  const frames = framesOf(stack);
+export function userFramesIn(stack: unknown): StackFrame[] {
+  const frames = parseStack(stack);
   const own = frames.findIndex(isOwnFrame());
   return own < 0 ? frames : frames.slice(0, own);
 }
 
 /** The frame that called into this package. */
-export function entryIn(stack: unknown): Frame | undefined {
+export function entryFrameIn(stack: unknown): StackFrame | undefined {
   const isOwn = isOwnFrame();
-  return framesOf(stack).find((frame) => !isOwn(frame));
+  return parseStack(stack).find((frame) => !isOwn(frame));
 }
 
 /** `file:line`, relative to the working directory if the file is in it. */
-export function placeOf({ file, line }: Frame): string {
+export function fileAndLineOf({ file, line }: StackFrame): string {
   const short = relative(process.cwd(), file);
   return `${short.startsWith('..') ? file : short}:${line}`;
 }
@@ -41,8 +41,8 @@ export function libraryOf(file: string): string | null {
  * Returns a function that tells whether a stack frame belongs to this package: its file is in this file's
  * folder or, with source maps, in a subfolder such as run/.
  */
-function isOwnFrame(): (frame: Frame) => boolean {
-  const ownFolder = dirname(framesOf(new Error('here').stack)[0]?.file ?? '');
+function isOwnFrame(): (frame: StackFrame) => boolean {
+  const ownFolder = dirname(parseStack(new Error('here').stack)[0]?.file ?? '');
   return ({ file }) => dirname(file) === ownFolder || dirname(dirname(file)) === ownFolder;
 }
 
@@ -50,11 +50,11 @@ function isOwnFrame(): (frame: Frame) => boolean {
  * Removes the frames that releases up to 0.10 could not read: those without a function name, in a folder such
  * as `shop (1)`. The `accept` entries that were printed there depend on the remaining frames.
  */
-export function asReadByRelease10(stack: unknown): string {
+export function withLegacyFramesOnly(stack: unknown): string {
   return String(stack).replace(UNNAMED_WITH_BRACKET, '');
 }
 
-export function framesOf(stack: unknown): Frame[] {
+export function parseStack(stack: unknown): StackFrame[] {
   return String(stack)
     .split('\n')
     .flatMap((text) => {

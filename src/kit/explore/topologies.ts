@@ -60,20 +60,20 @@ const WITHOUT_SENTINELS = {
   promotionText: (label) => `${label} takes over`,
 } satisfies Partial<ExploredTopology>;
 
-export const CLUSTER: ExploredTopology = {
+export const EXPLORED_CLUSTER: ExploredTopology = {
   handleName: 'cluster',
   facts: TOPOLOGIES.cluster,
   ...WITHOUT_SENTINELS,
   holdsElections: (masters) => masters >= 3,
-  recoveryMs: ({ parts }) =>
-    4 * (parts.nodes.masters[0]?.instance.node.config.values['cluster-node-timeout'] ?? 0),
+  recoveryMs: ({ kit }) =>
+    4 * (kit.nodes.masters[0]?.backendNode.node.config.values['cluster-node-timeout'] ?? 0),
   start: (options) => startCluster(options),
   // A forced promotion uses TAKEOVER, which needs no votes and so also works with fewer than three masters.
   promote: (handle, node, mode) =>
     (handle as Cluster).failover(node, mode === 'force' ? { mode: 'takeover', oldMaster: 'dead' } : {}),
 };
 
-export const STANDALONE: ExploredTopology = {
+export const EXPLORED_STANDALONE: ExploredTopology = {
   handleName: 'server',
   facts: TOPOLOGIES.standalone,
   ...WITHOUT_SENTINELS,
@@ -84,26 +84,26 @@ export const STANDALONE: ExploredTopology = {
   promote: (handle, _node, mode) => (handle as Server).failover({ mode }),
 };
 
-export const SENTINEL: ExploredTopology = {
+export const EXPLORED_SENTINEL: ExploredTopology = {
   handleName: 'group',
   facts: TOPOLOGIES.sentinel,
   failoverStages: FAILOVER_STAGES,
   restartStages: ['sentinels'],
   promotesSlowly: true,
-  sentinelsOf: (handle) => (handle as SentinelGroup).parts.topology.sentinels,
+  sentinelsOf: (handle) => (handle as SentinelGroup).kit.topology.sentinels,
   missingForSpareSentinel: ({ sentinels = 3, quorum = 1 }) =>
     sentinels >= 3 && quorum < sentinels ? null : 'at least 3 Sentinels, and a quorum below their number',
   promotionText: (label) => `the Sentinels promote ${label}`,
   fixedShape: { masters: 1, replicas: 2 },
   holdsElections: () => true,
   recoveryMs: (handle) => {
-    const { downAfterMs, failoverTimeoutMs } = (handle as SentinelGroup).parts.topology.shape;
+    const { downAfterMs, failoverTimeoutMs } = (handle as SentinelGroup).kit.topology.shape;
     return electionLimitMs(downAfterMs, failoverTimeoutMs);
   },
   start: (options) => startSentinel(options as SentinelOptions),
   // Waits for the Sentinels to replace a dead primary. The manual failover is in run/sentinel-faults.ts.
   promote: async (handle, demoted) => {
-    await handle.waitFor('ok', { timeout: 60_000 + SENTINEL.recoveryMs(handle) });
+    await handle.waitFor('ok', { timeout: 60_000 + EXPLORED_SENTINEL.recoveryMs(handle) });
     return { promoted: (handle as SentinelGroup).primary, demoted };
   },
 };

@@ -4,10 +4,10 @@
  */
 import type { ByteString } from '../../server/resp/byte-string.js';
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
-import type { CommandId, PlannedFault, Schedule } from './schedule.js';
+import type { CommandId, FaultSchedule, PlannedFault } from './schedule.js';
 
 /** The names of the commands that can wait for data. */
-export const BLOCKS = /^(?:B[LRZ]\w+|XREAD(?:GROUP)?)$/;
+export const BLOCKING_COMMANDS = /^(?:B[LRZ]\w+|XREAD(?:GROUP)?)$/;
 
 /** The facts that follow from a command's arguments. For MULTI and EXEC they cover the whole transaction. */
 export interface CommandFacts {
@@ -40,10 +40,10 @@ export interface CommandFacts {
 }
 
 /** When a command was sent, relative to withFaults(). */
-export type Phase = 'before' | 'during' | 'after';
+export type ScenarioPhase = 'before' | 'during' | 'after';
 
 /** What a node executed for a command: the command itself, or one inside its script or transaction. */
-export interface Call {
+export interface ExecutedCall {
   readonly name: string;
   readonly keys: readonly ByteString[];
   readonly isWrite: boolean;
@@ -57,7 +57,7 @@ export interface Call {
 /**
  * A glob pattern for the keys that a command such as KEYS or FLUSHDB uses, or for the channels of PSUBSCRIBE.
  */
-export interface KeyPattern {
+export interface KeyGlob {
   readonly glob: ByteString;
   readonly writes: boolean;
   readonly isForChannels: boolean;
@@ -74,8 +74,8 @@ export interface MissingKey {
 }
 
 /** A command and its outcome. */
-export interface Exchange extends CommandFacts {
-  readonly phase: Phase;
+export interface TracedCommand extends CommandFacts {
+  readonly phase: ScenarioPhase;
   readonly connection: number;
   /** The node's label, such as `node 2`, which unlike a port is the same in every run. */
   readonly node: string;
@@ -95,7 +95,7 @@ export interface Exchange extends CommandFacts {
    */
   readonly isPassive: boolean;
   /** The command whose reply came right before this one was sent, so the client probably awaited it. */
-  readonly follows: Exchange | null;
+  readonly follows: TracedCommand | null;
   readonly arrivedAtMs: number;
   /**
    * How many commands and timers had run when this one was sent or set. `endStep` is the same count at its
@@ -137,12 +137,12 @@ export interface Exchange extends CommandFacts {
   lost: 'request' | 'reply' | null;
   /** The reply was never sent, because the node died at a later command of the same pipeline. */
   isUnsent?: true;
-  readonly calls: Call[];
+  readonly calls: ExecutedCall[];
   /**
    * The keys and channels that the command used besides `keys`, as in a script, or that an EXEC has watched.
    */
   readonly derivedKeys: Set<ByteString>;
-  readonly patterns: KeyPattern[];
+  readonly patterns: KeyGlob[];
   /** For each key with a TTL that the command used, how a fault can make that key expire. */
   readonly expirable: Pick<PlannedFault, 'nthKey' | 'earliest'>[];
   /** The expired or lost keys that this command was the first to miss. */
@@ -150,12 +150,12 @@ export interface Exchange extends CommandFacts {
 }
 
 /** The fields of an executed command that are needed to judge whether its retry did harm. */
-export type Executed = Pick<Exchange, 'name' | 'text' | 'keys' | 'reply' | 'errorCode' | 'calls'>;
+export type CommandOutcome = Pick<TracedCommand, 'name' | 'text' | 'keys' | 'reply' | 'errorCode' | 'calls'>;
 
 /**
- * The lifetime of a client connection. `openedAt` and the times in `closed` are indexes into `Run.entries`.
+ * The lifetime of a client connection. `openedAt` and the times in `closed` are indexes into `RunTrace.entries`.
  */
-export interface ConnectionLife {
+export interface TracedConnection {
   readonly number: number;
   readonly isOnSentinel: boolean;
   readonly isFromSetup: boolean;
@@ -167,7 +167,7 @@ export interface ConnectionLife {
    */
   closed: { readonly at: number; readonly noticedAt: number; readonly by: 'client' | 'node' } | null;
   /** The blocking command or the subscription in which the connection waited when it closed. */
-  waitedIn: Exchange | null;
+  waitedIn: TracedCommand | null;
   /**
    * Set if a fault made the connection drop all data: `used` if the client went on sending, otherwise `idle`.
    */
@@ -177,24 +177,24 @@ export interface ConnectionLife {
 }
 
 /** What a fault did to the cluster. */
-export interface Note {
+export interface FaultNote {
   readonly note: string;
   readonly node: string;
 }
 
 export interface TriggeredFault {
   readonly fault: PlannedFault;
-  readonly exchange: Exchange;
+  readonly tracedCommand: TracedCommand;
   /**
    * The commands that ran during the fault's delay: all of them for a `slow-task` or a delayed crash, and the
    * conflicting ones for a `reorder`.
    */
-  readonly overtakers: Exchange[];
+  readonly overtakers: TracedCommand[];
   /**
    * The last entry of the trace at the moment when the fault began to delay its command. Null if the trace
    * was empty then, and undefined if the fault delayed no command.
    */
-  heldAfter?: Exchange | Note | null;
+  heldAfter?: TracedCommand | FaultNote | null;
   /** For a `key-expiry`: how many keys have expired. */
   expired?: number;
   /** For an `out-of-memory`: the node has refused a write, whether or not the reply says so. */
@@ -217,15 +217,15 @@ export interface RunFailure {
   readonly hasHeldClock?: true;
 }
 
-export interface Run {
+export interface RunTrace {
   /**
    * The schedule that repeats this run: it has the order that was observed, and only the faults that
    * triggered.
    */
-  readonly schedule: Schedule;
-  readonly entries: readonly (Exchange | Note)[];
+  readonly schedule: FaultSchedule;
+  readonly entries: readonly (TracedCommand | FaultNote)[];
   readonly triggered: readonly TriggeredFault[];
-  readonly connections: readonly ConnectionLife[];
+  readonly connections: readonly TracedConnection[];
   /** The keys that expired and were then written again, and have no TTL in the end. */
   readonly keysWithoutTtl: ReadonlySet<ByteString>;
   /** Whether the scenario went on for long enough after its faults for any client to reconnect. */
@@ -236,7 +236,7 @@ export interface Run {
   /** Describes a function passed to defer() that did not end after the failure. */
   readonly stuckCleanup: string | null;
   /** The run without faults. Null in a replay. */
-  readonly baseline: Run | null;
+  readonly baseline: RunTrace | null;
   /** Why a fault could not be carried out. Such a run says nothing about the scenario. */
   readonly obstacle: string | null;
   /** For a rerun that tests a suspected cause of a failure: whether that cause was removed as planned. */
@@ -254,23 +254,27 @@ export interface Run {
   readonly durationMs: number;
 }
 
-export function isExchange(entry: Exchange | Note): entry is Exchange {
+export function isTracedCommand(entry: TracedCommand | FaultNote): entry is TracedCommand {
   return !('note' in entry);
 }
 
 /** The command that a fault hit. A transaction is named by its EXEC, which has the text of all its commands. */
-export function subjectOf({ entries }: Run, exchange: Exchange): Exchange {
-  if (exchange.name !== 'MULTI') return exchange;
-  const later = entries.slice(entries.indexOf(exchange)).filter(isExchange);
+export function commandHitByFault({ entries }: RunTrace, tracedCommand: TracedCommand): TracedCommand {
+  if (tracedCommand.name !== 'MULTI') return tracedCommand;
+  const later = entries.slice(entries.indexOf(tracedCommand)).filter(isTracedCommand);
   return (
-    later.find(({ name, connection }) => name === 'EXEC' && connection === exchange.connection) ?? exchange
+    later.find(({ name, connection }) => name === 'EXEC' && connection === tracedCommand.connection) ??
+    tracedCommand
   );
 }
 
 /** A database other than 0 that was selected on a connection which closed before this one opened. */
-export function databaseLostBefore(lives: readonly ConnectionLife[], connection: number): number | undefined {
-  const openedAt = lives.find(({ number }) => number === connection)?.openedAt ?? -1;
-  const lost = lives.findLast(
+export function databaseLostBefore(
+  tracedConnections: readonly TracedConnection[],
+  connection: number,
+): number | undefined {
+  const openedAt = tracedConnections.find(({ number }) => number === connection)?.openedAt ?? -1;
+  const lost = tracedConnections.findLast(
     ({ number, selected, closed }) =>
       number < connection && selected && closed !== null && closed.at <= openedAt,
   );
@@ -278,12 +282,12 @@ export function databaseLostBefore(lives: readonly ConnectionLife[], connection:
 }
 
 /** Whether the command is an EXEC that ran nothing, because a watched key had changed. */
-export function isAborted({ name, reply }: Exchange): boolean {
+export function isAbortedExec({ name, reply }: TracedCommand): boolean {
   return name === 'EXEC' && reply === 'nil';
 }
 
 /** A hash that is equal for commands with the same name and key. */
-export function signatureOf({ id, signatures }: Exchange): string {
+export function commandSignatureOf({ id, signatures }: TracedCommand): string {
   return id?.signature ?? (signatures[0] as string);
 }
 
@@ -299,14 +303,14 @@ export function sharesKey(one: CommandFacts, other: CommandFacts): boolean {
 }
 
 /** Whether `other` can run ahead of the delayed command `held`. A transaction counts once, at its EXEC. */
-export function mayOvertake(held: Exchange, other: Exchange): boolean {
+export function mayOvertake(held: TracedCommand, other: TracedCommand): boolean {
   return (
     other.id !== null && !other.isPassive && other.name !== 'MULTI' && other.connection !== held.connection
   );
 }
 
 /** Whether the order of two commands can matter: they name the same key, and at least one may write. */
-export function conflicts(held: Exchange, other: Exchange): boolean {
+export function commandsConflict(held: TracedCommand, other: TracedCommand): boolean {
   return mayOvertake(held, other) && (held.mayWrite || other.mayWrite) && sharesKey(held, other);
 }
 
@@ -314,7 +318,11 @@ export function conflicts(held: Exchange, other: Exchange): boolean {
  * Whether `other` is one of the commands that the delayed command `held` waits for.
  * @param signature the fault's `wait.signature`.
  */
-export function isAwaitedBy(held: Exchange, other: Exchange, signature: string | undefined): boolean {
-  if (signature === undefined) return conflicts(held, other);
+export function isAwaitedBy(
+  held: TracedCommand,
+  other: TracedCommand,
+  signature: string | undefined,
+): boolean {
+  if (signature === undefined) return commandsConflict(held, other);
   return mayOvertake(held, other) && other.signatures.includes(signature);
 }

@@ -5,10 +5,10 @@
  */
 import type { TopologyKind } from '../../api/capabilities.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
-import { type Redirection, setUpDeployments, setUpFile } from '../start/current-deployment.js';
-import { current, leaveFileScope } from '../virtual-time/context.js';
+import { type ExploreRedirect, setupEntryDeployments, setupEntryHooks } from '../start/current-deployment.js';
+import { currentApplication, leaveFileScope } from '../virtual-time/context.js';
 import { ExplorationFailure } from './exploration-failure.js';
-import { type Plan, planOf } from './plan.js';
+import { type ResolvedExploreOptions, resolveExploreOptions } from './explore-options.js';
 import type { ExploreResult } from './types.js';
 
 const TOPOLOGY_OPTIONS = { cluster: {}, standalone: { standalone: true }, sentinel: { sentinel: true } };
@@ -18,20 +18,20 @@ const TOPOLOGY_OPTIONS = { cluster: {}, standalone: { standalone: true }, sentin
  * @param onCluster to be called when the scenario reads `cluster` from its argument. The callback throws if
  * the run has a standalone server or a Sentinel group instead.
  */
-type Explore = (plan: Plan, onCluster: (() => void) | null) => Promise<ExploreResult>;
+type Explore = (plan: ResolvedExploreOptions, onCluster: (() => void) | null) => Promise<ExploreResult>;
 
 /**
  * Runs an exploration. If this package's test setup has started nodes for the test file, the runs reuse the
  * options and addresses of those nodes.
  * @throws RedisTestClusterError INVALID_ARGUMENT, before anything is started.
  */
-export async function exploreInFile(options: unknown, explore: Explore): Promise<ExploreResult> {
+export async function exploreUnderSetup(options: unknown, explore: Explore): Promise<ExploreResult> {
   const given = Object(options) as Readonly<Record<string, unknown>>;
   const alone = (onCluster: (() => void) | null = null): Promise<ExploreResult> => {
-    const plan = planOf(options);
+    const plan = resolveExploreOptions(options);
     return leaveFileScope(() => explore(plan, onCluster));
   };
-  const { explorationHost } = setUpFile;
+  const { explorationHost } = setupEntryHooks;
   // Do not reuse the addresses of the test file's nodes if there are none, or if the option `port` or
   // `concurrency` rules that out.
   if (
@@ -44,7 +44,7 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
   const named = namedKindOf(given);
   const kind =
     named ??
-    (explorationHost.optionsOf('cluster') ? 'cluster' : setUpDeployments[0]?.parts.topology.kind) ??
+    (explorationHost.optionsOf('cluster') ? 'cluster' : setupEntryDeployments[0]?.kit.topology.kind) ??
     'cluster';
   const inherited = explorationHost.optionsOf(kind) as { readonly config?: object } | null;
   if (inherited === null) return await alone();
@@ -56,10 +56,10 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
   // If the options name no topology, the test file's topology is only a guess: the scenario may expect the
   // cluster that explore() starts by default.
   const isGuessed = named === null && kind !== 'cluster';
-  let plan: Plan;
+  let plan: ResolvedExploreOptions;
   try {
-    planOf(merged);
-    plan = planOf({ ...merged, config });
+    resolveExploreOptions(merged);
+    plan = resolveExploreOptions({ ...merged, config });
   } catch (error) {
     if (!isGuessed) throw error;
     let usesCluster = false;
@@ -81,14 +81,14 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
   };
   // Let clients finish connecting first. Otherwise they would reach the test file's nodes after redirect() has
   // closed the connections to them.
-  for (const { parts } of [...setUpDeployments]) if (!parts.isStopped) await parts.time.settle();
+  for (const { kit } of [...setupEntryDeployments]) if (!kit.isStopped) await kit.time.settle();
   const redirection = await explorationHost.redirect(kind, plan.virtualTime);
   const run = (): Promise<ExploreResult> =>
     explore(withRedirection(plan, redirection), isGuessed ? onCluster : null);
   try {
     // If the runs use the caller's virtual clock, run the exploration's own code outside virtual time.
     // Otherwise the clock would wait for that code before it advances.
-    const hasFileClock = redirection.clock !== null && redirection.clock.application === current();
+    const hasFileClock = redirection.clock !== null && redirection.clock.application === currentApplication();
     return await (hasFileClock ? outsideVirtualTime(run) : leaveFileScope(run));
   } catch (error) {
     if (!needsCluster) throw error;
@@ -116,7 +116,7 @@ function namedKindOf({
   return [standalone, sentinel, masters, layout].some((value) => value !== undefined) ? 'cluster' : null;
 }
 
-function withRedirection(plan: Plan, redirection: Redirection): Plan {
+function withRedirection(plan: ResolvedExploreOptions, redirection: ExploreRedirect): ResolvedExploreOptions {
   const signal =
     plan.signal === undefined ? redirection.signal : AbortSignal.any([plan.signal, redirection.signal]);
   const { clock } = redirection;

@@ -3,15 +3,15 @@
  * arguments, and prints the arguments with redirected addresses, quoted for the shell.
  */
 
-import { argumentAt, quote } from '../../shell/quote.js';
+import { positionalParameter, quote } from '../../shell/quote.js';
 import { withCliAddressReplaced } from '../addresses/cli-arguments.js';
-import { presentReplacement } from './guard.js';
+import { currentAddressMapper } from './guard.js';
 
 async function main([program, ...args]: readonly string[]): Promise<void> {
-  const replace = await presentReplacement();
+  const replace = await currentAddressMapper();
   const words = withCliAddressReplaced(args, replace, program).map((word) =>
     // An unchanged argument is printed as a reference such as "${1}", because it may not be valid UTF-8.
-    typeof word === 'number' ? argumentAt(word) : quote(word),
+    typeof word === 'number' ? positionalParameter(word) : quote(word),
   );
   process.stdout.write(words.join(' '));
 }

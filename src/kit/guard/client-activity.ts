@@ -5,7 +5,7 @@ import { type AcceptedClient, acceptedClients } from '../../server/io/accepted-c
 import type { ClientSession } from '../../server/node/clients/client-session.js';
 import { fromByteString } from '../../server/resp/byte-string.js';
 
-export interface HoldingClient {
+export interface ClientKeepingAlive {
   /** The client's end of the connection. */
   readonly socket: Socket;
   /** Says what the client waits for, and on which node. It is null for an idle connection. */
@@ -16,7 +16,7 @@ export interface HoldingClient {
 
 const WAITING = 'waiting for a reply';
 
-export function holdingClients(): HoldingClient[] {
+export function clientsKeepingAlive(): ClientKeepingAlive[] {
   const real = new Map(openSockets().map((one) => [`${one.localPort} ${one.remotePort}`, one]));
   return [...acceptedClients].flatMap((client) => {
     const { host, link, socket: end, holdingSocket } = client;

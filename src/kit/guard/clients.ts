@@ -38,12 +38,12 @@ const INLINE_COMMAND =
 const INLINE_IN_ANY_CASE = /^(flushall|flushdb)\b|^(ping|config set .+)\r\n/i;
 
 /** Whether the bytes are too few to tell if they begin a command in RESP. */
-export function isPartOfHeader(bytes: Buffer): boolean {
+export function isIncompleteRespHeader(bytes: Buffer): boolean {
   return /^\*\d{0,10}\r?$/.test(bytes.toString('latin1', 0, 16));
 }
 
 /** Whether the bytes begin a command in RESP, or a usual one in the inline form. */
-export function beginsCommand(bytes: Uint8Array): boolean {
+export function startsWithRedisCommand(bytes: Uint8Array): boolean {
   const text = Buffer.from(bytes.subarray(0, 256)).toString('latin1');
   return /^\*\d+\r\n(\$|$)/.test(text) || INLINE_COMMAND.test(text) || INLINE_IN_ANY_CASE.test(text);
 }

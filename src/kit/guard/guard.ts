@@ -5,66 +5,66 @@
  */
 
 import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
-import { TestFiles } from '../../runners/test-files.js';
+import { TestFileRegistry } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import type { ComposeTargets } from '../addresses/address-book.js';
-import { noteListeners } from '../addresses/listeners.js';
-import type { Replacement } from '../addresses/urls.js';
-import { patchChildren } from '../processes/children.js';
-import { warnOfIgnoredOptions } from '../processes/env-files.js';
+import { trackListeningServers } from '../addresses/listeners.js';
+import type { AddressMapper } from '../addresses/urls.js';
+import { patchChildProcesses } from '../processes/children.js';
+import { warnOfIgnoredNodeOptions } from '../processes/env-files.js';
 import {
-  INHERITED,
-  type Inheritance,
-  inheritanceOf,
+  type InheritedRedirects,
   type LauncherLink,
-  type LinkSource,
+  type LauncherLinkSource,
+  REDIRECTS_VARIABLE,
+  redirectsFromPreload,
 } from '../processes/inheritance.js';
 import { patchModuleHooks } from '../processes/module-hooks.js';
-import { PRELOAD, ticketIn, withoutPreload } from '../processes/preload.js';
+import { PRELOAD_PATH, preloadPathsIn, withoutPreload } from '../processes/preload.js';
 import { patchWorkers } from '../processes/workers.js';
-import { NODE, removeWrappers } from '../processes/wrappers.js';
-import { addressIn } from '../routing/connect.js';
+import { NODE_PATH_VARIABLE, removeWrappers } from '../processes/wrappers.js';
+import { addressInOptions } from '../routing/connect.js';
 import type { Address } from '../routing/hosts.js';
 import { joinRouter } from '../routing/router.js';
-import { patchBackstop } from './backstop.js';
-import { Boundary } from './boundary.js';
-import type { Expectation } from './expectations.js';
-import { nativeReplacement, patchGlide } from './native-clients.js';
-import { RemoteTcp } from './remote-tcp.js';
-import { warnOfOpenSockets } from './too-late.js';
+import { refuseBypassedConnections } from './bypassed-connections.js';
+import { warnOfOpenSockets } from './early-connections.js';
+import type { ExpectedTopology } from './expected-topology.js';
+import { nativeAddressMapper, patchGlide } from './native-clients.js';
+import { Redirector } from './redirector.js';
+import { RemoteTcpFaults } from './remote-tcp.js';
 import {
-  type RefusalSource,
   refuseUnlisted,
   refuseWithoutNodes,
-  restWarningOf,
+  restServiceWarning,
+  type UnlistedAddressPolicy,
   UnlistedConnections,
 } from './unlisted.js';
 
 /** Loads open-clients.ts with the guard, outside the sandboxes. */
-export { releaseClientsAfter, releaseClientsWhile, retainClients } from './open-clients.js';
+export { refClientsAgain, unrefClientsAfter, unrefClientsWhile } from './open-clients.js';
 
 interface Guard {
-  readonly files: TestFiles<Boundary>;
+  readonly files: TestFileRegistry<Redirector>;
   readonly patches: Patches;
 }
 
 /** The redirects and callbacks of a thread that runs under `redis-test-cluster run`. */
-export interface Membership {
+export interface RunMemberHooks {
   /** The launcher's redirects, which apply unless a test file has its own. */
-  readonly boundary: Boundary;
-  readonly linkOf: LinkSource;
-  refusalOf(address: Address, expected?: Expectation, compose?: ComposeTargets): Error | null;
+  readonly redirector: Redirector;
+  readonly linkOf: LauncherLinkSource;
+  refusalOf(address: Address, expected?: ExpectedTopology, compose?: ComposeTargets): Error | null;
   /** Has the launcher print a text, once for the whole run. */
   readonly notice: (text: string) => void;
   /** Called before a native client, such as valkey-glide, connects without a Node.js socket. */
-  onNativeClient(expected: Expectation): void;
+  onNativeClient(expected: ExpectedTopology): void;
 }
 
 const state = perThread('guard', () => ({
   guard: null as Guard | null,
-  membership: null as Membership | null,
+  membership: null as RunMemberHooks | null,
 }));
 
 /**
@@ -72,7 +72,7 @@ const state = perThread('guard', () => ({
  * the launcher knows of.
  * @returns the guard's patches.
  */
-export function guardThread(membership: Membership): Patches {
+export function guardThread(membership: RunMemberHooks): Patches {
   state.membership = membership;
   return installed().patches;
 }
@@ -82,15 +82,15 @@ export function guardThread(membership: Membership): Patches {
  * Call it before any `await`.
  * @param globals the global object of the test file.
  */
-export function guardFile(globals: typeof globalThis): Boundary {
+export function guardFile(globals: typeof globalThis): Redirector {
   const { files } = installed();
-  const boundary = new Boundary(globals.process);
+  const redirector = new Redirector(globals.process);
   // Keep the list of servers that the previous test file has started. A list inherited from a parent process
   // is not kept, because it includes the parent's nodes.
   const { latest } = files;
-  if (latest?.isInherited === false) boundary.keepServersOf(latest);
-  files.add(globals, boundary);
-  return boundary;
+  if (latest?.isInherited === false) redirector.keepServersOf(latest);
+  files.add(globals, redirector);
+  return redirector;
 }
 
 /**
@@ -99,33 +99,35 @@ export function guardFile(globals: typeof globalThis): Boundary {
  * @returns true if this process or thread now uses a test's nodes, and 'missed' if a test has started it but
  * could not pass the redirects on. Otherwise false, also if it uses the nodes of `run`.
  */
-export function followParent(join?: (link: LauncherLink) => void): boolean | 'missed' {
+export function inheritRedirects(join?: (link: LauncherLink) => void): boolean | 'missed' {
   if (state.guard?.files.latest?.isInherited === true) return true;
   if (state.membership !== null) return false;
-  const text = isMainThread ? process.env[INHERITED] : (getEnvironmentData(INHERITED) as string | undefined);
+  const text = isMainThread
+    ? process.env[REDIRECTS_VARIABLE]
+    : (getEnvironmentData(REDIRECTS_VARIABLE) as string | undefined);
   const isPreloaded = isMainThread && join !== undefined;
   if (!text && !isPreloaded) return text === '' && !isMainThread ? 'missed' : false;
   const inheritance = text
-    ? (JSON.parse(text) as Inheritance)
-    : inheritanceOf(ticketIn(process.env['NODE_OPTIONS']));
+    ? (JSON.parse(text) as InheritedRedirects)
+    : redirectsFromPreload(preloadPathsIn(process.env['NODE_OPTIONS']));
   hideTraces(inheritance);
   if (inheritance.launcher !== undefined) join?.(inheritance.launcher);
   const { files, patches } = installed();
   const shared =
     inheritance.launcher?.usesItsNodes === true
-      ? (state.membership as Membership | null)?.boundary
+      ? (state.membership as RunMemberHooks | null)?.redirector
       : undefined;
-  const boundary = shared ?? new Boundary(process, inheritance);
-  if (shared === undefined) files.add(globalThis, boundary);
-  warnOfOpenSockets(boundary.book);
+  const redirector = shared ?? new Redirector(process, inheritance);
+  if (shared === undefined) files.add(globalThis, redirector);
+  warnOfOpenSockets(redirector.book);
   // Store the redirects where new threads inherit them. The loader thread of module.register() needs this. It
   // runs our preload script, but Node.js starts it without our patched Worker class.
   const launcher = inheritance.launcher && { ...inheritance.launcher, token: null, variables: {} };
   const nodeOptions = process.env['NODE_OPTIONS'] ?? null;
-  setEnvironmentData(INHERITED, JSON.stringify({ ...inheritance, nodeOptions, launcher }));
+  setEnvironmentData(REDIRECTS_VARIABLE, JSON.stringify({ ...inheritance, nodeOptions, launcher }));
   patchGlide(
     patches,
-    () => ((files.latest ?? shared) === boundary ? boundary : undefined),
+    () => ((files.latest ?? shared) === redirector ? redirector : undefined),
     refusalOf,
     (expected) => state.membership?.onNativeClient(expected),
   );
@@ -133,22 +135,22 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
 }
 
 /** Returns the current mapping from redirected to real addresses, for the wrapper of redis-cli. */
-export async function presentReplacement(): Promise<Replacement> {
-  const boundary = presentBoundary();
-  return boundary === undefined ? () => undefined : await nativeReplacement(boundary, refusalOf);
+export async function currentAddressMapper(): Promise<AddressMapper> {
+  const redirector = currentRedirector();
+  return redirector === undefined ? () => undefined : await nativeAddressMapper(redirector, refusalOf);
 }
 
-function refusalOf(address: Address, expected?: Expectation): ReturnType<RefusalSource> {
-  const boundary = presentBoundary();
-  if (boundary?.isCutOff === true) return refuseWithoutNodes(address);
+function refusalOf(address: Address, expected?: ExpectedTopology): ReturnType<UnlistedAddressPolicy> {
+  const redirector = currentRedirector();
+  if (redirector?.isCutOff === true) return refuseWithoutNodes(address);
   if (state.membership !== null)
-    return state.membership.refusalOf(address, expected, boundary?.book.data.compose);
-  if (boundary?.book.data.isStrict !== true) return undefined;
-  return boundary.book.isMeantAsReal(address) ? null : refuseUnlisted(address, expected);
+    return state.membership.refusalOf(address, expected, redirector?.book.data.compose);
+  if (redirector?.book.data.isStrict !== true) return undefined;
+  return redirector.book.isMeantAsReal(address) ? null : refuseUnlisted(address, expected);
 }
 
-function presentBoundary(): Boundary | undefined {
-  return state.guard?.files.latest ?? state.membership?.boundary;
+function currentRedirector(): Redirector | undefined {
+  return state.guard?.files.latest ?? state.membership?.redirector;
 }
 
 /**
@@ -156,21 +158,21 @@ function presentBoundary(): Boundary | undefined {
  * are added again when it spawns. A process under `run` keeps the preload and the PATH wrappers, because a
  * task runner may start its tasks from native code.
  */
-function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
+function hideTraces({ nodeOptions = null, launcher }: InheritedRedirects): void {
   const { env, execArgv } = process;
-  if (isMainThread) delete env[INHERITED];
+  if (isMainThread) delete env[REDIRECTS_VARIABLE];
   if (launcher === undefined) removeWrappers(env);
-  delete env[NODE];
+  delete env[NODE_PATH_VARIABLE];
   for (const [name, value] of Object.entries(launcher?.variables ?? {}))
     if (env[name] === value) delete env[name];
-  if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
+  if (execArgv[1] === PRELOAD_PATH) execArgv.splice(0, 2);
   // Take our --require flag out of NODE_OPTIONS. A process edits the current value, because a shell may have
   // changed it since the spawn. A worker thread restores the value that its parent saved, because the
   // thread's own copy may lack the process-wide flags.
   const present = env['NODE_OPTIONS'];
   if (present === undefined || withoutPreload(present) === present) return;
   const given = isMainThread ? (withoutPreload(present) ?? (nodeOptions === '' ? '' : null)) : nodeOptions;
-  if (given === null && isMainThread) warnOfIgnoredOptions();
+  if (given === null && isMainThread) warnOfIgnoredNodeOptions();
   if (isMainThread && launcher !== undefined) return;
   if (given === null) delete env['NODE_OPTIONS'];
   else env['NODE_OPTIONS'] = given;
@@ -179,34 +181,35 @@ function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
 function installed(): Guard {
   if (state.guard !== null) return state.guard;
   const patches = new Patches();
-  const files = new TestFiles<Boundary>(patches);
+  const files = new TestFileRegistry<Redirector>(patches);
   state.guard = { files, patches };
   patches.apply(() => {
-    const boundaryOf = (args: readonly unknown[]): Boundary | undefined =>
-      files.ofCaller(args) ?? state.membership?.boundary;
-    const linkOf: LinkSource = (boundary, environment) => state.membership?.linkOf(boundary, environment);
+    const redirectorOf = (args: readonly unknown[]): Redirector | undefined =>
+      files.ofCaller(args) ?? state.membership?.redirector;
+    const linkOf: LauncherLinkSource = (redirector, environment) =>
+      state.membership?.linkOf(redirector, environment);
     // The address is checked again at the first write, because a test may create its client first and then
     // listen at that address in the same tick.
     const unlisted = new UnlistedConnections(patches, (address) =>
-      presentBoundary()?.book.own.stateOf(address) === 'open' ? null : refusalOf(address),
+      currentRedirector()?.book.own.stateOf(address) === 'open' ? null : refusalOf(address),
     );
-    const routed = patchBackstop(patches, () => boundaryOf([])?.book);
-    const remote = new RemoteTcp(patches, () => boundaryOf([])?.member);
+    const routed = refuseBypassedConnections(patches, () => redirectorOf([])?.book);
+    const remote = new RemoteTcpFaults(patches, () => redirectorOf([])?.member);
     joinRouter({
       isLast: true,
-      rulesFor: (args) => boundaryOf(args)?.rules ?? [],
-      onRouted: (socket, options) => boundaryOf([options])?.noteRouted(socket, addressIn(options)),
+      rulesFor: (args) => redirectorOf(args)?.rules ?? [],
+      onRouted: (socket, options) => redirectorOf([options])?.noteRouted(socket, addressInOptions(options)),
       onRealConnection(socket, options, isRouted) {
         routed.add(socket);
         unlisted.forget(socket);
-        const boundary = boundaryOf([options]);
-        const address = addressIn(options);
-        if (isRouted) boundary?.noteConnecting(socket);
-        else if (boundary?.book.isMeantAsReal(address) === false) {
-          unlisted.watch(socket, address, boundary.book.data.compose);
-          const variable = boundary.book.restVariableOf(address);
+        const redirector = redirectorOf([options]);
+        const address = addressInOptions(options);
+        if (isRouted) redirector?.noteConnecting(socket);
+        else if (redirector?.book.isMeantAsReal(address) === false) {
+          unlisted.watch(socket, address, redirector.book.data.compose);
+          const variable = redirector.book.restVariableOf(address);
           if (variable !== undefined)
-            (state.membership?.notice ?? warnOnce)(restWarningOf(address, variable));
+            (state.membership?.notice ?? warnOnce)(restServiceWarning(address, variable));
         }
       },
       onTlsAround(socket, secure) {
@@ -214,10 +217,10 @@ function installed(): Guard {
         remote.onTlsAround(socket, secure);
       },
     });
-    noteListeners(patches, () => files.latest?.book);
-    patchChildren(patches, () => boundaryOf([]), linkOf);
-    patchWorkers(patches, () => boundaryOf([]), linkOf);
-    patchModuleHooks(patches, () => boundaryOf([]));
+    trackListeningServers(patches, () => files.latest?.book);
+    patchChildProcesses(patches, () => redirectorOf([]), linkOf);
+    patchWorkers(patches, () => redirectorOf([]), linkOf);
+    patchModuleHooks(patches, () => redirectorOf([]));
   });
   return state.guard;
 }

@@ -1,18 +1,18 @@
 /** Gives the nodes' real addresses to the clients that connect in native code: redis-cli and valkey-glide. */
 import { watchModules } from '../../runtime/module-loads.js';
 import { Patches } from '../../runtime/patches.js';
-import type { Handler } from '../../runtime/registry.js';
-import { type ComposeTargets, keyOf } from '../addresses/address-book.js';
+import type { PatchHandler } from '../../runtime/registry.js';
+import { addressKeyOf, type ComposeTargets } from '../addresses/address-book.js';
 import { withAddressesReplaced } from '../addresses/environment.js';
-import { isFree } from '../addresses/own-servers.js';
-import { REDIS_PORT, type Replacement } from '../addresses/urls.js';
-import { NOWHERE_ADDRESS, replacementOf } from '../processes/inheritance.js';
-import { type Address, canonicalHost, UNIX } from '../routing/hosts.js';
-import { presentRules } from '../routing/router.js';
-import { firstAnswer } from '../routing/rule.js';
-import type { Boundary } from './boundary.js';
-import type { Expectation } from './expectations.js';
-import { type RefusalSource, refuseOrWarn, warnOfFailure } from './unlisted.js';
+import { isAddressFree } from '../addresses/own-servers.js';
+import { type AddressMapper, REDIS_PORT } from '../addresses/urls.js';
+import { CLOSED_ADDRESS, inheritedAddressMapper } from '../processes/inheritance.js';
+import { type Address, canonicalHost, UNIX_SOCKET_PREFIX } from '../routing/hosts.js';
+import { currentRoutingRules } from '../routing/router.js';
+import { firstRuleResult } from '../routing/rule.js';
+import type { ExpectedTopology } from './expected-topology.js';
+import type { Redirector } from './redirector.js';
+import { refuseOrWarn, type UnlistedAddressPolicy, warnOfFailedConnection } from './unlisted.js';
 
 const GLIDE_CLIENT = /valkey-glide.*[\\/](Glide(?:Cluster)?Client)\.js$/;
 
@@ -25,23 +25,27 @@ interface GlideOptions {
  * Returns a function that maps addresses for a native client by the same routing rules as for a socket. That
  * function throws for an address that must not be used.
  */
-export async function nativeReplacement(
-  boundary: Boundary,
-  refusalOf: RefusalSource,
-  expected?: Expectation,
-): Promise<Replacement> {
-  await boundary.started();
+export async function nativeAddressMapper(
+  redirector: Redirector,
+  refusalOf: UnlistedAddressPolicy,
+  expected?: ExpectedTopology,
+): Promise<AddressMapper> {
+  await redirector.started();
   return (address) => {
-    const outcome = firstAnswer(presentRules(), (rule) => rule.route(address.host, address.port, false));
+    const outcome = firstRuleResult(currentRoutingRules(), (rule) =>
+      rule.route(address.host, address.port, false),
+    );
     if (typeof outcome === 'object' && 'error' in outcome) return undefined;
     if (typeof outcome !== 'object' || !('route' in outcome)) {
       // The client may already have a node's real address, because the parent process rewrites Redis URLs in
       // the command line. If that node uses TLS, the client must use TLS too.
-      const ownTls = firstAnswer(presentRules(), (rule) => rule.tlsAt?.(address.host, address.port));
+      const ownTls = firstRuleResult(currentRoutingRules(), (rule) =>
+        rule.tlsAt?.(address.host, address.port),
+      );
       if (typeof ownTls === 'object') return { ...address, isSecure: true };
-      const refusal = boundary.book.isMeantAsReal(address)
+      const refusal = redirector.book.isMeantAsReal(address)
         ? undefined
-        : checkUnlisted(address, refusalOf(address, expected), expected, boundary.book.data.compose);
+        : checkUnlisted(address, refusalOf(address, expected), expected, redirector.book.data.compose);
       if (refusal !== undefined) throw refusal;
       return undefined;
     }
@@ -49,12 +53,12 @@ export async function nativeReplacement(
       // The address must be unreachable, but a real server may listen there. So the program gets a closed
       // port instead. Its error will name only that port, which is why the original address is printed here.
       process.stderr.write(
-        `redis-test-cluster: ${keyOf(address)} is unreachable in this test, so this call goes to the closed port ${keyOf(NOWHERE_ADDRESS)}.\n`,
+        `redis-test-cluster: ${addressKeyOf(address)} is unreachable in this test, so this call goes to the closed port ${addressKeyOf(CLOSED_ADDRESS)}.\n`,
       );
-      return NOWHERE_ADDRESS;
+      return CLOSED_ADDRESS;
     }
     const { host, port } = outcome.route.address;
-    const tls = firstAnswer(presentRules(), (rule) => rule.tlsAt?.('localhost', port));
+    const tls = firstRuleResult(currentRoutingRules(), (rule) => rule.tlsAt?.('localhost', port));
     return { host, port, isSecure: tls !== 'plain' };
   };
 }
@@ -65,44 +69,44 @@ export async function nativeReplacement(
  */
 function checkUnlisted(
   address: Address,
-  refusal: ReturnType<RefusalSource>,
-  expected?: Expectation,
+  refusal: ReturnType<UnlistedAddressPolicy>,
+  expected?: ExpectedTopology,
   compose?: ComposeTargets,
 ): Error | undefined {
-  const isSocket = address.host.startsWith(UNIX);
-  const isVacant = (isSocket || (address.host === 'localhost' && address.port > 0)) && isFree(address);
+  const isSocket = address.host.startsWith(UNIX_SOCKET_PREFIX);
+  const isVacant = (isSocket || (address.host === 'localhost' && address.port > 0)) && isAddressFree(address);
   if (refusal !== undefined || !isVacant) return refuseOrWarn(address, refusal);
-  warnOfFailure(address, isSocket ? 'ENOENT' : 'ECONNREFUSED', expected, compose);
+  warnOfFailedConnection(address, isSocket ? 'ENOENT' : 'ECONNREFUSED', expected, compose);
   return undefined;
 }
 
 /**
  * Makes valkey-glide connect to the nodes' real addresses.
- * @param boundaryOf returns the redirects, or undefined while the nodes run in this thread.
+ * @param redirectorOf returns the redirects, or undefined while the nodes run in this thread.
  */
 export function patchGlide(
   patches: Patches,
-  boundaryOf: () => Boundary | undefined,
-  refusalOf: RefusalSource,
-  onClient: (expected: Expectation) => void,
+  redirectorOf: () => Redirector | undefined,
+  refusalOf: UnlistedAddressPolicy,
+  onClient: (expected: ExpectedTopology) => void,
 ): void {
   const createClient =
-    (topology: Expectation['topology']): Handler =>
+    (topology: ExpectedTopology['topology']): PatchHandler =>
     async (real, self, [options, ...rest]) => {
-      const boundary = boundaryOf();
-      if (boundary === undefined || !Array.isArray(Object(options).addresses))
+      const redirector = redirectorOf();
+      if (redirector === undefined || !Array.isArray(Object(options).addresses))
         return real.call(self, options, ...rest);
       const expected = { topology, addresses: addressesOf(options as GlideOptions) };
       onClient(expected);
-      const replace = await nativeReplacement(boundary, refusalOf, expected);
+      const replace = await nativeAddressMapper(redirector, refusalOf, expected);
       return real.call(self, redirected(options as GlideOptions, replace), ...rest);
     };
   let isWatching = false;
   patches.intercept('process.dlopen', (real, self, args) => {
-    const boundary = /valkey-glide/.test(String(args[1])) ? boundaryOf() : undefined;
-    if (boundary === undefined) return real.apply(self, args);
+    const redirector = /valkey-glide/.test(String(args[1])) ? redirectorOf() : undefined;
+    if (redirector === undefined) return real.apply(self, args);
     // The environment is rewritten as a fallback, because the classes of a bundled client cannot be patched.
-    const replace = replacementOf(boundary.book, boundary.handOver(process.env, false));
+    const replace = inheritedAddressMapper(redirector.book, redirector.handOver(process.env, false));
     Object.assign(process.env, withAddressesReplaced(process.env, replace));
     // valkey-glide loads its native addon before its client classes, so they can still be patched as they
     // load.
@@ -126,7 +130,7 @@ function addressesOf({ addresses }: GlideOptions): Address[] {
   }));
 }
 
-function redirected(options: GlideOptions, replace: Replacement): object {
+function redirected(options: GlideOptions, replace: AddressMapper): object {
   const { addresses, advancedConfiguration } = options;
   const nodes = addressesOf(options).map((address) => replace(address));
   const isPlain = nodes.some((node) => node?.isSecure === false);

@@ -4,11 +4,11 @@
  * test files, so import it through guard.ts, which is loaded outside the sandboxes of Jest.
  */
 import type { Socket } from 'node:net';
-import { escaped } from '../../base/arguments.js';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { type RealTimer, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
 import { warnOnce } from '../../runtime/warn-once.js';
-import { type HoldingClient, holdingClients } from './client-activity.js';
+import { type ClientKeepingAlive, clientsKeepingAlive } from './client-activity.js';
 
 /** The real time between two looks at the connections. */
 const POLL_MS = 20;
@@ -47,31 +47,31 @@ let poll: RealTimer | null = null;
  * Releases the idle connections once the runner has set its exit code.
  * @param functionName that of the runner's function which adds a listener for 'exit' to set the code.
  */
-export function releaseClientsAfter(functionName: string): void {
+export function unrefClientsAfter(functionName: string): void {
   if (isListening) return;
   isListening = true;
   process.on('newListener', function onListener(event) {
     if (event !== 'exit') return;
     if (captureCallSites(onListener, LISTENER_FRAMES).some((site) => site.getFunctionName() === functionName))
-      releaseClientsWhile(() => true);
+      unrefClientsWhile(() => true);
   });
 }
 
 /** From now on, releases the idle connections whenever the runner has nothing left to run. */
-export function releaseClientsWhile(hasFinished: () => boolean): void {
+export function unrefClientsWhile(hasFinished: () => boolean): void {
   if (poll !== null) return;
   // It counts the connections before another listener can use or close them.
   process.prependListener('beforeExit', warnOfReleased);
   const look = (): void => {
     poll = startRealTimer(POLL_MS, look);
     if (hasFinished()) releaseIdle();
-    else retainClients();
+    else refClientsAgain();
   };
   poll = startRealTimer(POLL_MS, look);
 }
 
 /** Makes the released connections keep the process alive again, as for a test that was defined late. */
-export function retainClients(): void {
+export function refClientsAgain(): void {
   for (const socket of released) retain(socket);
   inUse.clear();
   finishedAtMs = null;
@@ -81,7 +81,7 @@ function releaseIdle(): void {
   const nowMs = realMonotonicMs();
   finishedAtMs ??= nowMs;
   if (nowMs - finishedAtMs < GRACE_MS) return;
-  const clients = holdingClients();
+  const clients = clientsKeepingAlive();
   for (const { socket, activity } of clients) if (activity === null) release(socket);
   const busy = clients.filter(({ activity }) => activity !== null);
   inUse = new Map(
@@ -94,7 +94,7 @@ function releaseIdle(): void {
 }
 
 /** Whether the client is still in the blocking command that it was first seen in, and that has a timeout. */
-function mayBeInLastPoll({ socket, timeoutAtMs }: HoldingClient): boolean {
+function mayBeInLastPoll({ socket, timeoutAtMs }: ClientKeepingAlive): boolean {
   return timeoutAtMs > 0 && timeoutAtMs === inUse.get(socket)?.timeoutAtMs;
 }
 
@@ -125,8 +125,10 @@ function warnOfReleased(): void {
   );
 }
 
-function warnOfBusy(busy: readonly HoldingClient[]): void {
-  const lines = busy.slice(0, MAX_NAMED).map(({ activity }) => `\n  ${escaped(activity ?? '')}`);
+function warnOfBusy(busy: readonly ClientKeepingAlive[]): void {
+  const lines = busy
+    .slice(0, MAX_NAMED)
+    .map(({ activity }) => `\n  ${escapeControlCharacters(activity ?? '')}`);
   const more = busy.length > MAX_NAMED ? `\n  and ${busy.length - MAX_NAMED} more` : '';
   warnOnce(
     `The tests have left ${released.size + busy.length} connection(s) to the nodes open, so the runner may hang, as it would on a real Redis. ${CLOSE_THEM} These may still be in use, and keep the process alive:${lines.join('')}${more}`,

@@ -1,6 +1,6 @@
 /** The redirected connections to addresses of this machine. They are closed when the suite starts its own server there. */
 import type { Socket } from 'node:net';
-import { type AddressBook, keyOf } from '../addresses/address-book.js';
+import { type AddressBook, addressKeyOf } from '../addresses/address-book.js';
 import type { Address } from '../routing/hosts.js';
 
 export class RedirectedSockets {
@@ -9,7 +9,7 @@ export class RedirectedSockets {
 
   note(socket: Socket, address: Address, book: AddressBook): void {
     if (address.host !== 'localhost' || book.placeOf(address, []) === undefined) return;
-    this.#sockets.set(socket, keyOf(address));
+    this.#sockets.set(socket, addressKeyOf(address));
     socket.prependOnceListener('close', () => this.#sockets.delete(socket));
   }
 

@@ -1,23 +1,29 @@
 /**
  * The client side of the simulated TCP faults, for nodes in another process or thread. Loopback loses no
  * packets, so a connection attempt waits here while the node's packets are dropped. Faults on established
- * connections are simulated in the node's process, from the state in SocketNotes.
+ * connections are simulated in the node's process, from the state in SharedSocketState.
  */
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
 import { localPortOf } from '../../runtime/internals/callbacks.js';
-import { errnoOf, failConnect, isInUse, keepAliveIn, socketOf } from '../../runtime/internals/tcp-handles.js';
-import { startHoldingTimer } from '../../runtime/natives.js';
+import {
+  errnoOf,
+  failConnect,
+  isHandleInUse,
+  parseKeepAliveArguments,
+  socketOf,
+} from '../../runtime/internals/tcp-handles.js';
+import { startRefedClientTimer } from '../../runtime/natives.js';
 import { rewriteError, systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
 import { CONNECT_TIMEOUT_MS, SYN_RETRIES_MS } from '../../server/virtual-network/client-handshake.js';
 import { KeepAliveSetting } from '../../server/virtual-network/tcp-timeouts.js';
-import type { JournalMember } from '../processes/journal-protocol.js';
-import type { SocketNotes } from '../processes/socket-notes.js';
+import type { JournalSubscriber } from '../processes/journal-protocol.js';
+import type { SharedSocketState } from '../processes/shared-socket-state.js';
 
 const LOOPBACK = /^(?:127\.|::1$)/;
 
-export class RemoteTcp {
+export class RemoteTcpFaults {
   /** The listener for setKeepAlive() calls on each TCP handle. */
   readonly #onKeepAlive = new WeakMap<object, (args: readonly unknown[]) => void>();
   readonly #onError = new WeakMap<Socket, (error: NodeJS.ErrnoException) => void>();
@@ -25,7 +31,7 @@ export class RemoteTcp {
   /**
    * @param memberOf returns the journal subscription, or nothing if the caller's nodes run in this thread.
    */
-  constructor(patches: Patches, memberOf: () => JournalMember | null | undefined) {
+  constructor(patches: Patches, memberOf: () => JournalSubscriber | null | undefined) {
     for (const method of ['connect', 'connect6'] as const)
       patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
         const [handle, port, member] = [self as object, Number(args[2]), memberOf()];
@@ -57,14 +63,14 @@ export class RemoteTcp {
     secure.on(errorMonitor, (error) => this.#onError.get(socket)?.(error));
   }
 
-  #describe(handle: object, nodePort: number, notes: SocketNotes): void {
+  #describe(handle: object, nodePort: number, notes: SharedSocketState): void {
     const socket = socketOf(handle);
     const events: EventEmitter = socket;
     const port = Number(localPortOf(handle));
     const keepAlive = new KeepAliveSetting();
     notes.add(port, nodePort);
     this.#onKeepAlive.set(handle, (args) => {
-      keepAlive.set(...keepAliveIn(args));
+      keepAlive.set(...parseKeepAliveArguments(args));
       notes.add(port, nodePort, { keepAlive: keepAlive.value });
     });
     // The node's process can signal a timeout only by a reset, so the error is rewritten to ETIMEDOUT here.
@@ -81,7 +87,7 @@ export class RemoteTcp {
   }
 }
 
-function isBlackholed({ facts }: JournalMember, port: number): boolean {
+function isBlackholed({ facts }: JournalSubscriber, port: number): boolean {
   return facts.names?.darkPorts.includes(port) === true;
 }
 
@@ -92,9 +98,10 @@ function isBlackholed({ facts }: JournalMember, port: number): boolean {
 function repeatSyn(handle: object, attempt: (isTooLate: boolean) => boolean, count = 0): void {
   const socket = socketOf(handle);
   const delayMs = (SYN_RETRIES_MS[count] ?? CONNECT_TIMEOUT_MS) - (SYN_RETRIES_MS[count - 1] ?? 0);
-  const { cancel } = startHoldingTimer(delayMs, () => {
+  const { cancel } = startRefedClientTimer(delayMs, () => {
     socket.off('close', cancel);
-    if (isInUse(handle) && !attempt(count === SYN_RETRIES_MS.length)) repeatSyn(handle, attempt, count + 1);
+    if (isHandleInUse(handle) && !attempt(count === SYN_RETRIES_MS.length))
+      repeatSyn(handle, attempt, count + 1);
   });
   socket.once('close', cancel);
 }

@@ -3,23 +3,26 @@
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
 import { bytesOfWrite } from '../../runtime/internals/sockets.js';
-import { nodeSockets, portsOfHandles } from '../../runtime/natives.js';
+import { nodeSockets, remoteNodePorts } from '../../runtime/natives.js';
 import { systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import type { ComposeTargets } from '../addresses/address-book.js';
-import { type Address, isMalformed, textOf } from '../routing/hosts.js';
-import { beginsCommand, isPartOfHeader } from './clients.js';
-import { type Expectation, expectationAt, noteClients } from './expectations.js';
-import { HOW_TO_KEEP_SERVER, howToReachService, TOPOLOGY_NAMES } from './wrong-topology.js';
+import { type Address, formatAddress, isMalformedHost } from '../routing/hosts.js';
+import { isIncompleteRespHeader, startsWithRedisCommand } from './clients.js';
+import { type ExpectedTopology, expectedTopologyAt, trackIoredisClients } from './expected-topology.js';
+import { howToReachService, SERVER_BESIDE_CLUSTER_ADVICE, TOPOLOGY_NAMES } from './wrong-topology.js';
 
-const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
+const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${SERVER_BESIDE_CLUSTER_ADVICE}`;
 
 /**
  * Decides on a Redis connection to an address that is not redirected.
  * @returns an error to refuse it, null to allow it, or undefined to allow it with a warning.
  */
-export type RefusalSource = (address: Address, expected?: Expectation) => Error | null | undefined;
+export type UnlistedAddressPolicy = (
+  address: Address,
+  expected?: ExpectedTopology,
+) => Error | null | undefined;
 
 export class UnlistedConnections {
   /** The address of each watched socket whose first bytes have not yet shown its protocol. */
@@ -27,11 +30,11 @@ export class UnlistedConnections {
   /** The bytes that each watched socket has written so far, while they are too few to show the protocol. */
   readonly #firstBytes = new WeakMap<Socket, Buffer>();
 
-  readonly #refusalOf: RefusalSource;
+  readonly #refusalOf: UnlistedAddressPolicy;
 
-  constructor(patches: Patches, refusalOf: RefusalSource) {
+  constructor(patches: Patches, refusalOf: UnlistedAddressPolicy) {
     this.#refusalOf = refusalOf;
-    noteClients(patches);
+    trackIoredisClients(patches);
     patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
       const socket = self as Socket;
       const address = this.#unidentified.get(socket);
@@ -47,13 +50,13 @@ export class UnlistedConnections {
 
   /** Watches a socket for Redis commands. It reads the stack, so call it synchronously within connect(). */
   watch(socket: Socket, address: Address, compose?: ComposeTargets): void {
-    if (portsOfHandles.has(address.port)) return;
+    if (remoteNodePorts.has(address.port)) return;
     this.#unidentified.set(socket, address);
     this.#firstBytes.delete(socket);
-    const expected = expectationAt(address);
-    if (expected === null || (address.port > 0 && isMalformed(address.host))) return;
+    const expected = expectedTopologyAt(address);
+    if (expected === null || (address.port > 0 && isMalformedHost(address.host))) return;
     const onError = ({ code }: NodeJS.ErrnoException): void =>
-      warnOfFailure(address, code, expected, compose);
+      warnOfFailedConnection(address, code, expected, compose);
     (socket as EventEmitter)
       .once(errorMonitor, onError)
       .once('connect', () => socket.off(errorMonitor, onError));
@@ -75,32 +78,35 @@ export class UnlistedConnections {
 
   #onFirstWrite(socket: Socket, address: Address, args: unknown[]): Error | undefined {
     const first = Buffer.concat([this.#firstBytes.get(socket) ?? Buffer.alloc(0), ...bytesOfWrite(args)]);
-    if (first.length === 0 || isPartOfHeader(first)) {
+    if (first.length === 0 || isIncompleteRespHeader(first)) {
       this.#firstBytes.set(socket, first);
       return undefined;
     }
     this.#unidentified.delete(socket);
-    if (!beginsCommand(first) || nodeSockets.has(socket)) return undefined;
+    if (!startsWithRedisCommand(first) || nodeSockets.has(socket)) return undefined;
     return refuseOrWarn(address, this.#refusalOf(address));
   }
 }
 
-export function warnOfFailure(
+export function warnOfFailedConnection(
   address: Address,
   code: string | undefined,
-  expected?: Expectation,
+  expected?: ExpectedTopology,
   compose?: ComposeTargets,
 ): void {
   warnOnce(
-    `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address, expected, compose)} If the test expects this failure, list the address in the option unreachable.${otherTopologies(expected, compose)}`,
+    `A Redis client could not connect to ${formatAddress(address)} (${code}), which is not redirected to the nodes. ${howToList(address, expected, compose)} If the test expects this failure, list the address in the option unreachable.${otherTopologies(expected, compose)}`,
     'refused',
   );
 }
 
-export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource>): Error | undefined {
+export function refuseOrWarn(
+  address: Address,
+  refusal: ReturnType<UnlistedAddressPolicy>,
+): Error | undefined {
   if (refusal === undefined)
     warnOnce(
-      `A Redis client has reached a real server at ${textOf(address)}, which is not redirected to the nodes. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`,
+      `A Redis client has reached a real server at ${formatAddress(address)}, which is not redirected to the nodes. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`,
     );
   return refusal ?? undefined;
 }
@@ -111,11 +117,11 @@ export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource
  */
 export function refuseUnlisted(
   address: Address,
-  expected?: Expectation,
+  expected?: ExpectedTopology,
   compose?: ComposeTargets,
   report: (text: string) => void = warnOnce,
 ): Error {
-  const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address, expected, compose)} If the real server is meant, list the address in the option passThrough.${otherTopologies(expected, compose)}`;
+  const text = `A connection to ${formatAddress(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address, expected, compose)} If the real server is meant, list the address in the option passThrough.${otherTopologies(expected, compose)}`;
   report(text);
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
@@ -124,22 +130,22 @@ export function refuseUnlisted(
  * The warning about a connection to a REST service. It quotes nothing else of the URL, which can hold a token.
  * @param variable the name of the variable that has the service's URL.
  */
-export function restWarningOf(address: Address, variable: string): string {
-  const setting = settingText({ passThrough: [textOf(address)] });
-  return `A connection goes to ${textOf(address)}, the address in ${variable}. REST clients, such as that of Upstash, are not redirected to the nodes, so a test's FLUSHALL deletes the real data there. If that database is meant for tests, listing its address in the option passThrough ends this warning, as in ${setting} in package.json. "redis-test-cluster run" then skips no time from the first connection on, because keys expire there in real time.`;
+export function restServiceWarning(address: Address, variable: string): string {
+  const setting = packageJsonSettingText({ passThrough: [formatAddress(address)] });
+  return `A connection goes to ${formatAddress(address)}, the address in ${variable}. REST clients, such as that of Upstash, are not redirected to the nodes, so a test's FLUSHALL deletes the real data there. If that database is meant for tests, listing its address in the option passThrough ends this warning, as in ${setting} in package.json. "redis-test-cluster run" then skips no time from the first connection on, because keys expire there in real time.`;
 }
 
 /** Warns and creates the connection error for a child process that cannot find the nodes of its parent. */
 export function refuseWithoutNodes(address: Address): Error {
-  const text = `A connection to ${textOf(address)} was refused, because this process cannot reach the launcher of redis-test-cluster run, or the test file, that has started it. If that has ended, restart this process, for example the daemon of a task runner. Otherwise pass NODE_OPTIONS on unchanged, and let the process read the temporary folder.`;
+  const text = `A connection to ${formatAddress(address)} was refused, because this process cannot reach the launcher of redis-test-cluster run, or the test file, that has started it. If that has ended, restart this process, for example the daemon of a task runner. Otherwise pass NODE_OPTIONS on unchanged, and let the process read the temporary folder.`;
   warnOnce(text, 'cut off');
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
 
-function howToList(address: Address, expected?: Expectation, compose?: ComposeTargets): string {
+function howToList(address: Address, expected?: ExpectedTopology, compose?: ComposeTargets): string {
   const { topology = 'server', addresses = [address], name } = expected ?? {};
-  const listing = { name, addresses: addresses.map(textOf) };
-  const add = (options: object): string => `add ${settingText(options)} to package.json.`;
+  const listing = { name, addresses: addresses.map(formatAddress) };
+  const add = (options: object): string => `add ${packageJsonSettingText(options)} to package.json.`;
   const usual = add(topology === 'server' ? listing : { [topology]: listing });
   if (compose === undefined || compose.replaceable.includes(topology)) return `To redirect it, ${usual}`;
   const example = compose.examples[topology];
@@ -156,7 +162,10 @@ function howToList(address: Address, expected?: Expectation, compose?: ComposeTa
 }
 
 /** The advice for a client that may be of another topology than `expected`. It begins with a space. */
-function otherTopologies(expected: Expectation | undefined, compose: ComposeTargets | undefined): string {
+function otherTopologies(
+  expected: ExpectedTopology | undefined,
+  compose: ComposeTargets | undefined,
+): string {
   if (compose === undefined) return ` ${OTHER_TOPOLOGIES}`;
   return expected === undefined
     ? ` Under --compose, the option addresses leads to the ${TOPOLOGY_NAMES[compose.ofAddresses]}.`
@@ -164,7 +173,7 @@ function otherTopologies(expected: Expectation | undefined, compose: ComposeTarg
 }
 
 /** Formats options as the `redisTestCluster` field of package.json, on one line. */
-export function settingText(options: object): string {
+export function packageJsonSettingText(options: object): string {
   const text = JSON.stringify(options, null, 1).replace(/(?<=\[)\n *|\n *(?=\])/g, '');
   return `"redisTestCluster": ${text.replace(/\n */g, ' ')}`;
 }

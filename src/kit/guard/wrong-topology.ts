@@ -5,13 +5,13 @@
 
 import { warnOnce } from '../../runtime/warn-once.js';
 import type { ComposeTargets } from '../addresses/address-book.js';
-import { type Address, textOf } from '../routing/hosts.js';
+import { type Address, formatAddress } from '../routing/hosts.js';
 
 /**
  * Advice for suites that need a server beside a cluster. The option `cluster` replaces the default server, so
  * standalone clients would get MOVED at port 6379.
  */
-export const HOW_TO_KEEP_SERVER =
+export const SERVER_BESIDE_CLUSTER_ADVICE =
   'If the suite uses a standalone server beside the cluster, add "server": {} too. Beside another deployment, list the addresses of the Cluster client in cluster.addresses.';
 
 const HOW_TO_LIST_SENTINELS =
@@ -21,7 +21,7 @@ export const TOPOLOGY_NAMES = { server: 'primary', cluster: 'cluster', sentinel:
 
 export function warnOfMissingSentinels(address: Address, compose?: ComposeTargets): void {
   warnOnce(
-    `A connection to ${textOf(address)} was refused, because that is an address for Sentinels, and none were started. ${howToStart('sentinel', compose)} If the test expects this failure, list the address in the option unreachable.`,
+    `A connection to ${formatAddress(address)} was refused, because that is an address for Sentinels, and none were started. ${howToStart('sentinel', compose)} If the test expects this failure, list the address in the option unreachable.`,
     'no Sentinels',
   );
 }
@@ -34,7 +34,7 @@ export function warnOfWrongTopology(command: string, error: string, compose?: Co
   // CLUSTER INFO causes no warning, because applications use it to detect the topology.
   if (/^cluster\|(slots|shards)$/i.test(command) && error.includes('cluster support disabled'))
     warnOnce(
-      `A Cluster client has reached a node that is not part of a cluster. ${howToStart('cluster', compose, HOW_TO_KEEP_SERVER)}`,
+      `A Cluster client has reached a node that is not part of a cluster. ${howToStart('cluster', compose, SERVER_BESIDE_CLUSTER_ADVICE)}`,
     );
   else if (/^ERR unknown command .sentinel\b/i.test(error))
     warnOnce(

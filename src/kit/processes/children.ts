@@ -10,44 +10,61 @@ import { withRealFiles } from '../../runtime/real-files.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import { withEdits } from '../../shell/edits.js';
 import { type Variables, withAddressesReplaced } from '../addresses/environment.js';
-import { isFree, vacatePort } from '../addresses/own-servers.js';
-import { type Replacement, withUrlsReplaced } from '../addresses/urls.js';
-import { type Address, isSame } from '../routing/hosts.js';
+import { isAddressFree, releaseHeldPort } from '../addresses/own-servers.js';
+import { type AddressMapper, withUrlsReplaced } from '../addresses/urls.js';
+import { type Address, isSameAddress } from '../routing/hosts.js';
 import { addressEdits } from './assignments.js';
-import { envFileEdits, optionsInEnvFiles } from './env-files.js';
-import { INHERITED, type LinkSource, type Parent, replacementOf, ticketOf } from './inheritance.js';
-import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
-import { losesPath, missesCliWrapper, preloadEdits, stepThatDropsPreload } from './scripts.js';
+import { envFileEdits, nodeOptionsInEnvFiles } from './env-files.js';
 import {
-  givenVariablesOf,
-  isSpawn,
-  planOf,
+  inheritedAddressMapper,
+  type LauncherLinkSource,
+  preloadPathsOf,
+  REDIRECTS_VARIABLE,
+  type RedirectParent,
+} from './inheritance.js';
+import { hasPermissionModel, PRELOAD_PATH, withPreload } from './preload.js';
+import {
+  bypassesCliWrapper,
+  dropsWrapperPath,
+  preloadEdits,
+  stepThatDropsPreload,
+} from './preload-in-scripts.js';
+import {
+  isSpawnOptions,
   type SpawnOptions,
   type SpawnPlan,
-  variablesOf,
+  spawnEnvironmentOf,
+  spawnPlanOf,
+  userEnvironmentOf,
 } from './spawn-plan.js';
-import { isWrappedClient, isWrappedServer, wrapClients, wrapNode, wrapServers } from './wrappers.js';
+import {
+  addClientWrappers,
+  addNodeWrapper,
+  addServerWrappers,
+  isWrappedClient,
+  isWrappedServer,
+} from './wrappers.js';
 
 /** The exit codes with which a shell or Docker says that it could not run the program. */
 const NOT_RUN = new Set<number | null>([125, 126, 127]);
 
-export function patchChildren(
+export function patchChildProcesses(
   patches: Patches,
-  boundaryOf: () => Parent | undefined,
-  linkOf: LinkSource,
+  redirectorOf: () => RedirectParent | undefined,
+  linkOf: LauncherLinkSource,
 ): void {
   /**
    * Spawns a child with the redirects, and records the servers that it starts. `child` is null for
    * spawnSync().
    */
   const start = (given: unknown, child: ChildProcess | null, spawn: (options: unknown) => boolean): void => {
-    const boundary = boundaryOf();
-    if (boundary === undefined || !isSpawn(given)) {
+    const redirector = redirectorOf();
+    if (redirector === undefined || !isSpawnOptions(given)) {
       spawn(given);
       return;
     }
-    const { own } = boundary.book;
-    const { servers, runsOnlyNode } = planOf(given);
+    const { own } = redirector.book;
+    const { servers, runsOnlyNode } = spawnPlanOf(given);
     // Servers are recorded before the spawn, so that their addresses are not rewritten in their own
     // environment.
     const expected = servers.flatMap(({ addresses, how, step }) =>
@@ -58,24 +75,24 @@ export function patchChildren(
         if (
           how === 'likely' ||
           !isWrappedServer(step.words[0]) ||
-          losesPath(step, givenVariablesOf(given)['PATH'])
+          dropsWrapperPath(step, userEnvironmentOf(given)['PATH'])
         )
-          withRealFiles(() => vacatePort(address.port));
+          withRealFiles(() => releaseHeldPort(address.port));
         const undo = withRealFiles(() => own.expect(address, how));
         return undo !== null && how === 'likely' ? { address, undo } : [];
       }),
     );
     const giveBack = (): void => {
-      for (const { address, undo } of [...expected].reverse()) if (isFree(address)) undo();
+      for (const { address, undo } of [...expected].reverse()) if (isAddressFree(address)) undo();
     };
-    if (!spawn(withRealFiles(() => guarded(given, boundary, child === null, linkOf)))) giveBack();
+    if (!spawn(withRealFiles(() => guarded(given, redirector, child === null, linkOf)))) giveBack();
     else for (const { address } of expected) own.opened(address);
     if (runsOnlyNode && servers.length === 0) return;
     // Read the updates from child processes, in which our redis-server wrapper may have reported a new
     // server. This closes the connections that were redirected from that server's address to the nodes.
-    boundary.catchUp();
+    redirector.catchUp();
     child?.once('exit', (code) => {
-      boundary.catchUp();
+      redirector.catchUp();
       if (NOT_RUN.has(code)) giveBack();
     });
   };
@@ -92,16 +109,16 @@ export function patchChildren(
 
   patches.intercept('process.execve', (real, self, args) => {
     const [file, given = [], env = process.env] = args as [string, string[]?, Variables?];
-    const boundary = boundaryOf();
-    if (boundary === undefined || typeof file !== 'string' || !Array.isArray(given))
+    const redirector = redirectorOf();
+    if (redirector === undefined || typeof file !== 'string' || !Array.isArray(given))
       return real.apply(self, args);
     const envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     // Treat execve() like spawnSync(), whose child cannot use the nodes of this process either. The new
     // program replaces this process, so those nodes can no longer answer.
     const options = withRealFiles(() =>
-      guarded({ file, args: [...given], envPairs }, boundary, true, linkOf),
+      guarded({ file, args: [...given], envPairs }, redirector, true, linkOf),
     );
-    return real.call(self, file, options.args, variablesOf(options));
+    return real.call(self, file, options.args, spawnEnvironmentOf(options));
   });
 
   patches.intercept('spawn_sync.spawn', (real, self, [given]) => {
@@ -116,39 +133,43 @@ export function patchChildren(
 
 function guarded(
   options: SpawnOptions,
-  boundary: Parent,
+  redirector: RedirectParent,
   isSynchronous: boolean,
-  linkOf: LinkSource,
+  linkOf: LauncherLinkSource,
 ): SpawnOptions {
-  const plan = planOf(options);
-  const given = givenVariablesOf(options);
-  const inheritance = boundary.handOver(given, isSynchronous);
-  const { NODE_OPTIONS: nodeOptions = optionsInEnvFiles(plan.programs) } = given;
+  const plan = spawnPlanOf(options);
+  const given = userEnvironmentOf(options);
+  const inheritance = redirector.handOver(given, isSynchronous);
+  const { NODE_OPTIONS: nodeOptions = nodeOptionsInEnvFiles(plan.programs) } = given;
   const isRestricted = !plan.keepsPreload || hasPermissionModel([nodeOptions ?? '']);
-  const isGuarded = !isRestricted && PRELOAD !== null;
+  const isGuarded = !isRestricted && PRELOAD_PATH !== null;
   if (isRestricted)
     warnOnce(
       'A child process runs under the permission model of Node.js, which cannot load the redirects. It gets the addresses of the nodes in its URLs, but a fixed address such as localhost:6379 leads to whatever really listens there.',
     );
-  const toNodes = replacementOf(boundary.book, inheritance);
-  const replace: Replacement = (address) => (mayBind(plan, address) ? undefined : toNodes(address));
+  const toNodes = inheritedAddressMapper(redirector.book, inheritance);
+  const replace: AddressMapper = (address) => (mayBind(plan, address) ? undefined : toNodes(address));
   const isKept = isGuarded && plan.runsOnlyNode;
-  const link = linkOf(boundary, given);
+  const link = linkOf(redirector, given);
   const launcher = link && isKept ? { ...link, variables: {} } : link;
   const variables = isKept ? given : { ...withAddressesReplaced(given, replace), ...launcher?.variables };
   const args = isKept ? options.args : withRealUrls(options.args, plan, replace);
   // The command is parsed again if a URL was replaced, because that shifts the offsets for later edits.
   const { steps } = args.every((arg, index) => arg === options.args[index])
     ? plan
-    : planOf({ ...options, args });
+    : spawnPlanOf({ ...options, args });
   const edits = isKept ? [] : addressEdits(steps, given, replace);
   // Programs other than Node.js get the preload too, because they may start Node.js in turn.
   if (isGuarded) {
-    const ticket = ticketOf({ ...inheritance, launcher });
-    variables[INHERITED] = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null, launcher });
-    variables['NODE_OPTIONS'] = withPreload(ticket, nodeOptions);
-    edits.push(...preloadEdits(steps, withPreload(ticket), variables[INHERITED]));
-    if (nodeOptions === undefined) edits.push(...envFileEdits(steps, ticket));
+    const preloadPaths = preloadPathsOf({ ...inheritance, launcher });
+    variables[REDIRECTS_VARIABLE] = JSON.stringify({
+      ...inheritance,
+      nodeOptions: nodeOptions ?? null,
+      launcher,
+    });
+    variables['NODE_OPTIONS'] = withPreload(preloadPaths, nodeOptions);
+    edits.push(...preloadEdits(steps, withPreload(preloadPaths), variables[REDIRECTS_VARIABLE]));
+    if (nodeOptions === undefined) edits.push(...envFileEdits(steps, preloadPaths));
     // Under `run`, a Node.js child gets the PATH wrappers too, because its addon may start a shell, as Nx
     // does.
     if (!isKept || (link !== undefined && 'PATH' in variables))
@@ -167,10 +188,13 @@ function guarded(
  */
 function mayBind({ servers }: SpawnPlan, address: Address): boolean {
   const computed = servers.filter(({ step }) => step.fields.some(({ isLiteral }) => !isLiteral));
-  return computed.some(({ addresses }) => addresses.some((one) => isSame(one, address))) && isFree(address);
+  return (
+    computed.some(({ addresses }) => addresses.some((one) => isSameAddress(one, address))) &&
+    isAddressFree(address)
+  );
 }
 
-function withRealUrls(args: readonly string[], { programs }: SpawnPlan, replace: Replacement): string[] {
+function withRealUrls(args: readonly string[], { programs }: SpawnPlan, replace: AddressMapper): string[] {
   // For redis-cli, only the URL after -u is an address. Any other URL is an argument of the Redis command.
   const isCli = programs.every(
     ({ words, fields }) => isWrappedClient(words[0] ?? '') && fields.every(({ isLiteral }) => isLiteral),
@@ -189,16 +213,16 @@ function withRealUrls(args: readonly string[], { programs }: SpawnPlan, replace:
 function addWrappers(variables: Variables, program: string, plan: SpawnPlan, run: string | undefined): void {
   const { steps, programs } = plan;
   const path = variables['PATH'];
-  const hasClients = wrapClients(variables, program);
-  if (!showsItsServers(plan)) wrapServers(variables, program, run);
+  const hasClients = addClientWrappers(variables, program);
+  if (!showsItsServers(plan)) addServerWrappers(variables, program, run);
   if (plan.runsOnlyNode) return;
-  if (hasClients && missesCliWrapper(steps, path))
+  if (hasClients && bypassesCliWrapper(steps, path))
     warnOnce(
       `The child process ${JSON.stringify(programs[0]?.name)} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or set REDIS_URL in the test's environment and give it -u "$REDIS_URL". Behind sudo or "env -i", use -u.`,
     );
   const dropping = stepThatDropsPreload(
     steps,
-    run !== undefined && wrapNode(variables, run) ? path : undefined,
+    run !== undefined && addNodeWrapper(variables, run) ? path : undefined,
   );
   if (dropping === undefined) return;
   const { file } = dropping;
@@ -218,7 +242,8 @@ function showsItsServers({ servers, steps }: SpawnPlan): boolean {
   if (servers.length === 0) return false;
   // A server that starts only conditionally needs our redis-server wrapper if its port is in use.
   // `redis-test-cluster run` may hold that port, and the wrapper asks it to release the port.
-  if (servers.some(({ how, addresses }) => how === 'possible' && !addresses.every(isFree))) return false;
+  if (servers.some(({ how, addresses }) => how === 'possible' && !addresses.every(isAddressFree)))
+    return false;
   // A configuration file is trusted only if the script has no other command that could write it.
   const isAlone = steps.every(({ name }) => /^(cd|sleep)$|-(server|sentinel)/.test(name));
   return servers.every(({ step, addresses }) =>

@@ -6,10 +6,10 @@
 import { resolve } from 'node:path';
 import * as util from 'node:util';
 import { warnOnce } from '../../runtime/warn-once.js';
-import type { Edit } from '../../shell/edits.js';
-import type { Step } from '../../shell/step.js';
-import { type Ticket, withPreload } from './preload.js';
-import { NODE_NAME, startOf } from './program-paths.js';
+import type { CommandLineEdit } from '../../shell/edits.js';
+import type { ProgramCall } from '../../shell/program-call.js';
+import { type PreloadPaths, withPreload } from './preload.js';
+import { NODE_PROGRAM_NAME, readFileStart } from './program-paths.js';
 
 const FLAG = /^--env-file(?:-if-exists)?(?:=(.*))?$/s;
 const MAX_FILE_BYTES = 1 << 20;
@@ -18,17 +18,19 @@ const MAX_FILE_BYTES = 1 << 20;
  * Returns the NODE_OPTIONS that a command such as `node --env-file=.env app.js` has in its env files. The
  * result is undefined unless the command is a single call of Node.js.
  */
-export function optionsInEnvFiles([step, other]: readonly Step[]): string | undefined {
-  return step && !other && NODE_NAME.test(step.name) ? optionsIn(step.words, step.folder) : undefined;
+export function nodeOptionsInEnvFiles([step, other]: readonly ProgramCall[]): string | undefined {
+  return step && !other && NODE_PROGRAM_NAME.test(step.name) ? optionsIn(step.words, step.folder) : undefined;
 }
 
 /** Returns edits that set the NODE_OPTIONS from an --env-file before each call of Node.js in a script. */
-export function envFileEdits(steps: readonly Step[], ticket: Ticket): Edit[] {
+export function envFileEdits(steps: readonly ProgramCall[], preloadPaths: PreloadPaths): CommandLineEdit[] {
   if (steps.some(({ assignments, file }) => !file && assignments.some(({ name }) => name === 'NODE_OPTIONS')))
     return [];
   return steps.flatMap((step) => {
-    const options = optionsInEnvFiles([step]);
-    return options === undefined ? [] : step.assignBefore({ NODE_OPTIONS: withPreload(ticket, options) });
+    const options = nodeOptionsInEnvFiles([step]);
+    return options === undefined
+      ? []
+      : step.assignBefore({ NODE_OPTIONS: withPreload(preloadPaths, options) });
   });
 }
 
@@ -36,7 +38,7 @@ export function envFileEdits(steps: readonly Step[], ticket: Ticket): Edit[] {
  * Warns if Node.js has ignored the NODE_OPTIONS in an --env-file. Call it only if this package's preload is
  * the only flag in NODE_OPTIONS.
  */
-export function warnOfIgnoredOptions(): void {
+export function warnOfIgnoredNodeOptions(): void {
   if (optionsIn(process.execArgv, '') !== undefined)
     warnOnce(
       'Node.js has ignored the NODE_OPTIONS in the --env-file of this process, because the redirects use that variable too. Put those flags on the command line of node.',
@@ -49,7 +51,7 @@ function optionsIn(args: readonly string[], folder: string): string | undefined 
     if (arg === '--') break;
     const flag = FLAG.exec(arg);
     if (flag === null) continue;
-    const bytes = startOf(resolve(folder, String(flag[1] ?? args[index + 1])), MAX_FILE_BYTES);
+    const bytes = readFileStart(resolve(folder, String(flag[1] ?? args[index + 1])), MAX_FILE_BYTES);
     options = Object(util.parseEnv?.(Buffer.from(bytes, 'latin1').toString())).NODE_OPTIONS ?? options;
   }
   return options || undefined;

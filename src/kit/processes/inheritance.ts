@@ -5,32 +5,32 @@ import { warnOnce } from '../../runtime/warn-once.js';
 import {
   type AddressBook,
   type AddressBookData,
-  keyOf,
-  nodeAt,
-  reasonFor,
+  addressKeyOf,
+  nodeOfTarget,
+  redirectReasonOf,
 } from '../addresses/address-book.js';
 import type { Variables } from '../addresses/environment.js';
-import { NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
-import type { Replacement } from '../addresses/urls.js';
+import { NO_NODES, type RedirectNodes, type SerializedNodes } from '../addresses/nodes.js';
+import type { AddressMapper } from '../addresses/urls.js';
 import type { Address } from '../routing/hosts.js';
-import type { TlsShortcut } from '../routing/rule.js';
-import type { Ticket } from './preload.js';
+import type { RedirectedTlsMode } from '../routing/rule.js';
+import type { PreloadPaths } from './preload.js';
 
 /** The name of the environment variable, or of a thread's environment data, that carries the redirects. */
-export const INHERITED = 'REDIS_TEST_CLUSTER_REDIRECTS';
+export const REDIRECTS_VARIABLE = 'REDIS_TEST_CLUSTER_REDIRECTS';
 /**
  * The hostname that a synchronous child gets for Redis. It never resolves, and explains the client's error.
  */
 const BLOCKED_HOST = 'redis-test-cluster-cannot-answer-a-synchronous-child.invalid';
 const STARTING_HOST = 'redis-test-cluster-was-still-starting.invalid';
 /** A closed port, which is given to a program whose connection must be refused. */
-export const NOWHERE_ADDRESS = { host: '127.0.0.1', port: 1, isSecure: false };
+export const CLOSED_ADDRESS = { host: '127.0.0.1', port: 1, isSecure: false };
 
 /** What a child process gets from its parent at its start: which Redis addresses lead to which nodes. */
-export interface Inheritance {
+export interface InheritedRedirects {
   /** A copy of the parent's address book, which is used if the journal file is gone. */
   readonly book?: AddressBookData;
-  readonly nodes: NodesData;
+  readonly nodes: SerializedNodes;
   /** The path of the journal file through which the child and the test file exchange updates. */
   readonly family?: string | undefined;
   /** The journal's version when `nodes` was captured. The child ignores node updates up to this version. */
@@ -52,11 +52,11 @@ export interface Inheritance {
 /**
  * The test file or process that starts a child. It provides the address redirects that the child inherits.
  */
-export interface Parent {
+export interface RedirectParent {
   readonly book: AddressBook;
   readonly isInherited: boolean;
   catchUp(): void;
-  handOver(environment: Variables, isSynchronous: boolean): Inheritance;
+  handOver(environment: Variables, isSynchronous: boolean): InheritedRedirects;
 }
 
 /** How a child finds the launcher of its process tree. */
@@ -81,25 +81,25 @@ export interface LauncherLink {
  * Returns what a new child needs to connect to the `redis-test-cluster run` process, if there is one. It
  * takes the parent's address redirects and the child's environment.
  */
-export type LinkSource = (boundary: object, environment: Variables) => LauncherLink | undefined;
+export type LauncherLinkSource = (redirector: object, environment: Variables) => LauncherLink | undefined;
 
-export function inheritedNodes(book: AddressBook, data: NodesData, isBlocked: boolean): Nodes {
+export function inheritedNodes(book: AddressBook, data: SerializedNodes, isBlocked: boolean): RedirectNodes {
   const names = new Set(Object.keys(data.announced).map((key) => key.slice(0, key.lastIndexOf(':'))));
   return {
     rules: [],
     runInThisThread: false,
     routeOf(address) {
-      const announced = data.announced[keyOf(address)];
-      const place = announced ?? book.placeOf(address);
-      if (place === undefined) return undefined;
+      const announced = data.announced[addressKeyOf(address)];
+      const target = announced ?? book.placeOf(address);
+      if (target === undefined) return undefined;
       if (isBlocked) {
         warnOnce(
-          `${keyOf(address)} is refused: the nodes run in the test's thread, which is waiting for this ${isMainThread ? 'process. Start it with spawn() or exec(), not with their Sync forms' : 'thread, as it does for the hooks of module.register()'}.`,
+          `${addressKeyOf(address)} is refused: the nodes run in the test's thread, which is waiting for this ${isMainThread ? 'process. Start it with spawn() or exec(), not with their Sync forms' : 'thread, as it does for the hooks of module.register()'}.`,
         );
         return { route: 'refused', why: 'the nodes wait for this process' };
       }
-      const node = nodeAt(place, data.lists[place[0]]);
-      const why = announced === undefined ? reasonFor(place, address.port) : 'the nodes announce it';
+      const node = nodeOfTarget(target, data.lists[target[0]]);
+      const why = announced === undefined ? redirectReasonOf(target, address.port) : 'the nodes announce it';
       return { route: node === 'refused' ? node : { address: node }, why };
     },
     announces: (name) => names.has(name),
@@ -111,33 +111,37 @@ export function inheritedNodes(book: AddressBook, data: NodesData, isBlocked: bo
 /**
  * Returns the mapping from redirected to real addresses, for a program whose sockets cannot be intercepted.
  */
-export function replacementOf(book: AddressBook, { nodes, starting, isBlocked }: Inheritance): Replacement {
+export function inheritedAddressMapper(
+  book: AddressBook,
+  { nodes, starting, isBlocked }: InheritedRedirects,
+): AddressMapper {
   return (address: Address) => {
-    const place = nodes.announced[keyOf(address)] ?? book.placeOf(address);
-    if (place === undefined) return undefined;
+    const target = nodes.announced[addressKeyOf(address)] ?? book.placeOf(address);
+    if (target === undefined) return undefined;
     // While the nodes cannot answer, the client gets an unresolvable host, so that it fails instead of
     // hanging.
     if (isBlocked || starting !== undefined)
       return { host: isBlocked ? BLOCKED_HOST : STARTING_HOST, port: address.port, isSecure: false };
-    const node = nodeAt(place, nodes.lists[place[0]]);
-    if (node === 'refused') return NOWHERE_ADDRESS;
+    const node = nodeOfTarget(target, nodes.lists[target[0]]);
+    if (node === 'refused') return CLOSED_ADDRESS;
     return { ...node, isSecure: tlsOf(nodes, node.port) !== 'plain' };
   };
 }
 
 /**
- * Whether a hostname is one of the unresolvable placeholders of replacementOf(), which are not sent to DNS.
+ * Whether a hostname is one of the unresolvable placeholders of inheritedAddressMapper(), which are not sent
+ * to DNS.
  */
-export function isPlaceholder(name: string): boolean {
+export function isPlaceholderHost(name: string): boolean {
   return name === BLOCKED_HOST || name === STARTING_HOST;
 }
 
-function tlsOf({ deployments }: NodesData, port: number): TlsShortcut | undefined {
+function tlsOf({ deployments }: SerializedNodes, port: number): RedirectedTlsMode | undefined {
   const ca = deployments.find(({ ports }) => ports.includes(port))?.ca;
   return ca === undefined ? undefined : ca === null ? 'plain' : { ca };
 }
 
-export function ticketOf({ launcher, family = '', isBlocked }: Inheritance): Ticket {
+export function preloadPathsOf({ launcher, family = '', isBlocked }: InheritedRedirects): PreloadPaths {
   if (launcher?.usesItsNodes === true) return { run: launcher.folder };
   return { run: launcher?.folder, file: family, blocked: isBlocked ? '1' : undefined };
 }
@@ -146,7 +150,7 @@ export function ticketOf({ launcher, family = '', isBlocked }: Inheritance): Tic
  * Rebuilds the inherited redirects from the preload flag, in a process that did not get the variable
  * REDIS_TEST_CLUSTER_REDIRECTS.
  */
-export function inheritanceOf({ run, file, blocked }: Ticket): Inheritance {
+export function redirectsFromPreload({ run, file, blocked }: PreloadPaths): InheritedRedirects {
   const hasLauncher = run !== undefined && existsSync(run);
   const usesItsNodes = file === undefined;
   return {

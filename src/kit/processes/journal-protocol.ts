@@ -4,23 +4,23 @@
  * nodes' addresses and hostnames. Its Node.js descendants are called members, and report their clients'
  * credentials. Both sides update one table of redirected addresses.
  */
-import type { AddressBook, AddressBookData, BookChange } from '../addresses/address-book.js';
+import type { AddressBook, AddressBookChange, AddressBookData } from '../addresses/address-book.js';
 import type { Variables } from '../addresses/environment.js';
-import type { NamesData, Nodes, NodesData } from '../addresses/nodes.js';
+import type { RedirectNodes, SerializedDns, SerializedNodes } from '../addresses/nodes.js';
 import type { Address } from '../routing/hosts.js';
 import { acceptLogins, type LoginsEntry, shareLogins } from './shared-logins.js';
-import { SocketNotes } from './socket-notes.js';
+import { SharedSocketState } from './shared-socket-state.js';
 
 /** The state that the process with the nodes publishes, by topic. Each value replaces the previous one. */
 interface Facts {
-  readonly nodes: NodesData;
-  readonly names: NamesData;
+  readonly nodes: SerializedNodes;
+  readonly names: SerializedDns;
 }
 
-export type SharedEntry =
+export type SharedJournalEntry =
   /** The initial contents of the address book. */
   | { readonly kind: 'book'; readonly book: AddressBookData }
-  | { readonly kind: 'change'; readonly change: BookChange }
+  | { readonly kind: 'change'; readonly change: AddressBookChange }
   | { readonly kind: 'facts'; readonly version: number; readonly facts: Partial<Facts> }
   | LoginsEntry;
 
@@ -28,23 +28,23 @@ export type SharedEntry =
 export interface SharedJournal {
   readonly path: string;
   onEntry(listener: (entry: { readonly kind: string }) => void): void;
-  append(entry: SharedEntry): void;
-  appendOnce(entry: SharedEntry): void;
+  append(entry: SharedJournalEntry): void;
+  appendOnce(entry: SharedJournalEntry): void;
   catchUp(): void;
 }
 
-export class JournalHead {
+export class JournalPublisher {
   readonly journal: SharedJournal;
-  readonly sockets: SocketNotes;
+  readonly sockets: SharedSocketState;
   /** The number of updates that publish() has written. */
   version = 0;
   readonly #book: AddressBook;
   readonly #published = new Map<keyof Facts, string>();
   readonly #endLogins: () => void;
 
-  constructor(journal: SharedJournal, book: AddressBook, nodesOf: () => Nodes | null) {
+  constructor(journal: SharedJournal, book: AddressBook, nodesOf: () => RedirectNodes | null) {
     this.journal = journal;
-    this.sockets = new SocketNotes(journal.path);
+    this.sockets = new SharedSocketState(journal.path);
     this.#book = book;
     journal.append({ kind: 'book', book: book.describe() });
     shareBook(book, journal);
@@ -68,9 +68,9 @@ export class JournalHead {
   }
 }
 
-export class JournalMember {
+export class JournalSubscriber {
   readonly journal: SharedJournal;
-  readonly sockets: SocketNotes;
+  readonly sockets: SharedSocketState;
   /** The published nodes and hostnames. Like `version`, they are current as of the last catchUp(). */
   readonly facts: Partial<Facts> = {};
   version = 0;
@@ -79,10 +79,10 @@ export class JournalMember {
 
   constructor(journal: SharedJournal, book: AddressBook) {
     this.journal = journal;
-    this.sockets = new SocketNotes(journal.path);
+    this.sockets = new SharedSocketState(journal.path);
     shareBook(book, journal);
     journal.onEntry((any) => {
-      const entry = any as SharedEntry;
+      const entry = any as SharedJournalEntry;
       if (entry.kind === 'book') book.load(entry.book);
       if (entry.kind !== 'facts') return;
       Object.assign(this.facts, entry.facts);
@@ -102,7 +102,7 @@ export class JournalMember {
 
 function shareBook(book: AddressBook, journal: SharedJournal): void {
   journal.onEntry((any) => {
-    const entry = any as SharedEntry;
+    const entry = any as SharedJournalEntry;
     if (entry.kind === 'change') book.apply(entry.change);
   });
   book.broadcast = (change) => {

@@ -4,7 +4,7 @@
  * the entry.
  */
 import { closeSync } from 'node:fs';
-import { readReal, withRealFiles, writeReal } from '../../runtime/real-files.js';
+import { realReadSync, realWriteSync, withRealFiles } from '../../runtime/real-files.js';
 
 const { parse, stringify } = JSON;
 const NEW_LINE = 10;
@@ -32,7 +32,7 @@ export class JournalFile<Entry> {
   }
 
   append(entry: Entry): void {
-    if (this.#file !== null) writeReal(this.#file, `${stringify(entry)}\n`);
+    if (this.#file !== null) realWriteSync(this.#file, `${stringify(entry)}\n`);
   }
 
   /** Appends an entry, unless this method has already appended an equal one. */
@@ -60,7 +60,7 @@ export class JournalFile<Entry> {
   #readSome(): boolean {
     if (this.#file === null) return false;
     const buffer = this.#buffer;
-    const size = readReal(this.#file, buffer, 0, buffer.length, this.#position);
+    const size = realReadSync(this.#file, buffer, 0, buffer.length, this.#position);
     // Only complete lines are consumed, because another process may still be writing the last one.
     const end = size === 0 ? -1 : buffer.lastIndexOf(NEW_LINE, size - 1);
     if (end < 0 && size === buffer.length) this.#buffer = Buffer.allocUnsafe(2 * size);

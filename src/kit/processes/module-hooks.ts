@@ -3,8 +3,8 @@
  * without the Worker class and without our preload script, so it would otherwise miss them.
  */
 import type { Patches } from '../../runtime/patches.js';
-import { INHERITED, type Parent } from './inheritance.js';
-import { PRELOAD } from './preload.js';
+import { REDIRECTS_VARIABLE, type RedirectParent } from './inheritance.js';
+import { PRELOAD_PATH } from './preload.js';
 
 /**
  * The source of a module that is passed to module.register() only to run code in the loader thread. It
@@ -17,18 +17,18 @@ export function initialize([key, inheritance, preload]) {
   createRequire(preload)(preload);
 }`;
 
-export function patchModuleHooks(patches: Patches, boundaryOf: () => Parent | undefined): void {
-  let isGuarded = PRELOAD === null;
+export function patchModuleHooks(patches: Patches, redirectorOf: () => RedirectParent | undefined): void {
+  let isGuarded = PRELOAD_PATH === null;
   patches.intercept('module.register', (real, self, args) => {
-    const boundary = isGuarded ? undefined : boundaryOf();
+    const redirector = isGuarded ? undefined : redirectorOf();
     // A child process needs nothing here, because its loader thread inherits the preload flag.
-    if (boundary?.isInherited === false) {
+    if (redirector?.isInherited === false) {
       isGuarded = true;
       // Treat the loader thread like a child of spawnSync(), which the nodes cannot answer. The nodes run in
       // this thread, which waits for the loader thread in register(), require() and import.meta.resolve().
-      const inheritance = JSON.stringify(boundary.handOver(process.env, true));
+      const inheritance = JSON.stringify(redirector.handOver(process.env, true));
       real.call(self, `data:text/javascript,${encodeURIComponent(GUARDING_MODULE)}`, {
-        data: [INHERITED, inheritance, PRELOAD],
+        data: [REDIRECTS_VARIABLE, inheritance, PRELOAD_PATH],
       });
     }
     return real.apply(self, args);

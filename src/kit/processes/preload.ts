@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path';
  * The path of the preload script, one folder above this built file. It is null if the package is bundled or
  * not built.
  */
-export const PRELOAD = ((): string | null => {
+export const PRELOAD_PATH = ((): string | null => {
   const file = typeof __dirname === 'string' ? join(__dirname, '../setup-child.cjs') : null;
   return file !== null && existsSync(file) ? file : null;
 })();
@@ -19,7 +19,7 @@ export const PRELOAD = ((): string | null => {
  * The paths through which a child process finds its parent's nodes. They are encoded in the --require flag
  * that this package adds to NODE_OPTIONS.
  */
-export interface Ticket {
+export interface PreloadPaths {
   /** The temporary folder of the `redis-test-cluster run` process. */
   readonly run?: string | undefined;
   /**
@@ -32,29 +32,29 @@ export interface Ticket {
 }
 
 const PLAIN_PATH = /^[\p{L}\p{M}\w@+=~,./-]+$/u;
-const TICKET = /\/join,([^/\s]*)\/\.\.\/setup-child\.cjs/;
+const ENCODED_PATHS = /\/join,([^/\s]*)\/\.\.\/setup-child\.cjs/;
 
 /**
- * Builds the --require flag that loads our preload script. The ticket is hidden in the script's path, as in
- * `/join,TICKET/../setup-child.cjs`, so no tool can pass on one without the other. Node.js resolves the `..`
+ * Builds the --require flag that loads our preload script. The paths are hidden in the script's path, as in
+ * `/join,PATHS/../setup-child.cjs`, so no tool can pass on one without the other. Node.js resolves the `..`
  * without reading the disk. The path is quoted only if necessary, because an unquoted flag also works in
  * `node $NODE_OPTIONS app.js`.
  */
-function flagOf(ticket: Ticket): string {
-  const fields = Object.entries(ticket).filter(([, value]) => value !== undefined);
+function flagOf(preloadPaths: PreloadPaths): string {
+  const fields = Object.entries(preloadPaths).filter(([, value]) => value !== undefined);
   // `%` and `&` are replaced because they are special characters in shells.
   const text = String(new URLSearchParams(fields)).replaceAll('%', '@').replaceAll('&', ',');
-  const path = `${dirname(PRELOAD as string)}/join,${text}/../setup-child.cjs`;
+  const path = `${dirname(PRELOAD_PATH as string)}/join,${text}/../setup-child.cjs`;
   return `--require=${PLAIN_PATH.test(path) ? path : JSON.stringify(path)}`;
 }
 
-export function ticketIn(options = ''): Ticket {
-  const text = TICKET.exec(options)?.[1] ?? '';
+export function preloadPathsIn(options = ''): PreloadPaths {
+  const text = ENCODED_PATHS.exec(options)?.[1] ?? '';
   return Object.fromEntries(new URLSearchParams(text.replaceAll('@', '%').replaceAll(',', '&')));
 }
 
 /** Whether the package is in an archive of Yarn's Plug'n'Play, where only Node.js can read its files. */
-export const IS_ZIPPED = /\.zip[\\/]|__virtual__/.test(PRELOAD ?? '');
+export const IS_IN_YARN_ARCHIVE = /\.zip[\\/]|__virtual__/.test(PRELOAD_PATH ?? '');
 
 const REQUIRE = /(?:^|\s)(?:--require[= ]|-r )\s*(?:"(?:\\.|[^"\\])*"|\S+)/g;
 const PERMISSION = /(^|\s)--(experimental-)?permission(\s|$)/;
@@ -65,7 +65,7 @@ const PERMISSION = /(^|\s)--(experimental-)?permission(\s|$)/;
  */
 const earlier = ((): string[] => {
   const flags = (process.env['NODE_OPTIONS']?.match(REQUIRE) ?? []).map((flag) => flag.trim());
-  const own = flags.findIndex((flag) => TICKET.test(flag));
+  const own = flags.findIndex((flag) => ENCODED_PATHS.test(flag));
   return own < 0 ? flags : flags.slice(0, own);
 })();
 
@@ -73,16 +73,18 @@ const earlier = ((): string[] => {
  * Adds the --require flag of our preload script to a NODE_OPTIONS value. The flag goes first, with one
  * exception: --require flags that come before it in this process stay before it.
  */
-export function withPreload(ticket: Ticket, present = ''): string {
-  if (PRELOAD === null || present.includes(flagOf(ticket))) return present;
+export function withPreload(preloadPaths: PreloadPaths, present = ''): string {
+  if (PRELOAD_PATH === null || present.includes(flagOf(preloadPaths))) return present;
   const given = withoutPreload(present) ?? '';
-  const missing = earlier.filter((flag) => IS_ZIPPED && flag.includes('.pnp.') && !given.includes(flag));
+  const missing = earlier.filter(
+    (flag) => IS_IN_YARN_ARCHIVE && flag.includes('.pnp.') && !given.includes(flag),
+  );
   const options = [...missing, given].join(' ');
   const end = Math.max(
     0,
     ...earlier.map((flag) => (options.includes(flag) ? options.indexOf(flag) + flag.length : 0)),
   );
-  return [options.slice(0, end), flagOf(ticket), options.slice(end)]
+  return [options.slice(0, end), flagOf(preloadPaths), options.slice(end)]
     .map((part) => part.trim())
     .filter(Boolean)
     .join(' ');
@@ -90,7 +92,7 @@ export function withPreload(ticket: Ticket, present = ''): string {
 
 /** Removes the preload flag from a NODE_OPTIONS value. Returns undefined if it was the only flag. */
 export function withoutPreload(options: string | undefined): string | undefined {
-  const rest = options?.replace(REQUIRE, (flag) => (TICKET.test(flag) ? '' : flag));
+  const rest = options?.replace(REQUIRE, (flag) => (ENCODED_PATHS.test(flag) ? '' : flag));
   return rest === options ? options : rest?.trim() || undefined;
 }
 

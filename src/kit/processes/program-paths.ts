@@ -1,31 +1,31 @@
 /** Finds the file of a program, and tells whether it is Node.js. */
 import { closeSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { nameOfProgram, type Step } from '../../shell/step.js';
+import { nameOfProgram, type ProgramCall } from '../../shell/program-call.js';
 
-export const NODE_NAME = /^node(js)?[\d.]*$/;
+export const NODE_PROGRAM_NAME = /^node(js)?[\d.]*$/;
 /** Matches a shebang line that replaces or removes NODE_OPTIONS, so that Node.js starts without redirects. */
-export const REPLACING_SHEBANG =
+export const SHEBANG_DROPPING_NODE_OPTIONS =
   /^#!(?!.*\$\{NODE_OPTIONS).*(NODE_OPTIONS\b|\benv +-S *(-i?|--ignore-environment) )/;
 
 /**
  * Returns the script name in a `node --run` command. Node.js spawns that script natively, past our patches.
  */
-export function nameOfRunScript({ name, words }: Step): string | undefined {
+export function nameOfRunScript({ name, words }: ProgramCall): string | undefined {
   return name === 'node' ? /^--run[= ](\S+)/.exec(words.slice(1, 3).join(' '))?.[1] : undefined;
 }
 
 /** Whether a command runs Node.js, or a Node.js script that keeps NODE_OPTIONS. It is false when in doubt. */
-export function isNode(step: Step): boolean {
-  const path = pathOf(step);
+export function runsNodeJs(step: ProgramCall): boolean {
+  const path = executablePathOf(step);
   if (path === null || nameOfRunScript(step) !== undefined) return false;
-  if (NODE_NAME.test(nameOfProgram(path))) return true;
-  const start = startOf(path, 256);
-  return /^#!.*\bnode\b/.test(start) && !REPLACING_SHEBANG.test(start);
+  if (NODE_PROGRAM_NAME.test(nameOfProgram(path))) return true;
+  const start = readFileStart(path, 256);
+  return /^#!.*\bnode\b/.test(start) && !SHEBANG_DROPPING_NODE_OPTIONS.test(start);
 }
 
 /** Finds the executable of a command. Symlinks are resolved, because `node` may be a link to Bun or Deno. */
-export function pathOf({ words: [program = ''], folder, path }: Step): string | null {
+export function executablePathOf({ words: [program = ''], folder, path }: ProgramCall): string | null {
   const list = path ?? process.env['PATH'] ?? '';
   for (const place of /[\\/]/.test(program) ? [''] : list.split(delimiter))
     for (const ending of process.platform === 'win32' ? ['.exe', ''] : [''])
@@ -40,7 +40,7 @@ export function pathOf({ words: [program = ''], folder, path }: Step): string | 
 /**
  * Reads the first bytes of a regular file. Returns '' for anything else, because reading a pipe would block.
  */
-export function startOf(path: string, length: number, encoding: BufferEncoding = 'latin1'): string {
+export function readFileStart(path: string, length: number, encoding: BufferEncoding = 'latin1'): string {
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return '';
     const start = Buffer.alloc(length);

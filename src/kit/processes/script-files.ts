@@ -1,12 +1,17 @@
 /** Reads the scripts that a command runs: shell scripts, scripts of package.json, and Makefiles. */
 import { isAbsolute, relative, resolve } from 'node:path';
-import { namesIn } from '../../server/io/files-like.js';
-import type { Field } from '../../shell/edits.js';
+import { fileNamesIn } from '../../server/io/glob-files.js';
+import type { ExpandedWord } from '../../shell/edits.js';
 import { scriptOfMakefile } from '../../shell/makefile.js';
 import type { Script } from '../../shell/predict.js';
+import type { ProgramCall } from '../../shell/program-call.js';
 import { quote } from '../../shell/quote.js';
-import type { Step } from '../../shell/step.js';
-import { NODE_NAME, nameOfRunScript, REPLACING_SHEBANG, startOf } from './program-paths.js';
+import {
+  NODE_PROGRAM_NAME,
+  nameOfRunScript,
+  readFileStart,
+  SHEBANG_DROPPING_NODE_OPTIONS,
+} from './program-paths.js';
 
 const MAX_SCRIPT_BYTES = 65_536;
 const MAX_PACKAGE_BYTES = 1 << 20;
@@ -26,22 +31,22 @@ const READS_ALL = process.platform !== 'linux';
  * @param given the script file, if the command passes one to a shell.
  * @param root the child's working directory, to which file names in messages are relative.
  */
-export function scriptsOf(step: Step, given: Field | undefined, root: string): Script[] {
+export function scriptsRunBy(step: ProgramCall, given: ExpandedWord | undefined, root: string): Script[] {
   const { name, folder } = step;
   const [program, ...args] = step.fields;
   const read = (
-    { value, isLiteral }: Pick<Field, 'value' | 'isLiteral'>,
+    { value, isLiteral }: Pick<ExpandedWord, 'value' | 'isLiteral'>,
     origin: Script['origin'],
     from = folder,
   ): Script => {
     const path = resolve(from, value);
     const isAsWritten = isAbsolute(value) ? isLiteral : from === root;
     const file = isAsWritten ? value : `${isAbsolute(value) ? './' : ''}${relative(root, path)}`;
-    return { text: startOf(path, MAX_SCRIPT_BYTES, 'utf8'), file, origin };
+    return { text: readFileStart(path, MAX_SCRIPT_BYTES, 'utf8'), file, origin };
   };
   const find = (): Script[] => {
     if (given !== undefined) return [read(given, 'indirect')];
-    if (NODE_NAME.test(name) || /^(npm|pnpm|yarn)$/.test(name)) return packageScriptOf(step);
+    if (NODE_PROGRAM_NAME.test(name) || /^(npm|pnpm|yarn)$/.test(name)) return packageScriptOf(step);
     // A file that is printed in a command substitution may set variables, as in `env $(cat .env) node`.
     if (step.isSubstituted && /^(cat|e?grep|sed)$/.test(name))
       return args.slice(-1).map((one) => read(one, 'guess'));
@@ -70,7 +75,7 @@ export function scriptsOf(step: Step, given: Field | undefined, root: string): S
  * `Makefile` would open the same file.
  */
 function makefilesIn(folder: string): string[] {
-  const names = namesIn(folder);
+  const names = fileNamesIn(folder);
   return MAKEFILES.filter((name) => names.includes(name));
 }
 
@@ -80,20 +85,22 @@ function makefilesIn(folder: string): string[] {
 function executed(script: Script): Script[] {
   const { text, file = '' } = script;
   const [, line] = /^#!(.*)/.exec(text) ?? [];
-  if (REPLACING_SHEBANG.test(text)) return [{ ...script, text: line as string, origin: 'guess' }];
+  if (SHEBANG_DROPPING_NODE_OPTIONS.test(text)) return [{ ...script, text: line as string, origin: 'guess' }];
   const isScript = line === undefined ? !text.includes('\0') : /sh\b/.test(line);
   return isScript ? [{ ...script, isCmd: /\.(bat|cmd)$/i.test(file) }] : [];
 }
 
-function packageScriptOf(step: Step): Script[] {
+function packageScriptOf(step: ProgramCall): Script[] {
   const args = step.words.slice(1);
-  const isNode = NODE_NAME.test(step.name);
+  const isNode = NODE_PROGRAM_NAME.test(step.name);
   const name = isNode ? nameOfRunScript(step) : args.find((word) => !/^(-|run(-script)?$)/.test(word));
   const more = args.includes('--') ? args.slice(args.indexOf('--') + 1) : [];
   try {
     const text: unknown =
       name &&
-      JSON.parse(startOf(resolve(step.folder, 'package.json'), MAX_PACKAGE_BYTES, 'utf8')).scripts[name];
+      JSON.parse(readFileStart(resolve(step.folder, 'package.json'), MAX_PACKAGE_BYTES, 'utf8')).scripts[
+        name
+      ];
     return typeof text === 'string'
       ? [{ text: [text, ...more.map(quote)].join(' '), origin: isNode ? 'inner' : 'indirect' }]
       : [];

@@ -1,7 +1,7 @@
 /** Reads the directives that decide where a server is going to listen. */
 import { resolve } from 'node:path';
-import { filesLike } from '../../server/io/files-like.js';
-import { startOf } from './program-paths.js';
+import { globFiles } from '../../server/io/glob-files.js';
+import { readFileStart } from './program-paths.js';
 
 type Settings = Record<'port' | 'tls-port' | 'unixsocket' | 'dir' | 'bind', string[]>;
 
@@ -13,13 +13,13 @@ const MAX_DEPTH = 3;
 const MAX_FILE_BYTES = 1024 * 1024;
 
 /** The values in a server's configuration file and in the files that it includes, and then those in its flags. */
-export function settingsOf(args: readonly string[], folder: string): Settings {
+export function readServerSettings(args: readonly string[], folder: string): Settings {
   const settings: Settings = { port: [], 'tls-port': [], unixsocket: [], dir: [], bind: [] };
   const include = (file: string, depth: number): void => {
     // An included path is resolved against the earlier `dir` directives, which Redis applies at once.
     const path = resolve(folder, ...settings.dir, file);
-    for (const one of /[*?[]/.test(file) ? filesLike(path) : [path])
-      read(startOf(one, MAX_FILE_BYTES, 'utf8'), depth);
+    for (const one of /[*?[]/.test(file) ? globFiles(path) : [path])
+      read(readFileStart(one, MAX_FILE_BYTES, 'utf8'), depth);
   };
   const read = (text: string, depth: number): void => {
     for (const [, given = '', all = '', , quoted, plain = ''] of text.matchAll(DIRECTIVE)) {

@@ -3,17 +3,17 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { resolve } from 'node:path';
-import { nameOfProgram, type Step, UNKNOWN } from '../../shell/step.js';
+import { nameOfProgram, type ProgramCall, UNKNOWN_TEXT } from '../../shell/program-call.js';
 import { REDIS_PORT, SENTINEL_PORT } from '../addresses/urls.js';
-import { type Address, canonicalHost, socketAt } from '../routing/hosts.js';
-import { startOf } from './program-paths.js';
-import { settingsOf } from './server-settings.js';
+import { type Address, canonicalHost, unixSocketAddress } from '../routing/hosts.js';
+import { readFileStart } from './program-paths.js';
+import { readServerSettings } from './server-settings.js';
 
 const SERVER = /^(redis|valkey|keydb)(-stack)?-(server|sentinel)([-.][\d.]+)?$|^dragonfly$/;
 const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
 
-export interface ServerStart {
-  readonly step: Step;
+export interface ServerCommandLine {
+  readonly step: ProgramCall;
   /**
    * The addresses at which the server will listen. The list is empty if the command's text does not show
    * them.
@@ -23,8 +23,8 @@ export interface ServerStart {
 }
 
 /** Describes the Redis server that a command starts, or returns null if it starts none. */
-export function serverStartOf(step: Step): ServerStart | null {
-  const addresses = listenersOf(step.words, step.folder);
+export function serverStartedBy(step: ProgramCall): ServerCommandLine | null {
+  const addresses = listenAddressesOf(step.words, step.folder);
   return addresses && { step, addresses, how: step.isConditional ? 'possible' : 'likely' };
 }
 
@@ -32,18 +32,18 @@ export function serverStartOf(step: Step): ServerStart | null {
  * Returns the addresses at which a command will listen, or null if it is not a Redis server.
  * @param words the program and its arguments.
  */
-export function listenersOf(words: readonly string[], folder: string): Address[] | null {
+export function listenAddressesOf(words: readonly string[], folder: string): Address[] | null {
   const [program = '', ...args] = words;
   const name = nameOfProgram(program);
   if (/^(docker|podman)$/.test(name)) return publishedBy(args);
   const own = words.findIndex((word) => OWN_PROGRAM.test(word));
   const [subcommand, ...rest] = own < 0 ? [] : words.slice(own + 1);
-  if (subcommand === 'start') return settingsOf(rest, folder).port.map(local);
+  if (subcommand === 'start') return readServerSettings(rest, folder).port.map(local);
   if (subcommand !== 'server' && !SERVER.test(name)) return null;
   const given = subcommand === 'server' ? rest : args;
   if (given.some((word) => /^(-|-v|-h|--version|--help|--test-memory)$/.test(word))) return [];
   if (!given.includes('--port') && hidesPort(given, folder)) return [];
-  const { port, 'tls-port': securePort, unixsocket, dir, bind } = settingsOf(given, folder);
+  const { port, 'tls-port': securePort, unixsocket, dir, bind } = readServerSettings(given, folder);
   const usual = name.includes('sentinel') || given.includes('--sentinel') ? SENTINEL_PORT : REDIS_PORT;
   // If --port is given but its value is unknown, the default port must not be assumed.
   const plainPort = port.at(-1) ?? (given.includes('--port') ? 0 : usual);
@@ -53,8 +53,8 @@ export function listenersOf(words: readonly string[], folder: string): Address[]
       ports.map((one) => ({ host, port: one })),
     ),
     // Each `dir` changes the working directory of the server before it listens.
-    ...unixsocket.slice(-1).map((path) => socketAt(path, resolve(folder, ...dir))),
-  ].filter(({ host }) => !host.includes(UNKNOWN));
+    ...unixsocket.slice(-1).map((path) => unixSocketAddress(path, resolve(folder, ...dir))),
+  ].filter(({ host }) => !host.includes(UNKNOWN_TEXT));
 }
 
 /**
@@ -63,8 +63,8 @@ export function listenersOf(words: readonly string[], folder: string): Address[]
  */
 function hidesPort(args: readonly string[], folder: string): boolean {
   const [file = '--'] = args;
-  if (!file.startsWith('-') && startOf(resolve(folder, file), 1) === '') return true;
-  return args.some((word, at) => word.includes(UNKNOWN) && !/^--(?!include$)/.test(args[at - 1] ?? ''));
+  if (!file.startsWith('-') && readFileStart(resolve(folder, file), 1) === '') return true;
+  return args.some((word, at) => word.includes(UNKNOWN_TEXT) && !/^--(?!include$)/.test(args[at - 1] ?? ''));
 }
 
 /** Returns the host ports that a command such as `docker run -p 6380:6379 redis` publishes. */

@@ -1,8 +1,8 @@
 /** Tells the process that has the nodes about the users and passwords in another process's environment. */
-import { beforeAccept } from '../../runtime/natives.js';
+import { beforeAcceptListeners } from '../../runtime/natives.js';
 import type { Variables } from '../addresses/environment.js';
-import type { Nodes } from '../addresses/nodes.js';
-import { meaningOf } from '../addresses/variable-names.js';
+import type { RedirectNodes } from '../addresses/nodes.js';
+import { variableRoleOf } from '../addresses/variable-names.js';
 import type { Address } from '../routing/hosts.js';
 
 /**
@@ -22,7 +22,7 @@ export function shareLogins(
   all: Variables,
 ): void {
   const isOfRedis = ([name, value]: [string, unknown]): boolean =>
-    meaningOf(name) !== undefined || /(redis|valkey)[\w+-]*:\/\//i.test(String(value));
+    variableRoleOf(name) !== undefined || /(redis|valkey)[\w+-]*:\/\//i.test(String(value));
   const entries = Object.entries(all).filter(isOfRedis);
   if (entries.length > 0)
     journal.appendOnce({ kind: 'logins', address, variables: Object.fromEntries(entries) });
@@ -35,7 +35,7 @@ export function shareLogins(
  */
 export function acceptLogins(
   journal: { onEntry(listener: (entry: { readonly kind: string }) => void): void; catchUp(): void },
-  nodesOf: () => Nodes | null,
+  nodesOf: () => RedirectNodes | null,
 ): () => void {
   const entries = new Map<string, LoginsEntry>();
   const informed = new WeakSet<object>();
@@ -52,6 +52,6 @@ export function acceptLogins(
     informed.add(server);
     journal.catchUp();
   };
-  beforeAccept.add(onAccept);
-  return () => void beforeAccept.delete(onAccept);
+  beforeAcceptListeners.add(onAccept);
+  return () => void beforeAcceptListeners.delete(onAccept);
 }

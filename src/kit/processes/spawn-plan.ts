@@ -1,13 +1,13 @@
 /** What a child process is going to do, as far as its command line shows. It is worked out once for each spawn. */
 import { resolve } from 'node:path';
 import { withRealFiles } from '../../runtime/real-files.js';
-import { predictSteps } from '../../shell/predict.js';
-import type { Step } from '../../shell/step.js';
+import { predictProgramCalls } from '../../shell/predict.js';
+import type { ProgramCall } from '../../shell/program-call.js';
 import type { Variables } from '../addresses/environment.js';
 import { hasPermissionModel, withoutPreload } from './preload.js';
-import { isNode } from './program-paths.js';
-import { scriptsOf } from './script-files.js';
-import { type ServerStart, serverStartOf } from './server-starts.js';
+import { runsNodeJs } from './program-paths.js';
+import { scriptsRunBy } from './script-files.js';
+import { type ServerCommandLine, serverStartedBy } from './server-starts.js';
 import { removeWrappers } from './wrappers.js';
 
 /** The normalized options that node:child_process passes internally for every spawn, in Node.js 20 to 26. */
@@ -20,14 +20,14 @@ export interface SpawnOptions {
 
 export interface SpawnPlan {
   /** All commands that the child may run, including those in script files. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly ProgramCall[];
   /** The program calls on the command line itself: the child's program, or those that its shell runs. */
-  readonly programs: readonly Step[];
+  readonly programs: readonly ProgramCall[];
   readonly hasShell: boolean;
   readonly runsOnlyNode: boolean;
   /** Whether the child can load the preload script, which the permission model of Node.js prevents. */
   readonly keepsPreload: boolean;
-  readonly servers: readonly ServerStart[];
+  readonly servers: readonly ServerCommandLine[];
 }
 
 /**
@@ -35,24 +35,24 @@ export interface SpawnPlan {
  */
 const plans = new WeakMap<object, SpawnPlan>();
 
-export function isSpawn(given: unknown): given is SpawnOptions {
+export function isSpawnOptions(given: unknown): given is SpawnOptions {
   return Array.isArray(Object(given).args) && Array.isArray(Object(given).envPairs);
 }
 
-export function planOf(options: SpawnOptions): SpawnPlan {
+export function spawnPlanOf(options: SpawnOptions): SpawnPlan {
   const plan = plans.get(options.args) ?? withRealFiles(() => newPlan(options));
   plans.set(options.args, plan);
   return plan;
 }
 
 function newPlan(options: SpawnOptions): SpawnPlan {
-  const variables = givenVariablesOf(options);
+  const variables = userEnvironmentOf(options);
   const folder = folderOf(options);
   const argv = [options.file, ...options.args.slice(1)].map(String);
-  const all = predictSteps(argv, {
+  const all = predictProgramCalls(argv, {
     variables: { ...variables, PATH: variables['PATH'] ?? variables['Path'] ?? process.env['PATH'] },
     folder,
-    scriptsOf: (step, file) => scriptsOf(step, file, folder),
+    scriptsOf: (step, file) => scriptsRunBy(step, file, folder),
   });
   const hasShell = all[1]?.origin === 'command';
   const steps = all.slice(Number(hasShell));
@@ -61,9 +61,9 @@ function newPlan(options: SpawnOptions): SpawnPlan {
     steps,
     programs,
     hasShell,
-    runsOnlyNode: programs.length > 0 && programs.every((step) => step.name === 'cd' || isNode(step)),
+    runsOnlyNode: programs.length > 0 && programs.every((step) => step.name === 'cd' || runsNodeJs(step)),
     keepsPreload: !hasPermissionModel([...argv, variables['NODE_OPTIONS'] ?? '']),
-    servers: steps.flatMap((step) => (step.origin !== 'guess' && serverStartOf(step)) || []),
+    servers: steps.flatMap((step) => (step.origin !== 'guess' && serverStartedBy(step)) || []),
   };
 }
 
@@ -76,15 +76,15 @@ function folderOf({ cwd }: SpawnOptions): string {
   }
 }
 
-export function variablesOf({ envPairs }: SpawnOptions): Variables {
+export function spawnEnvironmentOf({ envPairs }: SpawnOptions): Variables {
   return Object.fromEntries(envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
 }
 
 /**
  * Returns a child's environment without the preload and the PATH wrappers, which process.env has under `run`.
  */
-export function givenVariablesOf(options: SpawnOptions): Variables {
-  const variables = variablesOf(options);
+export function userEnvironmentOf(options: SpawnOptions): Variables {
+  const variables = spawnEnvironmentOf(options);
   variables['NODE_OPTIONS'] = withoutPreload(variables['NODE_OPTIONS']);
   if (variables['NODE_OPTIONS'] === undefined) delete variables['NODE_OPTIONS'];
   removeWrappers(variables);

@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 import { withRealFiles } from '../../runtime/real-files.js';
 import { warningListeners, warnOnce } from '../../runtime/warn-once.js';
 import { JournalFile } from './journal.js';
-import type { SharedEntry } from './journal-protocol.js';
+import type { SharedJournalEntry } from './journal-protocol.js';
 
 type Entry =
-  | SharedEntry
+  | SharedJournalEntry
   | { readonly kind: 'warning'; readonly message: string; readonly topic: string; readonly stderr: string };
 
 export class TestFileJournal extends JournalFile<Entry> {

@@ -12,7 +12,7 @@ import { relocatedWrapper } from '../../shell/wrapper-scripts.js';
  * @param entries the folder of the package's entry points.
  * @returns the folder of the copy, or undefined after a warning.
  */
-export function unplugWrapper(entries: string, name: string): string | undefined {
+export function copyWrapperOutOfArchive(entries: string, name: string): string | undefined {
   try {
     const project = dirname(createRequire(`${entries}/`).resolve('pnpapi'));
     const folder = join(project, '.yarn/unplugged/redis-test-cluster/wrappers', name);

@@ -3,47 +3,52 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { join } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import { isLoaderThread } from '../../runtime/internals/handles.js';
-import { isThreadStart, withFirstModule } from '../../runtime/internals/workers.js';
+import { isWorkerStartMessage, withPreloadModule } from '../../runtime/internals/workers.js';
 import type { Patches } from '../../runtime/patches.js';
-import { USE_RUN, warnOnce } from '../../runtime/warn-once.js';
+import { USE_RUN_ADVICE, warnOnce } from '../../runtime/warn-once.js';
 import type { Variables } from '../addresses/environment.js';
-import { INHERITED, type LinkSource, type Parent, ticketOf } from './inheritance.js';
-import { hasPermissionModel, PRELOAD, type Ticket, withPreload } from './preload.js';
+import {
+  type LauncherLinkSource,
+  preloadPathsOf,
+  REDIRECTS_VARIABLE,
+  type RedirectParent,
+} from './inheritance.js';
+import { hasPermissionModel, PRELOAD_PATH, type PreloadPaths, withPreload } from './preload.js';
 
 export function patchWorkers(
   patches: Patches,
-  boundaryOf: () => Parent | undefined,
-  linkOf: LinkSource,
+  redirectorOf: () => RedirectParent | undefined,
+  linkOf: LauncherLinkSource,
 ): void {
   /**
    * Calls `start`, which starts a worker thread. During the call, the address redirects are stored with
    * setEnvironmentData(), so that the new thread inherits them.
    */
   const handingOver = <Result>(
-    boundary: Parent,
+    redirector: RedirectParent,
     given: Variables,
-    start: (ticket: Ticket) => Result,
+    start: (preloadPaths: PreloadPaths) => Result,
   ): Result => {
-    const link = linkOf(boundary, given);
+    const link = linkOf(redirector, given);
     const inheritance = {
-      ...boundary.handOver(given, false),
+      ...redirector.handOver(given, false),
       nodeOptions: given['NODE_OPTIONS'] ?? null,
       launcher: link && { ...link, variables: {} },
     };
-    const usual = threads.getEnvironmentData(INHERITED);
-    threads.setEnvironmentData(INHERITED, JSON.stringify(inheritance));
+    const usual = threads.getEnvironmentData(REDIRECTS_VARIABLE);
+    threads.setEnvironmentData(REDIRECTS_VARIABLE, JSON.stringify(inheritance));
     try {
-      return start(ticketOf(inheritance));
+      return start(preloadPathsOf(inheritance));
     } finally {
-      threads.setEnvironmentData(INHERITED, usual);
+      threads.setEnvironmentData(REDIRECTS_VARIABLE, usual);
     }
   };
-  const guarding = (): Parent | undefined =>
-    hasPermissionModel(process.execArgv) ? undefined : boundaryOf();
+  const guarding = (): RedirectParent | undefined =>
+    hasPermissionModel(process.execArgv) ? undefined : redirectorOf();
   /** Whether the worker that is being constructed has already been given the redirects. */
   let isCovered = false;
   const construct = (target: typeof threads.Worker, args: unknown[], newTarget: object): object => {
-    const boundary = guarding();
+    const redirector = guarding();
     const options: WorkerOptions = Object(args[1]);
     const start = (changes: WorkerOptions): object => {
       isCovered = true;
@@ -55,18 +60,18 @@ export function patchWorkers(
         isCovered = false;
       }
     };
-    if (boundary === undefined) return start({});
+    if (redirector === undefined) return start({});
     const given = typeof options.env === 'object' && options.env !== null ? options.env : process.env;
-    return handingOver(boundary, given, (ticket) => {
-      if (PRELOAD === null) return start({});
+    return handingOver(redirector, given, (preloadPaths) => {
+      if (PRELOAD_PATH === null) return start({});
       // With SHARE_ENV, the thread cannot have its own NODE_OPTIONS, so the preload goes into execArgv.
       if (typeof options.env === 'symbol') {
         const flags = options.execArgv ?? process.execArgv;
         const withFlags = (kept: readonly string[]) =>
-          start({ execArgv: ['--require', PRELOAD as string, ...kept] });
+          start({ execArgv: ['--require', PRELOAD_PATH as string, ...kept] });
         return retrying(flags, options.execArgv === undefined, withFlags);
       }
-      const flags = withPreload(ticket, given['NODE_OPTIONS']).split(/ (?=-)/);
+      const flags = withPreload(preloadPaths, given['NODE_OPTIONS']).split(/ (?=-)/);
       return retrying(flags, !options.env, (kept) =>
         start({ env: { ...given, NODE_OPTIONS: kept.join(' ') } }),
       );
@@ -81,11 +86,12 @@ export function patchWorkers(
   // intercept the message with which the Worker constructor sends the script to a new thread.
   patches.intercept('worker_threads.MessagePort.prototype.postMessage', (real, self, args) => {
     const [message, ...rest] = args;
-    if (isCovered || PRELOAD === null || !isThreadStart(message)) return real.apply(self, args);
-    const boundary = guarding();
-    const guarded = boundary && withFirstModule(message, PRELOAD, join(PRELOAD, '../setup-thread.cjs'));
-    if (boundary === undefined || guarded === undefined) return real.apply(self, args);
-    const result = handingOver(boundary, process.env, () => real.call(self, guarded, ...rest));
+    if (isCovered || PRELOAD_PATH === null || !isWorkerStartMessage(message)) return real.apply(self, args);
+    const redirector = guarding();
+    const guarded =
+      redirector && withPreloadModule(message, PRELOAD_PATH, join(PRELOAD_PATH, '../setup-thread.cjs'));
+    if (redirector === undefined || guarded === undefined) return real.apply(self, args);
+    const result = handingOver(redirector, process.env, () => real.call(self, guarded, ...rest));
     isCovered = true;
     return result;
   });
@@ -93,7 +99,7 @@ export function patchWorkers(
     const { worker } = message as { readonly worker: object };
     if (!isCovered && !isLoaderThread(worker) && guarding() !== undefined)
       warnOnce(
-        `A worker thread did not get the redirects, because its class Worker was imported before the setup entry. It reaches whatever really listens at an address of Redis. Load the entry first. ${USE_RUN}`,
+        `A worker thread did not get the redirects, because its class Worker was imported before the setup entry. It reaches whatever really listens at an address of Redis. Load the entry first. ${USE_RUN_ADVICE}`,
       );
     isCovered = false;
   };
@@ -101,7 +107,7 @@ export function patchWorkers(
   patches.onUndo(() => unsubscribe('worker_threads', onStarted));
   // A thread inherits this empty value if neither the Worker patch nor the postMessage() patch has seen its
   // start. The thread can then tell that it has missed the address redirects.
-  threads.setEnvironmentData(INHERITED, '');
+  threads.setEnvironmentData(REDIRECTS_VARIABLE, '');
 }
 
 /**

@@ -8,11 +8,11 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { nodeWrapper } from '../../shell/wrapper-scripts.js';
 import type { Variables } from '../addresses/environment.js';
-import { IS_ZIPPED, PRELOAD, withPreload } from './preload.js';
-import { unplugWrapper } from './unplugged-wrappers.js';
+import { IS_IN_YARN_ARCHIVE, PRELOAD_PATH, withPreload } from './preload.js';
+import { copyWrapperOutOfArchive } from './unplugged-wrappers.js';
 
 /** The environment variable that tells the wrapper scripts the path of the Node.js executable. */
-export const NODE = 'REDIS_TEST_CLUSTER_NODE';
+export const NODE_PATH_VARIABLE = 'REDIS_TEST_CLUSTER_NODE';
 /** Where Node.js and a shell look for a program if the environment has no PATH. */
 const SPAWN_FOLDERS = ['/usr/bin', '/bin'];
 const SHELL_FOLDERS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
@@ -23,7 +23,7 @@ const SHELL_FOLDERS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/b
 const CLIENTS = ['redis-cli', 'valkey-cli', 'redis-benchmark', 'valkey-benchmark'];
 const SERVERS = ['redis-server', 'valkey-server', 'redis-sentinel', 'valkey-sentinel'];
 const NODE_FOLDER = 'preloaded-node';
-const HAS_WRAPPERS = PRELOAD !== null && process.platform !== 'win32';
+const HAS_WRAPPERS = PRELOAD_PATH !== null && process.platform !== 'win32';
 
 export function isWrappedClient(program: string): boolean {
   return HAS_WRAPPERS && CLIENTS.includes(program);
@@ -38,7 +38,7 @@ export function isWrappedServer(program = ''): boolean {
  * @param file the child's executable.
  * @returns false if none of those clients is installed.
  */
-export function wrapClients(variables: Variables, file: string): boolean {
+export function addClientWrappers(variables: Variables, file: string): boolean {
   return wrap(CLIENTS, variables, file);
 }
 
@@ -47,7 +47,7 @@ export function wrapClients(variables: Variables, file: string): boolean {
  * @param run the temporary folder of `redis-test-cluster run`. The emulated servers in that folder need no
  * wrapper, because they report their addresses themselves.
  */
-export function wrapServers(variables: Variables, file: string, run: string | undefined): void {
+export function addServerWrappers(variables: Variables, file: string, run: string | undefined): void {
   wrap(SERVERS, variables, file, run);
 }
 
@@ -57,7 +57,7 @@ function wrap(names: readonly string[], variables: Variables, file: string, exce
   const needed = names.filter((name) => searched.some((folder) => existsSync(join(folder, name))));
   if (needed.length === 0) return false;
   variables['PATH'] = [...needed.flatMap((name) => folderOf(name) ?? []), ...folders].join(delimiter);
-  variables[NODE] = process.execPath;
+  variables[NODE_PATH_VARIABLE] = process.execPath;
   return true;
 }
 
@@ -73,7 +73,7 @@ export function writeNodeWrapper(run: string): void {
 }
 
 /** Prepends the wrapper of `node` to the PATH in `variables`. Returns false if that PATH has no Node.js. */
-export function wrapNode(variables: Variables, run: string): boolean {
+export function addNodeWrapper(variables: Variables, run: string): boolean {
   const own = join(run, 'wrappers', NODE_FOLDER);
   const folders = variables['PATH']?.split(delimiter).filter((folder) => folder !== own) ?? [];
   const hasNode = HAS_WRAPPERS && folders.some((folder) => existsSync(join(folder, 'node')));
@@ -82,8 +82,8 @@ export function wrapNode(variables: Variables, run: string): boolean {
 }
 
 function folderOf(name: string): string | undefined {
-  const entries = dirname(PRELOAD as string);
-  return IS_ZIPPED ? unplugWrapper(entries, name) : join(entries, 'wrappers', name);
+  const entries = dirname(PRELOAD_PATH as string);
+  return IS_IN_YARN_ARCHIVE ? copyWrapperOutOfArchive(entries, name) : join(entries, 'wrappers', name);
 }
 
 /**
@@ -100,7 +100,7 @@ function foldersWithoutPath(file: string): string[] {
  * The child adds them again when it spawns.
  */
 export function removeWrappers(variables: Variables): void {
-  delete variables[NODE];
+  delete variables[NODE_PATH_VARIABLE];
   const folders = variables['PATH']?.split(delimiter);
   if (folders !== undefined)
     variables['PATH'] = folders.filter((one) => !isWrapperFolder(one)).join(delimiter);

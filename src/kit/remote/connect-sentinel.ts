@@ -1,6 +1,6 @@
 /** connectSentinel(). The class of its handle is loaded by the first call. */
-import { tracedAsync } from '../../base/call-site.js';
-import { type ConnectOptions, connectNodes } from './remote-nodes.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
+import { type ConnectOptions, connectRemoteNodes } from './remote-nodes.js';
 import type { RemoteSentinelGroup } from './remote-sentinel.js';
 
 /**
@@ -16,8 +16,8 @@ export function connectSentinel(
   options: ConnectOptions = {},
 ): Promise<RemoteSentinelGroup> {
   const call = 'connectSentinel()';
-  return tracedAsync(call, connectSentinel, async () => {
-    const nodes = await connectNodes(call, 'sentinel', address, options);
+  return withCallSiteAsync(call, connectSentinel, async () => {
+    const nodes = await connectRemoteNodes(call, 'sentinel', address, options);
     return new (await import('./remote-sentinel.js')).RemoteSentinelGroup(nodes);
   });
 }

@@ -1,12 +1,17 @@
 /** The client side of the control protocol. */
 
-import { ADDRESS_FORM } from '../../api/address.js';
+import { ADDRESS_SCHEME } from '../../api/address.js';
 import { onCancel } from '../../api/calls/cancellation.js';
-import { type Answer, type ClusterStateMessage, PROTOCOL_VERSION, type Welcome } from '../../api/protocol.js';
-import { show } from '../../base/arguments.js';
+import {
+  type ClusterStateMessage,
+  CONTROL_PROTOCOL_VERSION,
+  type ControlResponse,
+  type HelloResult,
+} from '../../api/protocol.js';
+import { describeValue } from '../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../base/error.js';
 import { nextLoopTurn, startRealTimer } from '../../runtime/natives.js';
-import { connectJsonLines, type JsonLines, tooLargeToSend } from '../../server/io/json-lines.js';
+import { connectJsonLines, type JsonLinesConnection, tooLargeToSend } from '../../server/io/json-lines.js';
 
 /** Real time in which the server must reply to `hello`. */
 const GREETING_LIMIT_MS = 5000;
@@ -17,7 +22,7 @@ interface Waiting {
 }
 
 export class ControlConnection {
-  readonly #lines: JsonLines;
+  readonly #lines: JsonLinesConnection;
   readonly #waiting = new Map<number, Waiting>();
   #state: ClusterStateMessage = { nodes: [] };
   #onState: ((state: ClusterStateMessage) => void) | undefined;
@@ -27,11 +32,11 @@ export class ControlConnection {
   #isEnded = false;
   readonly #closed: Promise<void>;
 
-  private constructor(lines: JsonLines) {
+  private constructor(lines: JsonLinesConnection) {
     this.#lines = lines;
     this.#closed = new Promise((resolve) => {
       lines.listen(
-        (message) => this.#onMessage(message as Answer & { ping?: number }),
+        (message) => this.#onMessage(message as ControlResponse & { ping?: number }),
         () => {
           this.#onClosed();
           resolve();
@@ -49,7 +54,7 @@ export class ControlConnection {
   static async open(
     address: string,
     name: string,
-  ): Promise<{ connection: ControlConnection; welcome: Welcome }> {
+  ): Promise<{ connection: ControlConnection; welcome: HelloResult }> {
     const { host, port, secret } = parseAddress(address);
     const place = `${host}:${port}`;
     const lines = await connectJsonLines(host, port).catch((error: Error) => {
@@ -62,8 +67,8 @@ export class ControlConnection {
       lines.destroy();
     });
     try {
-      const greeting = { version: PROTOCOL_VERSION, name, secret };
-      const welcome = (await connection.call('hello', greeting)) as Welcome;
+      const greeting = { version: CONTROL_PROTOCOL_VERSION, name, secret };
+      const welcome = (await connection.call('hello', greeting)) as HelloResult;
       return { connection, welcome };
     } catch (error) {
       void connection.close();
@@ -112,7 +117,7 @@ export class ControlConnection {
     return this.#closed;
   }
 
-  #onMessage(message: Answer & { readonly ping?: number }): void {
+  #onMessage(message: ControlResponse & { readonly ping?: number }): void {
     if (message.ping !== undefined) {
       // Delay the pong by one turn, so that Redis clients in this process first read their sockets and react.
       void nextLoopTurn().then(() => this.#lines.send({ pong: message.ping }));
@@ -152,7 +157,7 @@ function parseAddress(address: unknown): { host: string; port: number; secret: s
   if (match === null)
     throw new RedisTestClusterError(
       'INVALID_ARGUMENT',
-      `takes the address that shareCluster() returned, such as '${ADDRESS_FORM}SECRET@127.0.0.1:41234', got ${show(address)}`,
+      `takes the address that shareCluster() returned, such as '${ADDRESS_SCHEME}SECRET@127.0.0.1:41234', got ${describeValue(address)}`,
     );
   const [, secret = '', host = '', port] = match;
   return { host, port: Number(port), secret };

@@ -4,15 +4,15 @@
  */
 
 import type { TopologyKind } from '../../api/capabilities.js';
-import { type Method, type Params, paramsOf, shortName } from '../../api/method.js';
+import { type Method, type MethodParams, toNamedParams, unprefixedMethodName } from '../../api/method.js';
 import { METHODS, methodOf } from '../../api/methods/index.js';
-import { tracedAsync } from '../../base/call-site.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
 
 /** Calls a method of the control protocol. */
-export type Call = <T>(method: string, params?: object) => Promise<T>;
+export type RemoteCall = <T>(method: string, params?: object) => Promise<T>;
 
 /** Turns a function passed to mapAddresses() into a list of addresses, because a function cannot be sent. */
-export function withAddressList(params: Params, nodes: readonly object[]): Params {
+export function withAddressList(params: MethodParams, nodes: readonly object[]): MethodParams {
   const { addresses } = params;
   return typeof addresses === 'function'
     ? { addresses: nodes.map((node, index) => addresses(node, index)) }
@@ -20,14 +20,14 @@ export function withAddressList(params: Params, nodes: readonly object[]): Param
 }
 
 /** Defines every declared method with this prefix that the class does not have yet. */
-export function forward<Handle extends object>(
+export function defineRemoteMethods<Handle extends object>(
   { prototype }: { readonly prototype: Handle },
   prefix: '' | 'node.' | 'fault.' | 'move.',
-  send: (handle: Handle, name: string, params: Params) => Promise<unknown>,
+  send: (handle: Handle, name: string, params: MethodParams) => Promise<unknown>,
   topology: TopologyKind = 'cluster',
 ): void {
   for (const name of Object.keys(METHODS)) {
-    const key = shortName(name);
+    const key = unprefixedMethodName(name);
     const method = methodOf(name, topology) as Method;
     if (
       name !== prefix + key ||
@@ -38,7 +38,7 @@ export function forward<Handle extends object>(
       continue;
     const call = `${key}()`;
     const forwarded = function (this: Handle, ...args: unknown[]): Promise<unknown> {
-      return tracedAsync(call, forwarded, () => send(this, name, paramsOf(call, method, args)));
+      return withCallSiteAsync(call, forwarded, () => send(this, name, toNamedParams(call, method, args)));
     };
     const member = method.form === 'property' ? { get: forwarded } : { value: forwarded, writable: true };
     Object.defineProperty(prototype, key, { ...member, configurable: true });

@@ -1,14 +1,14 @@
 import { checkCalls } from '../../api/check-calls.js';
 import type { AddressMap, ClientAddressesOf } from '../../api/types/nodes.js';
 import type { ReplacementOf } from '../../api/types/topology.js';
-import { tracedAsync } from '../../base/call-site.js';
-import { acrossBuilds } from '../../base/realms.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
+import { shareInstanceofAcrossBuilds } from '../../base/realms.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
-import { forward, withAddressList } from './forward.js';
+import { defineRemoteMethods, withAddressList } from './forward.js';
 import { RemoteDeployment } from './remote-deployment.js';
 import type { Forwarded, RemoteNode } from './remote-node.js';
-import { type ConnectOptions, connectNodes } from './remote-nodes.js';
+import { type ConnectOptions, connectRemoteNodes } from './remote-nodes.js';
 
 export type { RemoteAtomicMove, RemoteSlotMove } from './remote-node.js';
 
@@ -28,37 +28,39 @@ export interface RemoteCluster extends WrittenOut, Forwarded<Cluster, NotDerived
  * A cluster that another process or thread shares, with the methods of Cluster. The nodes' addresses, roles and slots are as
  * of the last reply; everything else must be awaited. Functions such as `match` and `handler` cannot be sent.
  */
-// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: defineRemoteMethods() defines the interface's methods.
 export class RemoteCluster extends RemoteDeployment {
   static {
-    acrossBuilds(RemoteCluster, 'RemoteCluster');
-    checkCalls(RemoteCluster, '', ({ parts }) => parts.calls);
-    forward(RemoteCluster, '', ({ call, nodes }, name, params) => call(name, withAddressList(params, nodes)));
+    shareInstanceofAcrossBuilds(RemoteCluster, 'RemoteCluster');
+    checkCalls(RemoteCluster, '', ({ kit }) => kit.calls);
+    defineRemoteMethods(RemoteCluster, '', ({ call, nodes }, name, params) =>
+      call(name, withAddressList(params, nodes)),
+    );
   }
 
   /** The running masters. */
   get masters(): RemoteNode[] {
-    return this.parts.nodes.masters;
+    return this.kit.nodes.masters;
   }
 
   /** The running master that serves a slot, or else the stopped one that the others still list as its owner. */
   nodeForSlot(slot: number): RemoteNode {
-    return this.parts.nodes.nodeForSlot(slot);
+    return this.kit.nodes.nodeForSlot(slot);
   }
 
   /** The node that serves a key's slot. */
   nodeForKey(key: string | Uint8Array): RemoteNode {
-    return this.parts.nodes.nodeForKey(key);
+    return this.kit.nodes.nodeForKey(key);
   }
 
   /** `[{ host, port }]` of all nodes, for ioredis, iovalkey and valkey-glide. */
   get seeds(): { host: string; port: number }[] {
-    return this.parts.nodes.seeds;
+    return this.kit.nodes.seeds;
   }
 
   /** `[{ url }]` of all nodes, for node-redis's createCluster(). */
   get rootNodes(): { url: string }[] {
-    return this.parts.nodes.rootNodes;
+    return this.kit.nodes.rootNodes;
   }
 
   /**
@@ -67,7 +69,7 @@ export class RemoteCluster extends RemoteDeployment {
    * @since 0.5.0
    */
   get url(): string {
-    return this.parts.nodes.url;
+    return this.kit.nodes.url;
   }
 }
 
@@ -83,9 +85,9 @@ export class RemoteCluster extends RemoteDeployment {
  */
 export function connectCluster(address?: string, options: ConnectOptions = {}): Promise<RemoteCluster> {
   const call = 'connectCluster()';
-  return tracedAsync(
+  return withCallSiteAsync(
     call,
     connectCluster,
-    async () => new RemoteCluster(await connectNodes(call, 'cluster', address, options)),
+    async () => new RemoteCluster(await connectRemoteNodes(call, 'cluster', address, options)),
   );
 }

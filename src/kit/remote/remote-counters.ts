@@ -1,19 +1,19 @@
 /** Counts of clients' commands, connections and redirects on a shared cluster. */
-import { supportCopies } from '../../api/diff-copies.js';
+import { supportDiffCopies } from '../../api/diff-copies.js';
 import { INSPECT } from '../../api/shown.js';
 import type { ConnectionCounts, RedirectCounts } from '../../api/types/clients.js';
-import type { Call } from './forward.js';
+import type { RemoteCall } from './forward.js';
 
 /** The Counters of another process. Every value must be awaited. */
 export class RemoteCounters {
-  readonly #call: Call;
+  readonly #call: RemoteCall;
   readonly #node: object | undefined;
 
   /** @hidden @param node Default: all nodes. */
-  constructor(call: Call, node?: object) {
+  constructor(call: RemoteCall, node?: object) {
     this.#call = call;
     this.#node = node;
-    supportCopies(this);
+    supportDiffCopies(this);
   }
 
   /** How many commands clients sent: all, or those of one name. See Counters.commands(). */

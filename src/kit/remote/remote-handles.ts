@@ -1,16 +1,16 @@
 /** Faults and migrations in another process. remote-node.ts has their public types. */
-import { supportCopies } from '../../api/diff-copies.js';
+import { supportDiffCopies } from '../../api/diff-copies.js';
 import type { HandleType } from '../../api/protocol.js';
-import { type Call, forward } from './forward.js';
+import { defineRemoteMethods, type RemoteCall } from './forward.js';
 
 class Handle implements AsyncDisposable {
-  readonly #call: Call;
+  readonly #call: RemoteCall;
   readonly #id: number;
 
-  constructor(call: Call, id: number) {
+  constructor(call: RemoteCall, id: number) {
     this.#call = call;
     this.#id = id;
-    supportCopies(this);
+    supportDiffCopies(this);
   }
 
   send<T>(name: string, params: object = {}): Promise<T> {
@@ -31,7 +31,7 @@ class Handle implements AsyncDisposable {
 
 class FaultHandle extends Handle {
   static {
-    forward(FaultHandle, 'fault.', (fault, name, params) => fault.send(name, params));
+    defineRemoteMethods(FaultHandle, 'fault.', (fault, name, params) => fault.send(name, params));
   }
 
   heal(): Promise<void> {
@@ -45,7 +45,7 @@ class FaultHandle extends Handle {
 
 class MoveHandle extends Handle {
   static {
-    forward(MoveHandle, 'move.', async (move, name, params) => {
+    defineRemoteMethods(MoveHandle, 'move.', async (move, name, params) => {
       const { state } = Object.assign(move, await move.send<{ state: string }>(name, params));
       return name === 'move.step' ? state : undefined;
     });
@@ -57,7 +57,7 @@ export interface HandleFields {
   readonly type: HandleType;
 }
 
-export function handleOf(call: Call, { id, type, ...fields }: HandleFields): object {
+export function remoteHandleOf(call: RemoteCall, { id, type, ...fields }: HandleFields): object {
   const Type = type === 'move' ? MoveHandle : type === 'disposable' ? Handle : FaultHandle;
   return Object.assign(new Type(call, id), fields);
 }
@@ -65,7 +65,10 @@ export function handleOf(call: Call, { id, type, ...fields }: HandleFields): obj
 /**
  * Turns a received held message or command into an object with methods that deliver or drop it by its number.
  */
-export function heldOf(call: Call, { number, ...fields }: { readonly number: number }): object {
+export function remoteHeldItemOf(
+  call: RemoteCall,
+  { number, ...fields }: { readonly number: number },
+): object {
   const deliver = (): Promise<void> => call('message.deliver', { number });
   return 'call' in fields
     ? { ...fields, release: deliver }

@@ -13,7 +13,7 @@ import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { InFlightMessage, Message } from '../testkit/types.js';
 import type { AtomicMove } from '../topologies/cluster/moves/atomic-move.js';
 import type { SlotMove } from '../topologies/cluster/moves/slot-move.js';
-import { type Call, forward } from './forward.js';
+import { defineRemoteMethods, type RemoteCall } from './forward.js';
 import { RemoteCounters } from './remote-counters.js';
 
 /** A value from the other process, with RemoteNodes in place of nodes and without methods. */
@@ -94,7 +94,7 @@ export interface RemoteSlotMove
 
 /** The parts of a remote cluster that a RemoteNode uses. */
 export interface RemoteNodeOwner {
-  readonly call: Call;
+  readonly call: RemoteCall;
   readonly nodes: readonly RemoteNode[];
   nodeOfKey(key: string): RemoteNode;
 }
@@ -213,7 +213,9 @@ export interface RemoteNode
 /** A TestNode in another process. Its address, role and slots are as of the last reply; its methods must be awaited. */
 export class RemoteNode extends ShownNode {
   static {
-    forward(RemoteNode, 'node.', (node, name, params) => node.#owner.call(name, { node, ...params }));
+    defineRemoteMethods(RemoteNode, 'node.', (node, name, params) =>
+      node.#owner.call(name, { node, ...params }),
+    );
     for (const name of MIRRORED)
       Object.defineProperty(RemoteNode.prototype, name, {
         configurable: true,

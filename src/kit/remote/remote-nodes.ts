@@ -2,32 +2,32 @@
 
 import * as v from 'valibot';
 import { ADDRESS_VARIABLE } from '../../api/address.js';
-import { BY_RESET } from '../../api/calls/cancelled-error.js';
+import { CANCELLED_BY_RESET } from '../../api/calls/cancelled-error.js';
 import { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { TopologyKind } from '../../api/capabilities.js';
 import { checkFields } from '../../api/check-value.js';
 import { launchers } from '../../api/launcher.js';
-import { shortName } from '../../api/method.js';
+import { unprefixedMethodName } from '../../api/method.js';
 import { methodOf } from '../../api/methods/index.js';
 import { NodeDirectory } from '../../api/node-directory.js';
-import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../../api/protocol.js';
+import type { ClusterStateMessage, HelloResult, NodeStateMessage } from '../../api/protocol.js';
 import { optional, type Schema } from '../../api/schema.js';
 import { ShownNode } from '../../api/shown.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
 import { fromJson, toJson } from '../../api/value-codec.js';
-import { invalid } from '../../base/arguments.js';
-import { tracedAsync } from '../../base/call-site.js';
-import { variable } from '../../base/environment.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
+import { readEnvVariable } from '../../base/environment.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { deadlineOfPlaywright } from '../../runners/playwright.js';
-import { RUNNER_FRAMES } from '../../runners/runners.js';
-import { timeoutHolders } from '../../runtime/clocks/timeout-holders.js';
-import { portsOfHandles, startRealTimer } from '../../runtime/natives.js';
+import { RUNNER_STACK_CHECKS } from '../../runners/runners.js';
+import { timeoutExtenders } from '../../runtime/clocks/timeout-extenders.js';
+import { remoteNodePorts, startRealTimer } from '../../runtime/natives.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { DEFAULT_VERSION } from '../../server/releases/releases.js';
 import { ControlConnection } from './control-connection.js';
-import type { Call } from './forward.js';
-import { type HandleFields, handleOf, heldOf } from './remote-handles.js';
+import type { RemoteCall } from './forward.js';
+import { type HandleFields, remoteHandleOf, remoteHeldItemOf } from './remote-handles.js';
 import { RemoteNode, type RemoteNodeOwner } from './remote-node.js';
 
 /** Options of `connectCluster()`, `connectServer()` and `connectSentinel()`. */
@@ -41,7 +41,7 @@ export interface ConnectOptions {
  */
 const connectOptions = (): Record<keyof ConnectOptions, Schema> => ({ name: optional(v.unknown()) });
 
-export async function connectNodes(
+export async function connectRemoteNodes(
   call: string,
   topology: TopologyKind,
   given: string | undefined,
@@ -50,7 +50,7 @@ export async function connectNodes(
   assertSocketsCanWork(call);
   checkFields(call, connectOptions(), options);
   const address =
-    given === undefined ? variable(ADDRESS_VARIABLE) || launchers[0]?.addressOf(topology) : given;
+    given === undefined ? readEnvVariable(ADDRESS_VARIABLE) || launchers[0]?.addressOf(topology) : given;
   if (address === undefined || address === '')
     throw new RedisTestClusterError(
       'NOT_STARTED',
@@ -64,7 +64,7 @@ export async function connectNodes(
   const actual = welcome.topology ?? (nodes.server === undefined ? 'cluster' : 'standalone');
   if (actual === topology) return nodes;
   await nodes.close();
-  return invalid(
+  return throwInvalidArgument(
     call,
     `this is the address of ${TOPOLOGIES[actual].label}; use ${TOPOLOGIES[actual].connectFunction}()`,
   );
@@ -72,7 +72,7 @@ export async function connectNodes(
 
 /** Mirrors the nodes of the other process, and translates the nodes and handles in calls and their results. */
 export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNodeOwner {
-  readonly welcome: Welcome & { readonly hasVirtualTime: boolean };
+  readonly welcome: HelloResult & { readonly hasVirtualTime: boolean };
   server: ClusterStateMessage['server'];
   group: ClusterStateMessage['group'];
   /** The calls in progress, which `reset({ cancel: true })` cancels. */
@@ -81,7 +81,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
   readonly #byKey = new Map<string, RemoteNode>();
   readonly #connection: ControlConnection;
 
-  constructor(connection: ControlConnection, welcome: Welcome) {
+  constructor(connection: ControlConnection, welcome: HelloResult) {
     const members: RemoteNode[] = [];
     const withSentinels: RemoteNode[] = [];
     super(
@@ -101,11 +101,12 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
       members.splice(0, members.length, ...nodes.map((state) => this.#updated(state)));
       const sentinels = group?.sentinels.map((state) => this.#updated(state)) ?? [];
       withSentinels.splice(0, withSentinels.length, ...members, ...sentinels);
-      for (const { port } of [...withSentinels, ...(server ? [server] : [])]) portsOfHandles.add(port);
+      for (const { port } of [...withSentinels, ...(server ? [server] : [])]) remoteNodePorts.add(port);
     });
   }
 
-  readonly call: Call = (method, params = {}) => this.send(`${shortName(method)}()`, method, params);
+  readonly call: RemoteCall = (method, params = {}) =>
+    this.send(`${unprefixedMethodName(method)}()`, method, params);
 
   /**
    * Calls a method in the cluster's process, and decodes its result.
@@ -115,15 +116,16 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     const exchange = async (): Promise<T> => {
       // reset({ cancel: true }) must also cancel the pending calls of this process. A wait such as
       // waitFor(callback) loops here, where the cluster's process cannot cancel it.
-      if (method === 'reset' && Reflect.get(params, 'cancel') === true) this.calls.cancelAll(BY_RESET);
+      if (method === 'reset' && Reflect.get(params, 'cancel') === true)
+        this.calls.cancelAll(CANCELLED_BY_RESET);
       const json = toJson(call, params, (value) => this.#encode(value)) as object;
       const release = methodOf(method)?.skipsTime ? this.holdTimeouts() : undefined;
       const reply = await this.#connection.call(method, json).finally(release);
       const result = fromJson(reply, (tag, value) => this.#decode(tag, value));
       if (method !== 'inFlight' && method !== 'fault.held') return result as T;
-      return (result as { number: number }[]).map((held) => heldOf(this.call, held)) as T;
+      return (result as { number: number }[]).map((held) => remoteHeldItemOf(this.call, held)) as T;
     };
-    return tracedAsync(call, this.send, (site) =>
+    return withCallSiteAsync(call, this.send, (site) =>
       // `dispose` cannot be cancelled, so that the code of a failed test can still end its faults.
       method === 'dispose' ? exchange() : this.calls.run(call, site, exchange),
     );
@@ -135,7 +137,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
    */
   holdTimeouts(): (() => void) | undefined {
     return this.welcome.hasCommonClock
-      ? timeoutHolders[0]?.hold(RUNNER_FRAMES, deadlineOfPlaywright())
+      ? timeoutExtenders[0]?.hold(RUNNER_STACK_CHECKS, deadlineOfPlaywright())
       : undefined;
   }
 
@@ -161,7 +163,10 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
   #decode(tag: string, value: unknown): unknown {
     if (tag === '$node') return this.nodeOfKey(value as string);
     if (tag === '$handle')
-      return handleOf(this.call, fromJson(value, (...tagged) => this.#decode(...tagged)) as HandleFields);
+      return remoteHandleOf(
+        this.call,
+        fromJson(value, (...tagged) => this.#decode(...tagged)) as HandleFields,
+      );
     throw new RedisTestClusterError('PROTOCOL_ERROR', `the cluster sent a value of the kind ${tag}`);
   }
 

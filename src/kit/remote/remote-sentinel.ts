@@ -2,7 +2,7 @@ import type { ClusterStateMessage } from '../../api/protocol.js';
 import type { AddressMap, ClientAddressesOf } from '../../api/types/nodes.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
-import { forward, withAddressList } from './forward.js';
+import { defineRemoteMethods, withAddressList } from './forward.js';
 import { RemoteDeployment } from './remote-deployment.js';
 import type { Forwarded, RemoteNode } from './remote-node.js';
 
@@ -23,7 +23,7 @@ export interface RemoteSentinelGroup
 /** A Sentinel group that another process or thread shares. It relates to SentinelGroup as RemoteCluster does to Cluster. */
 export class RemoteSentinelGroup extends RemoteDeployment {
   static {
-    forward(
+    defineRemoteMethods(
       RemoteSentinelGroup,
       '',
       ({ call, nodes, sentinels }, name, params) =>
@@ -39,12 +39,12 @@ export class RemoteSentinelGroup extends RemoteDeployment {
 
   /** The Sentinels, running or not. Give them to a client as its list of `{ host, port }`, or kill, pause or partition them. */
   get sentinels(): RemoteSentinelNode[] {
-    return this.#state.sentinels.map(({ key }) => this.parts.nodes.nodeOfKey(key) as RemoteSentinelNode);
+    return this.#state.sentinels.map(({ key }) => this.kit.nodes.nodeOfKey(key) as RemoteSentinelNode);
   }
 
   /** The data node that the Sentinels promoted last, running or not. */
   get primary(): RemoteNode {
-    return this.parts.nodes.nodeOfKey(this.#state.primary);
+    return this.kit.nodes.nodeOfKey(this.#state.primary);
   }
 
   /** The group's name and seed, and one line per node and Sentinel. */
@@ -53,6 +53,6 @@ export class RemoteSentinelGroup extends RemoteDeployment {
   }
 
   get #state(): NonNullable<ClusterStateMessage['group']> {
-    return this.parts.nodes.group!;
+    return this.kit.nodes.group!;
   }
 }

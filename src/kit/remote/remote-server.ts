@@ -1,19 +1,19 @@
 import type { ClusterStateMessage } from '../../api/protocol.js';
-import { tracedAsync } from '../../base/call-site.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { Server } from '../topologies/standalone/server.js';
-import { forward } from './forward.js';
+import { defineRemoteMethods } from './forward.js';
 import { RemoteDeployment } from './remote-deployment.js';
 import type { Forwarded, RemoteNode } from './remote-node.js';
-import { type ConnectOptions, connectNodes } from './remote-nodes.js';
+import { type ConnectOptions, connectRemoteNodes } from './remote-nodes.js';
 
 export interface RemoteServer extends Forwarded<Server, keyof Deployment> {}
 
 /** A standalone server that another process or thread shares. It relates to Server as RemoteCluster does to Cluster. */
-// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: forward() defines the interface's methods.
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: defineRemoteMethods() defines the interface's methods.
 export class RemoteServer extends RemoteDeployment {
   static {
-    forward(RemoteServer, '', ({ call }, name, params) => call(name, params), 'standalone');
+    defineRemoteMethods(RemoteServer, '', ({ call }, name, params) => call(name, params), 'standalone');
   }
 
   /** The host of the primary endpoint. */
@@ -33,11 +33,11 @@ export class RemoteServer extends RemoteDeployment {
 
   /** The node that the endpoint leads to. */
   get primary(): RemoteNode {
-    return this.parts.nodes.nodeOfKey(this.#state.primary);
+    return this.kit.nodes.nodeOfKey(this.#state.primary);
   }
 
   get #state(): NonNullable<ClusterStateMessage['server']> {
-    return this.parts.nodes.server!;
+    return this.kit.nodes.server!;
   }
 }
 
@@ -51,9 +51,9 @@ export class RemoteServer extends RemoteDeployment {
  */
 export function connectServer(address?: string, options: ConnectOptions = {}): Promise<RemoteServer> {
   const call = 'connectServer()';
-  return tracedAsync(
+  return withCallSiteAsync(
     call,
     connectServer,
-    async () => new RemoteServer(await connectNodes(call, 'standalone', address, options)),
+    async () => new RemoteServer(await connectRemoteNodes(call, 'standalone', address, options)),
   );
 }

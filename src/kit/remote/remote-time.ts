@@ -1,16 +1,16 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 import { assertCanSuspend } from '../../api/advance-options.js';
 import { unlessCancelled } from '../../api/calls/cancellation.js';
-import type { Welcome } from '../../api/protocol.js';
+import type { HelloResult } from '../../api/protocol.js';
 import type { AdvanceOptions, WhenOptions } from '../../api/types/time.js';
 import { UserCondition } from '../../api/user-condition.js';
-import { invalid } from '../../base/arguments.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { limitOf } from '../../base/limit.js';
+import { timeoutOptionMs } from '../../base/timeout-option.js';
 import { nextLoopTurn, realNowMs } from '../../runtime/natives.js';
-import { assertSocketsCanWork, TimersInStep } from '../../server/io/fake-timers.js';
-import type { Call } from './forward.js';
+import { assertSocketsCanWork, FakeTimerStepper } from '../../server/io/fake-timers.js';
+import type { RemoteCall } from './forward.js';
 
 const DEFAULT_LIMIT_MS = 120_000;
 const DEFAULT_TIMEOUT_MS = 5000;
@@ -25,8 +25,8 @@ const LONGEST_DELAY_MS = 2 ** 31 - 1;
 const SHOWN_EVENTS = 25;
 
 interface RemoteTimeOwner {
-  readonly welcome: Welcome & { readonly hasVirtualTime: boolean };
-  readonly call: Call;
+  readonly welcome: HelloResult & { readonly hasVirtualTime: boolean };
+  readonly call: RemoteCall;
   holdTimeouts(): (() => void) | undefined;
 }
 
@@ -45,13 +45,14 @@ export class RemoteTime {
     assertCanSuspend('advance()', options);
     const { timers, ...others } = options;
     if (timers === undefined) await this.#owner.call('advance', { duration, ...others });
-    else await this.#advanceInStep(toMilliseconds(duration, 'advance(duration)'), new TimersInStep(timers));
+    else
+      await this.#advanceInStep(toMilliseconds(duration, 'advance(duration)'), new FakeTimerStepper(timers));
   }
 
   async waitFor(condition: Condition, options: WhenOptions = {}): Promise<number> {
     refuseTimers('waitFor()', options);
     if (typeof condition !== 'function') return await this.#owner.call('waitFor', { condition, ...options });
-    const limitMs = limitOf('waitFor()', options) ?? DEFAULT_LIMIT_MS;
+    const limitMs = timeoutOptionMs('waitFor()', options) ?? DEFAULT_LIMIT_MS;
     const tookMs = await this.#stepUntil(condition, limitMs);
     if (tookMs !== null) return tookMs;
     const kind = this.#owner.welcome.hasVirtualTime ? 'virtual' : 'real';
@@ -61,13 +62,13 @@ export class RemoteTime {
   async runUntil(condition: Condition, options: WhenOptions = {}): Promise<boolean> {
     refuseTimers('runUntil()', options);
     if (typeof condition !== 'function') return await this.#owner.call('runUntil', { condition, ...options });
-    const limitMs = limitOf('runUntil()', options) ?? DEFAULT_LIMIT_MS;
+    const limitMs = timeoutOptionMs('runUntil()', options) ?? DEFAULT_LIMIT_MS;
     return (await this.#stepUntil(condition, limitMs)) !== null;
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
     const { what = 'a condition' } = options;
-    const limitMs = limitOf('when()', options) ?? DEFAULT_TIMEOUT_MS;
+    const limitMs = timeoutOptionMs('when()', options) ?? DEFAULT_TIMEOUT_MS;
     const endMs = realNowMs() + limitMs;
     await this.refresh();
     while (!(await unlessCancelled(Promise.resolve(condition())))) {
@@ -143,7 +144,7 @@ export class RemoteTime {
     }
   }
 
-  async #advanceInStep(totalMs: number, timers: TimersInStep): Promise<void> {
+  async #advanceInStep(totalMs: number, timers: FakeTimerStepper): Promise<void> {
     await this.#owner.call('advance', { duration: 0 });
     let elapsedMs = 0;
     while (elapsedMs < totalMs) {
@@ -165,5 +166,6 @@ export class RemoteTime {
 }
 
 function refuseTimers(call: string, options: object): void {
-  if ('timers' in options) invalid(call, 'on a shared cluster only advance() takes the option timers');
+  if ('timers' in options)
+    throwInvalidArgument(call, 'on a shared cluster only advance() takes the option timers');
 }

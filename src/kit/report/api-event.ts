@@ -24,7 +24,7 @@ export function apiEvent(
     atMs,
     node,
     kind: event.kind,
-    text: describeEvent(event, cluster.parts.names.nameOfId),
+    text: describeEvent(event, cluster.kit.names.nameOfId),
     event,
   };
 }

@@ -12,7 +12,7 @@ let written = 0;
  * Writes the HTML file.
  * @returns the path; null if the package was built without its page.
  */
-export function writePageFile(
+export function writeHtmlFile(
   folder: string,
   kind: keyof typeof ELEMENTS,
   seed: number,

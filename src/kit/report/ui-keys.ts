@@ -3,7 +3,7 @@ import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { SLOT_COUNT } from '../../server/cluster/constants.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 
-export interface UiKeys {
+export interface UiKeyDistribution {
   readonly total: number;
   /** The number of keys in each of 128 equal ranges of slots. */
   readonly byPart: readonly number[];
@@ -22,24 +22,24 @@ const MAX_SLOTS = 24;
 /** The most keys whose names are fetched from a real server to count them by slot. */
 const MAX_KEYS = 10_000;
 
-export async function countKeys({ isRunning, instance, role, slots }: TestNode): Promise<NodeKeys> {
+export async function countKeys({ isRunning, backendNode, role, slots }: TestNode): Promise<NodeKeys> {
   const bySlot = new Map<number, number>();
   const add = (slot: number, keys: number) => keys > 0 && bySlot.set(slot, (bySlot.get(slot) ?? 0) + keys);
   if (!isRunning) return { total: 0, bySlot };
-  const keyspace = instance.builtIn?.node.keyspace;
+  const keyspace = backendNode.builtIn?.node.keyspace;
   if (keyspace !== undefined) {
     for (const database of keyspace.databases.filter(({ size }) => size > 0 && role === 'master'))
       for (const [first, last] of slots)
         for (let slot = first; slot <= last; slot++) add(slot, database.countInSlot(slot));
     return { total: keyspace.totalKeys, bySlot };
   }
-  const total = (await instance.countKeys?.()) ?? 0;
+  const total = (await backendNode.countKeys?.()) ?? 0;
   if (role === 'master' && total > 0 && total <= MAX_KEYS)
-    for (const name of await instance.keyNames().catch(() => [])) add(hashSlotOfBytes(name), 1);
+    for (const name of await backendNode.keyNames().catch(() => [])) add(hashSlotOfBytes(name), 1);
   return { total, bySlot };
 }
 
-export function uiKeysOf(masters: readonly NodeKeys[]): UiKeys {
+export function keyDistributionOf(masters: readonly NodeKeys[]): UiKeyDistribution {
   const counts = masters.flatMap(({ bySlot }) => [...bySlot]);
   const byPart = new Array<number>(PARTS).fill(0);
   for (const [slot, keys] of counts) {

@@ -35,7 +35,7 @@ export function uiSentinelOf(topology: SentinelTopology, node: TestNode): UiSent
   const view = topology.dataNodes.includes(node) ? undefined : topology.viewOf(node);
   if (view === undefined) return undefined;
   const primary = topology.namedBy(node);
-  const seen = ({ instance }: TestNode) => view.peerAt(instance.addressForNodes.port);
+  const seen = ({ backendNode }: TestNode) => view.peerAt(backendNode.addressForNodes.port);
   const { isDown = false, isConnected = false } = (primary && seen(primary)) ?? {};
   const { configEpoch, failoverState, isTilted, isOdown } = view;
   return {

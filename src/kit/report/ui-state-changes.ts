@@ -55,14 +55,14 @@ const trackers = new WeakMap<Deployment, ChangeTracker>();
  * The parts of the state that a client does not have yet.
  * @param since the number of its last update, or 0.
  */
-export function changesOf(cluster: Deployment, picture: UiState, since: number): UiStateChanges {
+export function uiStateChangesOf(cluster: Deployment, picture: UiState, since: number): UiStateChanges {
   const tracker = trackers.get(cluster) ?? new ChangeTracker();
   trackers.set(cluster, tracker);
   return tracker.changesIn(picture, since);
 }
 
 /** Applies the changes to the previous state. */
-export function withChanges(
+export function applyUiStateChanges(
   known: UiState | null,
   { number: _, names, nodes, ...others }: UiStateChanges,
 ): UiState {

@@ -3,24 +3,24 @@
 import type { TopologyKind } from '../../api/capabilities.js';
 import type { NodeSummary } from '../../api/shown.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
-import { escaped } from '../../base/arguments.js';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import type { ClusterState } from '../../server/cluster/cluster-state.js';
 import { SLOT_COUNT } from '../../server/cluster/constants.js';
 import type { ClusterNode } from '../../server/cluster/membership/cluster-node.js';
 import type { SlotRanges } from '../../server/cluster/slots/slot-bitmap.js';
 import type { Session } from '../../server/commands/session.js';
 import type { ClientSession } from '../../server/node/clients/client-session.js';
-import { commandName, shownArguments } from '../testkit/faults/command-call.js';
+import { commandNameOfCall, redactedArguments } from '../testkit/faults/command-call.js';
 import { Fault } from '../testkit/faults/fault.js';
 import type { LatestCommand } from '../testkit/faults/latest-commands.js';
 import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js';
-import { stateOf } from '../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
-import { countKeys, type UiKeys, uiKeysOf } from './ui-keys.js';
+import { countKeys, keyDistributionOf, type UiKeyDistribution } from './ui-keys.js';
 import { type UiGroup, type UiSentinel, uiGroupOf, uiSentinelOf } from './ui-sentinels.js';
-import { shardsOf, successorOf } from './ui-state-shards.js';
+import { replacingMasterOf, shardsOf } from './ui-state-shards.js';
 
 export interface UiState {
   readonly topology: TopologyKind;
@@ -45,7 +45,7 @@ export interface UiState {
   readonly faults: readonly UiFault[];
   readonly messages: readonly UiMessage[];
   readonly messageCount: number;
-  readonly keys: UiKeys;
+  readonly keys: UiKeyDistribution;
 }
 
 export interface UiNode extends Omit<NodeSummary, 'slots' | 'role'> {
@@ -145,7 +145,7 @@ export async function uiStateOf(
   handles: Numbering,
   mostCommands = MAX_COMMANDS,
 ): Promise<UiState> {
-  const { topology } = cluster.parts;
+  const { topology } = cluster.kit;
   const group = TOPOLOGIES[topology.kind].hasSentinels ? (topology as SentinelTopology) : null;
   const nodes = [...cluster.nodes, ...(group?.sentinels ?? [])];
   // Count the keys first, because that also refreshes the state of real servers.
@@ -153,13 +153,13 @@ export async function uiStateOf(
   const views = viewsOf(nodes);
   const shards = shardsOf(cluster);
   const clients = nodes.flatMap((node) => clientsOf(node));
-  const messages = cluster.parts.backend.capabilities.has('node-links') ? cluster.inFlight() : [];
+  const messages = cluster.kit.backend.capabilities.has('node-links') ? cluster.inFlight() : [];
   const uiNodes = nodes.map((node, index): UiNode => {
     const sentinel = group && uiSentinelOf(group, node);
     return {
       ...uiNodeOf(node, views[index] ?? '', keys[index]?.total ?? 0),
       shard: (shards.get(node) ?? node).name,
-      replacedBy: successorOf(cluster, node)?.name ?? null,
+      replacedBy: replacingMasterOf(cluster, node)?.name ?? null,
       ...(sentinel && { sentinel }),
     };
   });
@@ -168,8 +168,8 @@ export async function uiStateOf(
     seed: cluster.seed,
     version: (nodes.find(({ isRunning }) => isRunning) ?? nodes[0])?.version ?? '',
     nowMs: cluster.now(),
-    startMs: cluster.parts.events.timelineStartMs,
-    isFlowing: cluster.parts.pump.mode !== 'manual',
+    startMs: cluster.kit.events.timelineStartMs,
+    isFlowing: cluster.kit.clockController.mode !== 'manual',
     problem: cluster.problem('ok'),
     nodes: uiNodes,
     ...(group && { group: uiGroupOf(group) }),
@@ -187,14 +187,14 @@ export async function uiStateOf(
       return { number: handles.numberOf(message), ...fields, from: from?.name ?? null, to: to?.name ?? null };
     }),
     messageCount: messages.length,
-    keys: uiKeysOf(
+    keys: keyDistributionOf(
       keys.filter((_, index) => uiNodes[index]?.role === 'master' && uiNodes[index].replacedBy === null),
     ),
   };
 }
 
 /** An entry in one node's view of the cluster. */
-export interface SeenNode {
+export interface UiViewEntry {
   readonly name: string;
   readonly id: string;
   readonly flags: readonly string[];
@@ -204,9 +204,9 @@ export interface SeenNode {
   readonly isLinked: boolean;
 }
 
-export function viewOf(cluster: Deployment, node: TestNode): readonly SeenNode[] {
+export function uiClusterViewOf(cluster: Deployment, node: TestNode): readonly UiViewEntry[] {
   const nameOf = (id: string): string => cluster.nodes.find((one) => one.id === id)?.name ?? id.slice(0, 8);
-  return (stateOf(node)?.nodes.list ?? []).map((seen) => ({
+  return (clusterStateOf(node)?.nodes.list ?? []).map((seen) => ({
     name: nameOf(seen.id),
     id: seen.id,
     flags: flagsOf(seen),
@@ -227,9 +227,9 @@ function flagsOf(seen: ClusterNode): string[] {
 }
 
 function uiNodeOf(node: TestNode, sees: string, keys: number): Omit<UiNode, 'shard' | 'replacedBy'> {
-  const state = stateOf(node);
-  const running = node.isRunning ? node.instance.node : null;
-  const master = node.master?.isRunning === true ? node.master.instance.node : null;
+  const state = clusterStateOf(node);
+  const running = node.isRunning ? node.backendNode.node : null;
+  const master = node.master?.isRunning === true ? node.master.backendNode.node : null;
   const offset = running?.replication.offset() ?? 0;
   return {
     ...node.toJSON(),
@@ -241,7 +241,7 @@ function uiNodeOf(node: TestNode, sees: string, keys: number): Omit<UiNode, 'sha
     lag: running === null || master === null ? null : Math.max(0, master.replication.offset() - offset),
     isLinked: running?.isReplica === true && running.replication.isMasterLinkUp(),
     keys,
-    hasKeyCount: node.state === 'running' || (node.isRunning && node.instance.builtIn !== null),
+    hasKeyCount: node.state === 'running' || (node.isRunning && node.backendNode.builtIn !== null),
     clients: running === null ? 0 : clientsOf(node).length,
     moving: state === null ? [] : movingOf(state),
     sees,
@@ -261,7 +261,7 @@ function viewsOf(nodes: readonly TestNode[]): readonly string[] {
   const places = new Map(nodes.map(({ id }, place) => [id, place]));
   // One row per node, with its views in the order of `nodes`.
   const rows = nodes.map((node) => {
-    const state = stateOf(node);
+    const state = clusterStateOf(node);
     if (state === null) return null;
     const row = new Array<ClusterNode | null>(nodes.length).fill(null);
     for (const view of state.nodes.list) {
@@ -307,20 +307,21 @@ interface ClientOfNode {
 
 function clientsOf(node: TestNode): ClientOfNode[] {
   if (!node.isRunning) return [];
-  return [...node.instance.node.sessions.values()]
+  return [...node.backendNode.node.sessions.values()]
     .filter(({ isIntercepted, isReplica }) => isIntercepted === true && !isReplica)
     .map((session) => ({ node, session }));
 }
 
 function uiClientOf(cluster: Deployment, { node, session }: ClientOfNode): UiClient {
-  const last = cluster.parts.clients.latestOf(node).findLast((command) => command.session === session);
+  const last = cluster.kit.clients.latestOf(node).findLast((command) => command.session === session);
   return {
     node: node.name,
     id: session.id,
     name: nameOf(session),
     address: session.address,
     lastCommand: last === undefined ? '' : textOf(node, last),
-    idleMs: (node.instance.builtIn ?? cluster.parts.pump).clock.nowMs() - session.lastInteractionMs,
+    idleMs:
+      (node.backendNode.builtIn ?? cluster.kit.clockController).clock.nowMs() - session.lastInteractionMs,
     isBlocked: session.blocked !== null,
   };
 }
@@ -329,9 +330,9 @@ function nameOf(session: Session): string {
   return Buffer.from(session.name, 'latin1').toString('utf8');
 }
 
-function commandsOf({ parts }: Deployment, nodes: readonly TestNode[], most: number): UiCommand[] {
+function commandsOf({ kit }: Deployment, nodes: readonly TestNode[], most: number): UiCommand[] {
   return nodes
-    .flatMap((node) => parts.clients.latestOf(node).map((command) => ({ node, command })))
+    .flatMap((node) => kit.clients.latestOf(node).map((command) => ({ node, command })))
     .reverse()
     .sort((one, other) => other.command.atMs - one.command.atMs)
     .slice(0, most)
@@ -340,14 +341,17 @@ function commandsOf({ parts }: Deployment, nodes: readonly TestNode[], most: num
       node: node.name,
       client: nameOf(command.session) || command.session.address,
       text: textOf(node, command),
-      reply: command.reply === null ? null : escaped(Buffer.from(command.reply, 'latin1').toString()),
+      reply:
+        command.reply === null
+          ? null
+          : escapeControlCharacters(Buffer.from(command.reply, 'latin1').toString()),
       error: command.error,
     }));
 }
 
 function textOf(node: TestNode, { argv }: LatestCommand): string {
-  const command = node.isRunning ? node.instance.node.commands.resolve(argv) : undefined;
-  const words = [commandName(command, argv), ...shownArguments({ command, argv }).map(shownWord)];
+  const command = node.isRunning ? node.backendNode.node.commands.resolve(argv) : undefined;
+  const words = [commandNameOfCall(command, argv), ...redactedArguments({ command, argv }).map(shownWord)];
   return cut(words.join(' '), LONGEST_COMMAND);
 }
 

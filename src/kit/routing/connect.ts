@@ -5,47 +5,69 @@
 import { AsyncResource } from 'node:async_hooks';
 import { errorMonitor } from 'node:events';
 import { isIP, isIPv6, Socket } from 'node:net';
-import { builtin } from '../../runtime/catalogue.js';
-import { debug } from '../../runtime/debug.js';
-import { noteWrapper, watchEarlyKeepAlive } from '../../runtime/internals/early-keep-alive.js';
-import { serveOnread } from '../../runtime/internals/onread.js';
+import { requireBuiltin } from '../../runtime/catalogue.js';
+import { debugTrace } from '../../runtime/debug.js';
+import { recordTlsWrapper, watchEarlyKeepAlive } from '../../runtime/internals/early-keep-alive.js';
+import { emulateOnread } from '../../runtime/internals/onread.js';
 import {
   connectArguments,
-  type Endpoint,
   endIfAborted,
-  failTogether,
+  forwardErrorsToTls,
   handOverToTls,
   isIntercepted,
   keepAliveOfTls,
   markConnected,
   restartIdleTimeout,
-  wireStateOf,
+  type SocketAddressInfo,
+  socketIoStateOf,
 } from '../../runtime/internals/sockets.js';
-import { nextTurn } from '../../runtime/natives.js';
+import { realSetImmediate } from '../../runtime/natives.js';
 import { connectError, lookupError, rewriteError } from '../../runtime/net/system-errors.js';
-import { keepWaiting } from '../../runtime/net/waiting-socket.js';
+import { deferConnect } from '../../runtime/net/waiting-socket.js';
 import type { Patches } from '../../runtime/patches.js';
 import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
-import { type Address, canonicalHost, isMalformed, isName, socketAt, textOf } from './hosts.js';
-import { withoutRules } from './lookups.js';
-import { connectInSteps, type NamedConnection, namedConnection } from './named-connection.js';
-import { type Carrier, type ConnectOptions, type Participant, rulesOf } from './participant.js';
+import { type HostnameConnection, hostnameConnectionOf, lookUpAndConnect } from './hostname-connection.js';
+import {
+  type Address,
+  canonicalHost,
+  formatAddress,
+  isMalformedHost,
+  needsLookup,
+  unixSocketAddress,
+} from './hosts.js';
+import { unroutedLookup } from './lookups.js';
+import {
+  type ConnectOptions,
+  type InMemoryConnector,
+  type RouterParticipant,
+  routingRulesOf,
+} from './participant.js';
 import {
   acceptsClients,
-  firstAnswer,
-  noteRefusal,
-  type Outcome,
+  firstRuleResult,
+  type RedirectedTlsMode,
   type RoutedNode,
-  type Rule,
-  type TlsShortcut,
+  type RoutingOutcome,
+  type RoutingRule,
+  recordRefusedConnection,
 } from './rule.js';
-import { emitFailedLookup, emitLastAttempt, emitStepsSoon, forwardSteps } from './socket-events.js';
-import { afterLookup, checkOptions, DECIDED, DIALED } from './socket-options.js';
+import {
+  emitFailedLookup,
+  emitLastAttempt,
+  emitLookupAndAttempt,
+  forwardConnectEvents,
+} from './socket-events.js';
+import {
+  checkConnectOptions,
+  DIALED_ADDRESS_KEY,
+  ROUTING_DECISION_KEY,
+  withResolvedLookup,
+} from './socket-options.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
-type Decision = Outcome | NamedConnection | undefined;
+type Decision = RoutingOutcome | HostnameConnection | undefined;
 
 /** The TLS options that can make createSecureContext() throw. Without them, that slow check is skipped. */
 const CHECKED_BY_TLS =
@@ -58,21 +80,21 @@ const nodesOfSockets = new WeakMap<Socket, RoutedNode>();
 /** The hostname that a routed socket was given. TLS around that socket checks the certificate against it. */
 const namesOfSockets = new WeakMap<Socket, string>();
 /** The remote address of each socket whose latest connect() was routed to a node. */
-const peersOfSockets = new WeakMap<Socket, Endpoint>();
+const peersOfSockets = new WeakMap<Socket, SocketAddressInfo>();
 /** The sockets that the router has connected itself, so that Node.js would not notice a second connect(). */
 const takenOver = new WeakSet<Socket>();
 
-export function patchConnections(patches: Patches, participants: readonly Participant[]): void {
+export function patchConnections(patches: Patches, participants: readonly RouterParticipant[]): void {
   patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
     const socket = self as Socket;
     const [options, onConnect] = connectArguments(args);
     peersOfSockets.delete(socket);
-    if (Reflect.get(options, DECIDED) === 'unrouted') return real.apply(socket, args);
+    if (Reflect.get(options, ROUTING_DECISION_KEY) === 'unrouted') return real.apply(socket, args);
     if (takenOver.has(socket) && !socket.destroyed) return connectAgain(socket, options, onConnect);
     takenOver.delete(socket);
     const route = (): Decision =>
-      decide(participants, rulesOf(participants, [options, onConnect]), options, false);
-    const outcome = DECIDED in options ? (options[DECIDED] as Decision) : route();
+      decide(participants, routingRulesOf(participants, [options, onConnect]), options, false);
+    const outcome = ROUTING_DECISION_KEY in options ? (options[ROUTING_DECISION_KEY] as Decision) : route();
     if (outcome === undefined && carrierFor(participants, options) === null) {
       for (const one of participants) one.onRealConnection?.(socket, options, false);
       return real.apply(socket, args);
@@ -83,17 +105,17 @@ export function patchConnections(patches: Patches, participants: readonly Partic
     if (outcome !== undefined) for (const one of participants) one.onRouted?.(socket, options);
     const host = String(options['host']);
     const needsLookup = isIP(host) === 0;
-    watchEarlyKeepAlive(socket, needsLookup ? nextTurn : process.nextTick);
+    watchEarlyKeepAlive(socket, needsLookup ? realSetImmediate : process.nextTick);
     if (!needsLookup && !options['path'] && (typeof outcome !== 'object' || 'route' in outcome))
       process.nextTick(emitLastAttempt, socket, host, Number(options['port']));
     follow(participants, socket, options, outcome, route, (given, isRouted, name) => {
       const connectReally = (): void => {
         for (const one of participants) one.onRealConnection?.(socket, given, isRouted);
-        real.call(socket, name === undefined ? given : afterLookup(given, name));
+        real.call(socket, name === undefined ? given : withResolvedLookup(given, name));
       };
-      const carrier = carrierFor(participants, given);
-      if (carrier === null) connectReally();
-      else carrier(socket, connectReally);
+      const connector = carrierFor(participants, given);
+      if (connector === null) connectReally();
+      else connector(socket, connectReally);
     });
     return socket;
   });
@@ -106,10 +128,10 @@ export function patchConnections(patches: Patches, participants: readonly Partic
     };
     const { socket } = options;
     if (socket === undefined) return connectSecurely(participants, real.bind(self), args, options, onSecure);
-    const shortcut = shortcutAround(rulesOf(participants, args), socket as Socket);
+    const shortcut = shortcutAround(routingRulesOf(participants, args), socket as Socket);
     if (shortcut === 'plain') {
       checkTlsOptions(options);
-      noteWrapper(socket as Socket, socket as Socket);
+      recordTlsWrapper(socket as Socket, socket as Socket);
       return asIfSecure(socket as Socket, onSecure);
     }
     const name = namesOfSockets.get(socket as Socket);
@@ -120,7 +142,7 @@ export function patchConnections(patches: Patches, participants: readonly Partic
         : real.call(self, { ...named, ...(shortcut === undefined ? {} : trustIn(shortcut)) }, onSecure);
     const secure =
       socket instanceof Socket ? handOverToTls(socket, wrap as () => Socket) : (wrap() as Socket);
-    if (socket instanceof Socket) noteWrapper(socket, secure);
+    if (socket instanceof Socket) recordTlsWrapper(socket, secure);
     for (const one of participants) one.onTlsAround?.(socket as Socket, secure);
     return secure;
   });
@@ -131,44 +153,47 @@ export function patchConnections(patches: Patches, participants: readonly Partic
  * reports success and keeps the first connection.
  */
 function connectAgain(socket: Socket, options: ConnectOptions, onConnect: (() => void) | null): Socket {
-  const { host, port } = addressIn(options);
+  const { host, port } = addressInOptions(options);
   if (onConnect !== null) socket.once('connect', onConnect);
   if (socket.connecting) process.nextTick(() => socket.destroy(connectError('EALREADY', host, port)));
   else
-    nextTurn(() => {
+    realSetImmediate(() => {
       for (const event of ['connect', 'ready']) if (!socket.destroyed) socket.emit(event);
     });
   return socket;
 }
 
-export function addressIn({ host, port, path }: ConnectOptions): Address {
-  return path ? socketAt(String(path)) : { host: canonicalHost(String(host ?? '')), port: Number(port) };
+export function addressInOptions({ host, port, path }: ConnectOptions): Address {
+  return path
+    ? unixSocketAddress(String(path))
+    : { host: canonicalHost(String(host ?? '')), port: Number(port) };
 }
 
 /** Decides where a connection goes. It throws the same errors as Node.js for invalid options. */
 function decide(
-  participants: readonly Participant[],
-  rules: readonly Rule[],
+  participants: readonly RouterParticipant[],
+  rules: readonly RoutingRule[],
   options: ConnectOptions,
   isTls: boolean,
 ): Decision {
   if (rules.length === 0) return undefined;
   const decision =
-    namedConnection(rules, addressIn(options), options) ?? outcomeOf(participants, rules, options, isTls);
+    hostnameConnectionOf(rules, addressInOptions(options), options) ??
+    outcomeOf(participants, rules, options, isTls);
   // The options are validated here, because Node.js sees only the rewritten options of a routed connection.
-  if (decision !== undefined && !options['path']) checkOptions(options);
+  if (decision !== undefined && !options['path']) checkConnectOptions(options);
   return decision;
 }
 
 function outcomeOf(
-  participants: readonly Participant[],
-  rules: readonly Rule[],
+  participants: readonly RouterParticipant[],
+  rules: readonly RoutingRule[],
   options: ConnectOptions,
   isTls: boolean,
-): Outcome | undefined {
-  const address = addressIn(options);
-  let outcome = firstAnswer(rules, (rule) => rule.route(address.host, address.port, isTls));
-  if (outcome !== undefined && !options['path'] && isMalformed(options['host']))
+): RoutingOutcome | undefined {
+  const address = addressInOptions(options);
+  let outcome = firstRuleResult(rules, (rule) => rule.route(address.host, address.port, isTls));
+  if (outcome !== undefined && !options['path'] && isMalformedHost(options['host']))
     outcome = { error: 'ENOTFOUND' };
   if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object') {
     const node = outcome.route;
@@ -183,11 +208,11 @@ function outcomeOf(
     )
       outcome = { ...outcome, route: 'swallowed' };
   }
-  if (debug.enabled) debug('a connection to %j %s', textOf(address), describe(outcome));
+  if (debugTrace.enabled) debugTrace('a connection to %j %s', formatAddress(address), describe(outcome));
   return outcome;
 }
 
-function describe(outcome: Outcome | undefined): string {
+function describe(outcome: RoutingOutcome | undefined): string {
   if (outcome === 'hangs') return 'waits, because the test lets the lookup of this name hang';
   if (outcome === undefined || 'realHost' in outcome)
     return 'is left alone, because no rule has this address';
@@ -197,13 +222,16 @@ function describe(outcome: Outcome | undefined): string {
   if (typeof route === 'string')
     return `${route === 'refused' ? 'is refused' : 'gets no answer'}, because ${why}`;
   const state = nodeOf(outcome) === undefined ? ', which refuses it' : '';
-  return `goes to the node at ${textOf(route.address)}${state}, because ${why}`;
+  return `goes to the node at ${formatAddress(route.address)}${state}, because ${why}`;
 }
 
-function carrierFor(participants: readonly Participant[], options: ConnectOptions): Carrier | null {
+function carrierFor(
+  participants: readonly RouterParticipant[],
+  options: ConnectOptions,
+): InMemoryConnector | null {
   for (const participant of participants) {
-    const carrier = participant.carrierFor?.(options) ?? null;
-    if (carrier !== null) return carrier;
+    const connector = participant.connectorFor?.(options) ?? null;
+    if (connector !== null) return connector;
   }
   return null;
 }
@@ -225,24 +253,24 @@ function optionsFor(options: ConnectOptions, { address }: RoutedNode): ConnectOp
  * @param open makes the actual connection. If it gets a `name`, it does a DNS lookup first.
  */
 function follow(
-  participants: readonly Participant[],
+  participants: readonly RouterParticipant[],
   socket: Socket,
   options: ConnectOptions,
   outcome: Decision,
   route: () => Decision,
   open: (options: ConnectOptions, isRouted: boolean, name?: string) => void,
 ): void {
-  const { host, port } = addressIn(options);
+  const { host, port } = addressInOptions(options);
   const name = String(options['host'] ?? host);
-  if (outcome !== undefined && !options['path'] && isName(host)) namesOfSockets.set(socket, name);
+  if (outcome !== undefined && !options['path'] && needsLookup(host)) namesOfSockets.set(socket, name);
   const fail = (error: Error, delayMs = 0): void => {
-    keepWaiting(socket);
+    deferConnect(socket);
     const end = (): void => {
       if ('hostname' in error) emitFailedLookup(socket, name, error);
       socket.destroy(error);
     };
     if (delayMs === 0) {
-      nextTurn(end);
+      realSetImmediate(end);
       return;
     }
     const timer = setTimeout(end, delayMs);
@@ -260,60 +288,60 @@ function follow(
     isIP(node.address.host) !== 0 &&
     carrierFor(participants, optionsFor(options, node)) === null;
   if (typeof outcome === 'object' && 'route' in outcome && !options['path'] && isIP(name) === 0 && !looksUp)
-    emitStepsSoon(socket, name || host, outcome.address, port);
+    emitLookupAndAttempt(socket, name || host, outcome.address, port);
   if (outcome === undefined) open(options, false);
   else if (outcome === 'hangs') fail(lookupError(name, 'EAI_AGAIN'), LOOKUP_TIMEOUT_MS);
   else if ('error' in outcome) fail(lookupError(name, outcome.error));
   else if ('rules' in outcome)
-    connectInSteps(socket, options, outcome, {
+    lookUpAndConnect(socket, options, outcome, {
       route: (ip) => outcomeOf(participants, outcome.rules, { ...options, host: ip }, false),
       isCarried: (ip) => carrierFor(participants, { ...options, host: ip }) !== null,
       follow: (ip, found) => follow(participants, socket, { ...options, host: ip }, found, route, open),
-      reject: (lookup) => socket.connect({ ...options, lookup, [DECIDED]: 'unrouted' } as never),
+      reject: (lookup) => socket.connect({ ...options, lookup, [ROUTING_DECISION_KEY]: 'unrouted' } as never),
     });
   else if ('realHost' in outcome)
-    open({ ...options, host: outcome.realHost, lookup: withoutRules(options['lookup']) }, false);
+    open({ ...options, host: outcome.realHost, lookup: unroutedLookup(options['lookup']) }, false);
   else if ('wait' in outcome) {
-    const resume = keepWaiting(socket);
+    const resume = deferConnect(socket);
     void outcome.wait().then(() => resume(() => follow(participants, socket, options, route(), route, open)));
   } else if (node !== undefined) {
     showPeer(socket, outcome.address, port);
     if (!options['path']) showRefusal(socket, outcome.address, port);
     nodesOfSockets.set(socket, node);
     open(
-      { ...optionsFor(options, node), [DIALED]: { host: outcome.address, port } },
+      { ...optionsFor(options, node), [DIALED_ADDRESS_KEY]: { host: outcome.address, port } },
       true,
       looksUp ? name : undefined,
     );
   } else if (outcome.route === 'swallowed')
     fail(connectError('ETIMEDOUT', outcome.address, port), CONNECT_TIMEOUT_MS);
   else {
-    noteRefusal(outcome);
+    recordRefusedConnection(outcome);
     fail(connectError('ECONNREFUSED', outcome.address, port));
   }
 }
 
 function connectSecurely(
-  participants: readonly Participant[],
+  participants: readonly RouterParticipant[],
   connectTls: Callable,
   args: unknown[],
   given: ConnectOptions,
   onSecure: (() => void) | null,
 ): unknown {
-  const rules = rulesOf(participants, args);
+  const rules = routingRulesOf(participants, args);
   const outcome = decide(participants, rules, given, true);
-  const options = { ...given, [DECIDED]: outcome };
+  const options = { ...given, [ROUTING_DECISION_KEY]: outcome };
   const over = (changes: ConnectOptions): Socket => {
-    const keepAlive = keepAliveOfTls(builtin('node:tls').TLSSocket, given);
+    const keepAlive = keepAliveOfTls(requireBuiltin('node:tls').TLSSocket, given);
     const socket = new Socket({ allowHalfOpen: true, ...keepAlive }).connect(options as never);
     const secure = handOverToTls(
       socket,
       () => connectTls({ ...given, ...changes, socket }, onSecure) as Socket,
     );
-    if (given['onread']) serveOnread(secure, new Socket({ onread: given['onread'] } as never));
+    if (given['onread']) emulateOnread(secure, new Socket({ onread: given['onread'] } as never));
     for (const step of ['lookup', 'connect']) socket.once(step, () => restartIdleTimeout(secure));
-    forwardSteps(socket, secure);
-    failTogether(secure, socket);
+    forwardConnectEvents(socket, secure);
+    forwardErrorsToTls(secure, socket);
     secure.allowHalfOpen = given['allowHalfOpen'] === true;
     return typeof given['timeout'] === 'number' ? secure.setTimeout(given['timeout']) : secure;
   };
@@ -326,8 +354,8 @@ function connectSecurely(
   // TLS is skipped if the route has no node to perform a handshake with.
   if (outcome !== undefined && (named ?? node) === undefined) return withoutTls(options, onSecure);
   const target = node === undefined ? given : optionsFor(given, node);
-  const { host, port } = addressIn(target);
-  const shortcut = firstAnswer(rules, (rule) => rule.tlsAt?.(host, port));
+  const { host, port } = addressInOptions(target);
+  const shortcut = firstRuleResult(rules, (rule) => rule.tlsAt?.(host, port));
   if (shortcut === 'plain') return withoutTls(options, onSecure);
   const changes = shortcut === undefined ? {} : trustIn(shortcut);
   return named === undefined && carrierFor(participants, target) === null
@@ -336,13 +364,13 @@ function connectSecurely(
 }
 
 /** Returns how to handle TLS when the user's code passes an already routed socket to tls.connect(). */
-function shortcutAround(rules: readonly Rule[], socket: Socket): TlsShortcut | undefined {
+function shortcutAround(rules: readonly RoutingRule[], socket: Socket): RedirectedTlsMode | undefined {
   const address = nodesOfSockets.get(socket)?.address;
-  return address && firstAnswer(rules, (rule) => rule.tlsAt?.(canonicalHost(address.host), address.port));
+  return address && firstRuleResult(rules, (rule) => rule.tlsAt?.(canonicalHost(address.host), address.port));
 }
 
 /** Returns TLS options that trust the nodes' CA. The hostname is verified only with `checksName`. */
-function trustIn({ ca, checksName }: Exclude<TlsShortcut, 'plain'>): ConnectOptions {
+function trustIn({ ca, checksName }: Exclude<RedirectedTlsMode, 'plain'>): ConnectOptions {
   return { ca, ...(checksName !== true && { checkServerIdentity: () => undefined }) };
 }
 
@@ -352,7 +380,7 @@ function showPeer(socket: Socket, address: string, port: number): void {
   socket.prependOnceListener('connect', () => {
     const local = socket.address();
     const peer = peersOfSockets.get(socket);
-    if (peer !== undefined && wireStateOf(socket) === null && 'port' in local)
+    if (peer !== undefined && socketIoStateOf(socket) === null && 'port' in local)
       markConnected(socket, local, peer);
   });
 }
@@ -376,7 +404,7 @@ function withoutTls(options: ConnectOptions, onSecure: (() => void) | null): Soc
     allowHalfOpen: options['allowHalfOpen'] === true,
     onread: options['onread'],
     signal: options['signal'],
-    ...keepAliveOfTls(builtin('node:tls').TLSSocket, options),
+    ...keepAliveOfTls(requireBuiltin('node:tls').TLSSocket, options),
   } as never);
   if (typeof options['timeout'] === 'number') socket.setTimeout(options['timeout']);
   return asIfSecure(socket.connect(options as never), onSecure);
@@ -385,7 +413,7 @@ function withoutTls(options: ConnectOptions, onSecure: (() => void) | null): Soc
 /** Throws what tls.connect() would, for a connection that skips TLS. */
 function checkTlsOptions(options: ConnectOptions): void {
   if (!options['secureContext'] && CHECKED_BY_TLS.some((name) => options[name] !== undefined))
-    builtin('node:tls').createSecureContext(options);
+    requireBuiltin('node:tls').createSecureContext(options);
 }
 
 /** Gives a plain socket the events and properties that clients expect of a TLS socket. */

@@ -3,18 +3,18 @@ import type { LookupAddress, LookupOptions } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { promisify } from 'node:util';
 import { captureCallSites } from '../../runtime/call-sites.js';
-import { builtin, isOfNode } from '../../runtime/catalogue.js';
-import { debug } from '../../runtime/debug.js';
+import { isNodeJsInternal, requireBuiltin } from '../../runtime/catalogue.js';
+import { debugTrace } from '../../runtime/debug.js';
 import { udpHandleOf } from '../../runtime/internals/handles.js';
 import type { LookupRequest } from '../../runtime/internals/sockets.js';
-import { nextTurn } from '../../runtime/natives.js';
+import { realSetImmediate } from '../../runtime/natives.js';
 import { lookupError } from '../../runtime/net/system-errors.js';
 import { Patches } from '../../runtime/patches.js';
-import { originalOf } from '../../runtime/thread.js';
+import { unpatchedOf } from '../../runtime/thread.js';
 import { LOOKUP_TIMEOUT_MS } from '../../server/virtual-network/resolver.js';
-import { canonicalHost, isMalformed } from './hosts.js';
-import { type Participant, rulesOf } from './participant.js';
-import { type Answer, firstAnswer } from './rule.js';
+import { canonicalHost, isMalformedHost } from './hosts.js';
+import { type RouterParticipant, routingRulesOf } from './participant.js';
+import { firstRuleResult, type LookupResult } from './rule.js';
 
 type Done = (error: NodeJS.ErrnoException | null, found?: LookupAddress | LookupAddress[]) => void;
 
@@ -28,27 +28,27 @@ let isBypassed = false;
 /** dns.lookup() from before any test could stub it. */
 let systemLookup: unknown;
 
-export function patchLookups(patches: Patches, participants: readonly Participant[]): void {
-  systemLookup ??= builtin('node:dns').lookup;
-  const answerFor = (name: unknown, caller: unknown, args: unknown[] = []): Answer | undefined => {
+export function patchLookups(patches: Patches, participants: readonly RouterParticipant[]): void {
+  systemLookup ??= requireBuiltin('node:dns').lookup;
+  const answerFor = (name: unknown, caller: unknown, args: unknown[] = []): LookupResult | undefined => {
     if (typeof name !== 'string' || isBypassed) return undefined;
     // ioredis calls lookup() as a method of its cluster options, which is the only sign that an unknown
     // hostname is a cluster's seed node.
     const isOfRedis = typeof caller === 'object' && caller !== null && 'clusterRetryStrategy' in caller;
-    const rules = rulesOf(participants, args);
-    const answer = firstAnswer(rules, (rule) => {
+    const rules = routingRulesOf(participants, args);
+    const answer = firstRuleResult(rules, (rule) => {
       const found = rule.lookUp?.(canonicalHost(name), isOfRedis);
-      if (found !== undefined && isMalformed(name)) return { error: 'ENOTFOUND' } as const;
+      if (found !== undefined && isMalformedHost(name)) return { error: 'ENOTFOUND' } as const;
       return found !== undefined && rule.redirects !== undefined && isForOtherService() ? undefined : found;
     });
-    if (answer !== undefined) debug('the lookup of %j is answered without DNS: %j', name, answer);
+    if (answer !== undefined) debugTrace('the lookup of %j is answered without DNS: %j', name, answer);
     return answer;
   };
 
   const realHostFor = (args: unknown[]): string | undefined =>
     isBypassed || isIP(String(args[0])) === 0
       ? undefined
-      : firstAnswer(rulesOf(participants, args), (rule) => rule.realHostOf?.(String(args[0])));
+      : firstRuleResult(routingRulesOf(participants, args), (rule) => rule.realHostOf?.(String(args[0])));
   patchUdpLookups(patches, realHostFor);
 
   patches.intercept('dns.lookup', (real, self, args) => {
@@ -60,13 +60,13 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     // If a DNS cache replaced dns.lookup() before this patch, let it answer for the test's hostnames. Its
     // cache misses reach the patch of getaddrinfo() below.
     const isInTable = (): boolean =>
-      rulesOf(participants, args).some((rule) => rule.nodesNamed?.(canonicalHost(String(args[0]))));
-    const isOurs = typeof callback === 'function' && (isOfNode(real) || !isInTable());
+      routingRulesOf(participants, args).some((rule) => rule.nodesNamed?.(canonicalHost(String(args[0]))));
+    const isOurs = typeof callback === 'function' && (isNodeJsInternal(real) || !isInTable());
     const answer = isOurs ? answerFor(args[0], self, args) : undefined;
     if (answer === undefined) return real.apply(self, args);
     if (args.length > 2) real.call(self, NO_NAME, args[1], () => undefined);
     const reply = callback as (error: Error | null, ...found: unknown[]) => void;
-    deliver(answer, args, (error, found) => {
+    deliverLookupResult(answer, args, (error, found) => {
       if (found === undefined) reply(error);
       else if (Array.isArray(found)) reply(null, found);
       else reply(null, found.address, found.family);
@@ -79,7 +79,7 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     const [request, name, family, hints] = args;
     const answer = answerFor(name, undefined);
     if (answer === undefined) return real.apply(self, args);
-    deliver(answer, [name, { family, hints }], (error, found) =>
+    deliverLookupResult(answer, [name, { family, hints }], (error, found) =>
       (request as LookupRequest).oncomplete(
         error?.errno ?? 0,
         [found ?? []].flat().map(({ address }) => address),
@@ -92,7 +92,7 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     const answer = answerFor(args[0], self, args);
     if (answer === undefined) return real.apply(self, args);
     if (args.length > 1) real.call(self, NO_NAME, args[1]);
-    return promisify(deliver)(answer, args);
+    return promisify(deliverLookupResult)(answer, args);
   });
 }
 
@@ -101,7 +101,7 @@ export function patchLookups(patches: Patches, participants: readonly Participan
  * in Node.js 26.
  */
 function patchUdpLookups(patches: Patches, realHostFor: (args: unknown[]) => string | undefined): void {
-  const { subscribe, unsubscribe } = builtin('node:diagnostics_channel');
+  const { subscribe, unsubscribe } = requireBuiltin('node:diagnostics_channel');
   const onSocket = (message: unknown): void =>
     new Patches().intercept(
       'UDP.lookup',
@@ -115,13 +115,13 @@ function patchUdpLookups(patches: Patches, realHostFor: (args: unknown[]) => str
 /**
  * Returns the application's replacement of dns.lookup(), such as a process-wide DNS cache, if there is one.
  */
-export function replacedLookup(): LookupFunction | undefined {
-  const present = originalOf(builtin('node:dns').lookup);
-  return typeof present !== 'function' || isOfNode(present) ? undefined : (present as LookupFunction);
+export function userPatchedLookup(): LookupFunction | undefined {
+  const present = unpatchedOf(requireBuiltin('node:dns').lookup);
+  return typeof present !== 'function' || isNodeJsInternal(present) ? undefined : (present as LookupFunction);
 }
 
 /** Gives an answer in the form and with the delay of dns.lookup(). */
-export function deliver(answer: Answer, [name, given]: unknown[], done: Done): void {
+export function deliverLookupResult(answer: LookupResult, [name, given]: unknown[], done: Done): void {
   if (answer === 'hangs') {
     setTimeout(() => done(lookupError(String(name), 'EAI_AGAIN')), LOOKUP_TIMEOUT_MS);
     return;
@@ -131,9 +131,9 @@ export function deliver(answer: Answer, [name, given]: unknown[], done: Done): v
     family: wanted,
     hints = 0,
   }: LookupOptions = typeof given === 'number' ? { family: given } : Object(given);
-  const mayMap = 'hasEveryFamily' in answer || (hints & builtin('node:dns').V4MAPPED) !== 0;
+  const mayMap = 'hasEveryFamily' in answer || (hints & requireBuiltin('node:dns').V4MAPPED) !== 0;
   const maps = mayMap && String(wanted).endsWith('6');
-  nextTurn(() => {
+  realSetImmediate(() => {
     if ('error' in answer) return done(lookupError(String(name), answer.error));
     const found = [answer.address, ...(answer.others ?? [])]
       .map((address) => (maps && isIP(address) === 4 ? `::ffff:${address}` : address))
@@ -155,15 +155,15 @@ function isForOtherService(): boolean {
 
 /** Resolves localhost through the system, which takes as long as a real lookup but needs no DNS server. */
 export function lookUpLocalhost(options: LookupOptions, done: () => void): void {
-  (withoutRules(systemLookup) as LookupFunction)('localhost', options, done);
+  (unroutedLookup(systemLookup) as LookupFunction)('localhost', options, done);
 }
 
 /**
  * Wraps a lookup function so that it bypasses the routing rules.
  * @param given the option `lookup` of a socket. Default: dns.lookup().
  */
-export function withoutRules(given: unknown): unknown {
-  const lookup = given ?? builtin('node:dns').lookup;
+export function unroutedLookup(given: unknown): unknown {
+  const lookup = given ?? requireBuiltin('node:dns').lookup;
   // An invalid `lookup` is passed on, so that Node.js throws its own error for it.
   if (typeof lookup !== 'function') return lookup;
   return (...args: unknown[]): void => {

@@ -1,16 +1,16 @@
 /** A deployment's own DNS records, and the routes of the IP addresses in them. */
-import { canonicalHost, ipOf, mappedAddressIn } from './hosts.js';
-import type { Answer, Outcome, Route, RoutedNode, Rule } from './rule.js';
+import { canonicalHost, ipOf, mappedIpv4Of } from './hosts.js';
+import type { LookupResult, RoutedNode, RouteTarget, RoutingOutcome, RoutingRule } from './rule.js';
 
 interface NameRecord {
   /** Returns the result of one DNS lookup, or undefined to leave the name to the next table. */
-  answer(): Answer | undefined;
+  answer(): LookupResult | undefined;
   nodes(): readonly RoutedNode[];
 }
 
-export class NameTable implements Rule {
+export class DnsTable implements RoutingRule {
   readonly #records = new Map<string, NameRecord>();
-  readonly #routes = new Map<string, (port: number) => Route>();
+  readonly #routes = new Map<string, (port: number) => RouteTarget>();
 
   /** Sets the DNS record of a hostname. A null `answer` removes the record. */
   setRecord(name: string, answer: NameRecord['answer'] | null, nodes: NameRecord['nodes'] = () => []): void {
@@ -21,12 +21,12 @@ export class NameTable implements Rule {
   /**
    * Sets the function that routes each connection to an IP address by its port. A null `route` removes it.
    */
-  setRoute(address: string, route: ((port: number) => Route) | null): void {
+  setRoute(address: string, route: ((port: number) => RouteTarget) | null): void {
     if (route === null) this.#routes.delete(canonicalHost(address));
     else this.#routes.set(canonicalHost(address), route);
   }
 
-  lookUp(name: string): Answer | undefined {
+  lookUp(name: string): LookupResult | undefined {
     return this.#records.get(name)?.answer();
   }
 
@@ -34,7 +34,7 @@ export class NameTable implements Rule {
     return this.#records.get(name)?.nodes();
   }
 
-  route(host: string, port: number): Outcome | undefined {
+  route(host: string, port: number): RoutingOutcome | undefined {
     const answer = this.lookUp(host);
     if (answer === undefined)
       return this.#routeOf(host, port, 'a hostname of the test has had this IP address');
@@ -45,8 +45,8 @@ export class NameTable implements Rule {
     );
   }
 
-  #routeOf(address: string, port: number, why: string): Outcome | undefined {
-    const mapped = mappedAddressIn(address);
+  #routeOf(address: string, port: number, why: string): RoutingOutcome | undefined {
+    const mapped = mappedIpv4Of(address);
     const route = this.#routes.get(mapped ?? canonicalHost(address))?.(port);
     if (route === undefined) return undefined;
     return { address: mapped === undefined ? ipOf(address) : `::ffff:${mapped}`, route, why };

@@ -1,29 +1,29 @@
 import type { Socket } from 'node:net';
-import type { Rule } from './rule.js';
+import type { RoutingRule } from './rule.js';
 
 /** The options of socket.connect() or tls.connect(). */
 export type ConnectOptions = Record<string, unknown>;
 
 /** Connects a socket in memory, or calls `connectReally` to fall back to the operating system. */
-export type Carrier = (socket: Socket, connectReally: () => void) => void;
+export type InMemoryConnector = (socket: Socket, connectReally: () => void) => void;
 
 /**
  * A component that takes part in routing sockets and DNS lookups, through rules and callbacks. Virtual time
  * registers one, and so does the code that redirects Redis addresses to the nodes.
  */
-export interface Participant {
+export interface RouterParticipant {
   /** Whether this participant's rules are consulted after those of all others. */
   readonly isLast?: boolean;
   /**
    * Returns the routing rules for the calling code.
    * @param args the arguments of the intercepted call, which identify the test sandbox that it comes from.
    */
-  rulesFor(args: readonly unknown[]): readonly Rule[];
+  rulesFor(args: readonly unknown[]): readonly RoutingRule[];
   /**
    * Returns a function that makes this connection in memory, or null to leave it to the operating system.
    * @param options the connect options, with the node's real address if a rule has applied.
    */
-  carrierFor?(options: ConnectOptions): Carrier | null;
+  connectorFor?(options: ConnectOptions): InMemoryConnector | null;
   /** Called when a rule has routed a connection, with the caller's original options. */
   onRouted?(socket: Socket, options: ConnectOptions): void;
   /** Called before the operating system connects a socket. @param isRouted a rule has led it to a node. */
@@ -32,6 +32,9 @@ export interface Participant {
   onTlsAround?(socket: Socket, secure: Socket): void;
 }
 
-export function rulesOf(participants: readonly Participant[], args: readonly unknown[]): Rule[] {
+export function routingRulesOf(
+  participants: readonly RouterParticipant[],
+  args: readonly unknown[],
+): RoutingRule[] {
   return participants.flatMap((participant) => participant.rulesFor(args));
 }

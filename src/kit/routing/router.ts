@@ -6,16 +6,16 @@ import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { patchConnections } from './connect.js';
 import { patchLookups } from './lookups.js';
-import { type Participant, rulesOf } from './participant.js';
-import type { Rule } from './rule.js';
+import { type RouterParticipant, routingRulesOf } from './participant.js';
+import type { RoutingRule } from './rule.js';
 
 const { participants, patches } = perThread('router', () => ({
-  participants: [] as Participant[],
+  participants: [] as RouterParticipant[],
   patches: new Patches(),
 }));
 
 /** Registers a participant with the router, and returns a function that unregisters it. */
-export function joinRouter(participant: Participant): () => void {
+export function joinRouter(participant: RouterParticipant): () => void {
   if (participants.length === 0)
     patches.apply(() => {
       patchConnections(patches, participants);
@@ -33,11 +33,11 @@ export function joinRouter(participant: Participant): () => void {
  * Reinstalls the router's patches where other code has removed them.
  * @param isBypassed whether a connection has just bypassed the router.
  */
-export function renewRouter(isBypassed: boolean): void {
+export function reinstallRouter(isBypassed: boolean): void {
   patches.renew(isBypassed ? 'net.Socket.prototype.connect' : undefined);
 }
 
 /** The rules that a socket of the calling code would get. */
-export function presentRules(): Rule[] {
-  return rulesOf(participants, []);
+export function currentRoutingRules(): RoutingRule[] {
+  return routingRulesOf(participants, []);
 }

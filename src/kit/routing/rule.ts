@@ -9,7 +9,7 @@ import type { Address } from './hosts.js';
  * the addresses in their IPv4-mapped form. With 'hangs', the lookup fails with EAI_AGAIN after
  * LOOKUP_TIMEOUT_MS.
  */
-export type Answer =
+export type LookupResult =
   | { readonly address: string; readonly others?: readonly string[]; readonly hasEveryFamily?: true }
   | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' }
   | 'hangs';
@@ -37,16 +37,16 @@ export interface RoutedNode {
  * The node that a connection goes to, or how the connection fails. With 'swallowed' it hangs, as if its
  * packets were dropped.
  */
-export type Route = RoutedNode | 'refused' | 'swallowed';
+export type RouteTarget = RoutedNode | 'refused' | 'swallowed';
 
 /** What becomes of a connection to a host and port. */
-export type Outcome =
-  | Exclude<Answer, { readonly address: string }>
+export type RoutingOutcome =
+  | Exclude<LookupResult, { readonly address: string }>
   /**
    * The connection is routed. `address` is the IP address that the client sees, and `why` is the reason for
    * the debug log.
    */
-  | { readonly address: string; readonly route: Route; readonly why: string }
+  | { readonly address: string; readonly route: RouteTarget; readonly why: string }
   /**
    * This port is not redirected, although others of the host are, so the system's DNS must resolve the host.
    */
@@ -61,15 +61,15 @@ export type Outcome =
  * How a redirected TLS client connects, since it does not trust the node's certificate: without TLS
  * (`plain`), or by trusting `ca`. The hostname is verified only with `checksName`.
  */
-export type TlsShortcut = 'plain' | { readonly ca: string; readonly checksName?: boolean };
+export type RedirectedTlsMode = 'plain' | { readonly ca: string; readonly checksName?: boolean };
 
 /**
  * A routing rule for connections and DNS lookups. Hosts are passed in canonical form. Each method returns
  * undefined to defer to the next rule, and finally to the real network.
  */
-export interface Rule {
+export interface RoutingRule {
   /** Answers a DNS lookup. `isOfRedis` is true if the caller is known to be a Redis client. */
-  lookUp?(name: string, isOfRedis: boolean): Answer | undefined;
+  lookUp?(name: string, isOfRedis: boolean): LookupResult | undefined;
   /** Returns the nodes that the test has assigned a hostname to. DNS faults do not count this as a lookup. */
   nodesNamed?(name: string): readonly RoutedNode[] | undefined;
   /**
@@ -83,9 +83,9 @@ export interface Rule {
    */
   realHostOf?(ip: string): string | undefined;
   /** Decides where a connection goes. The router calls it once for each connection. */
-  route(host: string, port: number, isTls: boolean): Outcome | undefined;
+  route(host: string, port: number, isTls: boolean): RoutingOutcome | undefined;
   /** Returns how a TLS client connects to the node whose real address is `host` and `port`. */
-  tlsAt?(host: string, port: number): TlsShortcut | undefined;
+  tlsAt?(host: string, port: number): RedirectedTlsMode | undefined;
 }
 
 export function acceptsClients({ isRunning, ports }: RoutedNode): boolean {
@@ -93,14 +93,14 @@ export function acceptsClients({ isRunning, ports }: RoutedNode): boolean {
 }
 
 /** Tells the node, if there is one, that a connection with this outcome was refused. */
-export function noteRefusal(outcome: Outcome | undefined): void {
+export function recordRefusedConnection(outcome: RoutingOutcome | undefined): void {
   if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object')
     outcome.route.ports?.onRefused?.();
 }
 
-export function firstAnswer<Result>(
-  rules: readonly Rule[],
-  ask: (rule: Rule) => Result | undefined,
+export function firstRuleResult<Result>(
+  rules: readonly RoutingRule[],
+  ask: (rule: RoutingRule) => Result | undefined,
 ): Result | undefined {
   for (const rule of rules) {
     const result = ask(rule);

@@ -3,7 +3,7 @@
  */
 import { type EventEmitter, errorMonitor } from 'node:events';
 import { isIP, type Socket } from 'node:net';
-import { isIntercepted, restartIdleTimeout, wireStateOf } from '../../runtime/internals/sockets.js';
+import { isIntercepted, restartIdleTimeout, socketIoStateOf } from '../../runtime/internals/sockets.js';
 import { connectError } from '../../runtime/net/system-errors.js';
 
 const EVENTS = [
@@ -26,7 +26,7 @@ export function emitFailedLookup(socket: Socket, name: string, error: Error): vo
 }
 
 /** Emits 'connectionAttempt', except under nock and MSW, which would assume a TCP handle and crash. */
-export function emitAttempt(socket: Socket, ip: string, port: number): void {
+export function emitConnectionAttempt(socket: Socket, ip: string, port: number): void {
   if (!isIntercepted(socket)) socket.emit('connectionAttempt', ip, port, isIP(ip));
 }
 
@@ -35,22 +35,22 @@ export function emitAttempt(socket: Socket, ip: string, port: number): void {
  * nothing for a real TCP connection, for which Node.js emits them.
  */
 export function emitLastAttempt(socket: Socket, ip: string, port: number): void {
-  if (socket.destroyed || wireStateOf(socket) !== null) return;
+  if (socket.destroyed || socketIoStateOf(socket) !== null) return;
   const onError = (error: NodeJS.ErrnoException): void => {
     if (error.syscall === 'connect') socket.emit('connectionAttemptFailed', ip, port, isIP(ip), error);
   };
   const emitter: EventEmitter = socket;
   const stop = (): void => void emitter.off(errorMonitor, onError).off('connect', stop).off('close', stop);
   emitter.on(errorMonitor, onError).on('connect', stop).on('close', stop);
-  emitAttempt(socket, ip, port);
+  emitConnectionAttempt(socket, ip, port);
 }
 
 /**
  * Emits 'connectionAttemptFailed' if destroy() interrupts the attempt, as Node.js does for a hostname with
  * several addresses.
  */
-export function emitIfCancelled(socket: Socket, ip: string, port: number): void {
-  if (socket.destroyed || wireStateOf(socket) !== null) return;
+export function emitAttemptFailedOnDestroy(socket: Socket, ip: string, port: number): void {
+  if (socket.destroyed || socketIoStateOf(socket) !== null) return;
   const endings = ['connect', 'connectionAttemptFailed', 'connectionAttemptTimeout'];
   const onClose = (): void =>
     void socket.emit('connectionAttemptFailed', ip, port, isIP(ip), connectError('ECANCELED', ip, port));
@@ -66,7 +66,7 @@ export function emitIfCancelled(socket: Socket, ip: string, port: number): void 
  * Emits 'lookup' and 'connectionAttempt' for a hostname with one IP address. It does so in the next tick, so
  * that the caller of connect() can add its listeners first.
  */
-export function emitStepsSoon(socket: Socket, name: string, ip: string, port: number): void {
+export function emitLookupAndAttempt(socket: Socket, name: string, ip: string, port: number): void {
   process.nextTick(() => {
     emitLookup(socket, name, [ip]);
     emitLastAttempt(socket, ip, port);
@@ -74,7 +74,7 @@ export function emitStepsSoon(socket: Socket, name: string, ip: string, port: nu
 }
 
 /** Forwards the lookup and attempt events to a TLS socket, as if it had made the connection itself. */
-export function forwardSteps(socket: Socket, secure: Socket): void {
+export function forwardConnectEvents(socket: Socket, secure: Socket): void {
   for (const event of EVENTS)
     socket.on(event, (...args: unknown[]) => {
       const { autoSelectFamilyAttemptedAddresses } = socket;

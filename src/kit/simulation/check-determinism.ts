@@ -1,8 +1,13 @@
 /** checkDeterminism(): the same seed gives the same run, event for event. */
-import { tracedAsync } from '../../base/call-site.js';
-import { runPlan, type Workload } from './simulate.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
+import { simulateSeed, type Workload } from './simulate.js';
 import { SimulationFailure } from './simulation-failure.js';
-import { planRuns, type RunPlan, type SimulateOptions, type SimulationRun } from './simulation-options.js';
+import {
+  planSimulations,
+  type SimulateOptions,
+  type SimulationPlan,
+  type SimulationRun,
+} from './simulation-options.js';
 
 /** The number of context lines that the error shows before the first difference between two runs. */
 const SHOWN_BEFORE = 5;
@@ -18,11 +23,11 @@ export function checkDeterminism(
   options: SimulateOptions = {},
   workload?: Workload,
 ): Promise<SimulationRun[]> {
-  return tracedAsync('checkDeterminism()', checkDeterminism, async () => {
+  return withCallSiteAsync('checkDeterminism()', checkDeterminism, async () => {
     const runs: SimulationRun[] = [];
-    for (const plan of planRuns(options, workload !== undefined)) {
-      const first = await runPlan(plan, workload);
-      const second = await runPlan(plan, workload);
+    for (const plan of planSimulations(options, workload !== undefined)) {
+      const first = await simulateSeed(plan, workload);
+      const second = await simulateSeed(plan, workload);
       compare(plan, first.record, second.record);
       runs.push(first.run);
       options.onRun?.(first.run);
@@ -31,7 +36,7 @@ export function checkDeterminism(
   });
 }
 
-function compare(plan: RunPlan, first: readonly string[], second: readonly string[]): void {
+function compare(plan: SimulationPlan, first: readonly string[], second: readonly string[]): void {
   const length = Math.max(first.length, second.length);
   for (let index = 0; index < length; index++) {
     if (first[index] === second[index]) continue;

@@ -7,6 +7,6 @@ export function pick<T>(items: readonly T[], random: Random): T {
 }
 
 /** True with a probability of 1 / `times`. */
-export function onceIn(times: number, random: Random): boolean {
+export function oneChanceIn(times: number, random: Random): boolean {
   return random.below(times) === 0;
 }

@@ -4,12 +4,12 @@ import type { ClusterNode } from '../../server/cluster/membership/cluster-node.j
 import type { Random } from '../../server/time/random.js';
 import type { Fault } from '../testkit/faults/fault.js';
 import type { Partition } from '../testkit/faults/link-faults.js';
-import { stateOf } from '../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import { onceIn, pick } from './pick.js';
-import type { Run } from './run.js';
+import type { SimulationContext } from './context.js';
+import { oneChanceIn, pick } from './pick.js';
 import type { FaultKind } from './simulation-options.js';
-import type { SlotMigrations } from './slot-migrations.js';
+import type { SimulatedMigrations } from './slot-migrations.js';
 
 /** The relative frequency with which each kind of fault is drawn. */
 const WEIGHTS: Readonly<Record<FaultKind, number>> = {
@@ -57,16 +57,16 @@ const SETTINGS: readonly (readonly [name: string, byDefault: string, ...others: 
 ];
 
 export class RandomFaults {
-  readonly #run: Run;
+  readonly #run: SimulationContext;
   readonly #random: Random;
-  readonly #migrations: SlotMigrations;
+  readonly #migrations: SimulatedMigrations;
   readonly #kinds: readonly FaultKind[];
   /** The active partitions, oldest first. */
   readonly #partitions: Partition[] = [];
   #messageFault: Fault | null = null;
   #hasSettings = false;
 
-  constructor(run: Run, kinds: readonly FaultKind[], migrations: SlotMigrations) {
+  constructor(run: SimulationContext, kinds: readonly FaultKind[], migrations: SimulatedMigrations) {
     this.#run = run;
     this.#random = run.random;
     this.#migrations = migrations;
@@ -82,7 +82,7 @@ export class RandomFaults {
       case 'pause':
         return this.#pause();
       case 'partition':
-        return onceIn(3, this.#random) ? this.#healOne() : this.#partition();
+        return oneChanceIn(3, this.#random) ? this.#healOne() : this.#partition();
       case 'reconnect':
         return this.#breakConnections();
       case 'suspend':
@@ -113,8 +113,10 @@ export class RandomFaults {
       this.#run.note(`kill ${node.name} (${node.role})`);
       await node.kill();
     } else {
-      const data = onceIn(KEPT_DATA_ONCE_IN, this.#random) ? 'kept' : 'lost';
-      const loadingFor = onceIn(LOADING_ONCE_IN, this.#random) ? this.#random.below(LONGEST_LOADING_MS) : 0;
+      const data = oneChanceIn(KEPT_DATA_ONCE_IN, this.#random) ? 'kept' : 'lost';
+      const loadingFor = oneChanceIn(LOADING_ONCE_IN, this.#random)
+        ? this.#random.below(LONGEST_LOADING_MS)
+        : 0;
       this.#run.note(`restart ${node.name}, data ${data}, loading for ${loadingFor} ms`);
       await node.restart({ data, loadingFor });
     }
@@ -143,7 +145,7 @@ export class RandomFaults {
 
   #jumpClock(): void {
     const node = this.#anyNode();
-    const byMs = onceIn(2, this.#random)
+    const byMs = oneChanceIn(2, this.#random)
       ? 1 + this.#random.below(LONGEST_JUMP_MS)
       : -1 - this.#random.below(LONGEST_JUMP_BACK_MS);
     this.#run.note(`the clock of ${node.name} jumps by ${byMs} ms`);
@@ -152,7 +154,7 @@ export class RandomFaults {
 
   async #loseIdentity(): Promise<void> {
     const node = this.#anyNode();
-    const data = onceIn(KEPT_DATA_ONCE_IN, this.#random) ? 'kept' : 'lost';
+    const data = oneChanceIn(KEPT_DATA_ONCE_IN, this.#random) ? 'kept' : 'lost';
     const { cluster, formerIds } = this.#run;
     // A majority of the masters must keep their ids, or no replica could be elected.
     const masters = cluster.nodes.filter((node) => (entryOf(node, cluster.nodes)?.slots.count ?? 0) > 0);
@@ -170,7 +172,7 @@ export class RandomFaults {
     const node = this.#anyNode();
     this.#run.note(`the connections of ${node.name} break`);
     const { network, name } = node.process;
-    this.#run.cluster.parts.pump.input(() => network.breakConnectionsOf(name));
+    this.#run.cluster.kit.clockController.input(() => network.breakConnectionsOf(name));
   }
 
   /** The commands that restore the default directives. */
@@ -195,8 +197,10 @@ export class RandomFaults {
       nodes.filter((other) => other !== node),
       this.#random,
     );
-    const group = nodes.filter((other) => other === node || (other !== spared && onceIn(3, this.#random)));
-    const oneWay = onceIn(ONE_WAY_ONCE_IN, this.#random);
+    const group = nodes.filter(
+      (other) => other === node || (other !== spared && oneChanceIn(3, this.#random)),
+    );
+    const oneWay = oneChanceIn(ONE_WAY_ONCE_IN, this.#random);
     this.#run.note(`partition ${group.map(({ name }) => name).join(' ')}${oneWay ? ', one way' : ''}`);
     this.#partitions.push(this.#run.cluster.partition(group, { oneWay }));
   }
@@ -248,6 +252,8 @@ export class RandomFaults {
  * this rule, so `node.slots` cannot replace it: that also has an answer while the cluster is down.
  */
 function entryOf(node: TestNode, nodes: readonly TestNode[]): ClusterNode | undefined {
-  const seen = nodes.map(stateOf).flatMap((view) => (view?.ok === true && view.nodes.get(node.id)) || []);
-  return stateOf(node)?.myself ?? seen[0];
+  const seen = nodes
+    .map(clusterStateOf)
+    .flatMap((view) => (view?.ok === true && view.nodes.get(node.id)) || []);
+  return clusterStateOf(node)?.myself ?? seen[0];
 }

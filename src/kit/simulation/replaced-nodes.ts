@@ -4,17 +4,17 @@
  */
 import { slotsIn } from '../../server/cluster/slots/slot-bitmap.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { Problem } from './invariants/convergence.js';
-import { stateOf } from './invariants/invariant.js';
+import type { LivenessProblem } from './invariants/convergence.js';
+import { requireClusterState } from './invariants/invariant.js';
 import { pick } from './pick.js';
-import type { Operator } from './repairs.js';
+import type { RepairContext } from './repairs.js';
 
 /** A failover may need several attempts, because other elections take its votes. */
 const MAX_ATTEMPTS = 4;
 const ATTEMPT_MS = 6000;
 
 /** Joins the new nodes. The slots of each former id go to a replica that has the data, or else to the new node. */
-export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
+export async function rejoinReplacedNodes(operator: RepairContext): Promise<void> {
   const { cluster, formerIds, abandonedSlots, random, ask, until, advance } = operator;
   if (formerIds.size === 0) return;
   const { nodes } = cluster;
@@ -29,23 +29,26 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
     await ask(host, 'CLUSTER', 'MEET', newcomer.host, newcomer.port, newcomer.busPort);
   await until(() => handshakeProblem(nodes));
   for (const [id, newcomer] of formerIds) {
-    const replicas = (): TestNode[] => nodes.filter((node) => stateOf(node).myself.replicaOf?.id === id);
+    const replicas = (): TestNode[] =>
+      nodes.filter((node) => requireClusterState(node).myself.replicaOf?.id === id);
     // `newcomer` had this id before it lost its nodes.conf. Give its former slots to one of its former
     // replicas, or else back to `newcomer`. If `newcomer` has meanwhile become a replica
     // (clusterUpdateSlotsConfigWith of cluster.c), give them to its master.
     const successor = (await promoteOneOf(operator, replicas())) ?? newcomer.master ?? newcomer;
     // Move the replicas first, because CLUSTER FORGET refuses a replica's own master.
     for (const replica of replicas()) await ask(replica, 'CLUSTER', 'REPLICATE', successor.id);
-    const ranges = stateOf(host).nodes.get(id)?.slots.ranges ?? [];
+    const ranges = requireClusterState(host).nodes.get(id)?.slots.ranges ?? [];
     for (const node of nodes) {
-      const former = stateOf(node).nodes.get(id);
+      const former = requireClusterState(node).nodes.get(id);
       if (former === undefined) continue;
       // Record the slots that each node attributes to the lost node id. Their views can differ, because not
       // all of them have heard of its latest slots.
       abandonedSlots.add(former.slots.snapshot());
       await ask(node, 'CLUSTER', 'FORGET', id);
     }
-    const free = [...slotsIn(ranges)].filter((slot) => stateOf(successor).slots.ownerOf(slot) === null);
+    const free = [...slotsIn(ranges)].filter(
+      (slot) => requireClusterState(successor).slots.ownerOf(slot) === null,
+    );
     if (free.length > 0) await ask(successor, 'CLUSTER', 'ADDSLOTS', ...free);
   }
   await advance(ATTEMPT_MS);
@@ -58,22 +61,26 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
  * master to be a replica (clusterHandleSlaveFailover).
  */
 async function promoteOneOf(
-  { ask, advance }: Operator,
+  { ask, advance }: RepairContext,
   replicas: readonly TestNode[],
 ): Promise<TestNode | null> {
   for (const replica of replicas) {
-    for (let attempt = 0; attempt < MAX_ATTEMPTS && !stateOf(replica).myself.isMaster; attempt++) {
+    for (
+      let attempt = 0;
+      attempt < MAX_ATTEMPTS && !requireClusterState(replica).myself.isMaster;
+      attempt++
+    ) {
       await ask(replica, 'CLUSTER', 'FAILOVER', 'FORCE');
       await advance(ATTEMPT_MS);
     }
-    if (stateOf(replica).myself.isMaster) return replica;
+    if (requireClusterState(replica).myself.isMaster) return replica;
   }
   return null;
 }
 
 /** Makes a new master without slots a replica of the master with the fewest replicas. */
-async function attachIfEmpty({ cluster, ask }: Operator, newcomer: TestNode): Promise<void> {
-  const { myself } = stateOf(newcomer);
+async function attachIfEmpty({ cluster, ask }: RepairContext, newcomer: TestNode): Promise<void> {
+  const { myself } = requireClusterState(newcomer);
   if (myself.isReplica || myself.slots.count > 0) return;
   const leastReplicated = cluster.nodes
     .filter((node) => node.slots.length > 0)
@@ -86,10 +93,13 @@ async function attachIfEmpty({ cluster, ask }: Operator, newcomer: TestNode): Pr
  * Checks invariant L10: a node drops the address of an id when another id answers there (clusterProcessPacket
  * of cluster.c).
  */
-function formerIdProblem(members: readonly TestNode[], formerIds: ReadonlyMap<string, TestNode>): Problem {
+function formerIdProblem(
+  members: readonly TestNode[],
+  formerIds: ReadonlyMap<string, TestNode>,
+): LivenessProblem {
   for (const member of members) {
     for (const [id, newcomer] of formerIds) {
-      if (stateOf(member).nodes.get(id)?.port)
+      if (requireClusterState(member).nodes.get(id)?.port)
         return { invariant: 'L10', text: `${member.name} still mistakes ${newcomer.name} for ${id}` };
     }
   }
@@ -97,9 +107,11 @@ function formerIdProblem(members: readonly TestNode[], formerIds: ReadonlyMap<st
 }
 
 /** Checks that every node knows every other one. */
-function handshakeProblem(nodes: readonly TestNode[]): Problem {
+function handshakeProblem(nodes: readonly TestNode[]): LivenessProblem {
   for (const node of nodes) {
-    const unknownNode = nodes.find(({ id }) => stateOf(node).nodes.get(id)?.inHandshake !== false);
+    const unknownNode = nodes.find(
+      ({ id }) => requireClusterState(node).nodes.get(id)?.inHandshake !== false,
+    );
     if (unknownNode !== undefined)
       return { invariant: 'L1', text: `${node.name} has not met ${unknownNode.name}` };
   }

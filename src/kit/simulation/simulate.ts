@@ -1,17 +1,17 @@
 /** simulate(): whole clusters under random faults, one for each seed, and the invariants of Redis Cluster checked all the way. */
 
-import { tracedAsync } from '../../base/call-site.js';
-import { configOf } from '../../base/password-option.js';
-import { report } from '../report/reported.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
+import { configWithPassword } from '../../base/password-option.js';
+import { attachReport } from '../report/failure-report.js';
 import { hasSecrets } from '../start/repeat-line.js';
 import type { Simulation } from './simulation.js';
 import { SimulationFailure } from './simulation-failure.js';
 import {
-  planRuns,
-  type RunPlan,
-  repeatingOptions,
-  repeatLine,
+  planSimulations,
+  replayCallOf,
+  replayOptionsOf,
   type SimulateOptions,
+  type SimulationPlan,
   type SimulationRun,
 } from './simulation-options.js';
 
@@ -86,10 +86,10 @@ export type Workload = (sim: Simulation) => Promise<void> | void;
  * });
  */
 export function simulate(options: SimulateOptions = {}, workload?: Workload): Promise<SimulationRun[]> {
-  return tracedAsync('simulate()', simulate, async () => {
+  return withCallSiteAsync('simulate()', simulate, async () => {
     const runs: SimulationRun[] = [];
-    for (const plan of planRuns(options, workload !== undefined)) {
-      const { run } = await runPlan(plan, workload);
+    for (const plan of planSimulations(options, workload !== undefined)) {
+      const { run } = await simulateSeed(plan, workload);
       runs.push(run);
       options.onRun?.(run);
     }
@@ -98,8 +98,8 @@ export function simulate(options: SimulateOptions = {}, workload?: Workload): Pr
 }
 
 /** Runs the simulation of one seed. The returned `record` lists all its events, for checkDeterminism(). */
-export async function runPlan(
-  plan: RunPlan,
+export async function simulateSeed(
+  plan: SimulationPlan,
   workload?: Workload,
 ): Promise<{ run: SimulationRun; record: readonly string[] }> {
   const { Simulation } = await import('./simulation.js');
@@ -109,9 +109,9 @@ export async function runPlan(
     return { run, record: simulation.record };
   } catch (error) {
     if (error instanceof SimulationFailure)
-      await report(simulation.cluster, error, {
-        repeat: repeatLine(plan),
-        run: whyNotInPlayground(plan, workload) ?? repeatingOptions(plan),
+      await attachReport(simulation.cluster, error, {
+        repeat: replayCallOf(plan),
+        run: whyNotInPlayground(plan, workload) ?? replayOptionsOf(plan),
       });
     throw error;
   } finally {
@@ -120,9 +120,9 @@ export async function runPlan(
 }
 
 /** Why the playground cannot replay this run, or null. */
-function whyNotInPlayground({ cluster }: RunPlan, workload: Workload | undefined): string | null {
+function whyNotInPlayground({ cluster }: SimulationPlan, workload: Workload | undefined): string | null {
   if (workload !== undefined) return 'a function of the test drove this run, and only the test has it';
-  if (hasSecrets(configOf(cluster))) return 'its configuration contains a password';
+  if (hasSecrets(configWithPassword(cluster))) return 'its configuration contains a password';
   return cluster.bus === 'tcp' ? 'its nodes talked to each other over sockets' : null;
 }
 

@@ -76,14 +76,14 @@ export class SimulationClient {
 
   async #commandWithRetries(args: readonly CommandArgument[]): Promise<CommandReply> {
     const { cluster, runUntil } = this.#owner;
-    const endMs = cluster.parts.time.now() + this.#retryForMs;
+    const endMs = cluster.kit.time.now() + this.#retryForMs;
     for (;;) {
       try {
         return await this.#command(args);
       } catch (error) {
-        if (cluster.parts.time.now() + RETRY_AFTER_MS > endMs || !isTransient(error)) throw error;
-        const againMs = cluster.parts.time.now() + RETRY_AFTER_MS;
-        await runUntil(() => cluster.parts.time.now() >= againMs, RETRY_AFTER_MS);
+        if (cluster.kit.time.now() + RETRY_AFTER_MS > endMs || !isTransient(error)) throw error;
+        const againMs = cluster.kit.time.now() + RETRY_AFTER_MS;
+        await runUntil(() => cluster.kit.time.now() >= againMs, RETRY_AFTER_MS);
       }
     }
   }
@@ -127,7 +127,7 @@ export class SimulationClient {
   #connectionTo(node: TestNode): CommandClient {
     let connection = this.#connections.get(node);
     if (connection === undefined) {
-      connection = new CommandClient(node.process, this.#owner.cluster.parts.pump);
+      connection = new CommandClient(node.process, this.#owner.cluster.kit.clockController);
       this.#connections.set(node, connection);
     }
     return connection;

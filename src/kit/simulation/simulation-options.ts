@@ -14,10 +14,10 @@ import {
   type Schema,
 } from '../../api/schema.js';
 import { startOptions } from '../../api/start-options.js';
-import { invalid } from '../../base/arguments.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
-import { variable } from '../../base/environment.js';
-import { configOf } from '../../base/password-option.js';
+import { readEnvVariable } from '../../base/environment.js';
+import { configWithPassword } from '../../base/password-option.js';
 import { resolveStrict } from '../../base/strict.js';
 import { Random } from '../../server/time/random.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
@@ -34,14 +34,14 @@ import { hasSecrets } from '../start/repeat-line.js';
  * - `delay`, `drop`: delays or drops cluster bus messages.
  * - `clock`: sets a node's clock forward or back. `identity`: restarts a node without its nodes.conf.
  */
-export type FaultKind = (typeof FAULT_KINDS)[number];
+export type FaultKind = (typeof SIMULATION_FAULT_KINDS)[number];
 
 const USUAL_FAULTS = [
   ...(['crash', 'pause', 'suspend', 'partition', 'reconnect'] as const),
   ...(['failover', 'migrate', 'config', 'delay', 'drop'] as const),
 ] as const;
 
-export const FAULT_KINDS = [...USUAL_FAULTS, 'clock', 'identity'] as const;
+export const SIMULATION_FAULT_KINDS = [...USUAL_FAULTS, 'clock', 'identity'] as const;
 
 /** A number, or a range, both ends inclusive, from which each seed draws one. */
 export type CountOrRange = number | readonly [least: number, most: number];
@@ -102,7 +102,7 @@ export interface SimulationRun {
 }
 
 /** The resolved options for the run of one seed. */
-export interface RunPlan {
+export interface SimulationPlan {
   /** Whether the test passed its own workload function. */
   readonly hasWorkload?: boolean;
   readonly seed: number;
@@ -130,7 +130,7 @@ const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
   masters: countOrRange(integer(3, 50)),
   replicas: countOrRange(integer(0, 10)),
   steps: nullish(integer(0, 100_000)),
-  faults: nullish(nonEmpty(oneOf(...FAULT_KINDS, 'migration'))),
+  faults: nullish(nonEmpty(oneOf(...SIMULATION_FAULT_KINDS, 'migration'))),
   nodeTimeout: nullish(duration()),
   bound: nullish(duration()),
   cluster: nullish(v.omit(v.strictObject(startOptions()), ['layout'])),
@@ -142,7 +142,7 @@ const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
  * Validates the options, and returns a plan for each seed.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan[] {
+export function planSimulations(options: SimulateOptions, hasWorkload = false): SimulationPlan[] {
   checkFields(CALL, simulateOptions(), options);
   const masters = range('masters', options.masters ?? 3);
   const replicas = range('replicas', options.replicas ?? 1);
@@ -166,7 +166,7 @@ export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan
 }
 
 /** What simulate() takes to repeat a run; plain JSON. */
-export function repeatingOptions(plan: RunPlan): SimulateOptions {
+export function replayOptionsOf(plan: SimulationPlan): SimulateOptions {
   const { seed, masters, replicas, steps, nodeTimeoutMs, boundMs, faults, cluster } = plan;
   return {
     seeds: [seed],
@@ -181,9 +181,9 @@ export function repeatingOptions(plan: RunPlan): SimulateOptions {
 }
 
 /** The call that repeats a run. */
-export function repeatLine(plan: RunPlan): string {
-  const parts = Object.entries(repeatingOptions(plan)).map(([name, value]) =>
-    name === 'cluster' && hasSecrets(configOf(plan.cluster))
+export function replayCallOf(plan: SimulationPlan): string {
+  const parts = Object.entries(replayOptionsOf(plan)).map(([name, value]) =>
+    name === 'cluster' && hasSecrets(configWithPassword(plan.cluster))
       ? 'cluster: options.cluster'
       : `${name}: ${JSON.stringify(value)}`,
   );
@@ -191,8 +191,8 @@ export function repeatLine(plan: RunPlan): string {
 }
 
 function seedsOf(seeds: SimulateOptions['seeds'] = 10): readonly number[] {
-  // variable() treats "0" as off, but 0 is a valid seed.
-  const only = process.env[SEED_VARIABLE]?.trim() === '0' ? '0' : variable(SEED_VARIABLE);
+  // readEnvVariable() treats "0" as off, but 0 is a valid seed.
+  const only = process.env[SEED_VARIABLE]?.trim() === '0' ? '0' : readEnvVariable(SEED_VARIABLE);
   if (only !== undefined) {
     checkValue(CALL, integer(0), Number.isNaN(Number(only)) ? only : Number(only), SEED_VARIABLE);
     return [Number(only)];
@@ -203,6 +203,6 @@ function seedsOf(seeds: SimulateOptions['seeds'] = 10): readonly number[] {
 
 function range(name: string, given: CountOrRange): readonly [number, number] {
   const [least, most] = typeof given === 'number' ? [given, given] : given;
-  if (most < least) invalid(CALL, `the range of ${name} is reversed: write [${most}, ${least}]`);
+  if (most < least) throwInvalidArgument(CALL, `the range of ${name} is reversed: write [${most}, ${least}]`);
   return [least, most];
 }

@@ -7,27 +7,27 @@ import { startCluster, startClusterInMemory } from '../start/start-cluster.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import { RandomClients } from './clients/random-clients.js';
 import { RoutingClient } from './clients/routing-client.js';
+import type { SimulationContext } from './context.js';
 import {
+  contactProblem,
   convergenceProblem,
-  meetingProblem,
-  noOrphan,
-  type Problem,
+  type LivenessProblem,
+  orphanedMasterProblem,
   steadyStateProblem,
 } from './invariants/convergence.js';
-import { slotMap, type Watched } from './invariants/invariant.js';
-import { Monitor } from './invariants/monitor.js';
+import { type MonitoredCluster, slotOwnersText } from './invariants/invariant.js';
+import { InvariantMonitor } from './invariants/monitor.js';
 import { checkTakeover, replaceableMasters } from './invariants/takeover.js';
 import type { Violation } from './invariants/violations.js';
-import { onceIn, pick } from './pick.js';
+import { oneChanceIn, pick } from './pick.js';
 import { RandomFaults } from './random-faults.js';
-import { attachEmptyWinners, coverAbandonedSlots, type Operator } from './repairs.js';
+import { assignOwnerlessSlots, demoteEmptyMasters, type RepairContext } from './repairs.js';
 import { rejoinReplacedNodes } from './replaced-nodes.js';
-import type { Run } from './run.js';
 import { SimulationClient, type SimulationClientOptions } from './simulation-client.js';
 import { SimulationFailure } from './simulation-failure.js';
-import type { RunPlan, SimulationRun } from './simulation-options.js';
-import { SlotMigrations } from './slot-migrations.js';
-import { Waiters } from './waiters.js';
+import type { SimulationPlan, SimulationRun } from './simulation-options.js';
+import { SimulatedMigrations } from './slot-migrations.js';
+import { ConcurrentWaits } from './waiters.js';
 
 /** Virtual time at which every run begins. */
 const START_TIME = Date.UTC(2030, 0, 1);
@@ -55,27 +55,27 @@ export class Simulation {
   readonly random: Random;
   /** A client without sockets that follows redirections and lets virtual time pass while it waits; see newClient() for more. */
   readonly client: SimulationClient;
-  readonly #plan: RunPlan;
+  readonly #plan: SimulationPlan;
   /** The first violation of each invariant, in the order in which they were found. */
   readonly #violations = new Map<string, Violation>();
-  readonly #run: Run;
+  readonly #run: SimulationContext;
   readonly #clients: RandomClients;
-  readonly #migrations: SlotMigrations;
+  readonly #migrations: SimulatedMigrations;
   readonly #faults: RandomFaults;
   readonly #actions: string[] = [];
   /** What the workload's own clients sent, and what they were answered. */
   readonly #calls: string[] = [];
-  readonly #waiters: Waiters;
+  readonly #waiters: ConcurrentWaits;
   #clientCount = 0;
   #faultCount = 0;
 
-  private constructor(plan: RunPlan, cluster: Cluster) {
+  private constructor(plan: SimulationPlan, cluster: Cluster) {
     this.#plan = plan;
     this.seed = plan.seed;
     this.cluster = cluster;
     this.random = new Random(plan.seed + SEED_OFFSET);
     const count = plan.masters * SLOTS_OF_MASTER;
-    const watched: Watched = {
+    const monitored: MonitoredCluster = {
       cluster,
       nodeTimeoutMs: plan.nodeTimeoutMs,
       slotsInUse: Array.from({ length: count }, (_, index) =>
@@ -88,27 +88,29 @@ export class Simulation {
       emptyWinners: new Set(),
       unsafeEpochs: new Set(),
       takeovers: { wasSent: false, pending: new Set() },
-      nowMs: () => cluster.parts.pump.clock.nowMs(),
+      nowMs: () => cluster.kit.clockController.clock.nowMs(),
       report: (invariant, text) => this.report(invariant, text),
     };
     this.#run = {
-      ...watched,
+      ...monitored,
       random: this.random,
-      monitor: new Monitor(watched),
-      router: new RoutingClient(watched, this.random),
+      monitor: new InvariantMonitor(monitored),
+      router: new RoutingClient(monitored, this.random),
       note: (text) => this.note(text),
     };
     this.#clients = new RandomClients(this.#run);
-    this.#migrations = new SlotMigrations(this.#run);
+    this.#migrations = new SimulatedMigrations(this.#run);
     this.#run.monitor.add(this.#migrations);
     this.#faults = new RandomFaults(this.#run, plan.faults, this.#migrations);
-    this.#waiters = new Waiters(watched.nowMs, (condition, limitMs) => this.#moveTime(condition, limitMs));
+    this.#waiters = new ConcurrentWaits(monitored.nowMs, (condition, limitMs) =>
+      this.#moveTime(condition, limitMs),
+    );
     this.client = this.newClient();
-    cluster.parts.clients.faults.warnsOfUnmatched = false;
-    cluster.parts.network.latencyMs = this.random.below(LONGEST_LATENCY_MS + 1);
+    cluster.kit.clients.faults.warnsOfUnmatched = false;
+    cluster.kit.network.latencyMs = this.random.below(LONGEST_LATENCY_MS + 1);
   }
 
-  static async start(plan: RunPlan): Promise<Simulation> {
+  static async start(plan: SimulationPlan): Promise<Simulation> {
     const { masters, replicas, seed, nodeTimeoutMs, report } = plan;
     const options = {
       ...plan.cluster,
@@ -235,7 +237,7 @@ export class Simulation {
   async converge(): Promise<void> {
     await this.heal();
     const { nodes } = this.cluster;
-    const operator: Operator = {
+    const operator: RepairContext = {
       ...this.#run,
       ask: async (node, ...argv) => {
         let isAnswered = false;
@@ -254,13 +256,13 @@ export class Simulation {
     // deadline.
     await this.#waiters.wait(() => !nodes.some(({ process }) => process.repeatsTime), DAY_MS);
     await rejoinReplacedNodes(operator);
-    await operator.until(() => meetingProblem(nodes));
+    await operator.until(() => contactProblem(nodes));
     await this.#migrations.repair(operator, () => this.#agree(operator));
-    await attachEmptyWinners(operator);
+    await demoteEmptyMasters(operator);
     await this.cluster.waitFor('ok', { timeout: this.#plan.boundMs });
     await this.#advanceInRounds(STEADY_STATE_TIMEOUTS * this.#plan.nodeTimeoutMs);
     await this.#untilSteady();
-    if (onceIn(2, this.random)) await this.#loseMaster();
+    if (oneChanceIn(2, this.random)) await this.#loseMaster();
     this.#clients.leave();
     this.#check();
   }
@@ -269,10 +271,10 @@ export class Simulation {
    * Waits until the nodes agree on the owners of the slots, and assigns the slots that are known to have lost
    * theirs.
    */
-  async #agree(operator: Operator): Promise<void> {
-    const problem = (): Problem => convergenceProblem(this.cluster.nodes);
+  async #agree(operator: RepairContext): Promise<void> {
+    const problem = (): LivenessProblem => convergenceProblem(this.cluster.nodes);
     const hasAgreed = await this.#waiters.wait(() => problem() === null, this.#plan.boundMs);
-    if (await coverAbandonedSlots(operator))
+    if (await assignOwnerlessSlots(operator))
       await this.#within(problem, 'after abandoned slots were given an owner');
     else if (!hasAgreed) this.#reportLate(problem(), 'after the last fault ended');
   }
@@ -288,7 +290,7 @@ export class Simulation {
     this.#check();
     const others = this.cluster.nodes.filter((node) => node !== master);
     await this.#within(() => convergenceProblem(others, master.id), `after ${master.name} had died`);
-    await this.#within(() => noOrphan(others), `after ${master.name} had died`);
+    await this.#within(() => orphanedMasterProblem(others), `after ${master.name} had died`);
     this.note(`restart ${master.name}`);
     this.#run.monitor.onFault();
     await master.restart();
@@ -298,18 +300,18 @@ export class Simulation {
 
   #untilSteady(): Promise<void> {
     return this.#within(
-      () => steadyStateProblem(this.cluster.nodes, this.#run.monitor.ledger),
+      () => steadyStateProblem(this.cluster.nodes, this.#run.monitor.acknowledgedWrites),
       'after the cluster converged',
     );
   }
 
   /** Fails the run unless the problem is gone within `bound`. */
-  async #within(problem: () => Problem, when: string): Promise<void> {
+  async #within(problem: () => LivenessProblem, when: string): Promise<void> {
     if (!(await this.#waiters.wait(() => problem() === null, this.#plan.boundMs)))
       this.#reportLate(problem(), when);
   }
 
-  #reportLate(found: Problem, when: string): void {
+  #reportLate(found: LivenessProblem, when: string): void {
     if (found !== null) this.report(found.invariant, `${found.text}, ${this.#plan.boundMs} ms ${when}`);
     this.#check();
   }
@@ -338,7 +340,7 @@ export class Simulation {
     );
     const views = this.cluster.nodes
       .filter(({ isRunning }) => isRunning)
-      .map((node) => `${node.name}\n${slotMap(node)}`);
+      .map((node) => `${node.name}\n${slotOwnersText(node)}`);
     return [...events, ...this.#actions, ...this.#calls, JSON.stringify(this.#summary()), ...views];
   }
 
@@ -347,7 +349,7 @@ export class Simulation {
    * event.
    */
   async #moveTime(condition: () => boolean, limitMs: number): Promise<void> {
-    await this.cluster.parts.time.runUntil(
+    await this.cluster.kit.time.runUntil(
       () => {
         this.#run.monitor.observe();
         this.#run.router.drain();
@@ -380,7 +382,7 @@ export class Simulation {
 
   #summary(): SimulationRun {
     const { seed, masters, replicas } = this.#plan;
-    const { acknowledged, losses } = this.#run.monitor.ledger;
+    const { acknowledged, losses } = this.#run.monitor.acknowledgedWrites;
     return {
       seed,
       masters,

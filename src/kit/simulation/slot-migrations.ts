@@ -5,11 +5,11 @@
  */
 
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import { WireError, type WireReply } from './clients/wire-reply.js';
-import { type Invariant, type LoggedEvent, stateOf } from './invariants/invariant.js';
-import { onceIn, pick } from './pick.js';
-import type { Operator } from './repairs.js';
-import type { Run } from './run.js';
+import { WireErrorReply, type WireReply } from './clients/wire-reply.js';
+import type { SimulationContext } from './context.js';
+import { type Invariant, type LoggedEvent, requireClusterState } from './invariants/invariant.js';
+import { oneChanceIn, pick } from './pick.js';
+import type { RepairContext } from './repairs.js';
 
 interface Move {
   readonly slot: number;
@@ -30,12 +30,12 @@ const MAX_REPAIRS = 10;
 /** The timeout of MIGRATE. It is shorter than redis-cli's, because MIGRATE blocks the source node. */
 const MIGRATE_TIMEOUT_MS = '500';
 
-export class SlotMigrations implements Invariant {
-  readonly #run: Run;
+export class SimulatedMigrations implements Invariant {
+  readonly #run: SimulationContext;
   readonly #moves = new Set<Move>();
   readonly #toRepair = new Set<number>();
 
-  constructor(run: Run) {
+  constructor(run: SimulationContext) {
     this.#run = run;
   }
 
@@ -45,20 +45,22 @@ export class SlotMigrations implements Invariant {
     if ([...this.#moves].filter(({ isDisturbed }) => !isDisturbed).length >= MAX_MOVES) return;
     const slot = pick(slotsInUse, random);
     const source = this.#ownerOf(slot);
-    const targets = this.#masters.filter((node) => node !== source && stateOf(node).myself.slots.count > 0);
+    const targets = this.#masters.filter(
+      (node) => node !== source && requireClusterState(node).myself.slots.count > 0,
+    );
     if (source === undefined || targets.length === 0 || openSlots.has(slot)) return;
     const target = pick(targets, random);
     note(`slot ${slot} begins to move from ${source.name} to ${target.name}`);
     const move: Move = { slot, source, target, steps: [], isWaiting: false, isDisturbed: false };
     const isAtomic =
-      familyOf(source) !== undefined && familyOf(source) === familyOf(target) && onceIn(2, random);
+      familyOf(source) !== undefined && familyOf(source) === familyOf(target) && oneChanceIn(2, random);
     move.steps.push(...(isAtomic ? this.#atomicSteps(move) : this.#keyByKeySteps(move)));
     this.#moves.add(move);
     openSlots.add(slot);
     movedSlots.add(slot);
     if (
       cluster.faults.length > 0 ||
-      cluster.nodes.some((node) => node.state !== 'running' || !stateOf(node).ok)
+      cluster.nodes.some((node) => node.state !== 'running' || !requireClusterState(node).ok)
     )
       this.#disturb(move);
   }
@@ -69,7 +71,7 @@ export class SlotMigrations implements Invariant {
    */
   afterRound(): void {
     for (const move of [...this.#moves])
-      if (!move.isWaiting && onceIn(2, this.#run.random)) move.steps[0]?.();
+      if (!move.isWaiting && oneChanceIn(2, this.#run.random)) move.steps[0]?.();
   }
 
   onFault(): void {
@@ -84,7 +86,7 @@ export class SlotMigrations implements Invariant {
    * Closes all open slots and moves their keys to their owners. All nodes must be running.
    * @param untilAgreed waits until all nodes agree on the owners of the slots.
    */
-  async repair({ ask }: Operator, untilAgreed: () => Promise<void>): Promise<void> {
+  async repair({ ask }: RepairContext, untilAgreed: () => Promise<void>): Promise<void> {
     this.#moves.clear();
     // Cancel atomic imports, which Redis would retry forever.
     for (const node of this.#masters) {
@@ -102,19 +104,23 @@ export class SlotMigrations implements Invariant {
     while (rounds++ < MAX_REPAIRS && (await this.#bringBackKeys(ask)));
     this.#toRepair.clear();
     this.#run.openSlots.clear();
-    this.#run.monitor.ledger.forbidLosses();
+    this.#run.monitor.acknowledgedWrites.forbidLosses();
   }
 
   /**
    * Migrates misplaced keys to the owners of their slots.
    * @returns false if there were none.
    */
-  async #bringBackKeys(ask: Operator['ask']): Promise<boolean> {
+  async #bringBackKeys(ask: RepairContext['ask']): Promise<boolean> {
     let isAnyMisplaced = false;
     for (const slot of this.#toRepair) {
       const owner = this.#ownerOf(slot);
       for (const node of this.#masters) {
-        if (owner === undefined || node === owner || stateOf(node).host.keys.countKeysInSlot(slot) === 0)
+        if (
+          owner === undefined ||
+          node === owner ||
+          requireClusterState(node).host.keys.countKeysInSlot(slot) === 0
+        )
           continue;
         isAnyMisplaced = true;
         await ask(node, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.id);
@@ -131,7 +137,7 @@ export class SlotMigrations implements Invariant {
   }
 
   #ownerOf(slot: number): TestNode | undefined {
-    return this.#masters.find((node) => stateOf(node).myself.slots.has(slot));
+    return this.#masters.find((node) => requireClusterState(node).myself.slots.has(slot));
   }
 
   #keyByKeySteps(move: Move): Move['steps'] {
@@ -167,7 +173,7 @@ export class SlotMigrations implements Invariant {
     const range = [String(slot), String(slot)];
     const leader = familyOf(source) === 'redis' ? target : source;
     const start = (): void => {
-      this.#run.monitor.ledger.onAtomicMove(slot, target);
+      this.#run.monitor.acknowledgedWrites.onAtomicMove(slot, target);
       if (leader === target) this.#send(move, target, ['CLUSTER', 'MIGRATION', 'IMPORT', ...range]);
       else this.#send(move, source, ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...range, 'NODE', target.id]);
     };
@@ -176,7 +182,7 @@ export class SlotMigrations implements Invariant {
       const latest = leader.process.node.slotMigrations?.latestOf(slot);
       if (latest?.isFinished !== true) return;
       if (!latest.hasMoved) this.#giveUp(move);
-      else if (stateOf(source).host.keys.countKeysInSlot(slot) === 0) {
+      else if (requireClusterState(source).host.keys.countKeysInSlot(slot) === 0) {
         this.#onMigrated(move);
         this.#finish(move);
       }
@@ -203,18 +209,18 @@ export class SlotMigrations implements Invariant {
     move.isWaiting = true;
     this.#run.router.sendOnce(node, argv, (reply) => {
       move.isWaiting = false;
-      if (reply === undefined || reply instanceof WireError) this.#giveUp(move);
+      if (reply === undefined || reply instanceof WireErrorReply) this.#giveUp(move);
       else onSuccess(reply);
     });
   }
 
   #onMigrated({ slot, source, target, isDisturbed }: Move): void {
-    if (!isDisturbed) this.#run.monitor.ledger.onMigrated(slot, source, target);
+    if (!isDisturbed) this.#run.monitor.acknowledgedWrites.onMigrated(slot, source, target);
   }
 
   #finish(move: Move): void {
     this.#run.note(`slot ${move.slot} has moved to ${move.target.name}`);
-    this.#run.monitor.ledger.onAtomicMove(move.slot, null);
+    this.#run.monitor.acknowledgedWrites.onAtomicMove(move.slot, null);
     this.#moves.delete(move);
     if (!move.isDisturbed) this.#run.openSlots.delete(move.slot);
   }
@@ -228,7 +234,7 @@ export class SlotMigrations implements Invariant {
     if (move.isDisturbed) return;
     move.isDisturbed = true;
     this.#toRepair.add(move.slot);
-    this.#run.monitor.ledger.allowLossesIn(move.slot);
+    this.#run.monitor.acknowledgedWrites.allowLossesIn(move.slot);
   }
 }
 

@@ -11,7 +11,7 @@ interface Waiter {
 /** Moves virtual time until the condition holds, for at most `limitMs`. */
 type RunUntil = (condition: () => boolean, limitMs: number) => Promise<unknown>;
 
-export class Waiters {
+export class ConcurrentWaits {
   readonly #nowMs: () => number;
   readonly #runUntil: RunUntil;
   readonly #waiting = new Set<Waiter>();

@@ -1,13 +1,13 @@
 /** attachCluster(): a handle for a cluster that is already running. */
 
 import type { OptionsInput } from '../../api/types/options-input.js';
-import { tracedAsync } from '../../base/call-site.js';
-import { holdProcessFor } from '../../runtime/natives.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
+import { keepProcessAliveUntil } from '../../runtime/natives.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { type AttachOptions, type ClusterSeed, resolveAttachOptions } from './attach-options.js';
-import { observerOf, SERVICES } from './launch.js';
+import { DEPLOYMENT_SERVICES, nodeObserverOf } from './launch.js';
 
 /**
  * Returns a handle for a cluster that is already running, for example in Docker, in Kubernetes or at a cloud provider. Clients that
@@ -27,38 +27,38 @@ export function attachCluster(
   seeds: ClusterSeed | readonly ClusterSeed[],
   options: OptionsInput<AttachOptions> = {},
 ): Promise<Cluster> {
-  return tracedAsync('attachCluster()', attachCluster, () => attach(seeds, options as AttachOptions));
+  return withCallSiteAsync('attachCluster()', attachCluster, () => attach(seeds, options as AttachOptions));
 }
 
 async function attach(seeds: ClusterSeed | readonly ClusterSeed[], options: AttachOptions): Promise<Cluster> {
   assertSocketsCanWork('attachCluster()');
   const resolved = resolveAttachOptions(seeds, options);
   const { AttachedBackend } = await import('../backends/attached/attached-backend.js');
-  const { firstContact } = await import('../backends/attached/first-contact.js');
+  const { discoverCluster } = await import('../backends/attached/discovery.js');
   const open = async (): Promise<Cluster> => {
     const log = new EventLog();
     const backend = new AttachedBackend(
       resolved,
-      await firstContact(resolved),
-      observerOf(log, resolved.onLog),
+      await discoverCluster(resolved),
+      nodeObserverOf(log, resolved.onLog),
     );
     try {
-      const foundation = { seed: 0, strict: resolved.strict, log, backend, reportFolder: null };
-      const cluster = new Cluster(foundation, SERVICES, { zones: [], formed: true });
-      const { parts } = cluster;
+      const startContext = { seed: 0, strict: resolved.strict, log, backend, reportFolder: null };
+      const cluster = new Cluster(startContext, DEPLOYMENT_SERVICES, { zones: [], formed: true });
+      const { kit } = cluster;
       await backend.discover({
-        onAdded: (instance) => parts.addNode(instance),
-        onRemoved: (instance) => parts.topology.drop(instance),
+        onAdded: (backendNode) => kit.addNode(backendNode),
+        onRemoved: (backendNode) => kit.topology.drop(backendNode),
       });
-      if (resolved.hazards) await parts.clients.recordHazards(1);
-      await parts.life.rememberBaseline();
-      parts.clients.reset();
-      parts.events.beginTimeline();
+      if (resolved.hazards) await kit.clients.recordHazards(1);
+      await kit.lifecycle.rememberBaseline();
+      kit.clients.reset();
+      kit.events.beginTimeline();
       return cluster;
     } catch (error) {
       await backend.close();
       throw error;
     }
   };
-  return await holdProcessFor(open());
+  return await keepProcessAliveUntil(open());
 }

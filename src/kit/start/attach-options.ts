@@ -6,10 +6,10 @@ import type { AttachPermission } from '../../api/capabilities.js';
 import { checkFields } from '../../api/check-value.js';
 import { attachOptions } from '../../api/start-options.js';
 import type { AddressMap } from '../../api/types/nodes.js';
-import { invalid, show } from '../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
 import { resolveStrict, type Strict } from '../../base/strict.js';
-import type { AttachSettings } from '../backends/attached/first-contact.js';
-import type { Address } from '../backends/attached/node-place.js';
+import type { AttachSettings } from '../backends/attached/discovery.js';
+import type { Address } from '../backends/attached/node-endpoint.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
 
 /** The address of a node: `'host:port'`, `'rediss://user:password@host:port'`, `{ host, port }` or `{ url }`. */
@@ -81,12 +81,12 @@ export function resolveAttachOptions(
   const entries = attachOptions() satisfies Record<keyof AttachOptions, unknown>;
   checkFields(CALL, entries, options);
   const list = Array.isArray(seeds) ? seeds : [seeds];
-  if (list.length === 0) invalid(CALL, "needs an address, such as 'localhost:7000'");
+  if (list.length === 0) throwInvalidArgument(CALL, "needs an address, such as 'localhost:7000'");
   const found = list.map(seedOf);
   const [first] = found;
   const username = options.username ?? first?.username ?? '';
   const password = options.password ?? first?.password ?? '';
-  if (username !== '' && password === '') invalid(CALL, `the user ${username} needs a password`);
+  if (username !== '' && password === '') throwInvalidArgument(CALL, `the user ${username} needs a password`);
   const { tls = found.some(({ isSecure }) => isSecure), natMap = {} } = options;
   return {
     seeds: found.map(({ host: name, port }) => ({ host: name, port })),
@@ -119,9 +119,9 @@ function seedOf(seed: unknown): Seed {
     if (typeof given.host === 'string' && Number.isInteger(port) && port > 0 && port < 65_536)
       return { host: given.host, port, username: '', password: '', isSecure: false };
   }
-  return invalid(
+  return throwInvalidArgument(
     CALL,
-    `a seed must be a string such as 'localhost:7000' or { host, port }, got ${show(seed)}`,
+    `a seed must be a string such as 'localhost:7000' or { host, port }, got ${describeValue(seed)}`,
   );
 }
 
@@ -132,7 +132,7 @@ function seedOfText(text: string): Seed {
     url = new URL(hasScheme ? text : `redis://${text}`);
   } catch {
     // The error does not quote the text, which may contain a password.
-    return invalid(
+    return throwInvalidArgument(
       CALL,
       "a seed must be a string such as 'localhost:7000' or 'redis://user:password@host:7000'",
     );

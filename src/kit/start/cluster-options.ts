@@ -2,33 +2,29 @@
 
 import { isIP } from 'node:net';
 import { types } from 'node:util';
-import { checkFields, firstTakes } from '../../api/check-value.js';
+import { checkFields, firstOptionAccepts } from '../../api/check-value.js';
 import { fileTimeOptions } from '../../api/file-time-options.js';
-import { lacking } from '../../api/refusals.js';
-import { MAX_NODES, startOptions, testOptions } from '../../api/start-options.js';
-import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
+import { missingCapabilityError } from '../../api/refusals.js';
+import { MAX_NODES, startOptions, virtualTimeStartOptions } from '../../api/start-options.js';
+import { checkOptions, describeValue, isPlainObject } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { parseIsoTime } from '../../base/iso-time.js';
-import { configOf } from '../../base/password-option.js';
+import { configWithPassword } from '../../base/password-option.js';
 import { resolveStrict, type Strict } from '../../base/strict.js';
 import type { ConfigValue } from '../../server/config/config.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
 import { chooseVersion } from '../../server/io/choose-version.js';
-import { type ClockMode, EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
+import { type ClockMode, EARLIEST_START_MS } from '../../server/io/clock-controller.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../../server/modules/index.js';
-import {
-  namesImageWithModules,
-  servingVersion,
-  type VersionInput,
-} from '../../server/releases/read-version.js';
+import { isImageWithModules, resolveVersion, type VersionInput } from '../../server/releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../../server/releases/releases.js';
-import { type BackendOptions, directive } from '../backends/backend.js';
+import { type BackendOptions, configuredDirective } from '../backends/backend.js';
 import { type Engine, type EngineOption, engineOf } from '../backends/process/engine.js';
 import type { LogListener } from '../testkit/events/logging.js';
-import { hasZones } from '../testkit/nodes/zones.js';
+import { supportsZones } from '../testkit/nodes/zones.js';
 import type { ClientAddresses } from '../testkit/types.js';
-import type { ClusterShape } from '../topologies/cluster/form-cluster.js';
+import type { ClusterSettings } from '../topologies/cluster/form-cluster.js';
 import { readLayout, type ShardLayout } from './layout/layout.js';
 
 /** The options of startCluster(). Every field has a default. */
@@ -174,7 +170,7 @@ export interface ClusterOptions {
   readonly hazards?: boolean;
 }
 
-export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>, ClusterShape {
+export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>, ClusterSettings {
   /** The options as the caller wrote them. */
   readonly given: ClusterOptions;
   /** The number of masters and replicas together. */
@@ -202,19 +198,19 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
  * The key of an internal option with which the setup entry gives a deployment its own block of simulated IP
  * addresses.
  */
-export const ADDRESS_BLOCK = Symbol('address block');
+export const ADDRESS_BLOCK_OPTION = Symbol('address block');
 
 const DEFAULT_HOST = '127.0.0.1';
 
 /** The two forms of startCluster's arguments as one object. */
-export function joinArguments(
+export function optionsFromArguments(
   mastersOrOptions: unknown,
   replicas: number | undefined,
   options: ClusterOptions | undefined,
 ): ClusterOptions {
   if (mastersOrOptions !== undefined && typeof mastersOrOptions !== 'number') {
     if (!isOptionsObject(mastersOrOptions))
-      fail(`give a number of masters or an options object, got ${show(mastersOrOptions)}`);
+      fail(`give a number of masters or an options object, got ${describeValue(mastersOrOptions)}`);
     if (replicas !== undefined || options !== undefined)
       fail('an options object is the only argument; put masters and replicas into it');
     return mastersOrOptions;
@@ -222,7 +218,7 @@ export function joinArguments(
   if (isOptionsObject(replicas))
     fail('the options come third, after masters and replicas, or as the only argument');
   if (options !== undefined && !isOptionsObject(options))
-    fail(`the third argument must be an options object, got ${show(options)}`);
+    fail(`the third argument must be an options object, got ${describeValue(options)}`);
   for (const [name, value] of Object.entries({ masters: mastersOrOptions, replicas })) {
     if (value !== undefined && options?.[name as keyof ClusterOptions] !== undefined)
       fail(`${name} is given twice: ${value}, and in the options`);
@@ -257,14 +253,17 @@ export function resolveClusterOptions(
   randomSeed: () => number,
   call = 'startCluster()',
 ): ResolvedClusterOptions {
-  const entries = { ...startOptions(), ...testOptions() } satisfies Record<keyof ClusterOptions, unknown>;
+  const entries = { ...startOptions(), ...virtualTimeStartOptions() } satisfies Record<
+    keyof ClusterOptions,
+    unknown
+  >;
   checkStartOptions(call, options, Object.keys(entries));
   checkFields(call, entries, options);
   const masters = options.masters ?? 3;
   const replicas = options.replicas ?? 1;
   const engine = engineOf(options.engine);
   // A real server has its own release, so the notice about a newer one would be wrong.
-  const version = (engine === null ? chooseVersion : servingVersion)(options.version) ?? DEFAULT_VERSION;
+  const version = (engine === null ? chooseVersion : resolveVersion)(options.version) ?? DEFAULT_VERSION;
   const layout = options.layout == null ? null : readLayout(call, options.layout, options);
   const shards = layout?.shards ?? Array.from({ length: masters }, () => ({ replicas }));
   const nodeCount = shards.reduce((sum, shard) => sum + 1 + shard.replicas, 0);
@@ -275,9 +274,11 @@ export function resolveClusterOptions(
   const port = options.port === undefined ? null : integer('port', options.port, 1, 65536 - nodeCount);
   const host = options.host === 'localhost' ? DEFAULT_HOST : (options.host ?? DEFAULT_HOST);
   if (isIP(host) === 0)
-    fail(`host must be an IP address of this machine, such as '${DEFAULT_HOST}', got ${show(host)}`);
+    fail(`host must be an IP address of this machine, such as '${DEFAULT_HOST}', got ${describeValue(host)}`);
   if (isUnspecified(host))
-    fail(`host is announced to the clients, so it must be one address of this machine, not ${show(host)}`);
+    fail(
+      `host is announced to the clients, so it must be one address of this machine, not ${describeValue(host)}`,
+    );
   const config = directivesOf(options);
   const formed = options.formed ?? true;
   if (formed && nodeCount > shards.length) checkPasswords(config);
@@ -297,7 +298,7 @@ export function resolveClusterOptions(
     tls: options.tls ?? false,
     hazards: options.hazards ?? false,
     ownAddresses: ownAddressesOf(call, options),
-    addressBlock: Number(Reflect.get(options, ADDRESS_BLOCK) ?? 0),
+    addressBlock: Number(Reflect.get(options, ADDRESS_BLOCK_OPTION) ?? 0),
     version,
     isVersionDefault: options.version == null,
     modules: moduleNamesOf(options, version),
@@ -317,11 +318,13 @@ export function checkStartOptions(call: string, options: unknown, known: readonl
   for (const name of isPlainObject(options) ? Object.keys(options) : []) {
     const directive = name.replace(/[A-Z]/g, '-$&').toLowerCase();
     if (!known.includes(name) && Object.hasOwn(DIRECTIVES, directive) && !OWN_DIRECTIVES.has(directive))
-      fail(`unknown option ${name}; directives of redis.conf go into config: { ${show(directive)}: ... }`);
+      fail(
+        `unknown option ${name}; directives of redis.conf go into config: { ${describeValue(directive)}: ... }`,
+      );
   }
   const { masters, replicas } = startOptions();
   const first = known[0] === 'masters' ? { masters } : { replicas };
-  checkOptions(call, options, known, firstTakes(first, options), pointerToVirtualTime);
+  checkOptions(call, options, known, firstOptionAccepts(first, options), pointerToVirtualTime);
 }
 
 /**
@@ -334,9 +337,9 @@ function pointerToVirtualTime(name: string): string {
 }
 
 function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigValue>> {
-  if (options.password && directive(options.config ?? {}, 'requirepass') !== '')
+  if (options.password && configuredDirective(options.config ?? {}, 'requirepass') !== '')
     fail('the password is given twice: in the option password, and as requirepass in config');
-  const config: Record<string, ConfigValue> = configOf(options);
+  const config: Record<string, ConfigValue> = configWithPassword(options);
   if (options.nodeTimeout !== undefined) {
     config['cluster-node-timeout'] = toMilliseconds(options.nodeTimeout, 'nodeTimeout');
   }
@@ -344,7 +347,7 @@ function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigVa
     // The value is not shown, because it may be a password.
     if (value !== undefined && ![value].flat().every(isConfigArgument))
       fail(
-        `config: ${show(directive)} must be a string, a number, a boolean, or an array of strings and numbers`,
+        `config: ${describeValue(directive)} must be a string, a number, a boolean, or an array of strings and numbers`,
       );
     if (directive.toLowerCase() === 'cluster-enabled')
       fail(
@@ -361,7 +364,7 @@ function isConfigArgument(value: unknown): boolean {
 }
 
 function moduleNamesOf(options: ClusterOptions, version: RedisVersion): readonly ModuleName[] {
-  const { engine, modules = namesImageWithModules(options.version) && engineOf(engine) === null } = options;
+  const { engine, modules = isImageWithModules(options.version) && engineOf(engine) === null } = options;
   const names = MODULE_NAMES.filter(
     (name) => modules === true || (Array.isArray(modules) && modules.includes(name)),
   );
@@ -375,14 +378,15 @@ function moduleNamesOf(options: ClusterOptions, version: RedisVersion): readonly
 
 function ownAddressesOf(call: string, { ownAddresses, engine, bus }: ClusterOptions): boolean {
   if (ownAddresses !== true) return false;
-  if (engineOf(engine) !== null) throw lacking(`${call} with ownAddresses`, 'process', 'hostnames');
+  if (engineOf(engine) !== null)
+    throw missingCapabilityError(`${call} with ownAddresses`, 'process', 'hostnames');
   if (bus === 'tcp')
     fail("ownAddresses needs bus: 'memory', because no real socket listens at those addresses");
   return true;
 }
 
 function zonesOf({ zones = [] }: ClusterOptions, version: RedisVersion): readonly string[] {
-  if (zones.length > 0 && !hasZones(version))
+  if (zones.length > 0 && !supportsZones(version))
     fail(`zones need Valkey: use version: 'valkey-9.1' (this is ${version})`);
   return zones;
 }
@@ -392,7 +396,7 @@ function filesOf(files: ClusterOptions['files'] = {}): Readonly<Record<string, U
     Object.entries(files).map(([name, content]) => {
       if (typeof content === 'string') return [name, Buffer.from(content, 'utf8')];
       if (ArrayBuffer.isView(content)) return [name, content];
-      return fail(`files: ${name} must be a string or bytes, got ${show(content)}`);
+      return fail(`files: ${name} must be a string or bytes, got ${describeValue(content)}`);
     }),
   );
 }
@@ -402,7 +406,7 @@ function filesOf(files: ClusterOptions['files'] = {}): Readonly<Record<string, U
  * forms.
  */
 function checkPasswords(config: Readonly<Record<string, ConfigValue>>): void {
-  const text = (name: string): string => directive(config, name);
+  const text = (name: string): string => configuredDirective(config, name);
   if (text('requirepass') === '' || text('masteruser') !== '') return;
   if (text('masterauth') !== text('requirepass'))
     fail(
@@ -413,14 +417,14 @@ function checkPasswords(config: Readonly<Record<string, ConfigValue>>): void {
 function startTimeOf(call: string, given: number | Date | string): number {
   const startTime = parseIsoTime(given) ?? given;
   if (typeof startTime !== 'number' && !types.isDate(startTime))
-    fail(`startTime must be Unix milliseconds or a Date, got ${show(startTime)}`);
+    fail(`startTime must be Unix milliseconds or a Date, got ${describeValue(startTime)}`);
   toUnixMs(call, 'startTime', Number.isFinite(Number(startTime)) ? startTime : 0);
   return integer('startTime', Number(startTime), EARLIEST_START_MS, LATEST_START_MS);
 }
 
 function integer(name: string, value: number, min: number, max: number): number {
   if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
-  return fail(`${name} must be an integer from ${min} to ${max}, got ${show(value)}`);
+  return fail(`${name} must be an integer from ${min} to ${max}, got ${describeValue(value)}`);
 }
 
 function isUnspecified(ip: string): boolean {

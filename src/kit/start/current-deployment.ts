@@ -3,14 +3,14 @@
  * `redis-test-cluster/setup` has started for the test file.
  */
 import type { TopologyKind } from '../../api/capabilities.js';
-import { invalid, show } from '../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { perRealm } from '../../runtime/realm-state.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import type { Server } from '../topologies/standalone/server.js';
-import type { ClockHandover } from '../virtual-time/file-scope.js';
+import type { ExploreClockHandover } from '../virtual-time/runners/file-scope.js';
 
 const CALL = 'currentDeployment()';
 const KINDS = new Map<unknown, TopologyKind>([
@@ -20,21 +20,21 @@ const KINDS = new Map<unknown, TopologyKind>([
 ]);
 
 /** The deployments that the setup entry has started for this file, in the order of their start. */
-export const setUpDeployments: Deployment[] = [];
+export const setupEntryDeployments: Deployment[] = [];
 
 /**
  * Temporarily sends the application's connections to the nodes that explore() starts, instead of to the nodes
  * that `redis-test-cluster/setup` has started.
  * @internal
  */
-export interface Redirection {
+export interface ExploreRedirect {
   /** Aborts when the test has ended. */
   readonly signal: AbortSignal;
   /**
    * The test file's virtual clock, which explore() moves while the redirection lasts. Null if the file is not
    * in virtual time, or does not hand its clock over.
    */
-  readonly clock: ClockHandover | null;
+  readonly clock: ExploreClockHandover | null;
   /** How many connections the application has to the nodes. */
   connections: number;
   /** Routes the addresses to this deployment. With null, connections to them are refused. */
@@ -53,15 +53,15 @@ export interface ExplorationHost {
    * Lets an explore() call send the application's connections to its own nodes. If an earlier call is still
    * doing so, this waits until that redirection has ended.
    */
-  redirect(kind: TopologyKind, withClock: boolean): Promise<Redirection>;
+  redirect(kind: TopologyKind, withClock: boolean): Promise<ExploreRedirect>;
 }
 
 /**
  * The callbacks that `redis-test-cluster/setup` registers for the current test file. If the start of a server
- * was put off until its first use, `startNodes()` starts it and adds it to `setUpDeployments`.
+ * was put off until its first use, `startNodes()` starts it and adds it to `setupEntryDeployments`.
  * @internal
  */
-export const setUpFile: {
+export const setupEntryHooks: {
   explorationHost: ExplorationHost | null;
   startNodes: (() => void) | null;
   /** Called for each start of built-in nodes. */
@@ -73,11 +73,11 @@ export const setUpFile: {
 };
 
 /**
- * Returns the `setUpFile` objects of all running `redis-test-cluster/setup` modules. There can be several if
+ * Returns the `setupEntryHooks` objects of all running `redis-test-cluster/setup` modules. There can be several if
  * the package is installed more than once.
  * @internal
  */
-export function runningEntries(): Set<object> {
+export function runningSetupEntries(): Set<object> {
   return perRealm(globalThis, 'running entries', () => new Set());
 }
 
@@ -96,27 +96,30 @@ export function currentDeployment(kind: 'cluster'): Cluster;
 export function currentDeployment(kind: 'sentinel'): SentinelGroup;
 export function currentDeployment(kind?: string, index = 0): Deployment {
   if (kind !== undefined && !KINDS.has(kind))
-    invalid(CALL, `kind must be 'server', 'cluster' or 'sentinel', got ${show(kind)}`);
-  setUpFile.startNodes?.();
-  if (setUpDeployments.length === 0 && [...runningEntries()].some((file) => file !== setUpFile))
+    throwInvalidArgument(CALL, `kind must be 'server', 'cluster' or 'sentinel', got ${describeValue(kind)}`);
+  setupEntryHooks.startNodes?.();
+  if (
+    setupEntryDeployments.length === 0 &&
+    [...runningSetupEntries()].some((file) => file !== setupEntryHooks)
+  )
     throw new RedisTestClusterError(
       'NOT_STARTED',
       `${CALL}: the setup entry is not running in this copy of the package, but in another. Remove one of the installed copies, or call setUpTests() in a setup file beside the tests.`,
     );
-  if (setUpDeployments.length === 0)
+  if (setupEntryDeployments.length === 0)
     throw new RedisTestClusterError(
       'NOT_STARTED',
       `${CALL}: the setup entry is not running. Add 'redis-test-cluster/setup' to setupFiles (vitest), --require (Mocha) or --import (node:test), or 'redis-test-cluster/setup/jest' to setupFilesAfterEnv (Jest 30) or setupFiles (Jest 29). Under "redis-test-cluster run", call connectServer(), connectCluster() or connectSentinel() instead.`,
     );
-  const found = setUpDeployments.filter(
-    ({ parts }) => kind === undefined || parts.topology.kind === KINDS.get(kind),
+  const found = setupEntryDeployments.filter(
+    ({ kit }) => kind === undefined || kit.topology.kind === KINDS.get(kind),
   );
   const handle = Number.isInteger(index) ? found[index] : undefined;
   if (handle !== undefined) return handle;
-  return invalid(
+  return throwInvalidArgument(
     CALL,
     found.length === 0
       ? `the setup entry has started no ${kind}. Give it the option ${kind}: {}`
-      : `index must be an integer from 0 to ${found.length - 1}, got ${show(index)}`,
+      : `index must be an integer from 0 to ${found.length - 1}, got ${describeValue(index)}`,
   );
 }

@@ -1,18 +1,18 @@
 /** From the options of startSentinel() to a group that is ready. */
 import { checkFields } from '../../api/check-value.js';
-import { unsupported } from '../../api/refusals.js';
+import { unsupportedError } from '../../api/refusals.js';
 import { integer, optional } from '../../api/schema.js';
 import { MAX_REPLICAS, sentinelAddressOptions, sentinelOptions } from '../../api/start-options.js';
-import { invalid } from '../../base/arguments.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { ConfigError } from '../../server/config/config-error.js';
-import { configProblem } from '../backends/tls.js';
+import { invalidConfigError } from '../backends/tls.js';
 import { defaultSeed } from '../testkit/repeat/default-seed.js';
-import type { GroupShape } from '../topologies/sentinel/sentinel-config.js';
+import type { GroupSettings } from '../topologies/sentinel/sentinel-config.js';
 import { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { type ClusterOptions, checkStartOptions, resolveClusterOptions } from './cluster-options.js';
-import { launch, SERVICES } from './launch.js';
+import { DEPLOYMENT_SERVICES, launch } from './launch.js';
 
 const SHARED_OPTIONS = [
   'host',
@@ -126,18 +126,25 @@ export async function launchSentinel(
     domain,
   });
   if (quorum > sentinels)
-    invalid(call, `quorum must be at most the number of Sentinels (${sentinels}), got ${quorum}`);
+    throwInvalidArgument(
+      call,
+      `quorum must be at most the number of Sentinels (${sentinels}), got ${quorum}`,
+    );
   const resolved = resolveClusterOptions({ ...shared, masters: 1, replicas }, () => defaultSeed(file), call);
   const { engine, port, config } = resolved;
   checkPorts(call, { port, sentinelPort, replicas, sentinels });
   if (domain !== undefined && engine !== null)
-    throw unsupported(`${call} with domain`, "They would ask the real DNS. Start with engine: 'built-in'.");
+    throw unsupportedError(
+      `${call} with domain`,
+      "They would ask the real DNS. Start with engine: 'built-in'.",
+    );
   if (Object.keys(config).some((directive) => /^(replica|slave)of$/i.test(directive)))
-    invalid(call, 'config cannot set replicaof. Use the option replicas.');
+    throwInvalidArgument(call, 'config cannot set replicaof. Use the option replicas.');
   const periodMs = (option: string, given: Duration): number =>
-    Math.round(toMilliseconds(given, option)) || invalid(call, `${option} must be at least 1 ms`);
+    Math.round(toMilliseconds(given, option)) ||
+    throwInvalidArgument(call, `${option} must be at least 1 ms`);
   const defaults = DEFAULT_PERIODS[engine === null ? 'builtIn' : 'engine'];
-  const shape: GroupShape = {
+  const shape: GroupSettings = {
     name,
     replicas,
     sentinels,
@@ -155,15 +162,15 @@ export async function launchSentinel(
       topology: 'sentinel',
       hasSockets: true,
       otherNodes: sentinels,
-      form: async (foundation) => {
-        const group = new SentinelGroup(foundation, SERVICES, shape);
-        await group.parts.topology.form().catch((error: unknown) => {
+      form: async (startContext) => {
+        const group = new SentinelGroup(startContext, DEPLOYMENT_SERVICES, shape);
+        await group.kit.topology.form().catch((error: unknown) => {
           // The data nodes start first, so if they all run, the error is in the Sentinels' configuration.
           const isOfSentinel =
             error instanceof ConfigError && group.nodes.every(({ isRunning }) => isRunning);
           throw isOfSentinel ? sentinelConfigProblem(error) : error;
         });
-        if (resolved.mapAddresses !== null) group.parts.addresses.map(resolved.mapAddresses);
+        if (resolved.mapAddresses !== null) group.kit.addresses.map(resolved.mapAddresses);
         return group;
       },
     },
@@ -171,7 +178,7 @@ export async function launchSentinel(
 }
 
 function sentinelConfigProblem(cause: ConfigError): RedisTestClusterError {
-  const error = configProblem(cause, 'sentinelConfig');
+  const error = invalidConfigError(cause, 'sentinelConfig');
   if (cause.message.startsWith('Bad directive'))
     error.message += `\nDirectives that begin with "sentinel" go into a list: sentinelConfig: { sentinel: ['parallel-syncs mymaster 2'] }`;
   return error;
@@ -184,15 +191,18 @@ function checkPorts(
   const { port, sentinelPort, replicas, sentinels } = given;
   const following = replicas + (sentinelPort === undefined ? sentinels : 0);
   if (port !== null && port + following > 65_535)
-    invalid(call, `port must be at most ${65_535 - following}, because the other nodes follow it`);
+    throwInvalidArgument(
+      call,
+      `port must be at most ${65_535 - following}, because the other nodes follow it`,
+    );
   if (sentinelPort === undefined) return;
   if (sentinelPort + sentinels > 65_536)
-    invalid(
+    throwInvalidArgument(
       call,
       `sentinelPort must be at most ${65_536 - sentinels}, because the other Sentinels follow it`,
     );
   if (port !== null && sentinelPort <= port + replicas && port < sentinelPort + sentinels)
-    invalid(
+    throwInvalidArgument(
       call,
       `the Sentinels (${sentinelPort} to ${sentinelPort + sentinels - 1}) and the data nodes (${port} to ${port + replicas}) need different ports`,
     );
@@ -202,7 +212,7 @@ function checkPorts(
 function checkedDirectives(
   call: string,
   config: NonNullable<ClusterOptions['config']>,
-): GroupShape['config'] {
+): GroupSettings['config'] {
   if (Object.keys(config).length === 0) return {};
   try {
     return resolveClusterOptions({ masters: 1, replicas: 0, engine: 'built-in', config }, () => 0, call)

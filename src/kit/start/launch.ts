@@ -4,22 +4,22 @@ import type { TopologyKind } from '../../api/capabilities.js';
 import { launchers } from '../../api/launcher.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { noteCodeUse, saveCodeCache, saveCodeCacheOnExit } from '../../loading/code-cache.js';
+import { recordCacheMilestone, saveCodeCache, saveCodeCacheOnExit } from '../../loading/code-cache.js';
 import { currentNowMs, outsideVirtualTime, realNowMs } from '../../runtime/natives.js';
 import { ConfigError } from '../../server/config/config-error.js';
-import { EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
-import { type Backend, directive, type NodeObserver } from '../backends/backend.js';
-import { configProblem } from '../backends/tls.js';
-import { reported } from '../report/reported.js';
-import type { Foundation } from '../testkit/core.js';
+import { EARLIEST_START_MS } from '../../server/io/clock-controller.js';
+import { type Backend, configuredDirective, type NodeObserver } from '../backends/backend.js';
+import { invalidConfigError } from '../backends/tls.js';
+import { withReportOnTimeout } from '../report/failure-report.js';
+import type { StartContext } from '../testkit/deployment-state.js';
 import { EventLog } from '../testkit/events/event-log.js';
-import { type LogListener, logListenerOfEnvironment, logText } from '../testkit/events/logging.js';
+import { type LogListener, logListenerOfEnvironment, redactedLogLine } from '../testkit/events/logging.js';
 import type { Kit } from '../testkit/kit.js';
-import { hintInFailedTests } from '../testkit/repeat/repeat-hint.js';
-import type { Deployment, Services } from '../topologies/deployment.js';
+import { addRepeatHintToFailures } from '../testkit/repeat/repeat-hint.js';
+import type { Deployment, DeploymentServices } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
-import { setUpFile } from './current-deployment.js';
-import { repeatLine } from './repeat-line.js';
+import { setupEntryHooks } from './current-deployment.js';
+import { startCallText } from './repeat-line.js';
 
 interface Launch<Handle extends Deployment> {
   readonly topology: TopologyKind;
@@ -27,15 +27,15 @@ interface Launch<Handle extends Deployment> {
   /** The number of nodes besides masters and replicas, such as Sentinels. */
   readonly otherNodes?: number;
   /** Creates the Cluster, Server or SentinelGroup with its nodes, and waits until the nodes are healthy. */
-  form(foundation: Foundation, readyAtMs: number): Promise<Handle>;
+  form(startContext: StartContext, readyAtMs: number): Promise<Handle>;
 }
 
 /**
  * The functions for failure reports, drills and the HTTP control server. They belong to higher layers, so they
  * are passed to each Cluster, Server or SentinelGroup instead of being imported there.
  */
-export const SERVICES: Services = {
-  reported,
+export const DEPLOYMENT_SERVICES: DeploymentServices = {
+  reported: withReportOnTimeout,
   drill: async (...args) => await (await import('../drills/drill.js')).drill(...args),
   openControl: async (handle, options) => {
     const { openControl } = await import('../control/http/open-control.js');
@@ -73,35 +73,36 @@ async function launchOnce<Handle extends Deployment>(
   // The start time is fixed before the nodes form, so that the run does not depend on how long that takes in
   // real time.
   const readyAtMs = startTimeOf(options);
-  const backend = await openBackend(options, how, readyAtMs, observerOf(log, options.onLog));
+  const backend = await openBackend(options, how, readyAtMs, nodeObserverOf(log, options.onLog));
   let handle: Handle | undefined;
   try {
-    handle = await how.form(foundationOf(options, how.topology, log, backend), readyAtMs);
+    handle = await how.form(startContextOf(options, how.topology, log, backend), readyAtMs);
     if (how.hasSockets && hasFixedPortAtLocalhost(options.given))
-      (await import('./shared-localhost.js')).assertLocalhostIsFree(handle.parts);
+      (await import('./shared-localhost.js')).assertLocalhostIsFree(handle.kit);
     if (options.layoutWarning !== null)
       (await import('../../runtime/warn-once.js')).warnOnce(options.layoutWarning);
     if (Object.keys(options.files).length > 0) {
-      (await import('./misused-dumps.js')).warnOfMisusedDumps(options, handle.parts);
+      (await import('./misused-dumps.js')).warnOfMisusedDumps(options, handle.kit);
       (await import('./unread-config.js')).warnOfUnreadConfig(options, how.topology);
     }
-    const { time, life, clients } = handle.parts;
+    const { time, lifecycle, clients } = handle.kit;
     const earlyMs = readyAtMs - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);
     if (options.hazards) await clients.recordHazards(Number(options.config['cluster-databases'] ?? 1));
-    await life.rememberBaseline();
-    if (backend.kind === 'built-in') backend.pump.shift(Math.max(0, startTimeOf(options) - time.now()));
-    clients.reset();
-    handle.parts.beginRun();
-    if (backend.kind === 'built-in') startClock(handle.parts, options);
+    await lifecycle.rememberBaseline();
     if (backend.kind === 'built-in')
-      noteCodeUse(TOPOLOGIES[how.topology].hasClusterMode ? 'cluster' : 'server');
-    keepCompiledCode(handle.parts);
-    if (backend.kind === 'built-in') setUpFile.onStarted?.(handle, options.clock === 'flowing');
-    if (how.hasSockets && options.strict) hintInFailedTests(handle.parts);
+      backend.clockController.shift(Math.max(0, startTimeOf(options) - time.now()));
+    clients.reset();
+    handle.kit.beginRun();
+    if (backend.kind === 'built-in') startClock(handle.kit, options);
+    if (backend.kind === 'built-in')
+      recordCacheMilestone(TOPOLOGIES[how.topology].hasClusterMode ? 'cluster' : 'server');
+    saveCodeCacheAfterUse(handle.kit);
+    if (backend.kind === 'built-in') setupEntryHooks.onStarted?.(handle, options.clock === 'flowing');
+    if (how.hasSockets && options.strict) addRepeatHintToFailures(handle.kit);
     return handle;
   } catch (error) {
-    await (handle?.parts.life.stop() ?? backend.close());
+    await (handle?.kit.lifecycle.stop() ?? backend.close());
     throw explained(error, how.topology, options.seed);
   }
 }
@@ -110,12 +111,12 @@ function hasFixedPortAtLocalhost(given: { host?: string; port?: number; sentinel
   return (given.host ?? 'localhost') === 'localhost' && Boolean(given.port || given.sentinelPort);
 }
 
-export function foundationOf(
+export function startContextOf(
   options: ResolvedClusterOptions,
   topology: TopologyKind,
   log: EventLog,
   backend: Backend,
-): Foundation {
+): StartContext {
   return {
     seed: options.seed,
     strict: options.strict,
@@ -123,7 +124,7 @@ export function foundationOf(
     startTimeMs: options.startTimeMs,
     ownAddresses: options.ownAddresses,
     addressBlock: options.addressBlock,
-    repeatLine: () => repeatLine(topology, options),
+    repeatLine: () => startCallText(topology, options),
     log,
     backend,
     reportFolder: options.report,
@@ -140,24 +141,24 @@ const LONG_RUN_MS = 60_000;
  * Saves V8's code cache after the last use of the nodes, or when the process exits. It also notes which
  * features were used, such as clients or a failover.
  */
-export function keepCompiledCode({ life, log, pump }: Kit): void {
-  const { traffic } = pump;
-  life.onLastUse(() => {
-    if (pump.traffic !== traffic) noteCodeUse('clients');
-    if (pump.clock.runMs > LONG_RUN_MS) noteCodeUse('advance');
-    if (log.entries.some(({ event }) => event.kind === 'promoted')) noteCodeUse('failover');
+export function saveCodeCacheAfterUse({ lifecycle, log, clockController }: Kit): void {
+  const { traffic } = clockController;
+  lifecycle.onLastUse(() => {
+    if (clockController.traffic !== traffic) recordCacheMilestone('clients');
+    if (clockController.clock.runMs > LONG_RUN_MS) recordCacheMilestone('advance');
+    if (log.entries.some(({ event }) => event.kind === 'promoted')) recordCacheMilestone('failover');
     if (log.entries.some(({ event }) => event.kind === 'sentinel' && event.event === '+switch-master'))
-      noteCodeUse('sentinel');
+      recordCacheMilestone('sentinel');
     saveCodeCache();
   });
   saveCodeCacheOnExit();
 }
 
-export function observerOf(log: EventLog, given: LogListener | null): NodeObserver {
+export function nodeObserverOf(log: EventLog, given: LogListener | null): NodeObserver {
   const onLog = given ?? logListenerOfEnvironment();
   return {
     onEvent: (entry) => log.record(entry),
-    onLog: (line) => onLog?.({ ...line, text: logText(line.text) }),
+    onLog: (line) => onLog?.({ ...line, text: redactedLogLine(line.text) }),
   };
 }
 
@@ -178,13 +179,13 @@ async function openBackend(
   return await openProcessBackend({ ...options, topology }, engine, nodeCount + otherNodes, observer);
 }
 
-function startClock({ pump, time }: Kit, { clock, startTimeMs }: ResolvedClusterOptions): void {
+function startClock({ clockController, time }: Kit, { clock, startTimeMs }: ResolvedClusterOptions): void {
   if (clock === 'skipping') time.skip();
   // Follow the wall clock exactly, because clients compute the deadlines of EXPIREAT from their own
   // Date.now().
-  else if (clock === 'flowing' && startTimeMs === null) pump.flowWithRealTime();
-  else if (clock === 'follow') pump.followDate(startTimeMs === null);
-  else if (clock !== 'manual') pump.setMode(clock);
+  else if (clock === 'flowing' && startTimeMs === null) clockController.flowWithRealTime();
+  else if (clock === 'follow') clockController.followDate(startTimeMs === null);
+  else if (clock !== 'manual') clockController.setMode(clock);
 }
 
 /** The time at which the nodes are ready: the option `startTime`, or else now, however long forming took. */
@@ -201,7 +202,7 @@ function startTimeOf({ startTimeMs, clock }: ResolvedClusterOptions): number {
  */
 function formationMs(config: ResolvedClusterOptions['config']): number {
   const seconds = (name: string, otherwise: number): number => {
-    const given = directive(config, name);
+    const given = configuredDirective(config, name);
     return given === '' || Number.isNaN(Number(given)) ? otherwise : Number(given);
   };
   return (
@@ -210,7 +211,7 @@ function formationMs(config: ResolvedClusterOptions['config']): number {
 }
 
 function explained(cause: unknown, topology: TopologyKind, seed: number): unknown {
-  if (cause instanceof ConfigError) return configProblem(cause);
+  if (cause instanceof ConfigError) return invalidConfigError(cause);
   if (cause instanceof RedisTestClusterError && cause.code !== 'TIMEOUT') return cause;
   const what = TOPOLOGIES[topology].startFailure;
   return new RedisTestClusterError('START_FAILED', `${what} (seed ${seed}): ${(cause as Error).message}`, {

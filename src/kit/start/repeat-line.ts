@@ -11,7 +11,7 @@ const LONGEST_VALUE = 500;
  * The line of code that repeats this start. Options with secrets, files or functions cannot be printed:
  * `...options` stands for them.
  */
-export function repeatLine(topology: TopologyKind, options: ResolvedClusterOptions): string {
+export function startCallText(topology: TopologyKind, options: ResolvedClusterOptions): string {
   const { given, seed, startTimeMs, clock, engine, bus, strict } = options;
   const { hasClusterMode, startFunction } = TOPOLOGIES[topology];
   const entries = Object.entries({

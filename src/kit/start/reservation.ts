@@ -3,15 +3,15 @@
  * This file loads none of the server's code.
  */
 import { launchers } from '../../api/launcher.js';
-import { variable } from '../../base/environment.js';
+import { readEnvVariable } from '../../base/environment.js';
 import { resolveStrict, type Strict } from '../../base/strict.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { type ReservedPort, reservePort } from '../../server/io/reserved-port.js';
-import { servingVersion } from '../../server/releases/read-version.js';
+import { resolveVersion } from '../../server/releases/read-version.js';
 import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import type { ServerOptions } from './start-server.js';
 
-export interface Reservation {
+export interface ServerReservation {
   readonly port: ReservedPort;
   readonly seed: number;
   readonly strict: Strict;
@@ -23,11 +23,11 @@ export interface Reservation {
  * @returns null if the start has to be awaited, or could fail: the user must learn of a wrong option before
  * the first test.
  */
-export async function reserveServer(options: ServerOptions): Promise<Reservation | null> {
+export async function reserveServer(options: ServerOptions): Promise<ServerReservation | null> {
   const isPlain = Object.entries(options).every(
-    ([name, value]) => value === undefined || (name === 'version' && servingVersion(value) !== undefined),
+    ([name, value]) => value === undefined || (name === 'version' && resolveVersion(value) !== undefined),
   );
-  if (!isPlain || variable('REDIS_TEST_CLUSTER_ENGINE') !== undefined) return null;
+  if (!isPlain || readEnvVariable('REDIS_TEST_CLUSTER_ENGINE') !== undefined) return null;
   assertSocketsCanWork('startServer()');
   launchers[0]?.noteOwnNodes();
   const strict = resolveStrict();

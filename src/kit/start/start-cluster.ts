@@ -1,13 +1,13 @@
 /** startCluster(): from options to a cluster that is ready. */
 
 import type { OptionsInput } from '../../api/types/options-input.js';
-import { tracedAsync } from '../../base/call-site.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
-import { reported } from '../report/reported.js';
+import { withReportOnTimeout } from '../report/failure-report.js';
 import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
-import { type ClusterOptions, joinArguments, resolveClusterOptions } from './cluster-options.js';
-import { launch, SERVICES } from './launch.js';
+import { type ClusterOptions, optionsFromArguments, resolveClusterOptions } from './cluster-options.js';
+import { DEPLOYMENT_SERVICES, launch } from './launch.js';
 
 /**
  * Starts a Redis Cluster inside this process, on real ports, with a clock that you can move. Your timers stay real.
@@ -37,8 +37,8 @@ export function startCluster(
   replicasPerMaster?: number,
   options?: object,
 ): Promise<Cluster> {
-  return tracedAsync('startCluster()', startCluster, () =>
-    start(joinArguments(mastersOrOptions, replicasPerMaster, options), true),
+  return withCallSiteAsync('startCluster()', startCluster, () =>
+    start(optionsFromArguments(mastersOrOptions, replicasPerMaster, options), true),
   );
 }
 
@@ -57,10 +57,10 @@ async function start(options: ClusterOptions, hasSockets: boolean): Promise<Clus
   return await launch(resolved, {
     topology: 'cluster',
     hasSockets,
-    form: async (foundation, readyAtMs) => {
-      const cluster = new Cluster(foundation, SERVICES, resolved);
-      await reported(cluster, formCluster(cluster.parts, resolved, readyAtMs));
-      if (resolved.mapAddresses !== null) cluster.parts.addresses.map(resolved.mapAddresses);
+    form: async (startContext, readyAtMs) => {
+      const cluster = new Cluster(startContext, DEPLOYMENT_SERVICES, resolved);
+      await withReportOnTimeout(cluster, formCluster(cluster.kit, resolved, readyAtMs));
+      if (resolved.mapAddresses !== null) cluster.kit.addresses.map(resolved.mapAddresses);
       return cluster;
     },
   });

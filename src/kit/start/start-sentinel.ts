@@ -1,7 +1,7 @@
 /** startSentinel(). Its implementation is loaded by the first call. */
 
 import type { OptionsInput } from '../../api/types/options-input.js';
-import { tracedAsync } from '../../base/call-site.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
 import { callingFile } from '../../runners/calling-file.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
@@ -19,7 +19,7 @@ import type { SentinelOptions } from './launch-sentinel.js';
  */
 export function startSentinel(options: OptionsInput<SentinelOptions> = {}): Promise<SentinelGroup> {
   const call = 'startSentinel()';
-  return tracedAsync(call, startSentinel, async () => {
+  return withCallSiteAsync(call, startSentinel, async () => {
     assertSocketsCanWork(call);
     const file = callingFile();
     return await (await import('./launch-sentinel.js')).launchSentinel(

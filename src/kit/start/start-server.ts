@@ -1,13 +1,13 @@
 /** startServer(): from options to a standalone server that is ready. */
 
 import type { OptionsInput } from '../../api/types/options-input.js';
-import { invalid } from '../../base/arguments.js';
-import { tracedAsync } from '../../base/call-site.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
+import { withCallSiteAsync } from '../../base/call-site.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import { Server } from '../topologies/standalone/server.js';
 import { type ClusterOptions, checkStartOptions, resolveClusterOptions } from './cluster-options.js';
-import { launch, SERVICES } from './launch.js';
+import { DEPLOYMENT_SERVICES, launch } from './launch.js';
 
 const SHARED_OPTIONS = [
   'host',
@@ -49,7 +49,7 @@ const CALL = 'startServer()';
  * const redis = new Redis(server.url);
  */
 export function startServer(options: OptionsInput<ServerOptions> = {}): Promise<Server> {
-  return tracedAsync(CALL, startServer, () => {
+  return withCallSiteAsync(CALL, startServer, () => {
     assertSocketsCanWork(CALL);
     checkStartOptions(CALL, options, ['replicas', 'port', ...SHARED_OPTIONS]);
     const resolved = resolveClusterOptions(
@@ -60,15 +60,15 @@ export function startServer(options: OptionsInput<ServerOptions> = {}): Promise<
     const { port, nodeCount, config } = resolved;
     const replicas = nodeCount - 1;
     if (Object.keys(config).some((name) => /^(replica|slave)of$/i.test(name)))
-      invalid(CALL, 'config cannot set replicaof. Use the option replicas.');
+      throwInvalidArgument(CALL, 'config cannot set replicaof. Use the option replicas.');
     return launch(
       { ...resolved, port: port === null || replicas === 0 ? port : port + 1 },
       {
         topology: 'standalone',
         hasSockets: true,
-        form: async (foundation) => {
-          const server = new Server(foundation, SERVICES);
-          await server.parts.topology.form(replicas, port);
+        form: async (startContext) => {
+          const server = new Server(startContext, DEPLOYMENT_SERVICES);
+          await server.kit.topology.form(replicas, port);
           return server;
         },
       },

@@ -1,86 +1,88 @@
 /**
  * Creates and connects the components of a deployment: time, faults, clients, hostnames and so on. Each sees
- * the Core, and only the other components that its type names.
+ * the DeploymentState, and only the other components that its type names.
  */
 
 import { PendingCalls } from '../../api/calls/pending-calls.js';
-import type { Demands } from '../../api/check-calls.js';
+import type { CallRequirements } from '../../api/check-calls.js';
 import { NodeDirectory } from '../../api/node-directory.js';
-import { assertAble } from '../../api/refusals.js';
+import { assertBackendSupports } from '../../api/refusals.js';
 import { startRealTimer } from '../../runtime/natives.js';
 import { assertOpenSocketsCanWork } from '../../server/io/fake-timers.js';
 import type { NodeProcess } from '../../server/virtual-network/node-process.js';
-import type { Instance } from '../backends/backend.js';
-import { NameTable } from '../routing/name-table.js';
-import type { Rule } from '../routing/rule.js';
-import { Clients } from './clients/clients.js';
-import { Pushes } from './clients/pushes.js';
-import { Core, type Foundation } from './core.js';
-import { Events } from './events/events.js';
+import type { BackendNode } from '../backends/backend.js';
+import { DnsTable } from '../routing/name-table.js';
+import type { RoutingRule } from '../routing/rule.js';
+import { DeploymentClients } from './clients/clients.js';
+import { PushSender } from './clients/pushes.js';
+import { DeploymentState, type StartContext } from './deployment-state.js';
+import { EventQueries } from './events/events.js';
 import { ActiveFaults } from './faults/active-faults.js';
 import { LinkFaults } from './faults/link-faults.js';
 import { Lifecycle } from './lifecycle/lifecycle.js';
-import { describeBlocked } from './lifecycle/waiting-report.js';
+import { describeBlockedClients } from './lifecycle/waiting-report.js';
 import { Hostnames } from './names/hostnames.js';
-import { Addresses } from './nodes/addresses.js';
+import { MappedAddresses } from './nodes/mapped-addresses.js';
 import { TestNode } from './nodes/test-node.js';
-import { whatIsInProgress } from './time/in-progress.js';
-import { beginFormation, beginRun } from './time/seeded-run.js';
-import { Time } from './time/time.js';
+import { activityInProgress } from './time/in-progress.js';
+import { reseedForStart, reseedForTest } from './time/seeded-run.js';
+import { DeploymentTime } from './time/time.js';
 import type { Topology } from './topology.js';
 
-export class Kit<Formed extends Topology = Topology> extends Core {
-  readonly calls: PendingCalls = new PendingCalls(startRealTimer, () => describeBlocked([this]).join('\n'));
-  readonly events: Events = new Events(this);
-  readonly time: Time = new Time(this, () => whatIsInProgress(this));
+export class Kit<Formed extends Topology = Topology> extends DeploymentState {
+  readonly calls: PendingCalls = new PendingCalls(startRealTimer, () =>
+    describeBlockedClients([this]).join('\n'),
+  );
+  readonly events: EventQueries = new EventQueries(this);
+  readonly time: DeploymentTime = new DeploymentTime(this, () => activityInProgress(this));
   readonly faults: ActiveFaults = new ActiveFaults(this);
   readonly links: LinkFaults = new LinkFaults(this);
-  readonly clients: Clients = new Clients(this);
-  readonly pushes: Pushes = new Pushes(this);
-  readonly addresses: Addresses = new Addresses(this);
-  readonly nameTable: NameTable = new NameTable();
+  readonly clients: DeploymentClients = new DeploymentClients(this);
+  readonly pushes: PushSender = new PushSender(this);
+  readonly addresses: MappedAddresses = new MappedAddresses(this);
+  readonly dnsTable: DnsTable = new DnsTable();
   /**
    * The rules that route clients' connections to this deployment, in the order in which the router tries
    * them.
    */
-  readonly rules: Rule[] = [this.nameTable];
+  readonly rules: RoutingRule[] = [this.dnsTable];
   readonly hostnames: Hostnames = new Hostnames(this);
-  readonly life: Lifecycle = new Lifecycle(this);
+  readonly lifecycle: Lifecycle = new Lifecycle(this);
   readonly topology: Formed;
   readonly nodes: NodeDirectory<TestNode>;
   #eventsBeforeRun = -1;
 
-  constructor(foundation: Foundation, createTopology: (kit: Kit) => Formed) {
-    super(foundation);
+  constructor(startContext: StartContext, createTopology: (kit: Kit) => Formed) {
+    super(startContext);
     this.topology = createTopology(this);
     this.nodes = new NodeDirectory(this.topology.dataNodes, this.topology, this.members, this.noun);
   }
 
   /** Throws if the deployment is stopped or cannot serve a call. It runs before every public call. */
-  admit(call: string, demands: Demands): void {
+  admit(call: string, demands: CallRequirements): void {
     if (demands.worksStopped) return;
     this.assertRunning();
-    assertAble(call, this.backend, demands);
+    assertBackendSupports(call, this.backend, demands);
     if (demands.isAsync) assertOpenSocketsCanWork(call);
   }
 
   /** Adds a backend's instance to the deployment as a node, without starting it. */
-  addNode(instance: Instance, zone: string | null = null, Handle = TestNode): TestNode {
-    const node = new Handle(this, instance, zone);
+  addNode(backendNode: BackendNode, zone: string | null = null, Handle = TestNode): TestNode {
+    const node = new Handle(this, backendNode, zone);
     this.clients.watch(node);
-    instance.advertisedAddresses = this.addresses.of;
+    backendNode.advertisedAddresses = this.addresses.of;
     this.members.push(node);
-    this.hostnames.onInstance(node);
-    this.links.onInstance(node);
-    this.life.formerPorts.onAdded(node);
+    this.hostnames.onBackendNode(node);
+    this.links.onBackendNode(node);
+    this.lifecycle.removedNodePorts.onAdded(node);
     return node;
   }
 
   /** Starts the nodes at the same instant of virtual time. */
   startNodes(nodes: readonly TestNode[] = this.members): void {
-    this.pump.input(() => {
-      beginFormation(this.pump, this.builtIn);
-      for (const { instance } of nodes) instance.start();
+    this.clockController.input(() => {
+      reseedForStart(this.clockController, this.builtIn);
+      for (const { backendNode } of nodes) backendNode.start();
     });
   }
 
@@ -91,7 +93,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     this.pushes.reset();
     this.time.restoreFlow();
     if (rewinds) this.time.rewind();
-    this.time.twoClocks.onReset();
+    this.time.clockSkewWarnings.onReset();
     this.beginRun();
   }
 
@@ -100,7 +102,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
    */
   beginRun(): void {
     this.faults.random.restart(0);
-    beginRun(this.pump, this.builtIn);
+    reseedForTest(this.clockController, this.builtIn);
     this.events.beginTimeline();
     this.#eventsBeforeRun = this.log.total;
   }
@@ -112,11 +114,11 @@ export class Kit<Formed extends Topology = Topology> extends Core {
    */
   restartUnusedRun(): void {
     if (this.log.total === this.#eventsBeforeRun && this.faults.active.length === 0)
-      beginRun(this.pump, this.builtIn);
+      reseedForTest(this.clockController, this.builtIn);
   }
 
   /** The built-in nodes, which are those that run in this process. */
   get builtIn(): NodeProcess[] {
-    return this.members.flatMap(({ instance }) => instance.builtIn ?? []);
+    return this.members.flatMap(({ backendNode }) => backendNode.builtIn ?? []);
   }
 }

@@ -6,16 +6,16 @@
 import type { TopologyKind } from '../../api/capabilities.js';
 import type { SlotClaims } from '../../api/node-directory.js';
 import type { Node } from '../../server/node/node.js';
-import type { UnderWay } from '../backends/backend.js';
+import type { ActivityInProgress } from '../backends/backend.js';
 import type { NodeRoles, TestNode } from './nodes/test-node.js';
 
 /** The time limit for new nodes to become ready. Those that take longer never will be. */
-export const FORMATION_LIMIT_MS = 60_000;
+export const READY_TIMEOUT_MS = 60_000;
 
 export type HealthCondition = 'ok' | 'converged' | 'in-sync';
 
 /** The periodic messages of a topology's own protocol, for skipping idle time. Replication pings are not among them. */
-export interface Heartbeats {
+export interface HeartbeatSkipper {
   /**
    * Returns the next time, on the node's clock, at which the node has more to do than heartbeats. Null if it
    * is busy now.
@@ -47,7 +47,7 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   /** Further environment variables for the command of `start --exec`. */
   readonly variables?: Readonly<Record<string, string>>;
   /** The topology's own periodic messages, for skipping idle time; null if it has none. */
-  readonly heartbeats: Heartbeats | null;
+  readonly heartbeats: HeartbeatSkipper | null;
   /** Why the condition does not hold; null when it does. */
   problem(
     condition: HealthCondition,
@@ -67,7 +67,7 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   /** See Goal. It applies to a wait for which the caller gave no limit. Only a cluster has it. */
   longerLimitMs?(condition: HealthCondition): number;
   /** What the nodes would do as time passes, such as a failover; null if nothing. advance() on real servers cannot skip it. */
-  whatIsPending(): UnderWay | null;
+  whatIsPending(): ActivityInProgress | null;
   /** Closes these migrating slots, and cancels the atomic migrations of these nodes. Only a cluster has it. */
   endMigrations?(slots: readonly number[], nodes: readonly TestNode[]): Promise<void>;
   /** Records the members and their roles for reset(). */

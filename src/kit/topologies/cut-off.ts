@@ -11,7 +11,7 @@ import type { TestNode } from '../testkit/nodes/test-node.js';
  * primary behind a partition, and the nodes that reach that node but not the new primary.
  * @param isCutOff whether a former primary cannot learn that it has been replaced.
  */
-export function withoutReplacedSide(
+export function withoutCutOffPrimary(
   { members, links, nodes }: Pick<Kit, 'members' | 'links' | 'nodes'>,
   primary: TestNode,
   isCutOff: (former: TestNode) => boolean,

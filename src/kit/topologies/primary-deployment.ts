@@ -12,18 +12,18 @@ export abstract class PrimaryDeployment extends Deployment {
     checkCalls(
       PrimaryDeployment,
       '',
-      ({ parts }) => parts.calls,
-      ({ parts }) => parts,
+      ({ kit }) => kit.calls,
+      ({ kit }) => kit,
     );
   }
 
   /** @internal */
-  declare readonly parts: Kit<Topology & { readonly primary: TestNode }>;
+  declare readonly kit: Kit<Topology & { readonly primary: TestNode }>;
   #lastChange: Promise<unknown> = Promise.resolve();
 
   /** The current primary, running or not: the node that a server's `url` leads to, or that the Sentinels promoted last. */
   get primary(): TestNode {
-    return this.parts.topology.primary;
+    return this.kit.topology.primary;
   }
 
   /**
@@ -34,14 +34,14 @@ export abstract class PrimaryDeployment extends Deployment {
    * server.followPrimary('cache.example.test', { delay: '30s' });
    */
   followPrimary(hostname: string, options: HostnameOptions = {}): void {
-    this.parts.hostnames.follow(hostname, () => this.primary, options);
+    this.kit.hostnames.follow(hostname, () => this.primary, options);
   }
 
   /** Answers the commands that clients have already sent, then stops all nodes and closes their ports and sockets. */
   override async stop(): Promise<void> {
     // Let pending commands finish first, because suites often do not await their last FLUSHALL or QUIT.
     if (this.nodes.some(({ connectionCount }) => connectionCount > 0))
-      await Promise.allSettled([this.parts.time.settle()]);
+      await Promise.allSettled([this.kit.time.settle()]);
     await super.stop();
   }
 

@@ -2,7 +2,7 @@
  * The clock that the user's code sees in virtual time. It shows the nodes' time, except during freeze(), when
  * only the nodes' clock moves.
  */
-import { Offset } from '../../runtime/clocks/offset.js';
+import { ClockOffset } from '../../runtime/clocks/offset.js';
 import { realMonotonicMs, realNowMs } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 
@@ -91,7 +91,7 @@ export class ApplicationClock {
   /**
    * The history of the virtual monotonic time since the real time `sinceMs`, for converting real timestamps.
    */
-  #history = { sinceMs: 0, times: new Offset(0, realMonotonicMs) };
+  #history = { sinceMs: 0, times: new ClockOffset(0, realMonotonicMs) };
   #nodes: VirtualClock | null = null;
   /** The application's monotonic time minus that of the nodes. */
   #offsetMs = 0;
@@ -297,7 +297,7 @@ export class ApplicationClock {
         fixedStartMs === null
           ? Math.max(Math.ceil(realMonotonicMs()), latestMonotonicMs)
           : FIXED_START_MS + Math.max(0, nodes.nowMs() - fixedStartMs);
-      this.#history = { sinceMs: realMonotonicMs(), times: new Offset(startMs, realMonotonicMs) };
+      this.#history = { sinceMs: realMonotonicMs(), times: new ClockOffset(startMs, realMonotonicMs) };
     }
     this.#reachedMs = 0;
     this.#loopStartMs = null;

@@ -7,22 +7,22 @@ import type { Socket } from 'node:net';
 import { socketOfHttp2Request } from '../../runtime/internals/http.js';
 import { isOwnImmediate, setVirtualTimeExit } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
-import { SavedContext } from '../../runtime/saved-context.js';
-import type { Rule } from '../routing/rule.js';
+import { SavedAsyncContext } from '../../runtime/saved-context.js';
+import type { RoutingRule } from '../routing/rule.js';
 import type { RealWork } from '../waiting/real-work.js';
 import type { ApplicationClock } from './application-clock.js';
-import type { Connections, Destination } from './connections.js';
-import type { Policy } from './policy.js';
-import type { RealSockets } from './real-sockets.js';
-import type { RequestTimeouts } from './request-timeouts.js';
+import type { WokenClients } from './driver/woken-clients.js';
+import type { ScopePolicy } from './policy.js';
 import type { SeededRandomness } from './seeded-randomness.js';
-import type { Timers } from './timers.js';
-import type { WokenClients } from './woken-clients.js';
+import type { Destination, InMemoryConnections } from './sockets/connections.js';
+import type { RealSockets } from './sockets/real-sockets.js';
+import type { HttpRequestTimeouts } from './timers/request-timeouts.js';
+import type { VirtualTimers } from './timers/timers.js';
 
 /** What the async hooks and the replaced functions need from an Application. */
-export interface ApplicationParts {
+export interface ApplicationApi {
   readonly isActive: boolean;
-  readonly policy: Policy;
+  readonly policy: ScopePolicy;
   readonly isLingering: boolean;
   readonly isBetweenScopes: boolean;
   activity: number;
@@ -31,15 +31,15 @@ export interface ApplicationParts {
   readonly slowClock: { blockingSleepsMs: number };
   readonly clock: ApplicationClock;
   readonly random: SeededRandomness;
-  readonly timers: Timers;
+  readonly timers: VirtualTimers;
   readonly work: RealWork;
   readonly sockets: RealSockets;
-  readonly connections: Connections;
-  readonly requestTimeouts: RequestTimeouts;
+  readonly connections: InMemoryConnections;
+  readonly requestTimeouts: HttpRequestTimeouts;
   readonly wokenClients: WokenClients;
-  readonly rules: readonly Rule[];
+  readonly rules: readonly RoutingRule[];
   destinationAt(port: number | undefined): Destination | null;
-  beforeDeparture(): void;
+  beforeOutgoingMessage(): void;
   onRealWrite(socket: Socket): void;
   onRealRead(socket: Socket): void;
   belongsToNodes(socket: Socket): boolean;
@@ -50,32 +50,32 @@ export interface ApplicationParts {
  * The application that owns the running code. Null means real time, even if the whole file is in virtual
  * time.
  */
-const storage = new AsyncLocalStorage<ApplicationParts | null>();
+const storage = new AsyncLocalStorage<ApplicationApi | null>();
 /**
  * The applications of test files that run wholly in virtual time. Code runs on the last one's clock, unless
  * it belongs to another application or has explicitly left virtual time.
  */
-export const fileApplications: ApplicationParts[] = [];
+export const fileApplications: ApplicationApi[] = [];
 /** The applications that are on a virtual clock now. */
-export const active = new Set<ApplicationParts>();
+export const activeApplications = new Set<ApplicationApi>();
 /**
  * The applications that are on a virtual clock now, or are kept for a later period of virtual time, such as
  * the next inVirtualTime() call.
  */
-export const present = new Set<ApplicationParts>();
+export const knownApplications = new Set<ApplicationApi>();
 /**
  * The MessagePorts that were created in virtual time. A listener ref()s its port, which says nothing about
  * another thread.
  */
-export const ownPorts = new WeakSet<object>();
+export const virtualMessagePorts = new WeakSet<object>();
 /** For each MessagePort that was created in virtual time, the other port of its channel. */
-export const siblingPorts = new WeakMap<object, object>();
+export const siblingMessagePorts = new WeakMap<object, object>();
 /** The latest MessagePort without a sibling. A channel creates its two ports one after the other. */
 let firstPort: { readonly id: number; readonly port: WeakRef<object> } | undefined;
 /** The application that called AsyncResource.runInAsyncScope(), for the duration of that call. */
-let caller: ApplicationParts | undefined;
+let caller: ApplicationApi | undefined;
 
-export function current(): ApplicationParts | undefined {
+export function currentApplication(): ApplicationApi | undefined {
   const application = storage.getStore();
   if (application === null) return undefined;
   return application?.isActive === true ? application : fileApplications.at(-1);
@@ -85,18 +85,18 @@ export function current(): ApplicationParts | undefined {
  * Returns the application that started the running code, if that application is between two periods of
  * virtual time, such as two inVirtualTime() calls.
  */
-export function lingering(): ApplicationParts | undefined {
+export function lingeringApplication(): ApplicationApi | undefined {
   const application = storage.getStore();
   return application?.isLingering === true ? application : undefined;
 }
 
 /** Whether the running code was started neither by an application nor by this package, as a hook of the runner is. */
-export function hasNoContext(): boolean {
+export function isOutsideAnyApplication(): boolean {
   return storage.getStore() === undefined && fileApplications.length === 0;
 }
 
 /** Puts the rest of the running callback in virtual time. */
-export function enterCallback(application: ApplicationParts): void {
+export function enterApplication(application: ApplicationApi): void {
   storage.enterWith(application);
 }
 
@@ -105,13 +105,13 @@ export function enterCallback(application: ApplicationParts): void {
  * at real speed until `run` has finished.
  */
 export function leaveFileScope<Result>(run: () => Promise<Result>): Promise<Result> {
-  const file = current();
+  const file = currentApplication();
   return file?.policy.ownsThread === true
     ? file.work.waitForOtherClock(outside(run), 'another clock')
     : run();
 }
 
-export function inside<Result>(application: ApplicationParts, run: () => Result): Result {
+export function runInApplication<Result>(application: ApplicationApi, run: () => Result): Result {
   return storage.run(application, run);
 }
 
@@ -127,17 +127,21 @@ function outside<Result>(run: () => Result): Result {
 
 function onInit(id: number, type: string, _trigger: number, resource: object): void {
   if (type === 'PROMISE' || type === 'TickObject') return;
-  const application = type === 'Timeout' ? (caller ?? current()) : current();
+  const application = type === 'Timeout' ? (caller ?? currentApplication()) : currentApplication();
   // A command from inVirtualTime() can wake a subscriber or blocked client that runs outside that call, in
   // real time or on the test file's virtual clock. Such a client may have started this timer or I/O, so tell
   // each running call about it.
-  if (application === undefined ? hasNoContext() : application.policy.ownsThread && active.size > 1)
-    for (const { wokenClients } of active) {
+  if (
+    application === undefined
+      ? isOutsideAnyApplication()
+      : application.policy.ownsThread && activeApplications.size > 1
+  )
+    for (const { wokenClients } of activeApplications) {
       if (type === 'Timeout') wokenClients.onOutsideTimer(resource, onInit, application?.timers);
       else wokenClients.onOutsideResource(id, type, resource);
     }
   if (application === undefined) {
-    if (type === 'Timeout') lingering()?.timers.adoptLater(resource, onInit);
+    if (type === 'Timeout') lingeringApplication()?.timers.adoptLater(resource, onInit);
     return;
   }
   if (type === 'Timeout' || type === 'Immediate') application.activity++;
@@ -148,23 +152,23 @@ function onInit(id: number, type: string, _trigger: number, resource: object): v
   else if (!(resource instanceof AsyncResource)) application.work.add(id, type, resource);
 }
 
-function onImmediate({ timers, work }: ApplicationParts): void {
+function onImmediate({ timers, work }: ApplicationApi): void {
   if (isOwnImmediate()) return;
   timers.earlyPhases.onImmediate();
   work.checkForRace();
 }
 
 function onPort(id: number, port: object): void {
-  ownPorts.add(port);
+  virtualMessagePorts.add(port);
   const sibling = firstPort?.id === id - 1 ? firstPort.port.deref() : undefined;
   firstPort = sibling === undefined ? { id, port: new WeakRef(port) } : undefined;
-  if (sibling !== undefined) siblingPorts.set(port, sibling).set(sibling, port);
+  if (sibling !== undefined) siblingMessagePorts.set(port, sibling).set(sibling, port);
 }
 
 const callbacks: HookCallbacks & { trackPromises: boolean } = { trackPromises: false, init: onInit };
 
 /** Reports an HTTP/2 request as a write to its socket, because HTTP/2 writes in native code. */
-function onHttp2Stream(application: ApplicationParts, stream: object): void {
+function onHttp2Stream(application: ApplicationApi, stream: object): void {
   const socket = socketOfHttp2Request(stream);
   if (socket !== null) application.onRealWrite(socket);
 }
@@ -175,7 +179,7 @@ export function trackAsyncResources(patches: Patches): void {
   // node-redis starts its command timeouts in the async context of its import. They belong to whoever sent the command.
   patches.intercept('async_hooks.AsyncResource.prototype.runInAsyncScope', (real, self, args) => {
     const before = caller;
-    caller = self instanceof SavedContext ? undefined : (current() ?? caller);
+    caller = self instanceof SavedAsyncContext ? undefined : (currentApplication() ?? caller);
     try {
       return real.apply(self, args);
     } finally {

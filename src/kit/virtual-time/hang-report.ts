@@ -1,26 +1,26 @@
 /** Lists what code inside virtual time is waiting for. */
 
 import type { Kit } from '../testkit/kit.js';
-import { describeBlocked, section } from '../testkit/lifecycle/waiting-report.js';
+import { describeBlockedClients, reportSection } from '../testkit/lifecycle/waiting-report.js';
 import type { Application } from './application.js';
-import type { PendingTimer } from './timers.js';
+import type { PendingTimer } from './timers/timers.js';
 
 /** Frames of Node.js and of the hooks in this folder, which come before the one that set the timer. */
 const INTERNAL_FRAME = /[( ]node:|<anonymous>\)?$|^at (\S+\.)?wrapped\b|runInAsyncScope/;
 /** The callers of a server's listener, which begin with our replacement of emit(). */
 const SERVER_EMIT = /at \w*Server\.emit \(node:events.*/s;
 
-export function describePending(kits: readonly Kit[], application: Application): string {
+export function describePendingWork(kits: readonly Kit[], application: Application): string {
   const { work, peers } = application.sockets.inspect();
   const real = [...application.work.pending, ...work, ...peers].map(({ what }) => what);
   const outside =
     kits.flatMap(({ members }) => members).reduce((sum, node) => sum + node.connectionCount, 0) -
     application.connections.count;
-  const [blocked, ...faults] = describeBlocked(kits);
+  const [blocked, ...faults] = describeBlockedClients(kits);
   return [
-    section('pending timers', application.timers.pending.map(describeTimer)),
+    reportSection('pending timers', application.timers.pending.map(describeTimer)),
     blocked,
-    section('real work', real),
+    reportSection('real work', real),
     ...faults,
     ...(outside > 0
       ? [`${outside} connection(s) to the nodes were opened outside. Their clients run in real time.`]
@@ -29,9 +29,9 @@ export function describePending(kits: readonly Kit[], application: Application):
 }
 
 /** Lists the timers that keep the process alive; null if there are none. */
-export function describeLeftTimers({ timers }: Application): string | null {
+export function describeOpenTimers({ timers }: Application): string | null {
   const left = timers.pending.filter(({ hasRef }) => hasRef);
-  return left.length === 0 ? null : section('pending timers', left.map(describeTimer));
+  return left.length === 0 ? null : reportSection('pending timers', left.map(describeTimer));
 }
 
 /**

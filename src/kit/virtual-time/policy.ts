@@ -1,5 +1,5 @@
 /** How virtual time differs between an inVirtualTime() call, an exploration and a whole file. */
-export interface Policy {
+export interface ScopePolicy {
   /**
    * Whether all code of the thread runs in this virtual time by default, unless it is on another virtual
    * clock or has explicitly left. Event handlers then need no wrapper to enter it.
@@ -17,8 +17,8 @@ export interface Policy {
   readonly refusesEarlierClients: boolean;
 }
 
-export const POLICIES = {
+export const SCOPE_POLICIES = {
   call: { ownsThread: false, adoptsConnections: false, refusesEarlierClients: true },
   exploration: { ownsThread: false, adoptsConnections: true, refusesEarlierClients: false },
   file: { ownsThread: true, adoptsConnections: false, refusesEarlierClients: false },
-} as const satisfies Record<string, Policy>;
+} as const satisfies Record<string, ScopePolicy>;

@@ -3,36 +3,36 @@
  * calls share one scope, and so does a whole file.
  */
 
-import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/cancellation.js';
+import { assertNotCancelled, onCancel, refuseCallsAfterCancel } from '../../api/calls/cancellation.js';
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
 import { STRICT_ROUND_TRIP_MS, type Strict } from '../../base/strict.js';
 import { assertKnownRuntime } from '../../runtime/internals/check.js';
-import { areTimersFaked, holdProcessFor } from '../../runtime/natives.js';
+import { areTimersFaked, keepProcessAliveUntil } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
-import type { Rule } from '../routing/rule.js';
+import type { RoutingRule } from '../routing/rule.js';
 import { faultRandomOf } from '../testkit/faults/fault-random.js';
 import type { Kit } from '../testkit/kit.js';
-import { hintInFailedTests } from '../testkit/repeat/repeat-hint.js';
-import { RunDates } from '../testkit/repeat/run-dates.js';
-import { Application, type ScopePort } from './application.js';
-import { current, inside } from './context.js';
-import { belongsToNodes, destinationAt, hasGlideClient, nodeAt } from './destinations.js';
-import { Driver, type DriverHost } from './driver.js';
-import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
-import { describePending } from './hang-report.js';
-import { KnownCallbacks } from './known-callbacks.js';
-import { NodeClocks } from './node-clocks.js';
-import { nextSeedOf, repeatHint, SeededRandomness } from './seeded-randomness.js';
-import { ALWAYS_REAL_TIME, GLIDE_CLIENT, type SlowCause } from './speed/causes.js';
-import { UnsentCommands } from './unsent-commands.js';
+import { addRepeatHintToFailures } from '../testkit/repeat/repeat-hint.js';
+import { TestStartDates } from '../testkit/repeat/run-dates.js';
+import { Application, type ScopeApi } from './application.js';
+import { currentApplication, runInApplication } from './context.js';
+import { ClockDriver, type ClockDriverHost } from './driver/driver.js';
+import { DEFAULT_DRIVER_OPTIONS, type DriverOptions, mergeDriverOptions } from './driver/driver-options.js';
+import { NodeClocks } from './driver/node-clocks.js';
+import { OfflineQueueWatcher } from './driver/unsent-commands.js';
+import { describePendingWork } from './hang-report.js';
+import { nextScopeSeed, randomSeedHint, SeededRandomness } from './seeded-randomness.js';
+import { belongsToNodes, destinationAt, hasGlideClient, nodeAt } from './sockets/destinations.js';
+import { ALWAYS_REAL_TIME_CAUSE, GLIDE_CLIENT_CAUSE, type SlowCause } from './speed/causes.js';
+import { TimerStackCache } from './timers/stack-cache.js';
 
 const CALL = 'inVirtualTime()';
 const GLIDE =
   'valkey-glide keeps its sockets and timers in native code, so they cannot run in virtual time. Use it with advance() and waitFor(), and close it before this call.';
 /** The default timeout, in addition to the longest timer and to all advances. */
-export const SPARE_MS = 3_600_000;
+export const DEFAULT_SCOPE_TIMEOUT_MS = 3_600_000;
 
 /**
  * The rules for moving the clock when a whole test file is in virtual time. They apply while no call such as
@@ -86,7 +86,7 @@ interface Action {
 }
 
 const applications = new WeakMap<Kit, Application>();
-const scopes = new WeakMap<Kit, Scope>();
+const scopes = new WeakMap<Kit, VirtualTimeScope>();
 
 export async function inVirtualTime<Result>(
   kit: Kit,
@@ -96,7 +96,7 @@ export async function inVirtualTime<Result>(
   const timeoutMs = options.timeout === undefined ? undefined : toMilliseconds(options.timeout, 'timeout');
   const run = async (): Promise<Awaited<Result>> => {
     const outerRandom = options.seed === undefined ? undefined : scopes.get(kit)?.application.random;
-    const opening = Scope.open(kit, options);
+    const opening = VirtualTimeScope.open(kit, options);
     // The random generator is read before any await, during which an overlapping inVirtualTime() call could
     // set its own seed.
     const random = scopes.get(kit)?.application.random;
@@ -108,7 +108,9 @@ export async function inVirtualTime<Result>(
     } catch (error) {
       // The hint is printed instead of added to the error, because the user may compare the error's message.
       const hint =
-        scope.isOutermostCall && !isCancellation(error) ? repeatHint(kit, scope.application.random) : null;
+        scope.isOutermostCall && !isCancellation(error)
+          ? randomSeedHint(kit, scope.application.random)
+          : null;
       // biome-ignore lint/suspicious/noConsole: runners show it beside the failed test.
       if (hint !== null) console.error(`${CALL} failed. ${hint}`);
       throw error;
@@ -122,21 +124,21 @@ export async function inVirtualTime<Result>(
       await scope.closed;
     }
   };
-  const outer = current();
+  const outer = currentApplication();
   const isOther = outer !== undefined && outer !== scopes.get(kit)?.application;
   return await (isOther ? outer.work.waitForOtherClock(run(), `${CALL} of another deployment`) : run());
 }
 
 /** Runs `setUp` in real time. Its clients connect in memory, and the next inVirtualTime() takes over its timers. */
-export function beforeVirtualTime<Result>(kit: Kit, setUp: () => Result): Result {
+export function setUpBeforeVirtualTime<Result>(kit: Kit, setUp: () => Result): Result {
   assertKnownRuntime();
   kit.assertRunning();
   const application = applicationOf(kit);
   application.prepare({ rules: kit.rules, destinationAt: (port) => destinationAt([kit], port) });
-  return inside(application, setUp);
+  return runInApplication(application, setUp);
 }
 
-export class Scope implements DriverHost {
+export class VirtualTimeScope implements ClockDriverHost {
   readonly application: Application;
   options: DriverOptions;
   /** While this returns true, the clock moves only during calls such as advance() and waitFor(). */
@@ -149,15 +151,15 @@ export class Scope implements DriverHost {
   closed: Promise<void> | undefined;
   /** The scope's deployments. Empty from openAhead() until join(). */
   readonly #kits: Kit[];
-  readonly #rules: Rule[] = [];
+  readonly #rules: RoutingRule[] = [];
   readonly #nodes: NodeClocks;
-  readonly #driver: Driver;
+  readonly #driver: ClockDriver;
   readonly #background: FileClockPolicy | undefined;
   readonly #ownOptions: DriverOptions;
   readonly #actions = new Set<Action>();
   readonly #returnClocks: () => void;
   readonly #rejections: { dispose(): void }[] = [];
-  readonly #unsent: UnsentCommands | null;
+  readonly #unsent: OfflineQueueWatcher | null;
   #leaveDates: (() => void) | undefined;
   #users = 0;
   #checkedTraffic = -1;
@@ -167,7 +169,7 @@ export class Scope implements DriverHost {
    * Opens the deployment's scope of virtual time, or joins the open one. Each call needs one close().
    * @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE
    */
-  static async open(kit: Kit, options: ScopeOptions = {}): Promise<Scope> {
+  static async open(kit: Kit, options: ScopeOptions = {}): Promise<VirtualTimeScope> {
     const kits = [kit, ...(options.others ?? [])];
     assertKnownRuntime();
     if (kit.members.some(({ ports }) => !ports.hasSockets))
@@ -183,66 +185,67 @@ export class Scope implements DriverHost {
     if (hasGlideClient(kit)) throw new RedisTestClusterError('UNSUPPORTED', `${CALL}: ${GLIDE}`);
     if (options.background !== undefined && kits.some((one) => scopes.has(one)))
       throw new RedisTestClusterError('IN_USE', 'these nodes are already in virtual time');
-    const scope = scopes.get(kit) ?? new Scope(kit, options);
+    const scope = scopes.get(kit) ?? new VirtualTimeScope(kit, options);
     if (options.seed !== undefined) scope.application.random = new SeededRandomness(options.seed);
     scope.#users++;
     return scope;
   }
 
   /** Enters virtual time for a file whose only deployment has not started. join() adds it if it ever does. */
-  static openAhead(nodes: LazyDeployment, options: ScopeOptions): Scope {
+  static openAhead(nodes: LazyDeployment, options: ScopeOptions): VirtualTimeScope {
     assertKnownRuntime();
     assertRealTimers();
-    const scope = new Scope(nodes, options);
+    const scope = new VirtualTimeScope(nodes, options);
     scope.#users++;
     return scope;
   }
 
   private constructor(first: Kit | LazyDeployment, options: ScopeOptions) {
     const { application, others = [], background } = options;
-    const isStarted = 'pump' in first;
+    const isStarted = 'clockController' in first;
     this.#kits = isStarted ? [first, ...others] : [];
     this.#background = background;
     const isWholeFile = background !== undefined;
     const isExploration = !isWholeFile && application !== undefined;
-    const { strict = false } = isStarted ? first.foundation : first;
+    const { strict = false } = isStarted ? first.startContext : first;
     // explore() does not use the round-trip time of `strict`, because it schedules each command itself.
-    const roundTripMs = strict && !isExploration ? STRICT_ROUND_TRIP_MS : DEFAULTS.roundTripMs;
+    const roundTripMs = strict && !isExploration ? STRICT_ROUND_TRIP_MS : DEFAULT_DRIVER_OPTIONS.roundTripMs;
     const isLatest = strict === 'latest' && !isExploration;
-    this.#ownOptions = withOptions(
-      { ...DEFAULTS, roundTripMs, isWholeFile, isExploration, isLatest },
+    this.#ownOptions = mergeDriverOptions(
+      { ...DEFAULT_DRIVER_OPTIONS, roundTripMs, isWholeFile, isExploration, isLatest },
       options,
     );
     this.options = this.#ownOptions;
     this.application = application ?? applicationOf(this.#kit);
     if (application === undefined) {
-      this.application.sockets.enterTest(this.#kit.life.testNumber);
-      this.application.timers.known = new KnownCallbacks();
+      this.application.sockets.enterTest(this.#kit.lifecycle.testNumber);
+      this.application.timers.known = new TimerStackCache();
     }
     this.#nodes = new NodeClocks(isStarted ? [first, ...others] : first.clock, isLatest);
-    const isFixed = isStarted && first.pump.mode === 'manual' && first.foundation.isSeedGiven === true;
+    const isFixed =
+      isStarted && first.clockController.mode === 'manual' && first.startContext.isSeedGiven === true;
     this.#returnClocks = this.#nodes.takeOver();
     try {
       const random = isStarted ? first.faults.random : faultRandomOf(first.seed);
-      const draw = (): number => (application === undefined ? nextSeedOf(this.#kit) : random.nextUint32());
+      const draw = (): number => (application === undefined ? nextScopeSeed(this.#kit) : random.nextUint32());
       const seed = options.isAroundTest ? 0 : draw();
-      this.application.enter(this.#host(seed, isFixed ? (first.foundation.startTimeMs ?? null) : null));
+      this.application.enter(this.#host(seed, isFixed ? (first.startContext.startTimeMs ?? null) : null));
       this.application.clock.isStrict = strict !== false;
-      this.application.connections.transit.drawDelay =
+      this.application.connections.roundTripDelay.drawDelay =
         strict === 'latest' ? (limitUs) => this.application.random.delayBelow(limitUs) : null;
-      this.application.connections.transit.restart();
+      this.application.connections.roundTripDelay.restart();
     } catch (error) {
       this.#returnClocks();
       throw error;
     }
     this.#applyOutsidePeers();
-    this.#driver = new Driver(this.#nodes, this.application, this);
+    this.#driver = new ClockDriver(this.#nodes, this.application, this);
     for (const one of this.#kits) this.#include(one);
     this.#unsent = this.application.policy.refusesEarlierClients
-      ? new UnsentCommands(this.#kit, this.application)
+      ? new OfflineQueueWatcher(this.#kit, this.application)
       : null;
-    const running = inside(this.application, () => this.#driver.run());
-    (background === undefined ? holdProcessFor(running) : running).catch((error) => {
+    const running = runInApplication(this.application, () => this.#driver.run());
+    (background === undefined ? keepProcessAliveUntil(running) : running).catch((error) => {
       // With a whole file in virtual time, there may be no inVirtualTime() call to reject. The runner then
       // reports the error as an unhandled rejection.
       if (background !== undefined && this.#actions.size === 0) throw error;
@@ -267,8 +270,8 @@ export class Scope implements DriverHost {
     kit.time.completion = this.#driver.completion;
     scopes.set(kit, this);
     this.#rules.push(...kit.rules);
-    kit.pump.moveToOwner = () => this.#driver.reachPresent();
-    kit.calls.beforeChange = () => kit.pump.reachOwner();
+    kit.clockController.moveToOwner = () => this.#driver.reachPresent();
+    kit.calls.beforeChange = () => kit.clockController.reachOwner();
     kit.calls.describeVirtualTime = () => this.describePending();
   }
 
@@ -277,7 +280,7 @@ export class Scope implements DriverHost {
     return this.#kits[0] as Kit;
   }
 
-  #host(seed: number, fixedStartMs: number | null): ScopePort {
+  #host(seed: number, fixedStartMs: number | null): ScopeApi {
     const kits = this.#kits;
     const find = (port: number | undefined): Kit | undefined =>
       kits.find((kit) => nodeAt(kit, port ?? -1) !== undefined);
@@ -310,7 +313,7 @@ export class Scope implements DriverHost {
     options: ScopeOptions = {},
   ): Promise<Awaited<Result>> {
     const { application } = this;
-    return holdProcessFor(
+    return keepProcessAliveUntil(
       new Promise((resolve, reject) => {
         const running: Action = {
           startMs: application.clock.monotonicMs,
@@ -326,8 +329,8 @@ export class Scope implements DriverHost {
         };
         this.#setRunning(running, true);
         onCancel(running.fail);
-        const outcome = inside(application, async () => await action(time));
-        refuseCallsOf(outcome);
+        const outcome = runInApplication(application, async () => await action(time));
+        refuseCallsAfterCancel(outcome);
         outcome.then((result) => {
           this.#setRunning(running, false);
           resolve(result as Awaited<Result>);
@@ -348,7 +351,7 @@ export class Scope implements DriverHost {
 
   /** The pending timers, blocked commands and real work, as lines of text. */
   describePending(): string {
-    return describePending(this.#kits, this.application);
+    return describePendingWork(this.#kits, this.application);
   }
 
   /** Whether this virtual time has only one user: a single inVirtualTime() call, or the test file itself. */
@@ -360,7 +363,7 @@ export class Scope implements DriverHost {
     if (--this.#users > 0) return;
     for (const kit of this.#kits) {
       scopes.delete(kit);
-      kit.pump.moveToOwner = null;
+      kit.clockController.moveToOwner = null;
       kit.calls.beforeChange = null;
       kit.calls.describeVirtualTime = null;
     }
@@ -380,17 +383,17 @@ export class Scope implements DriverHost {
     const { isWholeFile, isExploration } = this.options;
     if (isWholeFile || isExploration || this.#leaveDates !== undefined) return;
     const { clock } = this.application;
-    const dates = RunDates.of(this.#kit);
+    const dates = TestStartDates.of(this.#kit);
     this.#leaveDates = dates.enter(clock.keepsRealTime);
-    dates.beginCall(this.#kit.life.testNumber, clock.skippedMs);
-    hintInFailedTests(this.#kit);
+    dates.beginCall(this.#kit.lifecycle.testNumber, clock.skippedMs);
+    addRepeatHintToFailures(this.#kit);
   }
 
   beginTest(): void {
     this.#driver.beginTest();
   }
 
-  // The implementation of DriverHost, which the driver calls
+  // The implementation of ClockDriverHost, which the driver calls
 
   get isOpen(): boolean {
     return this.#users > 0;
@@ -405,10 +408,10 @@ export class Scope implements DriverHost {
   }
 
   get demandForRealSpeed(): SlowCause | null {
-    if (this.options.outsidePeers === 'always-real-time') return ALWAYS_REAL_TIME;
+    if (this.options.outsidePeers === 'always-real-time') return ALWAYS_REAL_TIME_CAUSE;
     const activeFilePolicy = this.#activeFilePolicy;
     if (activeFilePolicy === undefined) return null;
-    return this.#hasGlideClient ? GLIDE_CLIENT : activeFilePolicy.demandForRealSpeed;
+    return this.#hasGlideClient ? GLIDE_CLIENT_CAUSE : activeFilePolicy.demandForRealSpeed;
   }
 
   check(): boolean {
@@ -469,7 +472,7 @@ export class Scope implements DriverHost {
     if (isRunning) this.#actions.add(action);
     else this.#actions.delete(action);
     this.options = [...this.#actions].reduce(
-      (all, { options }) => withOptions(all, options),
+      (all, { options }) => mergeDriverOptions(all, options),
       this.#ownOptions,
     );
     // An inVirtualTime() callback can end after this scope has closed, and must not change the settings of
@@ -489,12 +492,12 @@ export class Scope implements DriverHost {
     this.#hasGlideClient = this.#kits.some(hasGlideClient);
     if (!this.#hasGlideClient) return;
     if (this.#actions.size > 0) this.application.refuse(GLIDE);
-    else if (!had && this.#background !== undefined) this.#driver.observer.warnOf(GLIDE_CLIENT);
+    else if (!had && this.#background !== undefined) this.#driver.observer.warnOf(GLIDE_CLIENT_CAUSE);
   }
 
   #leftMs({ startMs, timeoutMs }: Action): number {
     const { clock, timers } = this.application;
-    const limitMs = timeoutMs ?? SPARE_MS + timers.longestMs + this.#nodes.askedMs;
+    const limitMs = timeoutMs ?? DEFAULT_SCOPE_TIMEOUT_MS + timers.longestMs + this.#nodes.askedMs;
     return startMs + Math.ceil(limitMs) - clock.monotonicMs;
   }
 
@@ -529,8 +532,8 @@ export function applicationOf(kit: Kit): Application {
   if (known !== undefined) return known;
   const application = new Application();
   applications.set(kit, application);
-  application.onLateTraffic = () => void kit.pump.traffic++;
+  application.onLateTraffic = () => void kit.clockController.traffic++;
   const end = application.linger();
-  kit.life.onStop(async () => end());
+  kit.lifecycle.onStop(async () => end());
   return application;
 }

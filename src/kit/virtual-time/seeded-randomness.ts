@@ -1,7 +1,7 @@
 import { seedOfText } from '../../base/seed-variable.js';
 import { Random } from '../../server/time/random.js';
 import type { Kit } from '../testkit/kit.js';
-import { hintForRuns, runOf } from '../testkit/repeat/repeat-hint.js';
+import { repeatHintForRuns, seededRunOf } from '../testkit/repeat/repeat-hint.js';
 
 /** For each deployment without the option `seed`: how often each seed was drawn. */
 const drawn = new WeakMap<Kit, Map<number, number>>();
@@ -11,9 +11,9 @@ const drawn = new WeakMap<Kit, Map<number, number>>();
  * would draw the same seed and get the same random ids. A repeated seed is therefore changed, unless the user
  * has set the option `seed`.
  */
-export function nextSeedOf(kit: Kit): number {
+export function nextScopeSeed(kit: Kit): number {
   const seed = kit.faults.random.nextUint32();
-  if (kit.foundation.isSeedGiven === true) return seed;
+  if (kit.startContext.isSeedGiven === true) return seed;
   const counts = drawn.get(kit) ?? new Map<number, number>();
   const count = counts.get(seed) ?? 0;
   drawn.set(kit, counts.set(seed, count + 1));
@@ -24,13 +24,13 @@ export function nextSeedOf(kit: Kit): number {
  * A hint on how to repeat a failed test's random values.
  * @returns null if the test has drawn none, or will draw the same in its next run anyway.
  */
-export function repeatHint(kit: Kit, { hasDrawn, seed }: SeededRandomness): string | null {
-  const { foundation, calls } = kit;
-  if (!hasDrawn || foundation.isSeedGiven === true) return null;
+export function randomSeedHint(kit: Kit, { hasDrawn, seed }: SeededRandomness): string | null {
+  const { startContext, calls } = kit;
+  if (!hasDrawn || startContext.isSeedGiven === true) return null;
   // Omit the hint on repeating the whole file if our hooks or fixtures manage the test, because they already
   // add it to the test's error.
-  const ofFile = calls.owners.size > 0 ? '' : `\n${hintForRuns([runOf(kit)])}`;
-  return `To repeat its random values, start the nodes with { seed: ${foundation.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.${ofFile}`;
+  const ofFile = calls.owners.size > 0 ? '' : `\n${repeatHintForRuns([seededRunOf(kit)])}`;
+  return `To repeat its random values, start the nodes with { seed: ${startContext.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.${ofFile}`;
 }
 
 /** Math.random(), node:crypto and round trips draw from separate sequences, so that one more jitter does not change every id. */

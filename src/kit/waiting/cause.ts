@@ -6,7 +6,7 @@
 /** What another thread, another process or the operating system is doing. */
 export type WorkKind = 'work' | 'child' | 'pipe' | 'worker' | 'worker-reply' | 'earlier-timer' | 'database';
 
-export type SocketKind =
+export type SocketHoldKind =
   /** Bytes are on their way between two ends that share the clock. */
   | 'in-flight'
   /** A peer outside virtual time can send at any time. */
@@ -18,7 +18,7 @@ export type SocketKind =
   /** The peer is another Redis server, whose keys expire in real time. */
   | 'redis';
 
-export interface Cause<Kind extends string> {
+export interface HoldCause<Kind extends string> {
   readonly kind: Kind;
   /** A description for messages, such as "a file operation" or the address of a peer. */
   readonly what: string;

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:dgram';
 import { realMonotonicMs } from '../../runtime/natives.js';
-import type { Patches, Source } from '../../runtime/patches.js';
+import type { Patches, ReplacementLookup } from '../../runtime/patches.js';
 import type { RealWork } from './real-work.js';
 
 /** Real time for which a reply is awaited. UDP does not tell whether one will come. */
@@ -12,7 +12,7 @@ const REPLY_MS = 1000;
 
 export function patchDatagrams(
   patches: Patches,
-  senderOf: Source<{ activity: number; readonly work: RealWork }>,
+  senderOf: ReplacementLookup<{ activity: number; readonly work: RealWork }>,
 ): void {
   const awaiting = new WeakSet<Socket>();
   /** The socket whose listeners are handling a datagram. What it sends meanwhile is an answer. */

@@ -13,9 +13,9 @@ import {
   keepsProcessAlive,
 } from '../../runtime/internals/handles.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
-import type { Cause, WorkKind } from './cause.js';
+import type { HoldCause, WorkKind } from './cause.js';
 
-export interface Work<Kind extends string = WorkKind> extends Cause<Kind> {
+export interface PendingWork<Kind extends string = WorkKind> extends HoldCause<Kind> {
   /**
    * Whether the work can finish without the Redis nodes, as a file read can. Redis replies are held back
    * until such work ends, so that its speed cannot change the order of events.
@@ -27,7 +27,7 @@ export interface Work<Kind extends string = WorkKind> extends Cause<Kind> {
   readonly isIntended?: boolean;
 }
 
-interface Tracked extends Work {
+interface Tracked extends PendingWork {
   isBusy(): boolean;
   /** Whether the resource can become busy again, and so must stay tracked. */
   isReusable?(): boolean;
@@ -46,17 +46,17 @@ const REQUESTS: readonly (readonly [RegExp, string])[] = [
 ];
 const CRYPTO_JOB = /^(?!HTTP)[A-Z0-9]*REQUEST$/;
 
-interface HandleKind extends Work {
+interface HandleKind extends PendingWork {
   isBusy(handle: object): boolean;
   /** Whether the handle can still become busy, and so has to be checked before each move of the clock. */
   isOpen(handle: object): boolean;
 }
 
-export const CHILD_PROCESS: Cause<'child'> = { kind: 'child', what: 'a child process' };
+export const CHILD_PROCESS_CAUSE: HoldCause<'child'> = { kind: 'child', what: 'a child process' };
 const REFERENCED = { isSelfContained: false, isBusy: keepsProcessAlive };
 const HANDLES: Readonly<Record<string, HandleKind>> = {
   // An unref()ed child is no longer tracked. threads.ts tracks it again after a later ref().
-  PROCESSWRAP: { ...CHILD_PROCESS, ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
+  PROCESSWRAP: { ...CHILD_PROCESS_CAUSE, ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
   PIPEWRAP: { kind: 'pipe', what: 'an open pipe', ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
   ZLIB: {
     kind: 'work',
@@ -80,14 +80,14 @@ const FIRST_CHECK_MS = 100;
 /** The end of a read for fs.openAsBlob() or readableWebStream() cannot be seen. One chunk is given this much real time. */
 const CHUNK_READ_MS = 250;
 
-const IMPORT: Work = { kind: 'work', what: 'an import()', isSelfContained: false };
+const IMPORT: PendingWork = { kind: 'work', what: 'an import()', isSelfContained: false };
 
 /**
  * Which Redis writes may be in an order that depends on the speed of I/O, such as file reads. Sequential I/O
  * cannot reorder the application's commands, but races with the nodes' replies ('replies'). Concurrent I/O
  * can reorder both ('all').
  */
-export type Shuffled = 'nothing' | 'replies' | 'all';
+export type UnorderedWrites = 'nothing' | 'replies' | 'all';
 
 export class RealWork {
   /** Counts the attempts of real sockets to connect. */
@@ -139,7 +139,7 @@ export class RealWork {
       this.#addRequest(id, { kind: 'work', what: 'a crypto operation', isSelfContained: true, isBusy });
     } else if (handle !== undefined) {
       this.#addHandle(id, handle, resource);
-    } else if (isOfAddon(type)) {
+    } else if (isAddonResource(type)) {
       this.#addons.add(id);
       this.#addRequest(id, {
         kind: 'work',
@@ -180,7 +180,11 @@ export class RealWork {
     });
   }
 
-  #during<Result>(promise: Result, work: Work, isBusy: () => boolean = always): Promise<Awaited<Result>> {
+  #during<Result>(
+    promise: Result,
+    work: PendingWork,
+    isBusy: () => boolean = always,
+  ): Promise<Awaited<Result>> {
     const key = {};
     this.#hasRaced = true;
     this.#tracked.set(key, { ...work, isBusy });
@@ -192,7 +196,7 @@ export class RealWork {
    * Work that ended before it was seen as pending counts too, so that the answer does not depend on its
    * speed.
    */
-  takeShuffled(): Shuffled {
+  takeShuffled(): UnorderedWrites {
     const shuffled = !this.#hasRun ? 'nothing' : this.#hasRaced ? 'all' : 'replies';
     this.#hasRun = false;
     this.#hasRaced = this.#requests.size > 0;
@@ -215,7 +219,12 @@ export class RealWork {
   }
 
   /** Holds the clock until `isBusy` first returns false. A later call with the same key replaces this one. */
-  holdWhile(key: object, { kind, what }: Cause<WorkKind>, isBusy: () => boolean, hasOwnClock = false): void {
+  holdWhile(
+    key: object,
+    { kind, what }: HoldCause<WorkKind>,
+    isBusy: () => boolean,
+    hasOwnClock = false,
+  ): void {
     this.#tracked.set(key, { kind, what, isSelfContained: false, hasOwnClock, isBusy });
   }
 
@@ -224,9 +233,9 @@ export class RealWork {
     this.#tracked.set(key, { kind: 'work', what, isSelfContained: false, isBusy, isReusable: isOpen });
   }
 
-  get pending(): Work[] {
+  get pending(): PendingWork[] {
     this.#collectDropped();
-    const pending: Work[] = isVitestImporting() ? [IMPORT] : [];
+    const pending: PendingWork[] = isVitestImporting() ? [IMPORT] : [];
     for (const [key, work] of this.#tracked) {
       if (work.isBusy()) pending.push(work);
       else if (work.isReusable?.() !== true) this.#remove(key);
@@ -306,16 +315,16 @@ export class RealWork {
 }
 
 /** Whether an async resource of this type can be work. Most are not, so a caller that sees all of them asks once for each type. */
-export function mayBeWork(type: string): boolean {
-  return isRequest(type) || Object.hasOwn(HANDLES, type) || isOfAddon(type);
+export function mayBeRealWork(type: string): boolean {
+  return isOneShotRequest(type) || Object.hasOwn(HANDLES, type) || isAddonResource(type);
 }
 
 /** Whether an async resource of this type is work of Node.js that ends with one callback. */
-export function isRequest(type: string): boolean {
+export function isOneShotRequest(type: string): boolean {
   return REQUESTS.some(([pattern]) => pattern.test(type)) || CRYPTO_JOB.test(type);
 }
 
-export function isOfAddon(type: string): boolean {
+export function isAddonResource(type: string): boolean {
   return !OWN_TYPE.test(type) && type !== IDLE_ADDON_TYPE;
 }
 

@@ -1,8 +1,8 @@
 /** Describes one end of a connection, and decides whether it keeps the virtual clock from jumping. */
 import type { Socket } from 'node:net';
 import type { OutsidePeers } from '../../api/types/time.js';
-import { readerOf, type WireState } from '../../runtime/internals/sockets.js';
-import type { Cause, SocketKind } from './cause.js';
+import { readingSocketOf, type SocketIoState } from '../../runtime/internals/sockets.js';
+import type { HoldCause, SocketHoldKind } from './cause.js';
 
 export interface SocketEnd {
   /**
@@ -33,14 +33,14 @@ export interface SocketEnd {
  */
 const AFTER_CONTACT_MS = 5000;
 
-export const IN_FLIGHT: Cause<'in-flight'> = { kind: 'in-flight', what: 'bytes on a socket' };
+export const IN_FLIGHT_CAUSE: HoldCause<'in-flight'> = { kind: 'in-flight', what: 'bytes on a socket' };
 
-export function openEnd(
+export function describeOpenEnd(
   socket: Socket,
-  { bytesRead, bytesWritten, isReading, hasRef }: WireState,
+  { bytesRead, bytesWritten, isReading, hasRef }: SocketIoState,
   { key, name, peer, isOwed }: Pick<SocketEnd, 'key' | 'name' | 'peer' | 'isOwed'>,
 ): SocketEnd {
-  const reader = readerOf(socket);
+  const reader = readingSocketOf(socket);
   // The fields are listed one by one: this runs for every socket before each move of the clock, and a spread
   // is several times slower.
   return {
@@ -58,7 +58,7 @@ export function openEnd(
   };
 }
 
-export function closedEnd(end: SocketEnd): SocketEnd {
+export function describeClosedEnd(end: SocketEnd): SocketEnd {
   return {
     ...end,
     isReading: false,
@@ -74,7 +74,7 @@ export function closedEnd(end: SocketEnd): SocketEnd {
  * Whether bytes or a close are in flight between two ends that share the clock. A paused reader does not
  * count, because it may be waiting for a timer.
  */
-export function hasUnread(reader: SocketEnd, writer: SocketEnd): boolean {
+export function hasUnreadData(reader: SocketEnd, writer: SocketEnd): boolean {
   return (reader.isReading && reader.read < writer.written) || (writer.hasEnded && reader.awaitsEnd);
 }
 
@@ -82,17 +82,17 @@ export function hasUnread(reader: SocketEnd, writer: SocketEnd): boolean {
  * Returns why a connection to a peer outside virtual time prevents a clock jump; null if it does not. An
  * unref()ed socket that awaits no reply counts as idle, like those in the pool of fetch().
  */
-export function causeOutside(
+export function externalPeerCause(
   { peer, name: what, hasRef, isOwed }: SocketEnd,
   rule: OutsidePeers,
-): Cause<'peer' | 'reply' | 'redis'> | null {
+): HoldCause<'peer' | 'reply' | 'redis'> | null {
   if (peer === 'redis') return { kind: 'redis', what };
   if (hasRef && rule !== 'replies-only') return { kind: 'peer', what };
   return isOwed ? { kind: 'reply', what } : null;
 }
 
 /** Recent traffic with an external service, which still counts after its connection has closed. */
-export interface Contact extends Cause<SocketKind> {
+export interface ExternalContact extends HoldCause<SocketHoldKind> {
   /** The real time until which the service may still be working. */
   readonly untilMs: number;
 }
@@ -101,7 +101,11 @@ export interface Contact extends Cause<SocketKind> {
  * Describes traffic with a peer outside virtual time.
  * @param atMs the real time at which the connection was opened, or last carried bytes.
  */
-export function contactOf({ peer, name: what }: SocketEnd, rule: OutsidePeers, atMs: number): Contact {
+export function externalContactOf(
+  { peer, name: what }: SocketEnd,
+  rule: OutsidePeers,
+  atMs: number,
+): ExternalContact {
   if (peer === 'redis') return { kind: 'redis', what, untilMs: Number.POSITIVE_INFINITY };
   return { kind: 'recent-contact', what, untilMs: rule === 'replies-only' ? 0 : atMs + AFTER_CONTACT_MS };
 }

@@ -4,7 +4,7 @@
 import { type Stats, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isPolling } from '../../runtime/internals/handles.js';
+import { isStatWatcherActive } from '../../runtime/internals/handles.js';
 import { Patches } from '../../runtime/patches.js';
 
 // The function is captured here, because a test may mock fs.statSync.
@@ -19,7 +19,7 @@ const FIRST_POLL_MS = 50;
  */
 const LATE_MS = 1000;
 
-export const NEXT_POLL = 'the next poll of fs.watchFile(), whose interval can be shortened';
+export const NEXT_POLL_TEXT = 'the next poll of fs.watchFile(), whose interval can be shortened';
 
 interface Polled {
   readonly path: string;
@@ -77,8 +77,8 @@ export class WatchedFiles {
   /** Describes the poll that is about to report a change; null if there is none. */
   get pending(): string | null {
     for (const [watcher, polled] of this.#polled) {
-      if (!isPolling(watcher)) this.#polled.delete(watcher);
-      else if (isAboutToReport(polled, this.#realMs())) return NEXT_POLL;
+      if (!isStatWatcherActive(watcher)) this.#polled.delete(watcher);
+      else if (isAboutToReport(polled, this.#realMs())) return NEXT_POLL_TEXT;
     }
     return null;
   }

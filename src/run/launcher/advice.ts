@@ -1,22 +1,22 @@
 /** Suggests a setting or command after a failed run, if clients have expected nodes that were not started. */
 
-import { escaped } from '../../base/arguments.js';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import { isSecretName, REDACTED } from '../../base/secrets.js';
-import { keyOf } from '../../kit/addresses/address-book.js';
+import { addressKeyOf } from '../../kit/addresses/address-book.js';
 import { isLocalPortInUse } from '../../kit/addresses/own-servers.js';
-import type { Expectation } from '../../kit/guard/expectations.js';
-import { settingText } from '../../kit/guard/unlisted.js';
-import { type Address, textOf } from '../../kit/routing/hosts.js';
-import { type SetupOptions, writtenOptions } from '../../project/options.js';
-import type { Composition } from '../stand-ins/compose/compose.js';
+import type { ExpectedTopology } from '../../kit/guard/expected-topology.js';
+import { packageJsonSettingText } from '../../kit/guard/unlisted.js';
+import { type Address, formatAddress } from '../../kit/routing/hosts.js';
+import { rawProjectOptions, type SetupOptions } from '../../project/options.js';
+import type { ComposeSetup } from '../stand-ins/compose/compose.js';
 import { type ComposeProject, composeProjectsFrom } from '../stand-ins/compose/projects.js';
 import { quoteForTerminal, type RunArguments } from './arguments.js';
-import { isListed } from './options.js';
+import { isAddressListed } from './options.js';
 
-type Topology = Expectation['topology'];
+type Topology = ExpectedTopology['topology'];
 
 /** The topology that a client has expected at one address, and the topology that was found there. */
-export interface ClientAttempt extends Omit<Expectation, 'addresses'> {
+export interface ClientAttempt extends Omit<ExpectedTopology, 'addresses'> {
   readonly address: Address;
   readonly found: Topology | null;
 }
@@ -44,12 +44,12 @@ export async function adviceFor(
   const folder = process.cwd();
   const command = hasStandIns ? await composeAdvice(attempts, failedPorts, words, folder) : null;
   if (command !== null || !hasFailed || attempts.every(isMet)) return command;
-  const setting = settingFor(
+  const setting = suggestedOptionsFor(
     attempts,
-    writtenOptions(folder),
+    rawProjectOptions(folder),
     (port) => port < FIRST_EPHEMERAL_PORT && !isLocalPortInUse(port),
   );
-  return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(redacted(setting))}\n`;
+  return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${packageJsonSettingText(redacted(setting))}\n`;
 }
 
 /**
@@ -57,9 +57,9 @@ export async function adviceFor(
  */
 export function skippedServiceAdviceFor(
   attempts: readonly ClientAttempt[],
-  { missingTopologies, seats }: Composition,
+  { missingTopologies, seats }: ComposeSetup,
 ): string | null {
-  const setting = { ...writtenOptions(process.cwd()) };
+  const setting = { ...rawProjectOptions(process.cwd()) };
   // Port 6379 of any host leads to the first server. The setting can take over such an address, but not one
   // that a started service or the option `addresses` has.
   const taken = [...seats.flatMap(({ addresses }) => addresses), ...(setting.addresses ?? [])];
@@ -67,14 +67,14 @@ export function skippedServiceAdviceFor(
     (attempt) =>
       !isMet(attempt) &&
       missingTopologies.some((topology) => topology === attempt.topology) &&
-      !isListed(textOf(attempt.address), taken),
+      !isAddressListed(formatAddress(attempt.address), taken),
   );
   if (unmet.length === 0) return null;
   for (const { topology, address, name } of unmet) {
     const present = setting[topology];
     Object.assign(setting, { [topology]: { name, ...present, ...listing(present?.addresses, [address]) } });
   }
-  return `Clients have asked for nodes that were not started. To start them in place of a skipped service, keep --compose, and put this setting into package.json:\n\n  ${settingText(redacted(setting))}\n`;
+  return `Clients have asked for nodes that were not started. To start them in place of a skipped service, keep --compose, and put this setting into package.json:\n\n  ${packageJsonSettingText(redacted(setting))}\n`;
 }
 
 function redacted(setting: SetupOptions): SetupOptions {
@@ -91,10 +91,10 @@ function redacted(setting: SetupOptions): SetupOptions {
  */
 export function passwordAdviceFor(topologies: readonly Topology[]): string | null {
   if (topologies.length === 0) return null;
-  const setting = redacted(writtenOptions(process.cwd()));
+  const setting = redacted(rawProjectOptions(process.cwd()));
   for (const one of topologies)
     Object.assign(setting, { [one]: { ...setting[one], password: 'YOUR_PASSWORD' } });
-  return `A client has sent a password, but the nodes have none. If that has caused the failure, use run --compose with your Compose file, or add the password to package.json:\n\n  ${settingText(setting)}\n`;
+  return `A client has sent a password, but the nodes have none. If that has caused the failure, use run --compose with your Compose file, or add the password to package.json:\n\n  ${packageJsonSettingText(setting)}\n`;
 }
 
 async function composeAdvice(
@@ -126,11 +126,11 @@ async function composeAdvice(
     .map(quoteForTerminal)
     .join(' ');
   const cause = `A connection to port ${port} has failed, and ${best.files[0]} has a Redis service there. To start its services, use run ${flags.join(' ')}.`;
-  return `${escaped(cause)}\n\n  ${escaped(command)}\n`;
+  return `${escapeControlCharacters(cause)}\n\n  ${escapeControlCharacters(command)}\n`;
 }
 
 /** Returns the project's `present` options, extended by the nodes and addresses that clients have missed. */
-export function settingFor(
+export function suggestedOptionsFor(
   attempts: readonly ClientAttempt[],
   present: SetupOptions,
   isFree: (port: number) => boolean,
@@ -154,7 +154,7 @@ export function settingFor(
   const plain = without(addressesFor('server'), taken);
   const name = unmet.find((attempt) => attempt.name !== undefined)?.name;
 
-  const moved = taken.map(textOf);
+  const moved = taken.map(formatAddress);
   const { addresses: listed, ...rest } = present;
   const kept = listing(
     listed?.filter((one) => !moved.includes(one.replace('127.0.0.1', 'localhost'))),
@@ -197,11 +197,11 @@ export function settingFor(
 }
 
 function listing(listed: readonly string[] | undefined, added: readonly Address[]): { addresses?: string[] } {
-  const addresses = [...new Set([...(listed ?? []), ...added.map(textOf)])];
+  const addresses = [...new Set([...(listed ?? []), ...added.map(formatAddress)])];
   return addresses.length === 0 ? {} : { addresses };
 }
 
 function without(addresses: readonly Address[], others: readonly Address[]): Address[] {
-  const keys = new Set(others.map(keyOf));
-  return addresses.filter((address) => !keys.has(keyOf(address)));
+  const keys = new Set(others.map(addressKeyOf));
+  return addresses.filter((address) => !keys.has(addressKeyOf(address)));
 }

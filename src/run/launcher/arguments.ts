@@ -1,12 +1,12 @@
 /** The arguments of `redis-test-cluster run`. */
 
-import { unaccepted } from '../../api/hazard-report.js';
-import { duration, type Entries, flag, flagOrLatest, list, optional, text } from '../../api/schema.js';
+import { unacceptedHazardFilter } from '../../api/hazard-report.js';
+import { duration, type FieldSchemas, flag, flagOrLatest, list, optional, text } from '../../api/schema.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import type { Strict } from '../../base/strict.js';
 import { CommandLineError, UsageError } from '../../cli/command-line-error.js';
-import { splitArguments } from '../../cli/flags.js';
-import { acceptedOf, flagValues } from '../../cli/start-arguments.js';
+import { splitFlags } from '../../cli/flags.js';
+import { flagValues, parseAcceptedHazard } from '../../cli/start-arguments.js';
 import { quote } from '../../shell/quote.js';
 
 export interface RunArguments {
@@ -19,7 +19,7 @@ export interface RunArguments {
   readonly quiet: boolean;
   readonly verbose: boolean;
   readonly hazards: boolean;
-  readonly isUnaccepted: ReturnType<typeof unaccepted>;
+  readonly isUnaccepted: ReturnType<typeof unacceptedHazardFilter>;
   readonly report: string | undefined;
   /** The settings of --explore, or null without that flag. */
   readonly explore: {
@@ -33,7 +33,7 @@ export interface RunArguments {
   readonly hasStandIns: boolean;
 }
 
-export function runFlags(): Entries {
+export function runFlags(): FieldSchemas {
   return {
     realTime: optional(flag(), 'Skip no time. The nodes and the redirects stay.'),
     strict: optional(
@@ -79,7 +79,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
     'run takes its options, then --, then a command, as in: redis-test-cluster run -- npm test',
   );
   if (program === undefined || program === '') throw usage;
-  const { words, flags } = splitArguments('run', args.slice(0, end), runFlags());
+  const { words, flags } = splitFlags('run', args.slice(0, end), runFlags());
   if (words.length > 0) throw usage;
   const values = flagValues('run', runFlags(), flags);
   const { realTime, strict, quiet, verbose, hazards, accept, report, compose, standIns } = values;
@@ -99,7 +99,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
     quiet: quiet === true,
     verbose: verbose === true,
     hazards: hazards === true,
-    isUnaccepted: unaccepted('--accept', ((accept ?? []) as string[]).map(acceptedOf)),
+    isUnaccepted: unacceptedHazardFilter('--accept', ((accept ?? []) as string[]).map(parseAcceptedHazard)),
     report: report as string | undefined,
     compose: flags.get('compose'),
     hasStandIns: standIns !== false,

@@ -4,26 +4,26 @@ import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { show } from '../../base/arguments.js';
+import { describeValue } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { patchChildren } from '../../kit/processes/children.js';
-import { PRELOAD } from '../../kit/processes/preload.js';
+import { patchChildProcesses } from '../../kit/processes/children.js';
+import { PRELOAD_PATH } from '../../kit/processes/preload.js';
 import type { SpawnOptions } from '../../kit/processes/spawn-plan.js';
 import { writeNodeWrapper } from '../../kit/processes/wrappers.js';
-import { noteCodeUse } from '../../loading/code-cache.js';
+import { recordCacheMilestone } from '../../loading/code-cache.js';
 import { Patches } from '../../runtime/patches.js';
 import { EXEC_AFTER_INPUT } from '../../shell/helper-scripts.js';
-import { type Program, programOf } from '../member/programs.js';
-import { CONTROL, missingVariables } from '../member/protocol.js';
+import { classifySpawn, type SpawnedProgram } from '../member/programs.js';
+import { CONTROL_VARIABLE, missingVariables } from '../member/protocol.js';
 import type { RunArguments } from './arguments.js';
-import type { TreeNodes } from './tree-nodes.js';
+import type { LauncherNodes } from './launcher-nodes.js';
 
 export const COMMAND_TOKEN = 'command';
 const SHELL = '/bin/sh';
 
 export interface StartedCommand {
   readonly child: ChildProcess;
-  readonly program: Program;
+  readonly program: SpawnedProgram;
 }
 
 /**
@@ -32,17 +32,17 @@ export interface StartedCommand {
  */
 export async function startCommand(
   [file, ...args]: RunArguments['command'],
-  { boundary, services }: TreeNodes,
+  { redirector, services }: LauncherNodes,
   folder: string,
   stdio: StdioOptions,
 ): Promise<StartedCommand> {
-  noteCodeUse('run');
+  recordCacheMilestone('run');
   writeNodeWrapper(folder);
   const patches = new Patches();
-  let program: Program | undefined;
-  patchChildren(
+  let program: SpawnedProgram | undefined;
+  patchChildProcesses(
     patches,
-    () => boundary,
+    () => redirector,
     (_, environment) => ({
       folder,
       token: COMMAND_TOKEN,
@@ -51,12 +51,12 @@ export async function startCommand(
     }),
   );
   patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, given) => {
-    program = programOf(given[0] as SpawnOptions);
+    program = classifySpawn(given[0] as SpawnOptions);
     return real.apply(self, given);
   });
   const options = {
     stdio,
-    env: { ...process.env, [CONTROL]: services.variables[CONTROL] },
+    env: { ...process.env, [CONTROL_VARIABLE]: services.variables[CONTROL_VARIABLE] },
   } as const;
   try {
     // npm and the tools of a package are batch files on Windows, which only cmd.exe can start.
@@ -66,11 +66,11 @@ export async function startCommand(
       : spawn(file, args, options);
     patches.undo();
     if (child.pid === undefined) await once(child, 'spawn');
-    return { child, program: program as Program };
+    return { child, program: program as SpawnedProgram };
   } catch (cause) {
     patches.undo();
     const { code } = Object(cause);
-    throw notStarted(`run: cannot start ${show(file)} (${code}). ${hintFor(file, code)}.`, cause);
+    throw notStarted(`run: cannot start ${describeValue(file)} (${code}). ${hintFor(file, code)}.`, cause);
   }
 }
 
@@ -92,7 +92,7 @@ function notStarted(message: string, cause: unknown): RedisTestClusterError {
  * @returns a function that stops the watchdog.
  */
 export function startWatchdog(pid: number, paths: readonly string[]): () => void {
-  const program = join(dirname(PRELOAD as string), 'thread', 'watchdog.cjs');
+  const program = join(dirname(PRELOAD_PATH as string), 'thread', 'watchdog.cjs');
   const args = [program, String(pid), ...paths];
   // A shell does the waiting and starts Node.js only when needed, which saves a process start in a normal
   // run.

@@ -5,19 +5,19 @@
  * before that moment has been read.
  */
 
-import { SKIPPED_PAST_CLIENT } from '../../kit/waiting/outside-clients.js';
-import { debug } from '../../runtime/debug.js';
+import { SKIPPED_PAST_CLIENT_WARNING } from '../../kit/waiting/real-time-clients.js';
+import { debugTrace } from '../../runtime/debug.js';
 import { nextLoopTurn, startRealTimer } from '../../runtime/natives.js';
 import type { Journal } from '../member/journal.js';
-import type { OffsetFile } from '../member/offset-file.js';
-import { type Answer, machineMs } from '../member/protocol.js';
-import type { Children } from './children.js';
+import type { SkippedTimeFile } from '../member/offset-file.js';
+import { machineClockMs, type ThreadStatus } from '../member/protocol.js';
+import type { ChildProcessWatcher } from './children.js';
 import { HangDetector } from './hang-detector.js';
-import type { Hold } from './hold.js';
-import type { Member, Members } from './members.js';
-import type { NodeTime } from './node-time.js';
+import type { ClockHold } from './hold.js';
+import type { ConnectedThread, ConnectedThreads } from './members.js';
+import type { LauncherNodeClock } from './node-time.js';
 import type { SocketTable } from './socket-table.js';
-import type { Summary } from './summary.js';
+import type { RunSummary } from './summary.js';
 
 /**
  * The shortest idle gap that is skipped. A shorter one passes in real time, since a jump takes about as long.
@@ -50,16 +50,16 @@ const HANG_PAUSE_MS = 50;
  */
 const QUIET_ROUNDS = process.platform === 'win32' ? 3 : 1;
 
-const HANG: Hold = { kind: 'hang', what: '' };
+const HANG: ClockHold = { kind: 'hang', what: '' };
 
-export interface DriverParts {
-  readonly members: Members;
+export interface RunDriverOptions {
+  readonly members: ConnectedThreads;
   readonly connections: SocketTable;
-  readonly children: Children;
-  readonly nodes: NodeTime;
+  readonly children: ChildProcessWatcher;
+  readonly nodes: LauncherNodeClock;
   readonly journal: Journal;
-  readonly file: OffsetFile;
-  readonly summary: Summary;
+  readonly file: SkippedTimeFile;
+  readonly summary: RunSummary;
   /**
    * The option `maxHold`: how long advance() waits in real time for external programs and idle sockets before
    * it skips time anyway.
@@ -67,8 +67,8 @@ export interface DriverParts {
   readonly maxHoldMs: number;
 }
 
-export class TreeDriver {
-  readonly #parts: DriverParts;
+export class RunClockDriver {
+  readonly #parts: RunDriverOptions;
   readonly #hangDetector = new HangDetector();
   #offsetMs = 0;
   #traffic = 0;
@@ -76,7 +76,7 @@ export class TreeDriver {
   #hasPaused = false;
   #isStopped = false;
 
-  constructor(parts: DriverParts) {
+  constructor(parts: RunDriverOptions) {
     this.#parts = parts;
     const onProgress = (): void => this.#hangDetector.onProgress();
     parts.members.listeners.push(parts.connections, parts.children, {
@@ -97,27 +97,27 @@ export class TreeDriver {
    */
   async run(): Promise<void> {
     const { summary } = this.#parts;
-    let lastMs = machineMs();
+    let lastMs = machineClockMs();
     for (let failures = 0, idleFailures = 0, hasJumped = false; !this.#isStopped; ) {
       // Right after a clock jump, poll without waiting. The poll is what tells the processes about the jump.
       if (!hasJumped) await this.#awaitSilence();
-      const silentMs = machineMs();
+      const silentMs = machineClockMs();
       // Ask the processes whether they are idle, and ask again if one was not. The first answers cover all
       // the time since the last attempt to skip time, so they usually report activity.
-      const first: Hold | null = await (hasJumped ? this.#wakeDue() : this.#round());
-      const askedMs = machineMs();
-      const busy: Hold | null = first && (await this.#round());
-      const hold: Hold | null = busy ?? (await this.#confirm()) ?? this.#obstacle() ?? this.#jump();
+      const first: ClockHold | null = await (hasJumped ? this.#wakeDue() : this.#round());
+      const askedMs = machineClockMs();
+      const busy: ClockHold | null = first && (await this.#round());
+      const hold: ClockHold | null = busy ?? (await this.#confirm()) ?? this.#obstacle() ?? this.#jump();
       failures = hold === null || hold.kind === 'short' ? 0 : failures + 1;
       idleFailures = busy === null && failures > 0 ? idleFailures + 1 : 0;
       this.#trafficAtPause = this.#parts.nodes.traffic;
       hasJumped = hold === null;
       if (hold === null) await nextLoopTurn();
       else {
-        if (debug.enabled && failures <= 1) debug('the common clock runs at real speed: %j', hold);
+        if (debugTrace.enabled && failures <= 1) debugTrace('the common clock runs at real speed: %j', hold);
         await sleep(pauseAfter(hold, failures, idleFailures));
       }
-      const nowMs = machineMs();
+      const nowMs = machineClockMs();
       // Record where the real time went, for the summary at the end of the run. If the first poll found a
       // busy process, the time up to the end of that poll is attributed to it.
       if (first !== null) summary.addRealTime(first, askedMs - lastMs);
@@ -144,10 +144,10 @@ export class TreeDriver {
    * Wakes the processes whose timers are due after a clock jump, by polling them. If that leaves some
    * processes out, the result is never "idle" (null), so the caller goes on to poll all of them.
    */
-  async #wakeDue(): Promise<Hold | null> {
+  async #wakeDue(): Promise<ClockHold | null> {
     const { members } = this.#parts;
-    const soonMs = machineMs() + this.#offsetMs + 2 * NOTIFY_DELAY_MS;
-    const isDue = ({ nextMs }: Answer): boolean => nextMs !== null && nextMs < soonMs;
+    const soonMs = machineClockMs() + this.#offsetMs + 2 * NOTIFY_DELAY_MS;
+    const isDue = ({ nextMs }: ThreadStatus): boolean => nextMs !== null && nextMs < soonMs;
     const count = members.all.filter(({ answer }) => answer === null || isDue(answer)).length;
     if (count === 0 || count === members.all.length) return await this.#round();
     const timer = startRealTimer(NOTIFY_DELAY_MS, () => members.tell());
@@ -157,11 +157,11 @@ export class TreeDriver {
   }
 
   /** Polls all processes and threads. Returns null if nothing has happened since the previous round. */
-  async #round(): Promise<Hold | null> {
+  async #round(): Promise<ClockHold | null> {
     const { members, nodes } = this.#parts;
     const [{ changes }, { activity }] = [members, nodes];
     const slowest = await members.ask();
-    const isActive = ({ answer }: Member): boolean =>
+    const isActive = ({ answer }: ConnectedThread): boolean =>
       answer === null || (answer.isActive && !answer.isBlocked);
     const active = members.all.find(isActive);
     if (active === undefined && changes === members.changes && activity === nodes.activity) return null;
@@ -169,7 +169,7 @@ export class TreeDriver {
     return { kind: 'computing', what: '', who: who?.name };
   }
 
-  async #confirm(): Promise<Hold | null> {
+  async #confirm(): Promise<ClockHold | null> {
     for (let rounds = 1; rounds < QUIET_ROUNDS; rounds++) {
       await sleep(1);
       const busy = await this.#round();
@@ -182,7 +182,7 @@ export class TreeDriver {
   }
 
   /** Returns why the clock may not jump although all Node.js processes are idle, or null if it may. */
-  #obstacle(): Hold | null {
+  #obstacle(): ClockHold | null {
     const { members, connections, children, nodes, journal, maxHoldMs } = this.#parts;
     const { all } = members;
     journal.catchUp();
@@ -196,10 +196,10 @@ export class TreeDriver {
   }
 
   /** Jumps the clock to the next timer. Returns null on success, and otherwise the reason for not jumping. */
-  #jump(): Hold | null {
+  #jump(): ClockHold | null {
     const { members, connections, nodes, file, summary, maxHoldMs } = this.#parts;
     if (this.#isStopped) return HANG;
-    const answers = members.all.map(({ answer }) => answer as Answer);
+    const answers = members.all.map(({ answer }) => answer as ThreadStatus);
     const { activity, traffic } = nodes;
     // A pending wait such as advance('30d') counts as activity, so that it is not mistaken for a hang.
     if (traffic !== this.#traffic || Number.isFinite(nodes.msToNextWait)) this.#hangDetector.onTraffic();
@@ -213,7 +213,7 @@ export class TreeDriver {
       if (nodes.activity !== activity) return { kind: 'computing', what: '' };
       const nextMs = Math.min(...answers.map(({ nextMs }) => nextMs ?? Number.POSITIVE_INFINITY));
       const gapMs = Math.ceil(
-        Math.min(MAX_GAP_MS, nextMs - machineMs() - this.#offsetMs, nodes.msToNextWait),
+        Math.min(MAX_GAP_MS, nextMs - machineClockMs() - this.#offsetMs, nodes.msToNextWait),
       );
       if (gapMs < MIN_GAP_MS) return { kind: 'short', what: '' };
       const goals = answers.flatMap(({ goalMs }) => goalMs ?? []);
@@ -226,12 +226,12 @@ export class TreeDriver {
       this.#hasPaused = verdict === 'rest' && !this.#hasPaused;
       if (verdict === 'stop' || this.#hasPaused) return HANG;
       if (nodes.leavesClientBehind(maxHoldMs, (port) => connections.isOfMember(port)))
-        summary.notice(SKIPPED_PAST_CLIENT);
+        summary.notice(SKIPPED_PAST_CLIENT_WARNING);
       const skippedMs = nodes.skip(gapMs);
       this.#offsetMs += skippedMs;
       this.#hangDetector.onJump(skippedMs);
       summary.addJump(skippedMs);
-      debug('the common clock jumps by %d ms', skippedMs);
+      debugTrace('the common clock jumps by %d ms', skippedMs);
       return null;
     } finally {
       file.publish(this.#offsetMs);
@@ -243,7 +243,7 @@ export class TreeDriver {
  * Returns the milliseconds to wait before the next attempt to jump.
  * @param idleFailures how many attempts in a row have failed although all Node.js processes were idle.
  */
-function pauseAfter(hold: Hold, failures: number, idleFailures: number): number {
+function pauseAfter(hold: ClockHold, failures: number, idleFailures: number): number {
   if (hold === HANG) return HANG_PAUSE_MS;
   const pauseMs = Math.min(
     1 + failures / TRIES_PER_MS,

@@ -8,24 +8,24 @@ import { writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { RedisTestClusterError } from '../../base/error.js';
-import { configOf } from '../../base/password-option.js';
-import { Endings } from '../../cli/ends.js';
-import { HAZARDS_FOUND } from '../../cli/start.js';
-import { signalTree } from '../../cli/starters.js';
+import { configWithPassword } from '../../base/password-option.js';
+import { ExitWatcher } from '../../cli/exit-watcher.js';
+import { signalTree } from '../../cli/process-tree.js';
+import { HAZARDS_EXIT_CODE } from '../../cli/start.js';
 import { engineOf } from '../../kit/backends/process/engine.js';
-import { Progress } from '../../kit/explore/report/progress.js';
+import { ProgressLine } from '../../kit/explore/report/progress.js';
 import { Secrets } from '../../kit/explore/secrets.js';
-import { acceptedIn } from '../../kit/explore/suite/accepted.js';
-import { reportOf } from '../../kit/explore/suite/report.js';
+import { acceptEntriesIn } from '../../kit/explore/suite/accepted.js';
+import { formatSuiteReport } from '../../kit/explore/suite/report.js';
 import { SuiteSearch } from '../../kit/explore/suite/search.js';
-import { Senders } from '../../kit/explore/suite/senders.js';
-import type { CommandRun, RunOutcome } from '../../kit/explore/suite/trials.js';
+import { CommandSenders } from '../../kit/explore/suite/senders.js';
+import type { RunOutcome, TestCommandRun } from '../../kit/explore/suite/trials.js';
 import { startRealTimer } from '../../runtime/natives.js';
-import { type Entry, SENDERS_FILE } from '../member/protocol.js';
+import { type RunJournalEntry, SENDERS_FILE } from '../member/protocol.js';
 import type { RunArguments } from './arguments.js';
 import { quoteForTerminal } from './arguments.js';
-import { Summary } from './summary.js';
-import { Tree } from './tree.js';
+import { LauncherRun } from './launcher-run.js';
+import { RunSummary } from './summary.js';
 
 /** Of the output of one run, this many characters are kept from its beginning, and as many from its end. */
 const KEPT_CHARACTERS = 2 ** 20;
@@ -36,8 +36,8 @@ const OUTPUT_GRACE_MS = 500;
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** Prints each notice once for all runs. */
-class Notices extends Summary {
-  override onEntry(entry: Entry): void {
+class Notices extends RunSummary {
+  override onEntry(entry: RunJournalEntry): void {
     super.onEntry(entry);
     if (entry.kind === 'own-nodes')
       this.notice(
@@ -50,7 +50,7 @@ class Notices extends Summary {
 export async function exploreRuns(
   given: RunArguments,
   { timeoutMs, replay, flags }: NonNullable<RunArguments['explore']>,
-  options: ConstructorParameters<typeof Tree>[0],
+  options: ConstructorParameters<typeof LauncherRun>[0],
   maySkip: boolean,
 ): Promise<number> {
   const started = [options.server, options.servers, options.cluster, options.sentinel]
@@ -61,9 +61,9 @@ export async function exploreRuns(
       'UNSUPPORTED',
       'run --explore: it has to see what the nodes execute, so it needs the built-in ones. Remove the option engine.',
     );
-  const secrets = new Secrets(...started.map(configOf));
-  const accept = acceptedIn(options.explore);
-  const progress = new Progress(!given.quiet, process.stderr);
+  const secrets = new Secrets(...started.map(configWithPassword));
+  const accept = acceptEntriesIn(options.explore);
+  const progress = new ProgressLine(!given.quiet, process.stderr);
   const notices = new Notices((text) => {
     progress.clear();
     process.stderr.write(text);
@@ -77,15 +77,15 @@ export async function exploreRuns(
     secrets,
     signal,
     progress,
-    run: (run) => runOnce(new Tree(options, notices), given, maySkip, run, signal),
+    run: (run) => runOnce(new LauncherRun(options, notices), given, maySkip, run, signal),
   });
   // Endings listens for signals, and keeps the process alive until the `finally` block below. So no code that
   // can throw may come between this line and the `try`.
-  const endings = new Endings(true);
-  endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
+  const exitWatcher = new ExitWatcher(true);
+  exitWatcher.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   try {
     const result = await search.run();
-    const text = reportOf(result, secrets, (id) =>
+    const text = formatSuiteReport(result, secrets, (id) =>
       ['npx', 'redis-test-cluster', 'run', ...flags, '--replay', id, '--', ...given.command]
         .map(quoteForTerminal)
         .join(' '),
@@ -93,33 +93,33 @@ export async function exploreRuns(
     progress.clear();
     process.stdout.write(`${text}\n`);
     if (signal.aborted) return 128 + constants.signals[signal.reason as NodeJS.Signals];
-    return result.findings.length > 0 ? HAZARDS_FOUND : 0;
+    return result.findings.length > 0 ? HAZARDS_EXIT_CODE : 0;
   } catch (error) {
     progress.clear();
     if (signal.aborted) return 128 + constants.signals[signal.reason as NodeJS.Signals];
     throw error;
   } finally {
-    endings.forget();
+    exitWatcher.forget();
   }
 }
 
 async function runOnce(
-  tree: Tree,
+  tree: LauncherRun,
   given: RunArguments,
   maySkip: boolean,
-  { wire, limitMs, isShown }: CommandRun,
+  { proxy, limitMs, isShown }: TestCommandRun,
   signal: AbortSignal,
 ): Promise<RunOutcome> {
-  const endings = new Endings(false);
+  const exitWatcher = new ExitWatcher(false);
   const file = join(tree.folder, SENDERS_FILE);
   let watched: Watched | undefined;
   try {
     await tree.start(maySkip);
     writeFileSync(file, '');
-    const senders = new Senders(file);
-    for (const handle of tree.nodes.handles) wire.attach(handle, senders);
+    const senders = new CommandSenders(file);
+    for (const handle of tree.nodes.handles) proxy.attach(handle, senders);
     signal.throwIfAborted();
-    const { code, realMs } = await tree.run(given.command, endings, (child) => {
+    const { code, realMs } = await tree.run(given.command, exitWatcher, (child) => {
       watched = new Watched(child, limitMs, isShown, signal);
     });
     const { output, hasHung } = await (watched as Watched).end();
@@ -128,7 +128,7 @@ async function runOnce(
     await tree.advise(given, code !== 0);
     return { code, realMs, output, hasHung };
   } finally {
-    endings.forget();
+    exitWatcher.forget();
     await tree.close();
   }
 }

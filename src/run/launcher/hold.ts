@@ -1,12 +1,12 @@
-import type { Cause, SocketKind } from '../../kit/waiting/cause.js';
+import type { HoldCause, SocketHoldKind } from '../../kit/waiting/cause.js';
 
 type OwnKind = 'computing' | 'short' | 'unseen' | 'starting' | 'call' | 'hang' | 'timers';
 
 /** A reason why idle time cannot be skipped now. The summary at the end of the run explains each kind. */
-export interface Hold extends Cause<SocketKind | 'work' | 'child' | 'database' | OwnKind> {
+export interface ClockHold extends HoldCause<SocketHoldKind | 'work' | 'child' | 'database' | OwnKind> {
   /** The name of the process or thread that prevents the jump. */
   readonly who?: string | undefined;
 }
 
 /** Matches the process name of a real server, whose keys expire in real time. */
-export const REDIS_PROGRAM = /^(redis|valkey)-(server|sentinel)/;
+export const REDIS_PROCESS_NAME = /^(redis|valkey)-(server|sentinel)/;

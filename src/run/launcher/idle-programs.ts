@@ -2,15 +2,18 @@
  * Decides from a snapshot of the process table whether programs such as sh or make are idle, because they
  * only wait for the run's Node.js processes.
  */
-import { type Hold, REDIS_PROGRAM } from './hold.js';
-import type { Member } from './members.js';
-import { type ProcessEntry, SHELL } from './process-table/process-table.js';
+import { type ClockHold, REDIS_PROCESS_NAME } from './hold.js';
+import type { ConnectedThread } from './members.js';
+import { type ProcessEntry, SHELL_PROCESS_NAME } from './process-table/process-table.js';
 
-export class IdlePrograms {
+export class ProgramIdleDetector {
   readonly #entries: readonly ProcessEntry[];
-  readonly #members: readonly Pick<Member, 'pid' | 'parentPid'>[];
+  readonly #members: readonly Pick<ConnectedThread, 'pid' | 'parentPid'>[];
 
-  constructor(entries: readonly ProcessEntry[], members: readonly Pick<Member, 'pid' | 'parentPid'>[]) {
+  constructor(
+    entries: readonly ProcessEntry[],
+    members: readonly Pick<ConnectedThread, 'pid' | 'parentPid'>[],
+  ) {
     this.#entries = entries;
     this.#members = members;
   }
@@ -50,7 +53,7 @@ export class IdlePrograms {
    * @param isLeftBehind whether advance() has given up waiting for this program. Only a real Redis server or
    * a starting Node.js process then prevents the jump.
    */
-  holdOf({ pid, name, state }: ProcessEntry, isLeftBehind: boolean): Hold | null {
+  holdOf({ pid, name, state }: ProcessEntry, isLeftBehind: boolean): ClockHold | null {
     for (const entry of this.#entries) {
       const hold = entry.parent === pid ? this.holdOf(entry, isLeftBehind) : null;
       if (hold !== null) return hold;
@@ -61,11 +64,12 @@ export class IdlePrograms {
     if (state === 'passive' || (state === 'asleep' && isWrapper)) return null;
     // A new Node.js process will probably connect to the launcher soon if this program is Node.js itself. The
     // same holds for a busy shell, and for a busy program that already has a Node.js descendant.
-    const isStarting = name === 'node' || (state === 'running' && (isWrapper || SHELL.test(name)));
-    return isStarting ? { kind: 'starting', what: name } : holdOfProgram(name, isLeftBehind);
+    const isStarting =
+      name === 'node' || (state === 'running' && (isWrapper || SHELL_PROCESS_NAME.test(name)));
+    return isStarting ? { kind: 'starting', what: name } : clockHoldOfProgram(name, isLeftBehind);
   }
 }
 
-export function holdOfProgram(name: string, isLeftBehind: boolean): Hold | null {
-  return isLeftBehind && !REDIS_PROGRAM.test(name) ? null : { kind: 'child', what: name };
+export function clockHoldOfProgram(name: string, isLeftBehind: boolean): ClockHold | null {
+  return isLeftBehind && !REDIS_PROCESS_NAME.test(name) ? null : { kind: 'child', what: name };
 }

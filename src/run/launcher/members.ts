@@ -2,14 +2,19 @@
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
-import { identityOf } from '../../runtime/internals/callbacks.js';
-import { type Answer, type Hello, type Message, socketIn } from '../member/protocol.js';
+import { socketIdsOf } from '../../runtime/internals/callbacks.js';
+import {
+  type HelloMessage,
+  launcherSocketPath,
+  type MessageToLauncher,
+  type ThreadStatus,
+} from '../member/protocol.js';
 
 const QUESTION = Buffer.from('?');
 
-export interface Member extends Hello {
+export interface ConnectedThread extends HelloMessage {
   /** The latest status that this process or thread has reported, or null before the first poll. */
-  answer: Answer | null;
+  answer: ThreadStatus | null;
 }
 
 interface MemberConnection {
@@ -17,36 +22,39 @@ interface MemberConnection {
   /** The file descriptor of the socket, or -1 on Windows. */
   readonly fd: number;
   /** The process or thread at the other end, or null until its `hello` message arrives. */
-  member: Member | null;
+  member: ConnectedThread | null;
   isAsked: boolean;
 }
 
-export interface MemberListener {
-  onJoin?(member: Member): void;
+export interface ThreadListener {
+  onJoin?(member: ConnectedThread): void;
   /** Called for each status report, while `member.answer` still holds the previous one. */
-  onAnswer?(member: Member, answer: Answer): void;
+  onAnswer?(member: ConnectedThread, answer: ThreadStatus): void;
   onConnecting?(key: string): void;
-  onLeave?(member: Member): void;
+  onLeave?(member: ConnectedThread): void;
 }
 
-export class Members {
+export class ConnectedThreads {
   /** A counter that grows whenever a process or thread connects, disconnects, blocks or unblocks. */
   changes = 0;
   /** The processes and threads that have sent `hello` and are still connected. */
-  all: readonly Member[] = [];
-  readonly listeners: MemberListener[] = [];
+  all: readonly ConnectedThread[] = [];
+  readonly listeners: ThreadListener[] = [];
   readonly #connections = new Set<MemberConnection>();
   readonly #server = createServer((socket) => this.#accept(socket));
-  #round: { slowest: Member | null; readonly end: (slowest: Member | null) => void } | null = null;
-  #lastGone: Member | null = null;
+  #round: {
+    slowest: ConnectedThread | null;
+    readonly end: (slowest: ConnectedThread | null) => void;
+  } | null = null;
+  #lastGone: ConnectedThread | null = null;
 
   /** The newest process or thread that has not answered its poll, or else the last one that disconnected. */
-  get lastBusy(): Member | null {
+  get lastBusy(): ConnectedThread | null {
     return [...this.#connections].findLast(({ isAsked }) => isAsked)?.member ?? this.#lastGone;
   }
 
   async listen(folder: string): Promise<void> {
-    await once(this.#server.listen(socketIn(folder)), 'listening');
+    await once(this.#server.listen(launcherSocketPath(folder)), 'listening');
   }
 
   /** Resolves when all processes and threads have disconnected, or after `limitMs` of real time. */
@@ -73,7 +81,7 @@ export class Members {
    * Polls the unblocked processes and threads, optionally filtered by `isMeant`, and waits for their answers.
    * @returns the one that answered last.
    */
-  ask(isMeant?: (answer: Answer) => boolean): Promise<Member | null> {
+  ask(isMeant?: (answer: ThreadStatus) => boolean): Promise<ConnectedThread | null> {
     this.tell(isMeant);
     return new Promise((end) => {
       this.#round = { slowest: null, end };
@@ -82,7 +90,7 @@ export class Members {
   }
 
   /** Sends a poll without waiting for the answers. A poll also makes its receiver read the clock offset. */
-  tell(isMeant: (answer: Answer) => boolean = () => true): void {
+  tell(isMeant: (answer: ThreadStatus) => boolean = () => true): void {
     for (const connection of this.#connections) {
       const answer = connection.member?.answer;
       if (connection.isAsked || (answer && (answer.isBlocked || !isMeant(answer)))) continue;
@@ -101,7 +109,7 @@ export class Members {
   }
 
   #accept(socket: Socket): void {
-    const connection: MemberConnection = { socket, fd: identityOf(socket).fd, member: null, isAsked: false };
+    const connection: MemberConnection = { socket, fd: socketIdsOf(socket).fd, member: null, isAsked: false };
     let rest = '';
     this.#connections.add(connection);
     this.changes++;
@@ -109,7 +117,7 @@ export class Members {
     socket.on('data', (text: string) => {
       const texts = (rest + text).split('\n');
       rest = texts.pop() as string;
-      for (const one of texts) this.#onMessage(connection, JSON.parse(one) as Message);
+      for (const one of texts) this.#onMessage(connection, JSON.parse(one) as MessageToLauncher);
     });
     socket.once('close', () => {
       const { member } = connection;
@@ -123,7 +131,7 @@ export class Members {
     });
   }
 
-  #onMessage(connection: MemberConnection, message: Message): void {
+  #onMessage(connection: MemberConnection, message: MessageToLauncher): void {
     if (message.kind === 'connecting') {
       for (const listener of this.listeners) listener.onConnecting?.(message.key);
       return;
@@ -132,7 +140,7 @@ export class Members {
       connection.member = { ...message, answer: null };
       this.all = [...this.all, connection.member];
     }
-    const member = connection.member as Member;
+    const member = connection.member as ConnectedThread;
     if (message.kind !== 'answer' || message.isBlocked) this.changes++;
     if (message.kind === 'hello') for (const listener of this.listeners) listener.onJoin?.(member);
     else if (message.kind === 'unblocked')

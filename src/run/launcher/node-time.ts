@@ -4,14 +4,14 @@
  */
 import { RedisTestClusterError } from '../../base/error.js';
 import type { Kit } from '../../kit/testkit/kit.js';
-import { remediesFor } from '../../kit/testkit/time/remedies.js';
+import { speedUpAdviceFor } from '../../kit/testkit/time/remedies.js';
 import { clockOwners } from '../../kit/testkit/time/time-control.js';
-import { NodeClocks } from '../../kit/virtual-time/node-clocks.js';
-import type { Waits } from '../../kit/virtual-time/waits.js';
-import { Advances } from '../../kit/waiting/advances.js';
+import { NodeClocks } from '../../kit/virtual-time/driver/node-clocks.js';
+import type { PendingWaits } from '../../kit/virtual-time/driver/pending-waits.js';
+import { AdvanceWaitLimit } from '../../kit/waiting/advance-limit.js';
 import { type RealTimer, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
 import { CRON_PERIOD_MS } from '../../server/cluster/constants.js';
-import type { RealTimePump } from '../../server/io/real-time-pump.js';
+import type { ClockController } from '../../server/io/clock-controller.js';
 
 /** The longest delay that Node.js timers accept. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1;
@@ -30,7 +30,7 @@ const LONGEST_JUMP_MS = 3000;
  */
 export interface StandInServers {
   /** The driver of the stand-in servers' clock. It is undefined until the first of them starts. */
-  readonly pump: RealTimePump | undefined;
+  readonly clockController: ClockController | undefined;
   readonly traffic: number;
   /** Whether a stand-in server is starting or stopping. */
   readonly isCalled: boolean;
@@ -39,11 +39,11 @@ export interface StandInServers {
   skippedMs: number;
 }
 
-export class NodeTime {
+export class LauncherNodeClock {
   readonly #kits: readonly Kit[];
   readonly #clocks: NodeClocks;
   readonly #standIns: StandInServers;
-  readonly #userAdvances = new Advances();
+  readonly #userAdvances = new AdvanceWaitLimit();
   #timer: RealTimer | null = null;
   #endedWaits = 0;
   #advances = 0;
@@ -51,18 +51,18 @@ export class NodeTime {
   constructor(kits: readonly [Kit, ...Kit[]], standIns: StandInServers) {
     this.#standIns = standIns;
     this.#kits = kits;
-    this.#clocks = new NodeClocks(kits, kits[0].foundation.strict === 'latest');
-    for (const [index, { pump, log }] of kits.entries()) {
-      const waits = this.#clocks.waits[index] as Waits;
+    this.#clocks = new NodeClocks(kits, kits[0].startContext.strict === 'latest');
+    for (const [index, { clockController, log }] of kits.entries()) {
+      const waits = this.#clocks.waits[index] as PendingWaits;
       const begin = (start: () => Promise<void>): Promise<void> => {
         // Update the nodes' clock before the wait begins. While nodes are idle, their clock stays at the time
         // of their last input or timer.
-        pump.sync();
+        clockController.sync();
         const wait = start();
         this.#arm();
         return wait;
       };
-      clockOwners.set(pump, {
+      clockOwners.set(clockController, {
         sleep: (durationMs, skipsIdle) =>
           begin(() => this.#withExactExpiry(waits.sleep(durationMs, skipsIdle))),
         suspend: (durationMs, skipsIdle) =>
@@ -121,7 +121,8 @@ export class NodeTime {
     if (this.#standIns.isCalled || this.#kits.some(({ network }) => network.heldInRealTime.size > 0))
       return true;
     return this.#kits.some(
-      (kit, index) => kit.calls.count - blockedCommandsOf(kit) > (this.#clocks.waits[index] as Waits).count,
+      (kit, index) =>
+        kit.calls.count - blockedCommandsOf(kit) > (this.#clocks.waits[index] as PendingWaits).count,
     );
   }
 
@@ -139,13 +140,13 @@ export class NodeTime {
   }
 
   get remedies(): string[] {
-    return remediesFor(this.#kits);
+    return speedUpAdviceFor(this.#kits);
   }
 
   /** Brings the nodes' clocks up to date, and runs their due timers. */
   sync(): void {
-    for (const { pump } of this.#kits) pump.sync();
-    this.#standIns.pump?.sync();
+    for (const { clockController } of this.#kits) clockController.sync();
+    this.#standIns.clockController?.sync();
   }
 
   /**
@@ -155,15 +156,15 @@ export class NodeTime {
    * @returns the whole milliseconds that were skipped.
    */
   skip(durationMs: number): number {
-    const leads = this.#kits.map(({ pump }) => pump.leadMs);
+    const leads = this.#kits.map(({ clockController }) => clockController.leadMs);
     const startMs = this.#clocks.steadyMs;
-    const standIns = this.#standIns.pump;
+    const standIns = this.#standIns.clockController;
     if (this.#clocks.isSuspending) this.#passSuspension();
     else this.#advance(durationMs);
     this.#expireOverdue();
     const skippedMs = Math.round(this.#clocks.steadyMs - startMs);
-    for (const [index, { pump }] of this.#kits.entries())
-      pump.creditRealTime(skippedMs, leads[index] as number);
+    for (const [index, { clockController }] of this.#kits.entries())
+      clockController.creditRealTime(skippedMs, leads[index] as number);
     standIns?.creditRealTime(skippedMs, 0);
     this.#standIns.skippedMs += skippedMs;
     this.#endWaits();
@@ -173,7 +174,7 @@ export class NodeTime {
   /** Detaches the nodes from the shared clock and ends all waits, so that the nodes can be stopped. */
   release(): void {
     this.#timer?.cancel();
-    for (const { pump } of this.#kits) clockOwners.delete(pump);
+    for (const { clockController } of this.#kits) clockOwners.delete(clockController);
     for (const waits of this.#clocks.waits) waits.endDue(true);
   }
 
@@ -193,9 +194,9 @@ export class NodeTime {
    */
   #expireOverdue(): void {
     if (this.#advances > 0 || this.#clocks.msToNextExpiry > -CRON_PERIOD_MS) return;
-    for (const { pump, time } of this.#kits) {
+    for (const { clockController, time } of this.#kits) {
       time.idle.expireOnTime(true);
-      pump.jump(() => pump.clock.runDue());
+      clockController.jump(() => clockController.clock.runDue());
       time.idle.expireOnTime(false);
     }
   }
@@ -210,7 +211,7 @@ export class NodeTime {
   }
 
   #advance(durationMs: number): void {
-    const standIns = this.#standIns.pump;
+    const standIns = this.#standIns.clockController;
     if (standIns === undefined) this.#clocks.advance(durationMs, { activity: 0 });
     else this.#advanceWith(standIns, durationMs);
   }
@@ -220,7 +221,7 @@ export class NodeTime {
    * containers and programs. Each step ends at the next timer of those servers. That timer may end the jump,
    * and the nodes' clock could not go back if it were already past it.
    */
-  #advanceWith(standIns: RealTimePump, durationMs: number): void {
+  #advanceWith(standIns: ClockController, durationMs: number): void {
     const [clocks, { clock }, { traffic }] = [this.#clocks, standIns, this];
     for (let [leftMs, steps] = [durationMs, 0]; leftMs > 0 && steps < MAX_STEPS; steps++) {
       const startMs = clocks.steadyMs;
@@ -238,7 +239,7 @@ export class NodeTime {
       this.#endedWaits++;
       // Mark the clock as stopped when a wait such as advance() ends. A key with a TTL of 100 ms is then
       // expired after advance(100), even if that time passed at real speed.
-      for (const { pump } of this.#kits) pump.clock.isRunning = false;
+      for (const { clockController } of this.#kits) clockController.clock.isRunning = false;
     }
     this.#arm();
   }

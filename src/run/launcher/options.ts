@@ -1,12 +1,12 @@
 /** The options of the setup entry, as the launcher applies them. */
-import { invalid, show } from '../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
 import type { ComposeTargets } from '../../kit/addresses/address-book.js';
 import { engineOf } from '../../kit/backends/process/engine.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import { readOptions, type SetupOptions } from '../../project/options.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import { REDIS_VERSIONS, RELEASES } from '../../server/releases/releases.js';
-import type { Composition } from '../stand-ins/compose/compose.js';
+import type { ComposeSetup } from '../stand-ins/compose/compose.js';
 import type { RunArguments } from './arguments.js';
 
 type Started = Pick<
@@ -17,7 +17,7 @@ type Started = Pick<
 export interface RunOptions extends SetupOptions {
   readonly hasStandIns: boolean;
   /** The addresses that the Compose file gives to each node, or null without --compose. */
-  readonly seats: Composition['seats'] | null;
+  readonly seats: ComposeSetup['seats'] | null;
   /**
    * The addresses that refuse connections because --compose has started no node for them. They are added to
    * the option `unreachable`. The user has not listed them, so a failed connection there is probably not
@@ -32,18 +32,18 @@ export interface RunOptions extends SetupOptions {
  * Combines the project's options with the flags and the Compose file.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export function optionsOf(
+export function resolveRunOptions(
   { hazards, report, hasStandIns }: RunArguments,
-  composition?: Composition,
+  composition?: ComposeSetup,
 ): RunOptions {
   const own = readOptions(undefined, [process.cwd()]);
   const options = composition === undefined ? own : composed(own, composition);
   const completed = <Given extends Started>(given: Given): Given => {
     const { version, engine, clock = 'flowing', startTime } = given;
     if (clock !== 'flowing' || startTime !== undefined)
-      invalid(
+      throwInvalidArgument(
         'run',
-        `the nodes share one clock with all processes, which starts at the real date and never stands still. Remove the option ${startTime === undefined ? `clock: ${show(clock)}` : 'startTime'}`,
+        `the nodes share one clock with all processes, which starts at the real date and never stands still. Remove the option ${startTime === undefined ? `clock: ${describeValue(clock)}` : 'startTime'}`,
       );
     const newest = REDIS_VERSIONS.findLast((one) => RELEASES[one].family === 'redis');
     const defaults =
@@ -52,7 +52,7 @@ export function optionsOf(
   };
   const { servers = [], cluster, sentinel, passThrough = [], unreachable = [] } = options;
   // The options `passThrough` and `unreachable` override the addresses in the Compose file.
-  const isOfFile = (address: string): boolean => !isListed(address, [...passThrough, ...unreachable]);
+  const isOfFile = (address: string): boolean => !isAddressListed(address, [...passThrough, ...unreachable]);
   const list = typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers;
   const server =
     options.server ?? (list.length === 0 && cluster === undefined && sentinel === undefined ? {} : undefined);
@@ -60,7 +60,7 @@ export function optionsOf(
   const added = Number(cluster !== undefined && composition?.options.cluster === undefined);
   return {
     ...options,
-    unserved: unreachable.filter((address) => !isListed(address, own.unreachable ?? [])),
+    unserved: unreachable.filter((address) => !isAddressListed(address, own.unreachable ?? [])),
     composeTargets: composition === undefined ? null : targetsOf(composition, options),
     hasStandIns,
     seats:
@@ -76,7 +76,7 @@ export function optionsOf(
   };
 }
 
-function targetsOf({ seats, missingTopologies }: Composition, { cluster }: SetupOptions): ComposeTargets {
+function targetsOf({ seats, missingTopologies }: ComposeSetup, { cluster }: SetupOptions): ComposeTargets {
   // The Sentinels come last in their group.
   const ofSentinels = seats.findLast(({ topology }) => topology === 'sentinel');
   const [server, ofCluster] = ['server', 'cluster'].map((kind) =>
@@ -95,7 +95,7 @@ function targetsOf({ seats, missingTopologies }: Composition, { cluster }: Setup
 }
 
 /** Whether a list in the options has this `host:port`, which must be canonical. */
-export function isListed(address: string, list: readonly string[]): boolean {
+export function isAddressListed(address: string, list: readonly string[]): boolean {
   const listed = list.map((one) => one.replace(/^127\.0\.0\.1:/, 'localhost:'));
   return listed.includes(address) || listed.includes(address.replace(/.*:/, '*:'));
 }
@@ -105,9 +105,9 @@ export function isListed(address: string, list: readonly string[]): boolean {
  * option `cluster` or `sentinel` is kept only if it has `addresses` and can replace a service that could not
  * be emulated.
  */
-function composed(own: SetupOptions, { options, missingTopologies }: Composition): SetupOptions {
+function composed(own: SetupOptions, { options, missingTopologies }: ComposeSetup): SetupOptions {
   if (engineOf(undefined) !== null)
-    invalid(
+    throwInvalidArgument(
       'run --compose',
       'its services are built-in nodes, but REDIS_TEST_CLUSTER_ENGINE asks for real servers. Remove one of the two',
     );
@@ -122,6 +122,6 @@ function composed(own: SetupOptions, { options, missingTopologies }: Composition
   const listed = [own.addresses, own.passThrough, ...added.map((kind) => own[kind]?.addresses)].flatMap(
     (list) => list ?? [],
   );
-  const unreachable = (options.unreachable ?? []).filter((address) => !isListed(address, listed));
+  const unreachable = (options.unreachable ?? []).filter((address) => !isAddressListed(address, listed));
   return { ...rest, ...options, unreachable: [...(own.unreachable ?? []), ...unreachable] };
 }

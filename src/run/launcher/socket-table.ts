@@ -5,21 +5,21 @@
  * time.
  */
 import type { OutsidePeers } from '../../api/types/time.js';
-import { UNIX } from '../../kit/routing/hosts.js';
+import { UNIX_SOCKET_PREFIX } from '../../kit/routing/hosts.js';
 import {
-  type Contact,
-  causeOutside,
-  closedEnd,
-  contactOf,
-  hasUnread,
-  IN_FLIGHT,
+  describeClosedEnd,
+  type ExternalContact,
+  externalContactOf,
+  externalPeerCause,
+  hasUnreadData,
+  IN_FLIGHT_CAUSE,
   type SocketEnd,
 } from '../../kit/waiting/socket-end.js';
 import { SocketEnds } from '../../kit/waiting/socket-ends.js';
 import type { Journal } from '../member/journal.js';
-import { type Answer, machineMs } from '../member/protocol.js';
-import type { Hold } from './hold.js';
-import type { Member, MemberListener } from './members.js';
+import { machineClockMs, type ThreadStatus } from '../member/protocol.js';
+import type { ClockHold } from './hold.js';
+import type { ConnectedThread, ThreadListener } from './members.js';
 
 const MAX_BEGUN = 100_000;
 
@@ -28,7 +28,7 @@ interface Known {
   /** The `local>remote` key of the other end of the connection. */
   readonly otherKey: string;
   /** The process or thread that owns the socket, or null for the launcher. */
-  readonly member: Member | null;
+  readonly member: ConnectedThread | null;
   isPaired: boolean;
   /**
    * The real time at which the socket was opened or last carried data. Traffic with an external program
@@ -37,7 +37,7 @@ interface Known {
   contactMs: number | null;
 }
 
-export class SocketTable implements MemberListener {
+export class SocketTable implements ThreadListener {
   readonly #rule: OutsidePeers;
   /** The `outsidePeers` policy that applies once advance() has waited for `maxHold`. */
   readonly #overdueRule: OutsidePeers;
@@ -50,7 +50,7 @@ export class SocketTable implements MemberListener {
    * its process has learned of the new server. This set keeps such a server from counting as external.
    */
   readonly #ownPaths = new Set<string>();
-  #lastContact: (Contact & Hold) | null = null;
+  #lastContact: (ExternalContact & ClockHold) | null = null;
 
   /** @param rule the option `outsidePeers`, or undefined if the user has not set it. */
   constructor(rule: OutsidePeers | undefined, journal: Journal) {
@@ -59,7 +59,8 @@ export class SocketTable implements MemberListener {
     journal.onEntry((entry) => {
       if (entry.kind !== 'change' || entry.change.kind !== 'own') return;
       const { key, state } = entry.change;
-      if (state === 'open' && key.startsWith(UNIX)) this.#ownPaths.add(key.slice(UNIX.length, -':0'.length));
+      if (state === 'open' && key.startsWith(UNIX_SOCKET_PREFIX))
+        this.#ownPaths.add(key.slice(UNIX_SOCKET_PREFIX.length, -':0'.length));
     });
   }
 
@@ -67,7 +68,7 @@ export class SocketTable implements MemberListener {
     this.#own.close();
   }
 
-  onAnswer(member: Member, { sockets }: Answer): void {
+  onAnswer(member: ConnectedThread, { sockets }: ThreadStatus): void {
     for (const end of sockets) this.#update(member, end);
   }
 
@@ -76,8 +77,9 @@ export class SocketTable implements MemberListener {
     this.#begun.add(key);
   }
 
-  onLeave(member: Member): void {
-    for (const known of this.#ends.values()) if (known.member === member) known.end = closedEnd(known.end);
+  onLeave(member: ConnectedThread): void {
+    for (const known of this.#ends.values())
+      if (known.member === member) known.end = describeClosedEnd(known.end);
   }
 
   /** Whether a Node.js process of the run has a connection with this local port. */
@@ -89,10 +91,10 @@ export class SocketTable implements MemberListener {
    * Returns why a connection prevents a clock jump, or null. Call it only when all processes are idle, so
    * that each has reported its sockets.
    */
-  hold(isAdvanceOverdue: boolean): Hold | null {
+  hold(isAdvanceOverdue: boolean): ClockHold | null {
     const rule = isAdvanceOverdue ? this.#overdueRule : this.#rule;
     for (const end of this.#own.changes()) this.#update(null, end);
-    let hold: Hold | null = null;
+    let hold: ClockHold | null = null;
     for (const known of this.#ends.values()) {
       const found = this.#holdOf(known, rule);
       hold ??= found;
@@ -103,7 +105,7 @@ export class SocketTable implements MemberListener {
     return hold ?? whileInEffect(this.#lastContact, rule);
   }
 
-  #update(member: Member | null, end: SocketEnd): void {
+  #update(member: ConnectedThread | null, end: SocketEnd): void {
     const known = this.#ends.get(end.key);
     if (known === undefined || known.end.isClosed) {
       const [local, remote] = end.key.split('>');
@@ -112,15 +114,15 @@ export class SocketTable implements MemberListener {
         otherKey: `${remote}>${local}`,
         member,
         isPaired: false,
-        contactMs: machineMs(),
+        contactMs: machineClockMs(),
       });
       return;
     }
-    if (end.read !== known.end.read || end.written !== known.end.written) known.contactMs = machineMs();
+    if (end.read !== known.end.read || end.written !== known.end.written) known.contactMs = machineClockMs();
     known.end = end;
   }
 
-  #holdOf(known: Known, rule: OutsidePeers): Hold | null {
+  #holdOf(known: Known, rule: OutsidePeers): ClockHold | null {
     const { end, otherKey, member } = known;
     const other = this.#ends.get(otherKey)?.end;
     const who = member?.name;
@@ -128,16 +130,16 @@ export class SocketTable implements MemberListener {
     // gives up early never reports that socket's state, so its report that it began to connect counts too.
     known.isPaired ||= other !== undefined || this.#begun.has(otherKey);
     if (known.isPaired || end.peer === 'inside') {
-      const isUnread = other !== undefined && hasUnread(end, other);
+      const isUnread = other !== undefined && hasUnreadData(end, other);
       const isUnaccepted = !known.isPaired && !end.isClosed;
-      return isUnread || isUnaccepted ? { ...IN_FLIGHT, who } : null;
+      return isUnread || isUnaccepted ? { ...IN_FLIGHT_CAUSE, who } : null;
     }
     // Ignore connections to databases such as PostgreSQL here. The client's process parses their protocol,
     // and reports pending queries itself.
     if (end.peer === 'database') return null;
     if (end.peer === 'unknown' && this.#ownPaths.has(end.name)) return null;
-    const cause = causeOutside(end, rule);
-    const contact = known.contactMs === null ? null : contactOf(end, this.#rule, known.contactMs);
+    const cause = externalPeerCause(end, rule);
+    const contact = known.contactMs === null ? null : externalContactOf(end, this.#rule, known.contactMs);
     // `member` is null for a socket of the launcher itself. Once closed, such a socket does not delay clock
     // jumps. Only programs of this run know the port, so the client was one of them, such as redis-cli.
     if (member === null) return cause ?? (end.isClosed ? null : whileInEffect(contact, rule));
@@ -148,7 +150,7 @@ export class SocketTable implements MemberListener {
   }
 }
 
-function whileInEffect(contact: Contact | null, rule: OutsidePeers): Hold | null {
+function whileInEffect(contact: ExternalContact | null, rule: OutsidePeers): ClockHold | null {
   if (contact === null || (rule === 'replies-only' && contact.kind !== 'redis')) return null;
-  return machineMs() < contact.untilMs ? contact : null;
+  return machineClockMs() < contact.untilMs ? contact : null;
 }

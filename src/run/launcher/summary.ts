@@ -1,11 +1,11 @@
 /** What the launcher prints: notices at once, and at the end where the time went. */
 
-import { assignmentOf } from '../../base/seed-variable.js';
+import { seedVariableAssignment } from '../../base/seed-variable.js';
 import { rootSeed } from '../../kit/testkit/repeat/default-seed.js';
 import type { SetupOptions } from '../../project/options.js';
-import type { Entry } from '../member/protocol.js';
-import { type Hold, REDIS_PROGRAM } from './hold.js';
-import type { Member, MemberListener } from './members.js';
+import type { RunJournalEntry } from '../member/protocol.js';
+import { type ClockHold, REDIS_PROCESS_NAME } from './hold.js';
+import type { ConnectedThread, ThreadListener } from './members.js';
 
 const PREFIX = 'redis-test-cluster:';
 /** The summary lists at most MAX_LISTED causes of real time, each of which took at least this long. */
@@ -24,14 +24,14 @@ const computing = (): string => 'computing, or talking to Redis or to other proc
 const contact = (what: string): string =>
   `contact with ${what}, outside the command. Start that program within the command if it is Node.js, or set outsidePeers: 'replies-only'`;
 
-const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
+const CAUSES: Readonly<Record<ClockHold['kind'], (what: string) => string>> = {
   computing,
   'in-flight': computing,
   short: () => 'jumps, and gaps under 3 ms',
   starting: () => 'the start or end of a process or thread',
   work: (what) => `waiting for ${what}`,
   child: (what) =>
-    REDIS_PROGRAM.test(what)
+    REDIS_PROCESS_NAME.test(what)
       ? `${what} was running, and has a clock of its own. To get a stand-in that skips time, spawn it by name, with a PATH that lacks the real program. With redis-memory-server, leave systemBinary unset`
       : `${what} was running, which is not Node.js. Start it outside the command, or end it sooner`,
   unseen: (what) =>
@@ -55,7 +55,7 @@ const TIMER_WARNINGS = {
     'has started timers before the launcher could join it, so no time is skipped while it runs. Move the --require flags from NODE_OPTIONS into the command.',
 };
 
-export class Summary implements MemberListener {
+export class RunSummary implements ThreadListener {
   /** The name of the process or thread that was busy when the command ended. */
   lastBusy: string | undefined;
   readonly #print: (text: string) => void;
@@ -83,11 +83,11 @@ export class Summary implements MemberListener {
     this.#printedTopics.add(topic);
   }
 
-  onJoin({ doubt, name }: Member): void {
+  onJoin({ doubt, name }: ConnectedThread): void {
     if (doubt !== null) this.notice(`${name} ${TIMER_WARNINGS[doubt]}`, doubt);
   }
 
-  onEntry(entry: Entry): void {
+  onEntry(entry: RunJournalEntry): void {
     if (entry.kind === 'notice') this.notice(entry.text);
     else if (entry.kind === 'joined') this.#hasHadMember = true;
     else if (entry.kind === 'uncovered' && /^docker(-compose)?$/.test(entry.name))
@@ -121,7 +121,7 @@ export class Summary implements MemberListener {
    */
   noteRandomSeed(hasHadClient: boolean): void {
     if (!hasHadClient && this.#names['own-nodes'].size + this.#names['shared-nodes'].size > 0) return;
-    const assignment = assignmentOf({ seed: rootSeed(), dates: null });
+    const assignment = seedVariableAssignment({ seed: rootSeed(), dates: null });
     this.notice(`To repeat the random choices of the nodes, but not the timing, run it with ${assignment}`);
   }
 
@@ -155,7 +155,7 @@ export class Summary implements MemberListener {
     this.#jumps++;
   }
 
-  addRealTime({ kind, what, who }: Hold, ms: number): void {
+  addRealTime({ kind, what, who }: ClockHold, ms: number): void {
     const text = `${who === undefined ? '' : `${who}: `}${CAUSES[kind](what)}`;
     this.#spent.set(text, (this.#spent.get(text) ?? 0) + ms);
   }

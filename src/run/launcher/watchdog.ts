@@ -4,7 +4,7 @@
  * end of its standard input, which `run` holds open. At a normal exit, `run` kills the watchdog.
  */
 import { rmSync } from 'node:fs';
-import { signalTree } from '../../cli/starters.js';
+import { signalTree } from '../../cli/process-tree.js';
 
 const [pid, ...paths] = process.argv.slice(2);
 

@@ -1,17 +1,21 @@
 /** Tracks whether a thread has run any code, and whether it has pending background work such as file I/O. */
 import { AsyncResource } from 'node:async_hooks';
 import { patchDatagrams } from '../../kit/waiting/datagrams.js';
-import { isOfAddon, mayBeWork, RealWork } from '../../kit/waiting/real-work.js';
+import { isAddonResource, mayBeRealWork, RealWork } from '../../kit/waiting/real-work.js';
 import { WatchedFiles } from '../../kit/waiting/watched-files.js';
-import { awaitsFirstTick } from '../../runtime/clocks/loop-delay.js';
-import type { WorkHolder } from '../../runtime/hidden-work.js';
-import { channelHandle, hasQueuedBytes, watchCallbacks } from '../../runtime/internals/callbacks.js';
+import { isLoopMonitorStarting } from '../../runtime/clocks/loop-delay.js';
+import {
+  enableHookWithoutPromises,
+  hasQueuedBytes,
+  ipcChannelHandle,
+} from '../../runtime/internals/callbacks.js';
 import { isPipeOpen } from '../../runtime/internals/handles.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
-import { FileEvents } from './file-events.js';
-import { machineMs } from './protocol.js';
+import type { BackgroundWorkTracker } from '../../runtime/untracked-work.js';
+import { PendingWatchEvents } from './file-events.js';
+import { machineClockMs } from './protocol.js';
 
 /**
  * Matches the async resource types that do not count as pending work. The launcher tracks child processes
@@ -26,7 +30,7 @@ const NO_WORK =
 const ADDON_IDLE_TIMEOUT_MS = 5000;
 const COMPUTING_SHARE = 0.2;
 
-export class Activity implements WorkHolder {
+export class ThreadActivity implements BackgroundWorkTracker {
   /** The connection to the launcher, whose callbacks do not count as activity. */
   connection = { asyncId: -1, isConnecting: false };
   /** Whether the process has ever had a signal listener. */
@@ -36,7 +40,7 @@ export class Activity implements WorkHolder {
   readonly #work = new RealWork(null);
   readonly #patches: Patches;
   readonly #files: WatchedFiles;
-  readonly #fileEvents = new FileEvents();
+  readonly #fileEvents = new PendingWatchEvents();
   readonly #onWake: () => void;
   readonly #kinds = new Map<string, 'none' | 'work' | 'addon'>();
   /** The types of our own timers and immediates, by id. */
@@ -51,16 +55,16 @@ export class Activity implements WorkHolder {
   /** @param onWake is called before the first code that runs after take(). */
   constructor(patches: Patches, onWake: () => void) {
     this.#patches = patches;
-    this.#files = new WatchedFiles(patches, machineMs);
+    this.#files = new WatchedFiles(patches, machineClockMs);
     this.#onWake = onWake;
-    const channel = channelHandle();
+    const channel = ipcChannelHandle();
     if (channel !== undefined) this.#pipes.add(new WeakRef(channel));
     const init = (id: number, type: string, _trigger: number, resource: object): void => {
       if (this.#isOwn) this.#own.set(id, type);
       else if (type !== 'PROMISE') this.#onResource(id, type, resource);
       if (type === 'Timeout' && !this.#isOwn) this.onTimer?.(resource, init);
     };
-    watchCallbacks({
+    enableHookWithoutPromises({
       init,
       before: (id) => {
         if (id === this.connection.asyncId || (this.#own.size > 0 && this.#own.delete(id))) return;
@@ -126,7 +130,7 @@ export class Activity implements WorkHolder {
    * none.
    */
   get pendingWork(): string | null {
-    if (awaitsFirstTick()) return 'the first sample of monitorEventLoopDelay()';
+    if (isLoopMonitorStarting()) return 'the first sample of monitorEventLoopDelay()';
     const [work] = this.#work.pending;
     const isWriting = this.#isWriting();
     // Look for pending file changes only if the thread is idle. While it is active, no time is skipped
@@ -137,8 +141,8 @@ export class Activity implements WorkHolder {
         : this.#isActive
           ? null
           : (this.#files.pending ?? this.#fileEvents.pending);
-    const watch = this.#addonWatch ?? { sinceMs: machineMs(), usage: process.cpuUsage() };
-    const elapsedMs = machineMs() - watch.sinceMs;
+    const watch = this.#addonWatch ?? { sinceMs: machineClockMs(), usage: process.cpuUsage() };
+    const elapsedMs = machineClockMs() - watch.sinceMs;
     this.#addonWatch = elapsedMs < ADDON_IDLE_TIMEOUT_MS ? watch : null;
     if (this.#addonWatch === null) {
       const { user, system } = process.cpuUsage(watch.usage);
@@ -174,8 +178,8 @@ export class Activity implements WorkHolder {
     }
     let kind = this.#kinds.get(type);
     if (kind === undefined) {
-      const isIdle = NO_WORK.test(type) || type === LIBRARIES.fsevents.resourceType || !mayBeWork(type);
-      kind = isIdle ? 'none' : isOfAddon(type) ? 'addon' : 'work';
+      const isIdle = NO_WORK.test(type) || type === LIBRARIES.fsevents.resourceType || !mayBeRealWork(type);
+      kind = isIdle ? 'none' : isAddonResource(type) ? 'addon' : 'work';
       this.#kinds.set(type, kind);
     }
     if (kind === 'none' || resource instanceof AsyncResource || (kind === 'addon' && this.#isLoadingAddon))

@@ -33,7 +33,7 @@ const notifications = (getEnvironmentData(NOTIFICATIONS) ??
   new Int32Array(new SharedArrayBuffer(8))) as Int32Array;
 setEnvironmentData(NOTIFICATIONS, notifications);
 
-export interface Waiter {
+export interface AtomicsWaitHost {
   /** The current time on the clock that all processes of the run share. */
   readonly nowMs: number;
   /** @returns whether the launcher awaits an answer. */
@@ -47,7 +47,7 @@ export interface Waiter {
  * Splits Atomics.wait() into short waits, and answers the launcher's polls between them. A waiting thread,
  * such as an idle pool worker, runs no event loop that could answer.
  */
-export function patchWait(patches: Patches, waiter: Waiter): void {
+export function patchAtomicsWait(patches: Patches, waiter: AtomicsWaitHost): void {
   patches.intercept('Atomics.wait', (real, self, [array, index, value, timeout]) => {
     const wait = (ms: number): unknown => real.call(self, array, index, value, ms);
     const begun = Atomics.load(notifications, BEGUN);
@@ -94,7 +94,7 @@ function hasNotifiedSince(begun: number): boolean {
  * Counts the calls of Atomics.notify(), and makes the timeout of Atomics.waitAsync() follow the shared clock.
  * @param atomics the Atomics object of the thread or of a sandbox.
  */
-export function patchNotifications(patches: Patches, onWake: () => void, atomics: object): void {
+export function patchAtomicsNotify(patches: Patches, onWake: () => void, atomics: object): void {
   patches.intercept(
     'Atomics.notify',
     (real, self, args) => {

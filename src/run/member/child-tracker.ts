@@ -6,12 +6,12 @@ import type { ChildProcess } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import type { Worker } from 'node:worker_threads';
 import type { Variables } from '../../kit/addresses/environment.js';
-import { isSpawn, variablesOf } from '../../kit/processes/spawn-plan.js';
-import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
+import { isSpawnOptions, spawnEnvironmentOf } from '../../kit/processes/spawn-plan.js';
+import { isLoaderThread, keepsProcessAlive, nativeHandleOf } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';
-import { noteProgram, type Program, programOf, SERVICE } from './programs.js';
-import type { Child } from './protocol.js';
+import { classifySpawn, ESBUILD_SERVICE, reportSpawnedProgram, type SpawnedProgram } from './programs.js';
+import type { StartedChild } from './protocol.js';
 
 export interface ChildTrackerOwner {
   /** Called before a program other than Node.js starts with these environment variables. */
@@ -36,10 +36,10 @@ export class ChildTracker {
   constructor(patches: Patches, journal: Journal, id: string, owner: ChildTrackerOwner) {
     this.#id = id;
     this.#journal = journal;
-    const inspect = (options: unknown): Program | null => {
-      if (!isSpawn(options)) return null;
-      const program = programOf(options);
-      if (!program.isNode) owner.onOtherProgram(variablesOf(options));
+    const inspect = (options: unknown): SpawnedProgram | null => {
+      if (!isSpawnOptions(options)) return null;
+      const program = classifySpawn(options);
+      if (!program.isNode) owner.onOtherProgram(spawnEnvironmentOf(options));
       return program;
     };
 
@@ -47,11 +47,11 @@ export class ChildTracker {
       const [child, program] = [self as ChildProcess, inspect(args[0])];
       const result = real.apply(self, args);
       if (program === null || child.pid === undefined) return result;
-      noteProgram(journal, program);
+      reportSpawnedProgram(journal, program);
       this.#processes.add(child);
       this.#add({ pid: child.pid, name: program.name, waitsFor: program.waitsFor }, () => {
         if (child.exitCode === null && child.signalCode === null)
-          return !SERVICE.test(program.name) || keepsProcessAlive(handleOf(child));
+          return !ESBUILD_SERVICE.test(program.name) || keepsProcessAlive(nativeHandleOf(child));
         this.#processes.delete(child);
         return null;
       });
@@ -71,7 +71,7 @@ export class ChildTracker {
           : this.#add({ pid: null, name: program.name, waitsFor: program.waitsFor }, () => true);
       try {
         const result = isSkippable ? owner.whileBlocked(wait) : wait();
-        if (program !== null && Object(result).pid > 0) noteProgram(journal, program);
+        if (program !== null && Object(result).pid > 0) reportSpawnedProgram(journal, program);
         return result;
       } finally {
         this.#alive.delete(token);
@@ -106,7 +106,7 @@ export class ChildTracker {
 
   /** Whether the module loader thread is handling a request, during which Node.js keeps it ref()ed. */
   get isImporting(): boolean {
-    return this.#loaders.some((worker) => worker.threadId > 0 && keepsProcessAlive(handleOf(worker)));
+    return this.#loaders.some((worker) => worker.threadId > 0 && keepsProcessAlive(nativeHandleOf(worker)));
   }
 
   endAll(): void {
@@ -117,7 +117,7 @@ export class ChildTracker {
    * Registers a child process or thread, and returns its token. The launcher is told at once through the
    * run's shared file, because this thread may exit before the launcher polls it again.
    */
-  #add(child: Omit<Child, 'token'>, isWorking: () => boolean | null): string {
+  #add(child: Omit<StartedChild, 'token'>, isWorking: () => boolean | null): string {
     const { token } = this;
     this.#journal.append({ kind: 'child', parent: this.#id, child: { ...child, token } });
     this.#alive.set(token, isWorking);

@@ -1,15 +1,15 @@
 /** Tells the launcher what clients expect and which connections fail, for its advice at the end. */
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { AddressBook } from '../../kit/addresses/address-book.js';
-import { type Expectation, expectationAt } from '../../kit/guard/expectations.js';
-import { addressIn } from '../../kit/routing/connect.js';
-import { presentRules } from '../../kit/routing/router.js';
-import { firstAnswer } from '../../kit/routing/rule.js';
+import { type ExpectedTopology, expectedTopologyAt } from '../../kit/guard/expected-topology.js';
+import { addressInOptions } from '../../kit/routing/connect.js';
+import { currentRoutingRules } from '../../kit/routing/router.js';
+import { firstRuleResult } from '../../kit/routing/rule.js';
 import { connectArguments } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';
 
-export function noteClientAttempts(patches: Patches, journal: Journal): void {
+export function reportClientAttempts(patches: Patches, journal: Journal): void {
   const ports = new WeakMap<object, number>();
   function onError(this: object, { code }: NodeJS.ErrnoException): void {
     const port = ports.get(this) ?? 0;
@@ -18,12 +18,15 @@ export function noteClientAttempts(patches: Patches, journal: Journal): void {
   }
   patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
     const socket = self as EventEmitter;
-    const { host, port } = addressIn(connectArguments(args)[0]);
+    const { host, port } = addressInOptions(connectArguments(args)[0]);
     // An ioredis Cluster looks up the hostname of a seed, and then connects to the made-up IP address.
-    const address = { host: firstAnswer(presentRules(), (rule) => rule.realHostOf?.(host)) ?? host, port };
+    const address = {
+      host: firstRuleResult(currentRoutingRules(), (rule) => rule.realHostOf?.(host)) ?? host,
+      port,
+    };
     if (!ports.has(socket)) socket.on(errorMonitor, onError);
     ports.set(socket, port);
-    const expectation = expectationAt(address);
+    const expectation = expectedTopologyAt(address);
     if (expectation !== null) journal.appendOnce({ kind: 'expected', expectation });
     return real.apply(self, args);
   });
@@ -34,7 +37,11 @@ export function noteClientAttempts(patches: Patches, journal: Journal): void {
  * client cannot be observed. But this package refuses every unknown address, so those are reported as
  * refused.
  */
-export function noteNativeAttempt(journal: Journal, book: AddressBook, expectation: Expectation): void {
+export function reportNativeClientAttempt(
+  journal: Journal,
+  book: AddressBook,
+  expectation: ExpectedTopology,
+): void {
   journal.appendOnce({ kind: 'expected', expectation });
   for (const address of expectation.addresses)
     if (book.listOf(address) === undefined && !book.isMeantAsReal(address))

@@ -23,7 +23,7 @@ interface Watch {
   readonly depth: number;
 }
 
-export class FileEvents {
+export class PendingWatchEvents {
   readonly #watches = new Map<object, Watch>();
 
   /**

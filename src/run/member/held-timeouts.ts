@@ -1,18 +1,22 @@
 /** Keeps the time that a test skips on purpose, as with advance(), from counting against the timeouts of its runner. */
 import { isProgressDisplay } from '../../runners/progress-displays.js';
 import { type CallSites, captureCallSites } from '../../runtime/call-sites.js';
-import type { Offset } from '../../runtime/clocks/offset.js';
-import type { RunnerDeadline, RunnerFrames, TimeoutHolder } from '../../runtime/clocks/timeout-holders.js';
-import { isConnectionCheck } from '../../runtime/internals/http.js';
+import type { ClockOffset } from '../../runtime/clocks/offset.js';
+import type {
+  RunnerDeadline,
+  RunnerStackChecks,
+  TimeoutExtender,
+} from '../../runtime/clocks/timeout-extenders.js';
+import { isConnectionsCheckTimer } from '../../runtime/internals/http.js';
 import type { TimerLists } from '../../runtime/internals/timer-lists.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
 
 /** The number of stack frames to capture: enough to get from an async hook or setter to the test runner. */
 const FRAMES = 12;
 
-export class HeldTimeouts implements TimeoutHolder {
+export class TestTimeoutExtender implements TimeoutExtender {
   readonly #timers: TimerLists;
-  readonly #offset: Offset;
+  readonly #offset: ClockOffset;
   /**
    * The call stack that created each timer. It shows whether the timer is a test runner's timeout. That check
    * waits until hold() is called, whose caller knows how to recognise a runner's stack frames.
@@ -33,7 +37,7 @@ export class HeldTimeouts implements TimeoutHolder {
    */
   #intervals: readonly object[] = [];
 
-  constructor(timers: TimerLists, offset: Offset) {
+  constructor(timers: TimerLists, offset: ClockOffset) {
     this.#timers = timers;
     this.#offset = offset;
   }
@@ -48,13 +52,13 @@ export class HeldTimeouts implements TimeoutHolder {
     if (isOfAbortSignal) return;
     const sites = captureCallSites(hook, FRAMES);
     if (!repeats) this.#stacks.set(timer, sites);
-    else if (isProgressDisplay(sites) || isConnectionCheck(timer, sites)) {
+    else if (isProgressDisplay(sites) || isConnectionsCheckTimer(timer, sites)) {
       this.#intervals = [...this.#intervals.filter((one) => new RunningTimeout(one).isPending), timer];
       this.#update();
     }
   }
 
-  hold(frames: RunnerFrames, deadline?: RunnerDeadline): () => void {
+  hold(frames: RunnerStackChecks, deadline?: RunnerDeadline): () => void {
     if (deadline !== undefined) this.#deadlines.set(deadline.timer, deadline);
     const timeouts = this.#timers.pending.filter(
       (timer) => timer === deadline?.timer || this.#isTimeout(timer, frames),
@@ -78,7 +82,7 @@ export class HeldTimeouts implements TimeoutHolder {
     this.#timers.held = new Set([this.#intervals, ...this.#holds].flat());
   }
 
-  #isTimeout(timer: object, frames: RunnerFrames): boolean {
+  #isTimeout(timer: object, frames: RunnerStackChecks): boolean {
     const sites = this.#stacks.get(timer);
     this.#stacks.delete(timer);
     if (sites === undefined || !frames.startsTimeout(sites)) return this.#creditsMs.has(timer);

@@ -2,9 +2,9 @@
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
 import { JournalFile } from '../../kit/processes/journal.js';
-import type { Entry } from './protocol.js';
+import type { RunJournalEntry } from './protocol.js';
 
-export class Journal extends JournalFile<Entry> {
+export class Journal extends JournalFile<RunJournalEntry> {
   readonly path: string;
 
   constructor(folder: string) {

@@ -1,8 +1,8 @@
 /** A thread's connection to the launcher. It also works while the thread is blocked, except on Windows. */
 import { connect, type Socket } from 'node:net';
-import { identityOf } from '../../runtime/internals/callbacks.js';
-import { readReal, writeReal } from '../../runtime/real-files.js';
-import { type Message, socketIn } from './protocol.js';
+import { socketIdsOf } from '../../runtime/internals/callbacks.js';
+import { realReadSync, realWriteSync } from '../../runtime/real-files.js';
+import { launcherSocketPath, type MessageToLauncher } from './protocol.js';
 
 const { stringify } = JSON;
 
@@ -19,12 +19,12 @@ export class LauncherConnection {
       onQuestion();
       return true;
     };
-    this.#socket = connect({ path: socketIn(folder), onread: { buffer: this.#inbox, callback } });
+    this.#socket = connect({ path: launcherSocketPath(folder), onread: { buffer: this.#inbox, callback } });
     this.#socket
       .on('error', () => undefined)
       .once('close', onClosed)
       .unref();
-    ({ fd: this.#fd, asyncId: this.asyncId } = identityOf(this.#socket));
+    ({ fd: this.#fd, asyncId: this.asyncId } = socketIdsOf(this.#socket));
   }
 
   get isConnecting(): boolean {
@@ -35,7 +35,7 @@ export class LauncherConnection {
     return this.#fd >= 0;
   }
 
-  send(message: Message): void {
+  send(message: MessageToLauncher): void {
     const text = `${stringify(message)}\n`;
     if (this.#socket.destroyed) return;
     if (this.#fd < 0) {
@@ -45,7 +45,7 @@ export class LauncherConnection {
     for (let sent = 0, size = Buffer.byteLength(text), bytes: Buffer | undefined; sent < size; )
       try {
         if (sent > 0) bytes ??= Buffer.from(text);
-        sent += bytes === undefined ? writeReal(this.#fd, text) : writeReal(this.#fd, bytes, sent);
+        sent += bytes === undefined ? realWriteSync(this.#fd, text) : realWriteSync(this.#fd, bytes, sent);
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
       }
@@ -54,7 +54,7 @@ export class LauncherConnection {
   /** Reads from the socket synchronously, and returns whether the launcher has sent a poll. */
   takeQuestion(): boolean {
     try {
-      return !this.#socket.destroyed && readReal(this.#fd, this.#inbox) > 0;
+      return !this.#socket.destroyed && realReadSync(this.#fd, this.#inbox) > 0;
     } catch {
       // A non-blocking read throws if no data is available.
       return false;

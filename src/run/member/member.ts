@@ -9,28 +9,28 @@ import { basename, join } from 'node:path';
 import { getEnvironmentData, isMainThread, setEnvironmentData, threadId } from 'node:worker_threads';
 import { launchers } from '../../api/launcher.js';
 import type { AddressBook } from '../../kit/addresses/address-book.js';
-import { noteListeners } from '../../kit/addresses/listeners.js';
+import { trackListeningServers } from '../../kit/addresses/listeners.js';
 import { guardThread } from '../../kit/guard/guard.js';
 import type { LauncherLink } from '../../kit/processes/inheritance.js';
-import { wrapNode } from '../../kit/processes/wrappers.js';
-import { addressIn } from '../../kit/routing/connect.js';
-import { type Address, textOf } from '../../kit/routing/hosts.js';
+import { addNodeWrapper } from '../../kit/processes/wrappers.js';
+import { addressInOptions } from '../../kit/routing/connect.js';
+import { type Address, formatAddress } from '../../kit/routing/hosts.js';
 import { joinRouter } from '../../kit/routing/router.js';
 import type { SocketEnd } from '../../kit/waiting/socket-end.js';
 import { watchModules } from '../../runtime/module-loads.js';
 import { startRealTimer } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 import { watchRealms } from '../../runtime/sandboxes.js';
-import { joinStandIns } from '../stand-ins/member/join-stand-ins.js';
+import { installStandInHooks } from '../stand-ins/member/join-stand-ins.js';
 import { claimPublishedPorts } from '../stand-ins/member/published-ports.js';
 import { ChildTracker } from './child-tracker.js';
-import { noteClientAttempts, noteNativeAttempt } from './client-attempts.js';
-import { Follower } from './follower.js';
+import { reportClientAttempts, reportNativeClientAttempt } from './client-attempts.js';
 import { Journal } from './journal.js';
 import { LauncherConnection } from './launcher-connection.js';
 import { patchNxTerminal } from './nx-terminal.js';
-import { CONTROL, missingVariables, SENDERS_FILE } from './protocol.js';
+import { CONTROL_VARIABLE, missingVariables, SENDERS_FILE } from './protocol.js';
 import { Redirects } from './redirects.js';
+import { ThreadClock } from './thread-clock.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */
 const GRACE_MS = 2000;
@@ -56,9 +56,9 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
   // The wrapper of `node` goes on the PATH, because a task runner may start its scripts from native code.
-  if (isMainThread) wrapNode(process.env, folder);
+  if (isMainThread) addNodeWrapper(process.env, folder);
   // The control address is restored, because a task runner may have dropped that variable.
-  if (token === '') process.env[CONTROL] ??= services.variables[CONTROL];
+  if (token === '') process.env[CONTROL_VARIABLE] ??= services.variables[CONTROL_VARIABLE];
   // The token is null in the module loader thread of Node.js. That thread does not connect to the launcher,
   // because it polls for requests and would never look idle. Its parent thread reports when it is working.
   const connection =
@@ -66,15 +66,15 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
       ? null
       : new LauncherConnection(
           folder,
-          () => follower?.onQuestion(),
+          () => threadClock?.onQuestion(),
           () => leave(children),
         );
   const patches = guardThread({
-    get boundary() {
-      return redirects.boundary;
+    get redirector() {
+      return redirects.redirector;
     },
-    linkOf(boundary, environment) {
-      const usesItsNodes = boundary === redirects.boundary;
+    linkOf(redirector, environment) {
+      const usesItsNodes = redirector === redirects.redirector;
       return {
         folder,
         token: children.token,
@@ -84,35 +84,35 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
     },
     refusalOf: (address, expected, compose) => redirects.refusalOf(address, expected, compose),
     notice: (text) => journal.appendOnce({ kind: 'notice', text }),
-    onNativeClient: (expected) => noteNativeAttempt(journal, redirects.boundary.book, expected),
+    onNativeClient: (expected) => reportNativeClientAttempt(journal, redirects.redirector.book, expected),
   });
-  noteListeners(patches, () => redirects.boundary.book);
+  trackListeningServers(patches, () => redirects.redirector.book);
   const children: ChildTracker = new ChildTracker(patches, journal, id, {
     onOtherProgram: (variables) => redirects.shareLogins(null, variables),
-    whileBlocked: (wait) => (follower === null ? wait() : follower.whileBlocked(wait)),
+    whileBlocked: (wait) => (threadClock === null ? wait() : threadClock.whileBlocked(wait)),
   });
-  const follower: Follower | null =
+  const threadClock: ThreadClock | null =
     services.skips && connection !== null
-      ? new Follower(patches, { id, folder, connection, journal, children, services })
+      ? new ThreadClock(patches, { id, folder, connection, journal, children, services })
       : null;
   patches.apply(() => {
-    noteClientAttempts(patches, journal);
+    reportClientAttempts(patches, journal);
     patchNxTerminal(patches);
-    watchSandboxes(patches, redirects, follower);
-    joinStandIns(patches, folder, journal, redirects, (wait) =>
-      follower === null ? wait() : follower.withTimersHeld(wait),
+    watchSandboxes(patches, redirects, threadClock);
+    installStandInHooks(patches, folder, journal, redirects, (wait) =>
+      threadClock === null ? wait() : threadClock.withTimersHeld(wait),
     );
   });
-  if (follower !== null)
+  if (threadClock !== null)
     joinRouter({
       isLast: true,
       rulesFor: () => [],
       onRealConnection(socket, options, isRouted) {
-        const address = addressIn(options);
-        follower.sockets.onConnect(
+        const address = addressInOptions(options);
+        threadClock.sockets.onConnect(
           socket,
-          isRouted ? 'inside' : peerAt(address, redirects.boundary.book),
-          textOf(address),
+          isRouted ? 'inside' : peerAt(address, redirects.redirector.book),
+          formatAddress(address),
         );
       },
     });
@@ -134,7 +134,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
     pid,
     parentPid,
     name,
-    doubt: follower?.doubt ?? null,
+    doubt: threadClock?.doubt ?? null,
   });
 }
 
@@ -161,13 +161,13 @@ function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {
   return ownership !== 'closed' && book.isMeantAsReal(address) ? 'redis' : 'unknown';
 }
 
-function watchSandboxes(patches: Patches, redirects: Redirects, follower: Follower | null): void {
+function watchSandboxes(patches: Patches, redirects: Redirects, threadClock: ThreadClock | null): void {
   patches.intercept('vm.createContext', (real, self, args) => {
     const context = real.apply(self, args) as object;
     redirects.onSandbox(context);
     return context;
   });
-  watchRealms(patches, (realm) => follower?.onSandbox(realm));
+  watchRealms(patches, (realm) => threadClock?.onSandbox(realm));
 }
 
 /**

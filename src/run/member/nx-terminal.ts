@@ -7,9 +7,9 @@ import type { Variables } from '../../kit/addresses/environment.js';
 import { withWrappersFirst } from '../../kit/processes/wrappers.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
 import type { Patches } from '../../runtime/patches.js';
-import type { Handler } from '../../runtime/registry.js';
+import type { PatchHandler } from '../../runtime/registry.js';
 
-const runCommand: Handler = (real, self, [command, folder, variables, ...rest]) => {
+const runCommand: PatchHandler = (real, self, [command, folder, variables, ...rest]) => {
   const given = variables as Variables | null | undefined;
   const wrapped =
     given?.['PATH'] === undefined ? given : { ...given, PATH: withWrappersFirst(given['PATH']) };

@@ -5,8 +5,8 @@
  */
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
-import { readReal, writeReal } from '../../runtime/real-files.js';
-import { machineMs } from './protocol.js';
+import { realReadSync, realWriteSync } from '../../runtime/real-files.js';
+import { machineClockMs } from './protocol.js';
 
 // The original Atomics.wait() is saved here, because it is patched later.
 const { wait } = Atomics;
@@ -15,7 +15,7 @@ const { wait } = Atomics;
 const LOCK_TIMEOUT_MS = 5000;
 const RETRY_MS = 0.05;
 
-export class OffsetFile {
+export class SkippedTimeFile {
   readonly #file: number;
   /**
    * Two copies of the clock offset. They differ while the file is locked, and in a read that overlaps a
@@ -32,10 +32,10 @@ export class OffsetFile {
   read(): number {
     const cells = this.#cells;
     for (let endMs: number | undefined; ; ) {
-      readReal(this.#file, cells, 0, cells.byteLength, 0);
+      realReadSync(this.#file, cells, 0, cells.byteLength, 0);
       if (cells[0] === cells[1]) return cells[0] as number;
-      endMs ??= machineMs() + LOCK_TIMEOUT_MS;
-      if (machineMs() > endMs) return cells[0] as number;
+      endMs ??= machineClockMs() + LOCK_TIMEOUT_MS;
+      if (machineClockMs() > endMs) return cells[0] as number;
       this.#pause ??= new Int32Array(new SharedArrayBuffer(4));
       wait(this.#pause, 0, 0, RETRY_MS);
     }
@@ -44,10 +44,10 @@ export class OffsetFile {
   /** Makes readers of the offset wait until the next publish(). */
   lock(): void {
     this.#cells[1] = -1;
-    writeReal(this.#file, this.#cells, 0, this.#cells.byteLength, 0);
+    realWriteSync(this.#file, this.#cells, 0, this.#cells.byteLength, 0);
   }
 
   publish(offsetMs: number): void {
-    writeReal(this.#file, this.#cells.fill(offsetMs), 0, this.#cells.byteLength, 0);
+    realWriteSync(this.#file, this.#cells.fill(offsetMs), 0, this.#cells.byteLength, 0);
   }
 }

@@ -1,13 +1,13 @@
 /** Classifies a child process by its command line: whether it gets the redirects, and what it waits for. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { isNode, pathOf } from '../../kit/processes/program-paths.js';
-import { planOf, type SpawnOptions, variablesOf } from '../../kit/processes/spawn-plan.js';
+import { executablePathOf, runsNodeJs } from '../../kit/processes/program-paths.js';
+import { type SpawnOptions, spawnEnvironmentOf, spawnPlanOf } from '../../kit/processes/spawn-plan.js';
 import { isWrappedClient } from '../../kit/processes/wrappers.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
-import { nameOfProgram, type Step } from '../../shell/step.js';
+import { nameOfProgram, type ProgramCall } from '../../shell/program-call.js';
 import type { Journal } from './journal.js';
-import type { Child } from './protocol.js';
+import type { StartedChild } from './protocol.js';
 
 /** Programs that never connect to Redis. */
 const HARMLESS =
@@ -28,9 +28,9 @@ const PLAIN_NAME = /^(?!(source|eval|trap|builtin)$)\w[\w.-]*$/;
 const INCLUDES = /^(\.|source|eval)$/;
 
 /** Matches esbuild, which stays in the background, and which its library ref()s only during a request. */
-export const SERVICE = LIBRARIES.esbuild.service;
+export const ESBUILD_SERVICE = LIBRARIES.esbuild.service;
 
-export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
+export interface SpawnedProgram extends Pick<StartedChild, 'name' | 'waitsFor'> {
   /** The names of the command's programs that get no redirects, and may connect to Redis. */
   readonly uncovered: readonly string[];
   readonly isNode: boolean;
@@ -41,15 +41,15 @@ export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
 /**
  * Tells the launcher if a started command has programs without redirects, or may leave one in the background.
  */
-export function noteProgram(journal: Journal, program: Program): void {
+export function reportSpawnedProgram(journal: Journal, program: SpawnedProgram): void {
   const { name, uncovered, mayDetach } = program;
   for (const other of uncovered) journal.appendOnce({ kind: 'uncovered', name: other });
   if (mayDetach) journal.appendOnce({ kind: 'background', name });
 }
 
-export function programOf(options: SpawnOptions): Program {
-  const plan = planOf(options);
-  const variables = variablesOf(options);
+export function classifySpawn(options: SpawnOptions): SpawnedProgram {
+  const plan = spawnPlanOf(options);
+  const variables = spawnEnvironmentOf(options);
   // Collect the programs that the command runs directly. For `node --run` and `sh -c`, take the programs in
   // the script instead of node or sh itself.
   const near = plan.steps.filter(
@@ -57,7 +57,7 @@ export function programOf(options: SpawnOptions): Program {
   );
   const steps = near.filter((step) => !step.hasInner);
   const hasInner = steps.length < near.length;
-  const others = plan.runsOnlyNode ? [] : steps.filter((step) => step.name !== 'cd' && !isNode(step));
+  const others = plan.runsOnlyNode ? [] : steps.filter((step) => step.name !== 'cd' && !runsNodeJs(step));
   // Check that the command just runs its programs one after another. The `timeout` program rules that out,
   // because its own timer runs in real time while it waits.
   const isSequential =
@@ -68,7 +68,7 @@ export function programOf(options: SpawnOptions): Program {
   const folders = (variables['PATH'] ?? variables['Path'] ?? '')
     .split(delimiter)
     .filter((one) => one.endsWith('.bin'));
-  const isTool = ({ name, folder }: Step): boolean =>
+  const isTool = ({ name, folder }: ProgramCall): boolean =>
     [...folders, ...(hasInner ? [join(folder, 'node_modules/.bin')] : [])].some((one) =>
       existsSync(join(one, name)),
     );
@@ -90,8 +90,8 @@ export function programOf(options: SpawnOptions): Program {
       ({ path, assignments }) =>
         path !== plan.steps[0]?.path || assignments.some(({ name }) => name === 'PATH'),
     ) &&
-    near.every((step) => PLAIN_NAME.test(step.words[0] ?? '') && pathOf(step) === null);
-  const isCovered = (step: Step): boolean => {
+    near.every((step) => PLAIN_NAME.test(step.words[0] ?? '') && executablePathOf(step) === null);
+  const isCovered = (step: ProgramCall): boolean => {
     const { name, words, descendants } = step;
     if (IN_BIN_FOLDER.test(words[0] ?? '') || isTool(step)) return true;
     if (
@@ -106,7 +106,8 @@ export function programOf(options: SpawnOptions): Program {
       programs.length > 0 &&
       (name === 'make' || descendants[0]?.file !== step.file) &&
       programs.every(
-        (one) => isCovered(one) || isNode(one) || existsSync(join(one.folder, 'node_modules/.bin', one.name)),
+        (one) =>
+          isCovered(one) || runsNodeJs(one) || existsSync(join(one.folder, 'node_modules/.bin', one.name)),
       )
     );
   };

@@ -7,19 +7,19 @@ import { basename, join } from 'node:path';
 import type { TopologyKind } from '../../api/capabilities.js';
 import type { OutsidePeers } from '../../api/types/time.js';
 import type { Variables } from '../../kit/addresses/environment.js';
-import type { Expectation } from '../../kit/guard/expectations.js';
-import type { SharedEntry } from '../../kit/processes/journal-protocol.js';
-import type { Cause } from '../../kit/waiting/cause.js';
+import type { ExpectedTopology } from '../../kit/guard/expected-topology.js';
+import type { SharedJournalEntry } from '../../kit/processes/journal-protocol.js';
+import type { HoldCause } from '../../kit/waiting/cause.js';
 import type { SocketEnd } from '../../kit/waiting/socket-end.js';
 
 const { bigint } = process.hrtime;
 
 /** Real milliseconds on a clock that all processes of the machine share. */
-export function machineMs(): number {
+export function machineClockMs(): number {
   return Number(bigint()) / 1e6;
 }
 
-export function socketIn(folder: string): string {
+export function launcherSocketPath(folder: string): string {
   return process.platform === 'win32' ? `\\\\.\\pipe\\${basename(folder)}` : join(folder, 'socket');
 }
 
@@ -32,10 +32,10 @@ export const SENDERS_FILE = 'senders';
 /**
  * The variable with the address of the control API, which commands such as `redis-test-cluster kill` need.
  */
-export const CONTROL = 'REDIS_TEST_CLUSTER_CONTROL';
+export const CONTROL_VARIABLE = 'REDIS_TEST_CLUSTER_CONTROL';
 
 /** The first message that a process or thread sends to the launcher. */
-export interface Hello {
+export interface HelloMessage {
   readonly kind: 'hello';
   readonly id: string;
   readonly token: string;
@@ -47,15 +47,15 @@ export interface Hello {
 }
 
 /** The status that a thread reports in reply to each poll by the launcher. A poll is a single byte. */
-export interface Answer {
+export interface ThreadStatus {
   readonly kind: 'answer';
   /** Whether the thread has run a callback since its previous answer. */
   readonly isActive: boolean;
   /** The pending background work or database query for which this thread needs real time, or null. */
-  readonly hold: Cause<'work' | 'database'> | null;
+  readonly hold: HoldCause<'work' | 'database'> | null;
   /**
    * When the thread's next timer is due, on the clock that all processes share. It is null without a timer.
-   * See the type TimerOutlook for details on this field and the next two.
+   * See the type UpcomingTimers for details on this field and the next two.
    */
   readonly nextMs: number | null;
   readonly goalMs: number | null;
@@ -73,9 +73,9 @@ export interface Answer {
   readonly isBlocked: boolean;
 }
 
-export type Message =
-  | Hello
-  | Answer
+export type MessageToLauncher =
+  | HelloMessage
+  | ThreadStatus
   | { readonly kind: 'unblocked' }
   /**
    * The thread has begun to connect a socket. This is reported at once, because the socket may be closed
@@ -84,7 +84,7 @@ export type Message =
   | { readonly kind: 'connecting'; readonly key: string };
 
 /** A process or thread that has been started during the run. */
-export interface Child {
+export interface StartedChild {
   readonly token: string;
   /** The process id, or null for a thread and for a synchronous child. */
   readonly pid: number | null;
@@ -99,7 +99,7 @@ export interface Child {
 }
 
 /** The addresses and settings that the launcher shares with all processes of the run. */
-export interface Services {
+export interface SharedRunSettings {
   /** The address of each deployment, for functions such as connectCluster(). */
   readonly shared: readonly (readonly [TopologyKind, string])[];
   /** The environment variables that describe the nodes, such as REDIS_URL, as `start --exec` sets them. */
@@ -112,17 +112,17 @@ export interface Services {
 }
 
 /** Returns the variables that describe the nodes, such as REDIS_URL, and that a child's environment lacks. */
-export function missingVariables({ variables }: Services, environment: Variables): Variables {
+export function missingVariables({ variables }: SharedRunSettings, environment: Variables): Variables {
   const isMissing = ([name, value]: [string, unknown]): boolean =>
     value !== undefined && !Object.hasOwn(environment, name);
   return Object.fromEntries(Object.entries(variables).filter(isMissing));
 }
 
 /** A line of the journal. */
-export type Entry =
-  | { readonly kind: 'services'; readonly services: Services }
-  | SharedEntry
-  | { readonly kind: 'child'; readonly parent: string; readonly child: Child }
+export type RunJournalEntry =
+  | { readonly kind: 'services'; readonly services: SharedRunSettings }
+  | SharedJournalEntry
+  | { readonly kind: 'child'; readonly parent: string; readonly child: StartedChild }
   /**
    * A Node.js process has started in the run. The `hello` message on the socket is not enough, because the
    * process may exit before the launcher accepts its connection.
@@ -134,7 +134,7 @@ export type Entry =
    */
   | { readonly kind: 'published'; readonly port: number; readonly state: 'open' | 'wanted' | 'closed' }
   /** A Redis client has begun to connect. */
-  | { readonly kind: 'expected'; readonly expectation: Expectation }
+  | { readonly kind: 'expected'; readonly expectation: ExpectedTopology }
   /** A connection to this port has failed. */
   | { readonly kind: 'refused'; readonly port: number }
   | { readonly kind: 'notice'; readonly text: string }

@@ -3,13 +3,13 @@
 import type { ComposeTargets } from '../../kit/addresses/address-book.js';
 import type { Variables } from '../../kit/addresses/environment.js';
 import { NO_NODES } from '../../kit/addresses/nodes.js';
-import { Boundary } from '../../kit/guard/boundary.js';
-import type { Expectation } from '../../kit/guard/expectations.js';
+import type { ExpectedTopology } from '../../kit/guard/expected-topology.js';
+import { Redirector } from '../../kit/guard/redirector.js';
 import { refuseUnlisted } from '../../kit/guard/unlisted.js';
-import type { JournalMember } from '../../kit/processes/journal-protocol.js';
-import { type Address, textOf, UNIX } from '../../kit/routing/hosts.js';
+import type { JournalSubscriber } from '../../kit/processes/journal-protocol.js';
+import { type Address, formatAddress, UNIX_SOCKET_PREFIX } from '../../kit/routing/hosts.js';
 import type { Journal } from './journal.js';
-import type { Services } from './protocol.js';
+import type { SharedRunSettings } from './protocol.js';
 
 export class Redirects {
   /**
@@ -20,9 +20,9 @@ export class Redirects {
   leavesRefusals = false;
   readonly #journal: Journal;
   readonly #name: string;
-  readonly #boundary: Boundary;
-  readonly #member: JournalMember;
-  #services: Services | undefined;
+  readonly #redirector: Redirector;
+  readonly #member: JournalSubscriber;
+  #services: SharedRunSettings | undefined;
   /**
    * The node:vm contexts in which a runner such as Jest may be running the test file, newest first. The test
    * file's context is the newest one with its own `process` object. Newer contexts are kept too, because they
@@ -37,26 +37,26 @@ export class Redirects {
     journal.onEntry((entry) => {
       if (entry.kind === 'services') this.#services = entry.services;
     });
-    this.#boundary = new Boundary(this, { nodes: NO_NODES, isBlocked: false });
-    this.#boundary.onRedirect = (address) => this.#noteRedirect(address);
-    this.#boundary.onEarlyClients = (address) =>
+    this.#redirector = new Redirector(this, { nodes: NO_NODES, isBlocked: false });
+    this.#redirector.onRedirect = (address) => this.#noteRedirect(address);
+    this.#redirector.onEarlyClients = (address) =>
       journal.appendOnce({
         kind: 'notice',
         text: `A client had connected to ${address} before the suite started its server there, and had reached the launcher's nodes. Its connection was closed, so that it can reconnect. What it had written stays on those nodes. To avoid this, list the address in the option passThrough.`,
       });
-    this.#member = this.#boundary.follow(journal);
+    this.#member = this.#redirector.follow(journal);
   }
 
   /** The thread's redirects, updated with all changes that other processes have written so far. */
-  get boundary(): Boundary {
+  get redirector(): Redirector {
     this.#journal.catchUp();
-    return this.#boundary;
+    return this.#redirector;
   }
 
   /** The launcher's addresses and settings, which it writes to the journal before it starts the command. */
-  get services(): Services {
+  get services(): SharedRunSettings {
     this.#journal.catchUp();
-    return this.#services as Services;
+    return this.#services as SharedRunSettings;
   }
 
   /** The variables of the running test file. Jest gives each file a copy, and that is where dotenv writes. */
@@ -83,11 +83,11 @@ export class Redirects {
     this.#member.shareLogins(address, all);
   }
 
-  refusalOf(address: Address, expected?: Expectation, compose?: ComposeTargets): Error | null {
+  refusalOf(address: Address, expected?: ExpectedTopology, compose?: ComposeTargets): Error | null {
     if (this.leavesRefusals) return null;
     // Allow the connection if any process of the run has started a server at this address. This checks the
     // run's table of addresses, because a test file's own table does not list all those servers.
-    if (this.boundary.book.isMeantAsReal(address)) return null;
+    if (this.redirector.book.isMeantAsReal(address)) return null;
     return refuseUnlisted(address, expected, compose, (text) =>
       this.#journal.appendOnce({ kind: 'notice', text }),
     );
@@ -96,8 +96,8 @@ export class Redirects {
   /** Records a redirected connection for the launcher's summary. */
   #noteRedirect(address: Address): void {
     this.#journal.appendOnce({ kind: 'shared-nodes', name: this.#name });
-    const [, , source = 'option'] = this.#boundary.book.placeOf(address) ?? [];
-    if (source !== 'option' && address.host !== 'localhost' && !address.host.startsWith(UNIX))
-      this.#journal.appendOnce({ kind: 'redirected', name: textOf(address) });
+    const [, , source = 'option'] = this.#redirector.book.placeOf(address) ?? [];
+    if (source !== 'option' && address.host !== 'localhost' && !address.host.startsWith(UNIX_SOCKET_PREFIX))
+      this.#journal.appendOnce({ kind: 'redirected', name: formatAddress(address) });
   }
 }

@@ -3,7 +3,7 @@
 export const MIN_MASTERS = 3;
 
 /** @param replicas the value of --cluster-replicas. */
-export function mastersAmong(nodes: number, replicas: number): number {
+export function masterCountFor(nodes: number, replicas: number): number {
   return replicas === -1 ? 0 : Math.trunc(nodes / (1 + replicas));
 }
 
@@ -11,29 +11,29 @@ interface OnHost {
   readonly host: string;
 }
 
-export interface Pair<N> {
+export interface ReplicaAssignment<N> {
   readonly replica: N;
   master: N;
 }
 
-export interface Roles<N> {
+export interface RoleAssignment<N> {
   /** In the order of their slots. */
   readonly masters: readonly N[];
-  readonly pairs: readonly Pair<N>[];
+  readonly pairs: readonly ReplicaAssignment<N>[];
   /** The nodes that remain when each master has its replicas. A master gets at most one of them. */
-  readonly extraPairs: readonly Pair<N>[];
+  readonly extraPairs: readonly ReplicaAssignment<N>[];
   readonly hasRemainder: boolean;
 }
 
 /** Takes the masters from as many hosts as possible, and prefers another host for each replica. */
-export function assignRoles<N extends OnHost>(nodes: readonly N[], replicas: number): Roles<N> {
+export function assignRoles<N extends OnHost>(nodes: readonly N[], replicas: number): RoleAssignment<N> {
   const hosts = [...new Set(nodes.map(({ host }) => host))];
   const byHost = hosts.map((host) => nodes.filter((node) => node.host === host));
   const mixed = nodes.flatMap((_, round) => byHost.flatMap((group) => group[round] ?? []));
-  const masters = mixed.splice(0, mastersAmong(nodes.length, replicas));
+  const masters = mixed.splice(0, masterCountFor(nodes.length, replicas));
   // redis-cli offers the first of the other nodes last.
   const spare = [...mixed.slice(1), ...mixed.slice(0, 1)];
-  const takeFor = (master: N): Pair<N>[] => {
+  const takeFor = (master: N): ReplicaAssignment<N>[] => {
     const elsewhere = spare.findIndex(({ host }) => host !== master.host);
     return spare.splice(Math.max(elsewhere, 0), 1).map((replica) => ({ replica, master }));
   };
@@ -43,17 +43,17 @@ export function assignRoles<N extends OnHost>(nodes: readonly N[], replicas: num
 }
 
 /** Whether a replica is on the host of its master. */
-export function isBesideMaster({ replica, master }: Pair<OnHost>): boolean {
+export function sharesHostWithMaster({ replica, master }: ReplicaAssignment<OnHost>): boolean {
   return replica.host === master.host;
 }
 
 /** Rates how much the nodes of a shard share hosts. 0 means not at all. */
-export function affinityOf(pairs: readonly Pair<OnHost>[]): number {
-  const hasSiblingBeside = (pair: Pair<OnHost>): boolean =>
+export function hostAffinityScore(pairs: readonly ReplicaAssignment<OnHost>[]): number {
+  const hasSiblingBeside = (pair: ReplicaAssignment<OnHost>): boolean =>
     pairs.some((one) => one !== pair && one.master === pair.master && one.replica.host === pair.replica.host);
   // One replica beside its master is worse than any number of replicas beside each other.
-  const costOf = (pair: Pair<OnHost>): number =>
-    isBesideMaster(pair) ? pairs.length + 1 : Number(hasSiblingBeside(pair));
+  const costOf = (pair: ReplicaAssignment<OnHost>): number =>
+    sharesHostWithMaster(pair) ? pairs.length + 1 : Number(hasSiblingBeside(pair));
   return pairs.reduce((sum, pair) => sum + costOf(pair), 0);
 }
 
@@ -61,12 +61,12 @@ export function affinityOf(pairs: readonly Pair<OnHost>[]): number {
  * Exchanges the masters of replicas while that lowers the affinity. redis-cli tries random exchanges instead,
  * so its result differs from run to run.
  */
-export function spreadOverHosts(pairs: readonly Pair<OnHost>[]): void {
-  let lowest = affinityOf(pairs);
-  const improves = (one: Pair<OnHost>, other: Pair<OnHost>): boolean => {
+export function spreadOverHosts(pairs: readonly ReplicaAssignment<OnHost>[]): void {
+  let lowest = hostAffinityScore(pairs);
+  const improves = (one: ReplicaAssignment<OnHost>, other: ReplicaAssignment<OnHost>): boolean => {
     if (one.replica.host === other.replica.host) return false;
     [one.master, other.master] = [other.master, one.master];
-    const affinity = affinityOf(pairs);
+    const affinity = hostAffinityScore(pairs);
     if (affinity >= lowest) {
       [one.master, other.master] = [other.master, one.master];
       return false;

@@ -1,5 +1,5 @@
 /** What the replaced clocks of Node.js show. All times are in milliseconds. */
-export interface Clock {
+export interface PatchedClock {
   /** Its monotonic time is the same in every run. */
   readonly isFixed: boolean;
   readonly dateMs: number;
@@ -11,7 +11,7 @@ export interface Clock {
 }
 
 /** A clock that jumps, and remembers when it did. */
-export interface JumpingClock extends Clock {
+export interface JumpingClock extends PatchedClock {
   /** The sum of its jumps. */
   readonly skippedMs: number;
   /** How far it has moved in each blocked turn of the event loop. */

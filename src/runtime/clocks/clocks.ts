@@ -1,12 +1,18 @@
 /** Replaces the clocks of Node.js for the code that has a clock of its own. Other code gets the originals. */
 
-import type { Target } from '../catalogue.js';
+import type { PatchTarget } from '../catalogue.js';
 import { addDateHeader } from '../internals/http.js';
 import { realMonotonicMs } from '../natives.js';
-import { isSpy, type Patches, type Source, type Substitute, substituting } from '../patches.js';
-import { type Handler, renewWrapper } from '../registry.js';
-import type { Clock } from './clock.js';
-import { engineDateOf, patchDate } from './date.js';
+import {
+  isSpy,
+  type Patches,
+  type ReplacementLookup,
+  type Substitute,
+  substitutingHandler,
+} from '../patches.js';
+import { type PatchHandler, reinstallWrapper } from '../registry.js';
+import type { PatchedClock } from './clock.js';
+import { nativeDateOf, patchDate } from './date.js';
 import { hasBrowserPerformance, patchOutsideSandbox, performanceOfNode } from './outside-sandbox.js';
 
 /** The zero of process.hrtime() if it must be the same in every run: 31 years ago, which is before any machine was started. */
@@ -14,20 +20,21 @@ const FIXED_HRTIME_ORIGIN_MS = 1e12;
 
 const NATIVE_NOW = 'function now() { [native code] }';
 
-type DateClock = Pick<Clock, 'readDateMs'>;
+type DateClock = Pick<PatchedClock, 'readDateMs'>;
 
-const mark: Substitute<Clock> = (clock, args, real) => {
+const mark: Substitute<PatchedClock> = (clock, args, real) => {
   const [name, options = null] = args;
   const isValid = args.length > 0 && typeof options === 'object';
   return isValid ? real(name, { startTime: clock.readMonotonicMs(), ...options }) : real(...args);
 };
-const measure: Substitute<Clock> = (clock, args, real) => real(...withEnd(args, clock.readMonotonicMs()));
+const measure: Substitute<PatchedClock> = (clock, args, real) =>
+  real(...withEnd(args, clock.readMonotonicMs()));
 
 /** @returns a function that replaces Date and Date.now again if other code has put the originals back. */
-export function patchClocks(patches: Patches, clockOf: Source<Clock>): () => void {
-  const wrap = (target: Target, substitute: Substitute<Clock>): void =>
-    patches.interceptUnlessSpied(target, substituting(clockOf, substitute));
-  const EngineDate = engineDateOf(Date);
+export function patchClocks(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): () => void {
+  const wrap = (target: PatchTarget, substitute: Substitute<PatchedClock>): void =>
+    patches.interceptUnlessSpied(target, substitutingHandler(clockOf, substitute));
+  const EngineDate = nativeDateOf(Date);
   const realDateMs = (): number => new EngineDate().getTime();
   for (const owner of new Set([EngineDate, Date]))
     patches.intercept(
@@ -44,8 +51,8 @@ export function patchClocks(patches: Patches, clockOf: Source<Clock>): () => voi
   if (hasBrowserPerformance()) {
     const openedMs = performance.timeOrigin - timeOrigin;
     patches.replace('performance.timeOrigin', { get: () => (clockOf()?.originMs ?? timeOrigin) + openedMs });
-    patches.intercept('performance.mark', substituting(clockOf, mark), ofNode);
-    patches.intercept('performance.measure', substituting(clockOf, measure), ofNode);
+    patches.intercept('performance.mark', substitutingHandler(clockOf, mark), ofNode);
+    patches.intercept('performance.measure', substitutingHandler(clockOf, measure), ofNode);
   } else {
     const now = nowOf(performance, realMonotonicMs, clockOf, (clock) => clock.readMonotonicMs());
     // Tests stub the prototype, and end a stub of the object with `delete`.
@@ -56,7 +63,7 @@ export function patchClocks(patches: Patches, clockOf: Source<Clock>): () => voi
 
   // process.hrtime() counts from another origin than performance.now().
   const originMs = Math.ceil(Number(process.hrtime.bigint?.() ?? 0) / 1e6 - realMonotonicMs());
-  const hrtimeUs = (clock: Clock): number =>
+  const hrtimeUs = (clock: PatchedClock): number =>
     (clock.isFixed ? FIXED_HRTIME_ORIGIN_MS : originMs) * 1000 + Math.round(clock.readMonotonicMs() * 1000);
   wrap('process.hrtime.bigint', (clock) => BigInt(hrtimeUs(clock)) * 1000n);
   wrap('process.hrtime', (clock, [since], real) => {
@@ -71,21 +78,25 @@ export function patchClocks(patches: Patches, clockOf: Source<Clock>): () => voi
   patchDateHeader(patches, clockOf);
   return () => {
     renewClass();
-    renewWrapper(EngineDate, 'now', (now) => Function.prototype.toString.call(now) === NATIVE_NOW);
+    reinstallWrapper(EngineDate, 'now', (now) => Function.prototype.toString.call(now) === NATIVE_NOW);
   };
 }
 
 /** Replaces the functions that take the present from the engine, and not from Date.now() or performance.now(). */
-export function patchTimeStamps(patches: Patches, clockOf: Source<Clock>): void {
-  const wrap = (target: Target, substitute: Substitute<Clock>): void =>
-    patches.interceptUnlessSpied(target, substituting(clockOf, substitute));
+export function patchTimeStamps(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): void {
+  const wrap = (target: PatchTarget, substitute: Substitute<PatchedClock>): void =>
+    patches.interceptUnlessSpied(target, substitutingHandler(clockOf, substitute));
   wrap('performance.mark', mark);
   wrap('performance.measure', measure);
-  patchCalendars(patches, clockOf, globalThis);
+  patchIntlAndTemporal(patches, clockOf, globalThis);
 }
 
 /** @param realm the globals of the thread or of a sandbox, each of which has an Intl and a Temporal of its own. */
-export function patchCalendars(patches: Patches, clockOf: Source<DateClock>, realm: typeof globalThis): void {
+export function patchIntlAndTemporal(
+  patches: Patches,
+  clockOf: ReplacementLookup<DateClock>,
+  realm: typeof globalThis,
+): void {
   patchIntl(patches, clockOf, realm.Intl);
   patchTemporal(patches, clockOf, Reflect.get(realm, 'Temporal'));
 }
@@ -94,9 +105,9 @@ export function patchCalendars(patches: Patches, clockOf: Source<DateClock>, rea
 function nowOf(
   owner: { now(): number },
   realMs: () => number,
-  clockOf: Source<Clock>,
-  virtualMs: (clock: Clock) => number,
-): Handler {
+  clockOf: ReplacementLookup<PatchedClock>,
+  virtualMs: (clock: PatchedClock) => number,
+): PatchHandler {
   const hasSpy = isSpy(owner.now);
   return (real, self, args) => {
     const clock = clockOf();
@@ -119,7 +130,11 @@ function withEnd([name, start, end]: unknown[], nowMs: number): unknown[] {
 }
 
 /** Without an argument, a formatter takes the date from the engine. */
-function patchIntl(patches: Patches, clockOf: Source<DateClock>, intl: typeof Intl | undefined): void {
+function patchIntl(
+  patches: Patches,
+  clockOf: ReplacementLookup<DateClock>,
+  intl: typeof Intl | undefined,
+): void {
   const prototype: object = intl?.DateTimeFormat?.prototype ?? {};
   const orNow = (date: unknown): unknown => (date === undefined ? clockOf()?.readDateMs() : date);
   const getFormat = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
@@ -153,7 +168,7 @@ interface TemporalApi {
 
 function patchTemporal(
   patches: Patches,
-  clockOf: Source<DateClock>,
+  clockOf: ReplacementLookup<DateClock>,
   temporal: TemporalApi | undefined,
 ): void {
   if (temporal?.Now === undefined) return;
@@ -161,8 +176,8 @@ function patchTemporal(
   const instant = (clock: DateClock) => Instant.fromEpochMilliseconds(clock.readDateMs());
   const zoned = (clock: DateClock, zone: unknown = Now.timeZoneId()) =>
     instant(clock).toZonedDateTimeISO(zone);
-  const wrap = (target: Target, substitute: Substitute<DateClock>): void =>
-    patches.intercept(target, substituting(clockOf, substitute), temporal);
+  const wrap = (target: PatchTarget, substitute: Substitute<DateClock>): void =>
+    patches.intercept(target, substitutingHandler(clockOf, substitute), temporal);
   wrap('Temporal.Now.instant', instant);
   wrap('Temporal.Now.zonedDateTimeISO', (clock, [zone]) => zoned(clock, zone));
   for (const type of ['DateTime', 'Date', 'Time'] as const)
@@ -170,7 +185,7 @@ function patchTemporal(
 }
 
 /** Caches and cookies count from the Date header of a response. */
-export function patchDateHeader(patches: Patches, clockOf: Source<Clock>): void {
+export function patchDateHeader(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): void {
   patches.intercept('http.ServerResponse.prototype._storeHeader', (real, self, args) => {
     const store = (): unknown => real.apply(self, args);
     const clock = clockOf();
@@ -183,14 +198,14 @@ export function patchDateHeader(patches: Patches, clockOf: Source<Clock>): void 
   patches.intercept('net.Server.prototype.emit', (real, self, args) => {
     if (args[0] === 'stream' && !hasStreams) {
       hasStreams = true;
-      const handler = substituting(clockOf, respondWithDate);
+      const handler = substitutingHandler(clockOf, respondWithDate);
       patches.intercept('ServerHttp2Stream.respond', handler, Object.getPrototypeOf(args[1]));
     }
     return real.apply(self, args);
   });
 }
 
-function respondWithDate(...[clock, args, respond]: Parameters<Substitute<Clock>>): unknown {
+function respondWithDate(...[clock, args, respond]: Parameters<Substitute<PatchedClock>>): unknown {
   const [headers = {}, options] = args as [object?, { sendDate?: boolean }?];
   const hasDate = Object.keys(headers).some((name) => name.toLowerCase() === 'date');
   if (hasDate || options?.sendDate === false || Array.isArray(headers)) return respond(...args);

@@ -1,8 +1,8 @@
 /** `new Date()` asks the engine for the time, so code inside virtual time needs another constructor. */
-import { locate } from '../catalogue.js';
-import type { Patches, Source } from '../patches.js';
+import { locatePatchTarget } from '../catalogue.js';
+import type { Patches, ReplacementLookup } from '../patches.js';
 import { threadGlobals } from '../thread.js';
-import type { Clock } from './clock.js';
+import type { PatchedClock } from './clock.js';
 
 /** One for all calls, so that what a module has saved in one call is still `Date` in the next. */
 const virtualDates = new WeakMap<object, DateConstructor>();
@@ -13,14 +13,14 @@ const realDates = new WeakMap<object, DateConstructor>();
  * The global is not left to the registry, because test runners assign it, and what they assign has to be translated.
  * @returns a function that translates an assignment that no setter has seen.
  */
-export function patchDate(patches: Patches, clockOf: Source<Clock>): () => void {
+export function patchDate(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): () => void {
   const found = realOf(Date) as DateConstructor;
   /** That of the engine too, which comes back when a mock from before the call ends. */
-  const known = new Set<unknown>([found, engineDateOf(found)]);
+  const known = new Set<unknown>([found, nativeDateOf(found)]);
   let isOn = true;
   // vitest saves Date when it starts, and vi.useRealTimers() puts that back. The others save it when they replace it.
-  const canFollowVitest = locate('__vitest_index__.vi.useRealTimers').names.length > 0;
-  const needsSetter = !canFollowVitest && locate('__vitest_worker__.rpc').names.length > 0;
+  const canFollowVitest = locatePatchTarget('__vitest_index__.vi.useRealTimers').names.length > 0;
+  const needsSetter = !canFollowVitest && locatePatchTarget('__vitest_worker__.rpc').names.length > 0;
   // Fake timers and spies put back what they found, which may be from before the call, or from a call that has ended.
   const assign = (given: unknown): void => {
     const real = realOf(given);
@@ -31,7 +31,7 @@ export function patchDate(patches: Patches, clockOf: Source<Clock>): () => void 
     const property = isWatched ? { get, set: assign } : { value: get(), writable: true };
     Object.defineProperty(globalThis, 'Date', { ...property, configurable: true });
   };
-  keepFromJest(engineDateOf(found));
+  protectDateFromJest(nativeDateOf(found));
   assign(found);
   patches.intercept('__vitest_index__.vi.useRealTimers', (real, self, args) => {
     const result = real.apply(self, args);
@@ -43,7 +43,7 @@ export function patchDate(patches: Patches, clockOf: Source<Clock>): () => void 
     assign(globalThis.Date);
   });
   patches.replace('Date.prototype.constructor', { value: virtualOf(found, clockOf), writable: true });
-  keepSourceText(patches, engineDateOf(found));
+  keepSourceText(patches, nativeDateOf(found));
   return () => {
     if (known.has(globalThis.Date)) assign(globalThis.Date);
   };
@@ -61,7 +61,7 @@ function keepSourceText(patches: Patches, RealDate: DateConstructor): void {
  * After a file, Jest 30 deletes the properties of each value that was assigned to a global, unless the value has this mark.
  * Nodes and clients that outlive their file still need Date, so the mark is never removed.
  */
-export function keepFromJest(RealDate: DateConstructor): void {
+export function protectDateFromJest(RealDate: DateConstructor): void {
   if (!(Symbol.for('$$jest-deletion-mode') in threadGlobals)) return;
   const mark = Symbol.for('$$jest-protect-from-deletion');
   Reflect.defineProperty(RealDate, mark, { value: [], configurable: true, writable: true });
@@ -72,14 +72,14 @@ function realOf(given: unknown): unknown {
 }
 
 /** The mock of vi.setSystemTime() is a subclass of it. */
-export function engineDateOf(given: DateConstructor): DateConstructor {
+export function nativeDateOf(given: DateConstructor): DateConstructor {
   const parent = realOf(Object.getPrototypeOf(given)) as Partial<DateConstructor>;
   return typeof parent.now === 'function'
-    ? engineDateOf(parent as DateConstructor)
+    ? nativeDateOf(parent as DateConstructor)
     : (realOf(given) as DateConstructor);
 }
 
-function virtualOf(RealDate: DateConstructor, clockOf: Source<Clock>): DateConstructor {
+function virtualOf(RealDate: DateConstructor, clockOf: ReplacementLookup<PatchedClock>): DateConstructor {
   const VirtualDate = virtualDates.get(RealDate) ?? virtualDateOf(RealDate, clockOf);
   virtualDates.set(RealDate, VirtualDate);
   realDates.set(VirtualDate, RealDate);
@@ -87,8 +87,11 @@ function virtualOf(RealDate: DateConstructor, clockOf: Source<Clock>): DateConst
 }
 
 /** A mock from before the call answers inside too, unless it shows the real time. */
-export function virtualDateOf(RealDate: DateConstructor, clockOf: Source<Clock>): DateConstructor {
-  const EngineDate = engineDateOf(RealDate);
+export function virtualDateOf(
+  RealDate: DateConstructor,
+  clockOf: ReplacementLookup<PatchedClock>,
+): DateConstructor {
+  const EngineDate = nativeDateOf(RealDate);
   const showsRealTime = (): boolean => {
     const [before, shown, after] = [new EngineDate(), new RealDate(), new EngineDate()];
     return before <= shown && shown <= after;

@@ -1,7 +1,7 @@
 /** Gives monitorEventLoopDelay() the samples of skipped time. Without any, its mean is NaN, which libraries that shed load take for a blocked loop. */
 import type { Histogram } from 'node:perf_hooks';
 import { realMonotonicMs } from '../natives.js';
-import type { Patches, Source } from '../patches.js';
+import type { Patches, ReplacementLookup } from '../patches.js';
 
 const NS_PER_MS = 1e6;
 const DEFAULT_RESOLUTION_MS = 10;
@@ -12,15 +12,15 @@ type RealPart = (name: string, ...args: unknown[]) => number;
 let firstTickMs = 0;
 
 /** After enable() and reset(), a monitor misses any delay until its real timer has ticked once. */
-export function awaitsFirstTick(): boolean {
+export function isLoopMonitorStarting(): boolean {
   return realMonotonicMs() < firstTickMs;
 }
 
 /** @param blocksMs the blocked turns of a clock that does not wait for that tick. */
 export function shiftLoopDelay(
   patches: Patches,
-  skippedMs: Source<number>,
-  blocksMs: Source<readonly number[]>,
+  skippedMs: ReplacementLookup<number>,
+  blocksMs: ReplacementLookup<readonly number[]>,
 ): void {
   patches.intercept('perf_hooks.monitorEventLoopDelay', (real, self, args) => {
     const histogram = real.apply(self, args) as Histogram;
@@ -32,8 +32,8 @@ export function shiftLoopDelay(
 function addSamples(
   histogram: Histogram,
   resolutionMs: number,
-  skippedMs: Source<number>,
-  blocksMs: Source<readonly number[]>,
+  skippedMs: ReplacementLookup<number>,
+  blocksMs: ReplacementLookup<readonly number[]>,
 ): void {
   // Virtual time under `run` is the second to change this histogram.
   const before = Object.create(Object.getPrototypeOf(histogram), Object.getOwnPropertyDescriptors(histogram));

@@ -3,7 +3,7 @@
 /** The older half of the jumps is forgotten when there are this many. */
 const MAX_JUMPS = 65_536;
 
-export class Offset {
+export class ClockOffset {
   /** Whole milliseconds, which only grow. */
   ms: number;
   /** To this thread, the time that was skipped before its start has not passed. */

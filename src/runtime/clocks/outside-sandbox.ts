@@ -3,13 +3,13 @@
  * another class. These libraries get the file's clock there. All other code outside is the runner's, and keeps real time.
  */
 import { captureCallSites } from '../call-sites.js';
-import { filesWith } from '../libraries.js';
-import { type Patches, type Source, substituting } from '../patches.js';
+import { filePatternForRole } from '../libraries.js';
+import { type Patches, type ReplacementLookup, substitutingHandler } from '../patches.js';
 import { threadGlobals } from '../thread.js';
-import type { Clock } from './clock.js';
+import type { PatchedClock } from './clock.js';
 import { virtualDateOf } from './date.js';
 
-const SERVES_TEST = filesWith('outside-sandbox');
+const SERVES_TEST = filePatternForRole('outside-sandbox');
 const TIMES_TESTS = /[\\/]node_modules[\\/](@vitest[\\/]runner|vitest[\\/]dist)[\\/]/;
 /** The frames of our wrappers, and their caller. */
 const FRAMES = 6;
@@ -23,14 +23,14 @@ export function performanceOfNode(): typeof performance {
   return hasBrowserPerformance() ? threadGlobals.performance : performance;
 }
 
-export function patchOutsideSandbox(patches: Patches, clockOf: Source<Clock>): void {
+export function patchOutsideSandbox(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): void {
   if (Object === threadGlobals.Object) return;
-  const ofLibrary: Source<Clock> = () => {
+  const ofLibrary: ReplacementLookup<PatchedClock> = () => {
     const clock = clockOf();
     const isForTest = (site: NodeJS.CallSite): boolean => SERVES_TEST.test(site.getFileName() ?? '');
     return clock !== undefined && captureCallSites(ofLibrary, FRAMES).some(isForTest) ? clock : undefined;
   };
-  const readDate = substituting(ofLibrary, (clock) => clock.readDateMs());
+  const readDate = substitutingHandler(ofLibrary, (clock) => clock.readDateMs());
   patches.intercept('thread.Date.now', readDate);
   if (!('document' in globalThis)) return;
   patches.replace('thread.Date', { value: virtualDateOf(threadGlobals.Date, ofLibrary), writable: true });
@@ -38,7 +38,7 @@ export function patchOutsideSandbox(patches: Patches, clockOf: Source<Clock>): v
 }
 
 /** The test also gets this object from node:perf_hooks, so it is virtual for every caller but vitest, which times tests with the browser's. */
-function patchPerformanceBelowBrowser(patches: Patches, clockOf: Source<Clock>): void {
+function patchPerformanceBelowBrowser(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): void {
   // vitest has saved the browser's function, so a call through this replacement needs no look at the stack.
   let isOfTest = false;
   patches.interceptUnlessSpied('performance.now', (real, self, args) => {
@@ -49,7 +49,7 @@ function patchPerformanceBelowBrowser(patches: Patches, clockOf: Source<Clock>):
       isOfTest = false;
     }
   });
-  const unlessOfRunner: Source<Clock> = () => {
+  const unlessOfRunner: ReplacementLookup<PatchedClock> = () => {
     if (isOfTest) return clockOf();
     const files = captureCallSites(unlessOfRunner, 2 * FRAMES).map((site) => site.getFileName() ?? '');
     const caller = files.find(
@@ -59,6 +59,6 @@ function patchPerformanceBelowBrowser(patches: Patches, clockOf: Source<Clock>):
   };
   patches.intercept(
     'thread.performance.now',
-    substituting(unlessOfRunner, (clock) => clock.readMonotonicMs()),
+    substitutingHandler(unlessOfRunner, (clock) => clock.readMonotonicMs()),
   );
 }

@@ -3,15 +3,15 @@
  * and the nodes of this thread all take them for the real ones.
  */
 import { Patches } from '../patches.js';
-import type { Clock } from './clock.js';
-import { patchCalendars, patchDateHeader, patchTimeStamps } from './clocks.js';
-import type { Offset } from './offset.js';
+import type { PatchedClock } from './clock.js';
+import { patchDateHeader, patchIntlAndTemporal, patchTimeStamps } from './clocks.js';
+import type { ClockOffset } from './offset.js';
 import { replaceDate } from './realm-date.js';
-import { shiftStamps } from './shifted-stamps.js';
+import { shiftInternalTimestamps } from './shifted-timestamps.js';
 
 const NS_PER_S = 1_000_000_000n;
 
-export function shiftClocks(patches: Patches, offset: Offset): void {
+export function shiftClocks(patches: Patches, offset: ClockOffset): void {
   const { bornMs, realNow } = offset;
   const { uptime: realUptime, hrtime: realHrtime } = process;
   const { bigint: realNs } = realHrtime;
@@ -37,7 +37,7 @@ export function shiftClocks(patches: Patches, offset: Offset): void {
   patches.replace('process.hrtime', { value: Object.assign(hrtime, { bigint }), writable: true });
   const readDateMs = shiftDate(globalThis, offset);
 
-  const clock: Clock = {
+  const clock: PatchedClock = {
     isFixed: false,
     originMs,
     get dateMs() {
@@ -47,7 +47,7 @@ export function shiftClocks(patches: Patches, offset: Offset): void {
     readMonotonicMs,
   };
   patchTimeStamps(patches, () => clock);
-  shiftStamps(patches, offset, readMonotonicMs, readDateMs);
+  shiftInternalTimestamps(patches, offset, readMonotonicMs, readDateMs);
   // Loading node:http would slow down the start of every process.
   let hasServer = false;
   patches.intercept('net.Server.prototype.listen', (real, self, args) => {
@@ -58,13 +58,13 @@ export function shiftClocks(patches: Patches, offset: Offset): void {
 }
 
 /** @param realm the globals of a sandbox, which nothing here keeps in memory. */
-export function shiftRealm(realm: typeof globalThis, offset: Offset): void {
+export function shiftRealm(realm: typeof globalThis, offset: ClockOffset): void {
   const clock = { readDateMs: shiftDate(realm, offset) };
   // A sandbox may have been given the Intl of its creator.
-  if (realm.Intl !== Intl) patchCalendars(new Patches(), () => clock, realm);
+  if (realm.Intl !== Intl) patchIntlAndTemporal(new Patches(), () => clock, realm);
 }
 
 /** @returns the new Date.now(). */
-function shiftDate(realm: typeof globalThis, offset: Offset): () => number {
+function shiftDate(realm: typeof globalThis, offset: ClockOffset): () => number {
   return replaceDate(realm, (realMs) => realMs + offset.read());
 }

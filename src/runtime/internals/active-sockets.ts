@@ -12,7 +12,7 @@ export function canListSockets(): boolean {
 }
 
 /** @param address of a client, as a server sees it. @returns undefined for a native client, or one in another thread. */
-export function socketFrom(address: string): Socket | undefined {
+export function findSocketByLocalAddress(address: string): Socket | undefined {
   if (byPort === null) {
     byPort = new Map(
       host()

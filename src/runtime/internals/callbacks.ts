@@ -2,14 +2,14 @@
 import { createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { promiseHooks } from 'node:v8';
-import { hidden } from './handles.js';
+import { symbolPropertyOf } from './handles.js';
 
 /**
  * Enables an async hook without the promise hooks of V8, which make `await` several times slower. Where Node.js lacks the option
  * `trackPromises`, `enablePromiseHooks()` in lib/internal/async_hooks.js calls this method, 20 to 24. The hook still sees promises
  * once another has turned them on.
  */
-export function watchCallbacks(callbacks: HookCallbacks): void {
+export function enableHookWithoutPromises(callbacks: HookCallbacks): void {
   const { createHook: original } = promiseHooks;
   promiseHooks.createHook = () => () => undefined;
   try {
@@ -20,7 +20,7 @@ export function watchCallbacks(callbacks: HookCallbacks): void {
 }
 
 /** The file descriptor of a socket, which is -1 on Windows, and the id of its callbacks: src/stream_base.cc and src/async_wrap.cc, 20 to 24. */
-export function identityOf(socket: Socket): { readonly fd: number; readonly asyncId: number } {
+export function socketIdsOf(socket: Socket): { readonly fd: number; readonly asyncId: number } {
   const handle = Object(Reflect.get(socket, '_handle')) as { fd?: number; getAsyncId?(): number };
   return { fd: handle.fd ?? -1, asyncId: handle.getAsyncId?.() ?? -1 };
 }
@@ -38,8 +38,8 @@ export function hasQueuedBytes(pipeHandle: object): boolean {
 }
 
 /** The pipe behind process.send(), which is older than any hook: `kChannelHandle` in lib/internal/child_process.js, 20 to 24. */
-export function channelHandle(): object | undefined {
-  return hidden(process, 'kChannelHandle');
+export function ipcChannelHandle(): object | undefined {
+  return symbolPropertyOf(process, 'kChannelHandle');
 }
 
 /** Whether a socket is the standard output or error: lib/internal/bootstrap/switches/is_main_thread.js, 20 to 24. */

@@ -1,14 +1,14 @@
 /** Refuses a runtime whose timers or sockets are not those that this folder describes. */
 import { RedisTestClusterError } from '../../base/error.js';
 import { outsideVirtualTime } from '../natives.js';
-import { hasKnownSockets } from './sockets.js';
-import { hasKnownTimers } from './timers.js';
+import { hasExpectedSocketInternals } from './sockets.js';
+import { hasExpectedTimerInternals } from './timers.js';
 
 let isChecked = false;
 
 /** @throws RedisTestClusterError UNSUPPORTED */
 export function assertKnownRuntime(): void {
-  isChecked ||= hasKnownSockets() && outsideVirtualTime(hasKnownTimers);
+  isChecked ||= hasExpectedSocketInternals() && outsideVirtualTime(hasExpectedTimerInternals);
   if (isChecked) return;
   const { bun, deno, node } = process.versions;
   const runtime =

@@ -4,7 +4,7 @@
  * 20 to 26), but Linux refuses a delay of 0, and a delay that only a TLS socket around the socket has is not set again.
  */
 import type { Socket } from 'node:net';
-import { keepAliveDelayOf, setKeepAliveDelay, wireStateOf } from './sockets.js';
+import { keepAliveDelayOf, setKeepAliveDelay, socketIoStateOf } from './sockets.js';
 
 const LIBUV_DELAY_S = 60;
 
@@ -17,14 +17,14 @@ export function watchEarlyKeepAlive(socket: Socket, atOpening: (run: () => void)
   atOpening(() => {
     const wrapper = wrappers.get(socket);
     const isOfWrapper = wrapper !== undefined && keepAliveDelayOf(wrapper) !== null;
-    if (wireStateOf(socket) !== null || !(isOfWrapper || keepAliveDelayOf(socket) === 0)) return;
+    if (socketIoStateOf(socket) !== null || !(isOfWrapper || keepAliveDelayOf(socket) === 0)) return;
     setKeepAliveDelay(socket, LIBUV_DELAY_S);
     withLibuvDelay.add(socket);
   });
 }
 
 /** The application has put TLS around a socket of its own. */
-export function noteWrapper(socket: Socket, secure: Socket): void {
+export function recordTlsWrapper(socket: Socket, secure: Socket): void {
   if (keepAliveDelayOf(socket) === null) wrappers.set(socket, secure);
 }
 

@@ -14,7 +14,7 @@ export function isFileStreamRead(type: string, request: object): boolean {
 }
 
 /** A property whose key is a symbol that Node.js does not export. */
-export function hidden(owner: object | undefined, description: string): object | undefined {
+export function symbolPropertyOf(owner: object | undefined, description: string): object | undefined {
   const key = symbolOf(owner ?? {}, description);
   return key && (Reflect.get(owner ?? {}, key) ?? undefined);
 }
@@ -25,13 +25,13 @@ export function hidden(owner: object | undefined, description: string): object |
  */
 export function isCompressing(zlibHandle: object): boolean {
   if (Reflect.get(zlibHandle, 'buffer') == null) return false;
-  const stream = hidden(zlibHandle, 'owner_symbol') as Readable | undefined;
+  const stream = symbolPropertyOf(zlibHandle, 'owner_symbol') as Readable | undefined;
   return stream === undefined || (!stream.destroyed && stream._read === Object.getPrototypeOf(stream)._read);
 }
 
 /** `_close()` in lib/zlib.js takes the handle from its stream, 20 to 26. */
 export function isZlibOpen(zlibHandle: object): boolean {
-  return Reflect.get(hidden(zlibHandle, 'owner_symbol') ?? {}, '_handle') !== null;
+  return Reflect.get(symbolPropertyOf(zlibHandle, 'owner_symbol') ?? {}, '_handle') !== null;
 }
 
 /** A closed pipe has an error code in place of its descriptor: src/stream_base.cc, 20 to 26. On Windows an open one has -1. */
@@ -45,18 +45,18 @@ export function asyncIdOfSocket(socket: object): number | undefined {
 }
 
 /** `stop()` in lib/internal/fs/watchers.js takes the handle from the watcher of fs.watchFile(), 20 to 24. */
-export function isPolling(statWatcher: object): boolean {
+export function isStatWatcherActive(statWatcher: object): boolean {
   return Reflect.get(statWatcher, '_handle') !== null;
 }
 
 /** It has `lookup(address, callback)`, which comes before each bind, connect and send: lib/internal/dgram.js, 20 to 26. */
 export function udpHandleOf(socket: object): object | undefined {
-  return Reflect.get(hidden(socket, 'state symbol') ?? {}, 'handle');
+  return Reflect.get(symbolPropertyOf(socket, 'state symbol') ?? {}, 'handle');
 }
 
 /** The argument for keepsProcessAlive() of a Worker, a ChildProcess or a MessagePort: lib/internal/worker.js and lib/internal/child_process.js, 20 to 26. */
-export function handleOf(owner: object): object {
-  return hidden(owner, 'kHandle') ?? Reflect.get(owner, '_handle') ?? owner;
+export function nativeHandleOf(owner: object): object {
+  return symbolPropertyOf(owner, 'kHandle') ?? Reflect.get(owner, '_handle') ?? owner;
 }
 
 /** The thread of module.register(). Its replies are read without an event: lib/internal/worker.js, 20 to 26. */

@@ -7,7 +7,7 @@ import { symbolOf } from './symbols.js';
  * Until the socket closes, gives its data to the callback of that option, which only a handle would call.
  * @param holder the socket that was created with the option. A TLS socket around another socket drops it.
  */
-export function serveOnread(socket: Socket, holder = socket): void {
+export function emulateOnread(socket: Socket, holder = socket): void {
   const [callback, nextBuffer, onlyBuffer] = ['kBufferCb', 'kBufferGen', 'kBuffer'].map((name) => {
     const key = symbolOf(holder, name);
     return key && Reflect.get(holder, key);

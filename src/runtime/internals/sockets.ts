@@ -4,7 +4,7 @@ import net, { type Socket } from 'node:net';
 import { constants } from 'node:os';
 import { LIBRARIES } from '../libraries.js';
 import { divertEvents } from '../net/divert-events.js';
-import { originalOf, perThread } from '../thread.js';
+import { perThread, unpatchedOf } from '../thread.js';
 import { symbolOf } from './symbols.js';
 
 /** The handle of a socket: src/stream_base.cc and src/handle_wrap.cc, 20 to 26. */
@@ -51,7 +51,7 @@ export function connectArguments(args: unknown[]): [Record<string, unknown>, (()
   return (Array.isArray(args[0]) ? args[0] : _normalizeArgs(args)) as ReturnType<typeof connectArguments>;
 }
 
-export interface WireState {
+export interface SocketIoState {
   /** Encrypted bytes, with TLS. */
   readonly bytesRead: number;
   readonly bytesWritten: number;
@@ -60,7 +60,7 @@ export interface WireState {
 }
 
 /** @returns null for a closed socket, for stdio, and for TLS over a stream in memory. */
-export function wireStateOf(socket: Socket): WireState | null {
+export function socketIoStateOf(socket: Socket): SocketIoState | null {
   const { _handle: top, _isStdio, fd } = socket as SocketFields;
   const handle = top?._parent ?? top;
   if (handle?.hasRef === undefined || _isStdio === true || fd === 0) return null;
@@ -79,7 +79,7 @@ export function isIntercepted(socket: Socket): boolean {
   return symbolOf(socket, LIBRARIES.nock.socketSymbol) !== undefined;
 }
 
-export interface Endpoint {
+export interface SocketAddressInfo {
   readonly address: string;
   readonly port: number;
   readonly family: string;
@@ -102,10 +102,10 @@ const DRIVEN =
   '_read _write _writev _final _destroy resetAndDestroy setKeepAlive ref unref pending bytesRead _bytesDispatched _getsockname _getpeername';
 
 /** Makes a net.Socket that has no handle use a driver instead of the operating system, until it is destroyed: lib/net.js, 20 to 26. */
-export function driveSocket(socket: Socket, driver: SocketDriver): void {
+export function attachSocketDriver(socket: Socket, driver: SocketDriver): void {
   const fields = socket as SocketFields;
-  revive(socket);
-  keepUnsent(socket, 0);
+  undestroySocket(socket);
+  truncatePendingWrites(socket, 0);
   let isReset = false;
   const write = (bytes: Buffer, done: () => void): void => {
     if (!socket.connecting) fields._unrefTimer();
@@ -162,7 +162,7 @@ const DRIVEN_GETTERS: PropertyDescriptorMap = {
 };
 
 /** Lets `bytesWritten` count the arguments of a write that waits for the connection: `_pendingData` in lib/net.js, 20 to 26. */
-export function addUnsent(socket: Socket, [chunk, encoding]: readonly unknown[]): void {
+export function addPendingWrite(socket: Socket, [chunk, encoding]: readonly unknown[]): void {
   const fields = socket as SocketFields;
   if (typeof chunk !== 'string' && !ArrayBuffer.isView(chunk)) return;
   if (Array.isArray(fields._pendingData)) fields._pendingData.push({ chunk, encoding });
@@ -170,7 +170,7 @@ export function addUnsent(socket: Socket, [chunk, encoding]: readonly unknown[])
 }
 
 /** Counts only the first `count` of those writes from now on. */
-export function keepUnsent(socket: Socket, count: number): void {
+export function truncatePendingWrites(socket: Socket, count: number): void {
   const fields = socket as SocketFields;
   fields._pendingData = Array.isArray(fields._pendingData) ? fields._pendingData.slice(0, count) : null;
 }
@@ -193,7 +193,7 @@ export function keepAliveDelayOf(socket: Socket): number | null {
 }
 
 /** There are ten keep-alive probes, one second apart, unless setKeepAlive() has chosen others, as it can in 24.24. */
-export function probesOf(socket: Socket): { count: number; intervalMs: number } {
+export function keepAliveProbesOf(socket: Socket): { count: number; intervalMs: number } {
   return {
     count: settingOf(socket, 'kSetKeepAliveCount') || 10,
     intervalMs: 1000 * (settingOf(socket, 'kSetKeepAliveInterval') || 1),
@@ -219,7 +219,7 @@ export function keepAliveOfTls(
 }
 
 /** Makes a destroyed socket usable again, as its connect() does. */
-export function revive(socket: Socket): void {
+export function undestroySocket(socket: Socket): void {
   if (socket.destroyed) (socket as SocketFields)._undestroy();
 }
 
@@ -229,7 +229,7 @@ export function endIfAborted(socket: Socket): void {
   if (!isAborted()) process.nextTick(() => isAborted() && socket.destroy());
 }
 
-/** Undoes driveSocket(). */
+/** Undoes attachSocketDriver(). */
 function releaseSocket(socket: Socket): void {
   for (const name of DRIVEN.split(' ')) Reflect.deleteProperty(socket, name);
 }
@@ -244,8 +244,8 @@ export function markConnecting(socket: Socket): void {
 }
 
 /** `localPort` asks `_getsockname()`, and `remotePort` asks `_getpeername()`. After the close, only an answer cached in `_peername` is left: lib/net.js, 20 to 26. */
-export function markConnected(socket: Socket, local: Endpoint, remote: Endpoint): void {
-  const _getpeername = (): Endpoint => Object.assign(socket, { _peername: remote })._peername;
+export function markConnected(socket: Socket, local: SocketAddressInfo, remote: SocketAddressInfo): void {
+  const _getpeername = (): SocketAddressInfo => Object.assign(socket, { _peername: remote })._peername;
   Object.assign(socket, { connecting: false, _getsockname: () => local, _getpeername });
   restartIdleTimeout(socket);
 }
@@ -271,7 +271,7 @@ export function notePartialWrite(socket: Socket): void {
  * Destroys a TLS socket with an error of the socket below it, as when TLS owns the handle. Otherwise it only repeats the error, and
  * closes as if it had none: `_emitTLSError` beside `_parent` above, 20 to 26.
  */
-export function failTogether(secure: Socket, socket: Socket): void {
+export function forwardErrorsToTls(secure: Socket, socket: Socket): void {
   const repeat = Reflect.get(secure, '_emitTLSError') as (error: Error) => void;
   Reflect.set(secure, '_emitTLSError', (error: Error) => {
     if (error === socket.errored) secure.destroy(error);
@@ -335,7 +335,7 @@ export function handOverToTls(socket: Socket, create: () => Socket): Socket {
     else return event === 'finish';
     return true;
   });
-  noteSecured(socket, secure);
+  markWrappedByTls(socket, secure);
   // Without a handle it would wait for a 'connect' that has passed.
   if (!socket.connecting && !socket.destroyed) {
     const start = Reflect.get(secure, '_start') as () => void;
@@ -347,17 +347,17 @@ export function handOverToTls(socket: Socket, create: () => Socket): Socket {
 const readers = perThread('socket-readers', (realm) => new realm.WeakMap<Socket, Socket>());
 
 /** Notes that TLS reads this socket, which then emits neither its data nor its end. */
-export function noteSecured(socket: Socket, secure: Socket): void {
+export function markWrappedByTls(socket: Socket, secure: Socket): void {
   readers.set(socket, secure);
 }
 
 /** The socket that gets the end of this one, and that fails if reading from this one does. */
-export function readerOf(socket: Socket): Socket {
+export function readingSocketOf(socket: Socket): Socket {
   const secure = readers.get(socket);
   return secure?.destroyed === false ? secure : socket;
 }
 
-export function hasKnownSockets(): boolean {
+export function hasExpectedSocketInternals(): boolean {
   const socket = new net.Socket();
   const methods = [SOCKET_WRITE, '_unrefTimer', '_undestroy'].map((name) => Reflect.get(socket, name));
   const endpoint = { address: '127.0.0.1', port: 1, family: 'IPv4' };
@@ -413,7 +413,7 @@ function isAddressInUse(errno: number): boolean {
 /** The real sockets that keep the process alive: `_getActiveHandles()` in src/node_process_methods.cc, 20 to 26. */
 export function openSockets(): Socket[] {
   const { _getActiveHandles: list } = process as { _getActiveHandles?(): unknown[] };
-  return (list === undefined ? [] : originalOf(list).call(process)).filter(
+  return (list === undefined ? [] : unpatchedOf(list).call(process)).filter(
     (one) => one instanceof net.Socket,
   );
 }

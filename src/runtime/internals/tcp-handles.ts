@@ -1,22 +1,22 @@
 /** The calls that a net.Socket makes on its TCP handle: lib/net.js and src/tcp_wrap.cc, 20 to 26. */
 import type { Socket } from 'node:net';
-import { builtin } from '../catalogue.js';
-import { hidden } from './handles.js';
+import { requireBuiltin } from '../catalogue.js';
+import { symbolPropertyOf } from './handles.js';
 
 /** With tls.connect(), this is the TLS socket. */
 export function socketOf(handle: object): Socket {
-  return hidden(handle, 'owner_symbol') as Socket;
+  return symbolPropertyOf(handle, 'owner_symbol') as Socket;
 }
 
 /** False once its socket has been destroyed, or has gone on to the next address of a name. */
-export function isInUse(handle: object): boolean {
+export function isHandleInUse(handle: object): boolean {
   const top = Reflect.get(socketOf(handle), '_handle') as { readonly _parent?: object } | null;
   return top === handle || top?._parent === handle;
 }
 
 /** The number that libuv has for this error. */
 export function errnoOf(code: string): number | undefined {
-  return [...builtin('node:util').getSystemErrorMap()].find(([, [name]]) => name === code)?.[0];
+  return [...requireBuiltin('node:util').getSystemErrorMap()].find(([, [name]]) => name === code)?.[0];
 }
 
 /** @param request the first argument of the handle's connect(). */
@@ -25,7 +25,7 @@ export function failConnect(handle: object, request: unknown, errno: unknown): v
 }
 
 /** Reads the arguments of the handle's setKeepAlive(). Only 24.24 and later pass the last two. */
-export function keepAliveIn([isOn, delayS, intervalS, count]: readonly unknown[]): [
+export function parseKeepAliveArguments([isOn, delayS, intervalS, count]: readonly unknown[]): [
   delayMs: number | null,
   probes: { count: number; intervalMs: number },
 ] {

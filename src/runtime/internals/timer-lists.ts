@@ -29,7 +29,7 @@ interface List {
 }
 
 /** Times are on the clock that the constructor was given, and infinite if there is no such timer. */
-export interface TimerOutlook {
+export interface UpcomingTimers {
   readonly nextMs: number;
   /** When the last timer is due that keeps the process alive and does not repeat. Negative infinity if there is none. */
   readonly goalMs: number;
@@ -107,7 +107,7 @@ export class TimerLists {
     this.#kick.refresh();
   }
 
-  get outlook(): TimerOutlook {
+  get outlook(): UpcomingTimers {
     const outlook = { nextMs: Number.POSITIVE_INFINITY, goalMs: Number.NEGATIVE_INFINITY, isAwaited: false };
     const oldMs = this.#nowMs() - this.#baseMs - FORGET_MS;
     for (const [durationMs, list] of this.#lists) {

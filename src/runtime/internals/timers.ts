@@ -236,7 +236,7 @@ export class RunningTimeout {
 }
 
 /** Detaches a timer, and checks that Node.js has scheduled it for never, and that it can be run and cleared. Its neighbour is a timer or a `TimersList`. */
-export function hasKnownTimers(): boolean {
+export function hasExpectedTimerInternals(): boolean {
   const seen: { detached: DetachedTimeout; timeout: object }[] = [];
   const hook = createHook({
     init(_id, type, _trigger, timeout) {

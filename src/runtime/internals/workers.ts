@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url';
 import { Script } from 'node:vm';
 
-export interface ThreadStart {
+export interface WorkerStartMessage {
   /** A path, or what `doEval` says. */
   readonly filename: string;
   readonly doEval: unknown;
@@ -10,9 +10,9 @@ export interface ThreadStart {
 }
 
 /** The threads that Node.js starts for itself do not count. */
-export function isThreadStart(message: unknown): message is ThreadStart {
+export function isWorkerStartMessage(message: unknown): message is WorkerStartMessage {
   if (typeof message !== 'object' || message === null || !Object.hasOwn(message, 'publicPort')) return false;
-  const { type, filename, doEval } = message as ThreadStart & { readonly type: unknown };
+  const { type, filename, doEval } = message as WorkerStartMessage & { readonly type: unknown };
   return type === 'loadScript' && typeof filename === 'string' && doEval !== 'internal';
 }
 
@@ -24,11 +24,11 @@ const PROLOGUE = /^(#!.*\n)?((\s|\/\/.*\n|\/\*([^*]|\*(?!\/))*\*\/)*('use strict
  * @param starter a file that loads it, and then runs the file that its first argument names.
  * @returns a message that makes the thread load `preload` first; undefined for a kind of script that is not known.
  */
-export function withFirstModule(
-  start: ThreadStart,
+export function withPreloadModule(
+  start: WorkerStartMessage,
   preload: string,
   starter: string,
-): ThreadStart | undefined {
+): WorkerStartMessage | undefined {
   const { filename, doEval, argv = [] } = start;
   const imported = `import ${JSON.stringify(pathToFileURL(preload).href)};`;
   if (doEval === false) return { ...start, filename: starter, argv: [filename, ...argv] };

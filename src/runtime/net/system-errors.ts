@@ -42,7 +42,7 @@ export function bindError(address: string): Error {
 }
 
 /** The error of a connection that has tried several addresses. */
-export function allFailedError(errors: readonly NodeJS.ErrnoException[]): Error {
+export function aggregateConnectError(errors: readonly NodeJS.ErrnoException[]): Error {
   // biome-ignore lint/suspicious/useErrorMessage: that of Node.js has no message either.
   return Object.assign(new AggregateError(errors), { code: errors[0]?.code });
 }
@@ -54,7 +54,7 @@ export function lookupError(hostname: string, code: keyof typeof LOOKUP_ERRNO): 
 }
 
 /** What the callback of a write gets if its socket never connects. */
-export function unsentError(): Error {
+export function writeBeforeConnectError(): Error {
   return Object.assign(new Error('Socket closed before the connection was established'), {
     code: 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION',
   });

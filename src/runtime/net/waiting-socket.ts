@@ -1,7 +1,13 @@
 /** A socket whose connection is made later, or never. */
 import type { Socket } from 'node:net';
-import { addUnsent, keepUnsent, markConnecting, resetOnConnect, revive } from '../internals/sockets.js';
-import { unsentError } from './system-errors.js';
+import {
+  addPendingWrite,
+  markConnecting,
+  resetOnConnect,
+  truncatePendingWrites,
+  undestroySocket,
+} from '../internals/sockets.js';
+import { writeBeforeConnectError } from './system-errors.js';
 
 type Call = readonly [method: 'write' | 'end', args: unknown[]];
 
@@ -10,15 +16,15 @@ type Call = readonly [method: 'write' | 'end', args: unknown[]];
  * stream when it begins to connect.
  * @returns a function that runs `connect` unless the socket has been destroyed, and then passes the writes on.
  */
-export function keepWaiting(socket: Socket): (connect: () => void) => void {
+export function deferConnect(socket: Socket): (connect: () => void) => void {
   // A socket that is used again is destroyed until it connects.
-  revive(socket);
+  undestroySocket(socket);
   markConnecting(socket);
-  keepUnsent(socket, 0);
+  truncatePendingWrites(socket, 0);
   const calls: Call[] = [];
   const keep = (...call: Call): true => {
     calls.push(call);
-    addUnsent(socket, call[1]);
+    addPendingWrite(socket, call[1]);
     return true;
   };
   Object.assign(socket, {
@@ -34,11 +40,11 @@ export function keepWaiting(socket: Socket): (connect: () => void) => void {
   // Node.js has begun only the first write. It goes on counting that one, and fails the others with the socket's error.
   const onClose = (): void => {
     release();
-    keepUnsent(socket, 1);
+    truncatePendingWrites(socket, 1);
     for (const [index, [method, args]] of calls.entries()) {
       const done = args.find((one) => typeof one === 'function');
       const isBegun = index === 0 && method === 'write';
-      if (done) process.nextTick(done, (!isBegun && socket.errored) || unsentError());
+      if (done) process.nextTick(done, (!isBegun && socket.errored) || writeBeforeConnectError());
     }
   };
   socket.prependOnceListener('close', onClose);
@@ -46,7 +52,7 @@ export function keepWaiting(socket: Socket): (connect: () => void) => void {
     if (socket.destroyed) return;
     socket.off('close', onClose);
     release();
-    keepUnsent(socket, 0);
+    truncatePendingWrites(socket, 0);
     try {
       connect();
     } catch (error) {

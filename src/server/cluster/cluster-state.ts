@@ -6,18 +6,18 @@ import type { Random } from '../time/random.js';
 import { wholeSeconds } from '../time/seconds.js';
 import { BusTraffic } from './bus/bus-traffic.js';
 import type { PingExtensions } from './bus/message.js';
-import { MESSAGE_TYPES, type MessageType } from './bus/message.js';
+import { BUS_MESSAGE_TYPES, type BusMessageType } from './bus/message.js';
+import type { ClusterHost } from './cluster-host.js';
 import type { BusLink, ClusterNode } from './membership/cluster-node.js';
 import type { NodeDescription } from './membership/node-description.js';
 import { NodeTable } from './membership/node-table.js';
-import type { ClusterHost } from './ports.js';
-import type { ReplicaCensus } from './shards/replica-census.js';
+import type { ReplicaCounts } from './shards/replica-counts.js';
 import { SlotTable } from './slots/slot-table.js';
 
 const startsWithSizeZero = since({ redis: '7.4.0', valkey: '7.2.6' });
 
 /** Work to do before the node waits for its next input, and before anything it queued is sent. */
-export const Todo = {
+export const BeforeSleepFlag = {
   HANDLE_FAILOVER: 1,
   UPDATE_STATE: 2,
   SAVE_CONFIG: 4,
@@ -39,12 +39,12 @@ export interface ElectionState {
   failedMasterRank: number;
   epoch: number;
   /** Why the replica's last attempt to fail over has stalled, for the rate-limited log line. */
-  stalledReason: StalledReason;
+  stalledReason: CantFailoverReason;
   stalledLoggedAtMs: number;
 }
 
 /** What keeps a replica from failing over; 'none' if no failover is needed or allowed. */
-export type StalledReason = 'none' | 'data-age' | 'waiting-delay' | 'expired' | 'waiting-votes';
+export type CantFailoverReason = 'none' | 'data-age' | 'waiting-delay' | 'expired' | 'waiting-votes';
 
 /** A manual failover in progress, on either side. */
 export interface ManualFailoverState {
@@ -87,7 +87,7 @@ export class ClusterState {
     masterOffset: -1,
     canStart: false,
   };
-  /** The pending work, as a bit mask of `Todo`. */
+  /** The pending work, as a bit mask of `BeforeSleepFlag`. */
   todo = 0;
   cronIteration = 0;
   /** The links whose connection was refused in this cron run. */
@@ -97,7 +97,7 @@ export class ClusterState {
   /** The value of NodeTable.changes when the cron last checked all nodes for links; -1 forces a check. */
   reconnectedAt = -1;
   /** The cached replica counts, and the value of NodeTable.changes when they were taken. */
-  census: { readonly at: number; readonly count: ReplicaCensus } | null = null;
+  census: { readonly at: number; readonly count: ReplicaCounts } | null = null;
   /** The interval with which the cron last scheduled its checks of healthy nodes. */
   watchedWithMs = 0;
   /** When the cron last checked nodes. The schedule is invalid if the clock was set back. */
@@ -109,15 +109,15 @@ export class ClusterState {
   failReason: 'coverage' | 'minority' | null = null;
   /** Whether this node has been up long enough to vote (Valkey 9.1). */
   mayVote = false;
-  readonly messagesSent: Record<MessageType, number> = emptyCounters();
-  readonly messagesReceived: Record<MessageType, number> = emptyCounters();
+  readonly messagesSent: Record<BusMessageType, number> = emptyCounters();
+  readonly messagesReceived: Record<BusMessageType, number> = emptyCounters();
   /** The bus traffic, which Valkey 9.1 reports. */
   traffic = new BusTraffic();
   linksOverBufferLimit = 0;
   /** The last applied cluster-announce-ip; '' if none. */
   announcedIp = '';
   /** Messages of this type are counted but not processed (DEBUG DROP-CLUSTER-PACKET-FILTER). */
-  droppedType: MessageType | 'all' | null = null;
+  droppedType: BusMessageType | 'all' | null = null;
   /** Whether dropping a packet also closes its link (Valkey's DEBUG CLOSE-CLUSTER-LINK-ON-PACKET-DROP). */
   closesLinkOnDrop = false;
   /** DEBUG DISABLE-CLUSTER-RANDOM-PING and DISABLE-CLUSTER-RECONNECTION of Valkey. */
@@ -166,6 +166,6 @@ export class ClusterState {
   }
 }
 
-function emptyCounters(): Record<MessageType, number> {
-  return Object.fromEntries(MESSAGE_TYPES.map((type) => [type, 0])) as Record<MessageType, number>;
+function emptyCounters(): Record<BusMessageType, number> {
+  return Object.fromEntries(BUS_MESSAGE_TYPES.map((type) => [type, 0])) as Record<BusMessageType, number>;
 }

@@ -25,14 +25,14 @@ export const ELECTION_FIXED_DELAY_MS = 500;
 export const ELECTION_RANDOM_DELAY_MS = 500;
 export const ELECTION_RANK_DELAY_MS = 1000;
 /** Valkey 9 divides the node timeout by this to get the election delay, up to ELECTION_FIXED_DELAY_MS. */
-export const ELECTION_TIMEOUTS_A_DELAY = 30;
+export const ELECTION_DELAY_DIVISOR = 30;
 /** In Valkey 9, a replica with the offset 0 delays its election by this much more. */
-export const ELECTION_NEWCOMER_DELAY_MS = 500;
+export const ELECTION_ZERO_OFFSET_DELAY_MS = 500;
 
 /**
  * Seconds that have to pass before the same reason for not failing over is logged again. Valkey 8 and later mostly wait
  * only one.
  */
-export const STALLED_RELOG_PERIOD_S = 10;
+export const CANT_FAILOVER_RELOG_PERIOD_S = 10;
 /** Redis logs no stalled failover while the master has been FAIL for less than the node timeout plus this delay. */
-export const STALLED_LOG_DELAY_MS = 5000;
+export const CANT_FAILOVER_LOG_DELAY_MS = 5000;

@@ -1,6 +1,6 @@
 /** Whether the cluster is ok or fail as this node sees it (cluster.c, clusterUpdateState; specification, "Availability" and "Replica election and promotion"). */
 import { since } from '../releases/since.js';
-import { type ClusterState, Todo } from './cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from './cluster-state.js';
 import { REJOIN_DELAY_MAX_MS, REJOIN_DELAY_MIN_MS, SLOT_COUNT, WRITABLE_DELAY_MS } from './constants.js';
 import { NodeFlag } from './membership/node-flags.js';
 
@@ -8,7 +8,7 @@ import { NodeFlag } from './membership/node-flags.js';
 export function updateClusterState(state: ClusterState): void {
   const { host, myself } = state;
   const nowMs = host.nowMs();
-  state.todo &= ~Todo.UPDATE_STATE;
+  state.todo &= ~BeforeSleepFlag.UPDATE_STATE;
 
   // A master that has just started may have been replaced, so it waits before it accepts writes. Redis counts from the
   // first call, so that loading the dataset does not use up the delay.

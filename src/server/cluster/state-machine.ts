@@ -9,12 +9,13 @@ import { broadcastPong, sendPing, sendPublish } from './bus/broadcast.js';
 import type { BusLink } from './bus/bus-link.js';
 import { BusTraffic } from './bus/bus-traffic.js';
 import { unbindLink } from './bus/links.js';
-import { type BusMessage, MESSAGE_TYPES } from './bus/message.js';
-import { type IgnoredPacket, receiveIgnored, receiveMessage } from './bus/receive.js';
-import { ClusterState, Todo } from './cluster-state.js';
+import { BUS_MESSAGE_TYPES, type BusMessage } from './bus/message.js';
+import { type IgnoredPacket, receiveIgnoredPacket, receiveMessage } from './bus/receive.js';
+import type { ClusterHost } from './cluster-host.js';
+import { BeforeSleepFlag, ClusterState } from './cluster-state.js';
 import { BLACKLIST_TTL_MS, NODE_ID_LENGTH } from './constants.js';
 import { bumpConfigEpoch, setConfigEpoch } from './failover/epochs.js';
-import { type FailoverMode, type Requester, requestFailover } from './failover/failover-request.js';
+import { type FailoverMode, type FailoverRequester, requestFailover } from './failover/failover-request.js';
 import { countFailureReports } from './failover/failure-reports.js';
 import {
   updateMyClientEndpoint,
@@ -25,20 +26,18 @@ import {
   updateMyPorts,
 } from './membership/announced-address.js';
 import { ClusterNode } from './membership/cluster-node.js';
-import type { PreconfiguredState } from './membership/formed-view.js';
-import { type HandshakeStart, meetsUntilAnswered, startHandshake } from './membership/handshake.js';
+import { type HandshakeStart, repeatsMeetUntilAnswered, startHandshake } from './membership/handshake.js';
 import { NodeFlag } from './membership/node-flags.js';
 import { deleteNode } from './membership/node-removal.js';
-import { replicateNobody, resetCluster } from './membership/reset.js';
+import type { PreconfiguredState } from './membership/preconfigured-view.js';
+import { replicateNoOne, resetCluster } from './membership/reset.js';
 import { readNodesConf } from './nodes-conf/nodes-conf.js';
 import { saveConfig, saveConfigOrDie } from './nodes-conf/saving.js';
 import { runBeforeSleep } from './periodic/before-sleep.js';
 import { runCron } from './periodic/cron.js';
-import { clusterCronDeadline, deadlineVersion } from './periodic/cron-deadline.js';
-import type { ClusterHost } from './ports.js';
-import { announcesChanges, setMyMaster } from './shards/roles.js';
+import { clusterCronDeadline, cronDeadlineRevision } from './periodic/cron-deadline.js';
+import { broadcastsRoleChanges, setMyMaster } from './shards/roles.js';
 import { verifyKeysAfterLoad } from './slots/dataset-check.js';
-import { hideForeignKeys } from './slots/foreign-keys.js';
 import { isSlot } from './slots/slot-assignment.js';
 import {
   addSlotsToMyself,
@@ -49,6 +48,7 @@ import {
   setSlotStable,
   unassignSlots,
 } from './slots/slot-commands.js';
+import { hideUnownedKeys } from './slots/unowned-keys.js';
 
 const resetsBusCounters = since({ valkey: '9.1.0' });
 
@@ -91,7 +91,7 @@ export class ClusterStateMachine {
 
   /** Changes whenever a heartbeat may have made `cronDeadlineMs` earlier. */
   get deadlineVersion(): number {
-    return deadlineVersion(this.state);
+    return cronDeadlineRevision(this.state);
   }
 
   /** Runs deferred work. Call it after each input, before queued messages leave the node. */
@@ -105,7 +105,7 @@ export class ClusterStateMachine {
 
   /** Handles a dropped packet. Redis may still count it, and reads its header if the type is unknown. */
   onDroppedPacket(link: BusLink, packet: IgnoredPacket): void {
-    receiveIgnored(this.state, link, packet);
+    receiveIgnoredPacket(this.state, link, packet);
   }
 
   /** Sends the first PING or MEET once an outbound link has connected. */
@@ -118,7 +118,7 @@ export class ClusterStateMachine {
     if (pendingSinceMs !== 0) node.pingSentMs = pendingSinceMs;
     // One MEET is enough; if no answer comes, the handshake times out. Since 8.0, Valkey repeats it until it is
     // answered.
-    if (!meetsUntilAnswered(this.state.version)) node.flags &= ~NodeFlag.MEET;
+    if (!repeatsMeetUntilAnswered(this.state.version)) node.flags &= ~NodeFlag.MEET;
   }
 
   /** Called when a link has failed to connect, was closed by the peer, or has broken. */
@@ -149,22 +149,22 @@ export class ClusterStateMachine {
     const ttlS = this.state.host.config['cluster-blacklist-ttl'];
     this.state.nodes.blacklist(node.id, ttlS === undefined ? BLACKLIST_TTL_MS : ttlS * 1000);
     deleteNode(this.state, node, 'forgotten');
-    this.state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG);
+    this.state.doBeforeSleep(BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG);
   }
 
   /** CLUSTER REPLICATE. Also moves a replica, and starts its replication anew when `master` is its master already. */
   replicate(master: ClusterNode): void {
     setMyMaster(this.state, master, { afresh: true });
-    this.state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG);
-    if (announcesChanges(this.state.version)) this.state.doBeforeSleep(Todo.BROADCAST);
+    this.state.doBeforeSleep(BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG);
+    if (broadcastsRoleChanges(this.state.version)) this.state.doBeforeSleep(BeforeSleepFlag.BROADCAST);
   }
 
   /** CLUSTER REPLICATE NO ONE: a replica becomes a master without slots or keys, in a new shard. */
   replicateNobody(): void {
-    replicateNobody(this.state);
+    replicateNoOne(this.state);
   }
 
-  requestFailover(mode: FailoverMode, requester?: Requester): void {
+  requestFailover(mode: FailoverMode, requester?: FailoverRequester): void {
     requestFailover(this.state, mode, requester);
   }
 
@@ -220,7 +220,7 @@ export class ClusterStateMachine {
     const { state } = this;
     state.slots.usage.reset();
     if (!resetsBusCounters(state.version)) return;
-    for (const type of MESSAGE_TYPES) {
+    for (const type of BUS_MESSAGE_TYPES) {
       state.messagesSent[type] = 0;
       state.messagesReceived[type] = 0;
     }
@@ -252,7 +252,7 @@ export class ClusterStateMachine {
 
   /** Call this before a command lists or counts keys. */
   hideForeignKeys(): void {
-    hideForeignKeys(this.state);
+    hideUnownedKeys(this.state);
   }
 
   /** A directive changed at run time (CONFIG SET). */

@@ -18,7 +18,7 @@ import { INT64_MAX } from '../structures/int64.js';
 import type { CommandContext } from './context.js';
 
 /** Since 7.2, a deadline that overflows 64 bits is refused. Before, it wraps around. */
-export const checksTimeouts = since('7.2');
+export const refusesTimeoutOverflow = since('7.2');
 /** Before 7.0, timeouts are rounded down, so 0.001 becomes 0 and blocks forever. */
 const roundsDown = until('7.0');
 
@@ -35,12 +35,14 @@ export function parseBlockTimeout(text: ByteString, { node, nowMs }: CommandCont
   const durationMs = (roundsDown(node.version) ? exactMs?.trunc() : exactMs?.ceil()) ?? null;
   if (durationMs === null || durationMs > INT64_MAX) {
     // Before 7.2, the overflow gives INT64_MIN, a negative timeout.
-    return !checksTimeouts(node.version) || seconds.isNegative ? TIMEOUT_NEGATIVE : TIMEOUT_OUT_OF_RANGE;
+    return !refusesTimeoutOverflow(node.version) || seconds.isNegative
+      ? TIMEOUT_NEGATIVE
+      : TIMEOUT_OUT_OF_RANGE;
   }
   if (durationMs < 0n) return TIMEOUT_NEGATIVE;
   if (durationMs > INT64_MAX - BigInt(nowMs)) {
     // Before 7.2, a deadline beyond INT64_MAX is never reached.
-    return checksTimeouts(node.version) ? TIMEOUT_OUT_OF_RANGE : 0;
+    return refusesTimeoutOverflow(node.version) ? TIMEOUT_OUT_OF_RANGE : 0;
   }
   return durationMs === 0n ? 0 : nowMs + Number(durationMs);
 }
@@ -52,7 +54,7 @@ export function parseWaitTimeout(text: ByteString, { node, nowMs }: CommandConte
   if (timeout < 0) return TIMEOUT_NEGATIVE;
   if (BigInt(timeout) > INT64_MAX - BigInt(nowMs)) {
     // Before 7.2, the deadline overflows into the past, so the wait ends immediately.
-    return checksTimeouts(node.version) ? TIMEOUT_OUT_OF_RANGE : nowMs;
+    return refusesTimeoutOverflow(node.version) ? TIMEOUT_OUT_OF_RANGE : nowMs;
   }
   return Number(timeout) === 0 ? 0 : nowMs + Number(timeout);
 }

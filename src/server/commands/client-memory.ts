@@ -5,7 +5,7 @@
 import type { RedisVersion } from '../releases/releases.js';
 import { perRelease, until } from '../releases/since.js';
 import { bulksOf } from '../resp/long-bytes.js';
-import { allocated, dictTableBytes } from '../structures/allocation-size.js';
+import { allocationSize, dictTableBytes } from '../structures/allocation-size.js';
 import type { Session } from './session.js';
 
 interface ClientRoom {
@@ -16,7 +16,7 @@ interface ClientRoom {
 }
 
 /** The initial sizes of a client's buffers and struct, in bytes. */
-export const roomOf = perRelease<ClientRoom>(
+export const initialClientSizes = perRelease<ClientRoom>(
   { query: 16368, reply: 16392, smallestReply: 1032, client: 800 },
   [until('7.2'), { query: 20456, reply: 16384, smallestReply: 1024, client: 792 }],
 );
@@ -62,7 +62,8 @@ export function clientMemoryOf(
   output: OutputBytes = outputBytesOf(session),
 ): number {
   const { transaction, subscriptions, tracking } = session;
-  let bytes = roomOf(version).client + session.replyRoom + session.queryRoom + session.argumentBytes;
+  let bytes =
+    initialClientSizes(version).client + session.replyRoom + session.queryRoom + session.argumentBytes;
   bytes += output.bytes;
   if (transaction !== null) bytes += transaction.bytes + MULTI_COMMAND_BYTES * transaction.queue.length;
   if (subscriptions) {
@@ -75,9 +76,9 @@ export function clientMemoryOf(
 }
 
 /** The query buffer's allocation for this much input. */
-export function queryRoomFor(bytes: number, version: RedisVersion): number {
-  const { query } = roomOf(version);
-  return bytes <= query ? query : allocated(bytes);
+export function queryBufferSizeFor(bytes: number, version: RedisVersion): number {
+  const { query } = initialClientSizes(version);
+  return bytes <= query ? query : allocationSize(bytes);
 }
 
 /** The bytes that the arguments of a running or queued command use. */

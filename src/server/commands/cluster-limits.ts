@@ -10,7 +10,7 @@ import { asCString } from '../resp/byte-string.js';
 export const hasDatabasesInCluster = since({ valkey: '9.0.0' });
 
 /** Since Redis 7.4 and Valkey 8, SORT in a cluster accepts BY and GET patterns whose keys are in the slot of the sorted key. */
-export const sortKnowsSlots = since({ redis: '7.4.0', valkey: '8.0.0' });
+export const allowsSameSlotSortPatterns = since({ redis: '7.4.0', valkey: '8.0.0' });
 const sortGetsElements = since({ redis: '7.4.0', valkey: '8.0.2' });
 
 export function isSortPatternRefused(
@@ -21,5 +21,5 @@ export function isSortPatternRefused(
 ): boolean {
   const namesKeys =
     option === 'by' ? asCString(pattern).includes('*') : pattern !== '#' || !sortGetsElements(version);
-  return namesKeys && !(sortKnowsSlots(version) && slotOfPattern(pattern) === slotOfKey(key));
+  return namesKeys && !(allowsSameSlotSortPatterns(version) && slotOfPattern(pattern) === slotOfKey(key));
 }

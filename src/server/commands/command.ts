@@ -3,25 +3,25 @@
  * from it.
  */
 
-import type { ReleaseTrait, Since } from '../releases/since.js';
+import type { ReleasePredicate, Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Reply } from '../resp/reply.js';
-import type { CommandFacts } from './command-facts.js';
+import type { CommandMetadata } from './command-metadata.js';
 import type { CommandContext, NodeContext } from './context.js';
 import type { MigrationTarget } from './generic/migration-link.js';
-import type { CommandTraits, KnownCommand } from './known-command.js';
+import type { EffectiveCommandFlags, KnownCommand } from './known-command.js';
 
 /** @param argv the whole command, name first (for a subcommand the container's name is argv[0]). */
 export type CommandHandler = (context: CommandContext, argv: readonly ByteString[]) => Reply;
 
 export type CommandVariant = readonly [
-  where: ReleaseTrait,
+  where: ReleasePredicate,
   differs: Partial<Omit<Command, 'variants' | 'subcommands' | 'name' | 'since'>> & {
     readonly since?: string;
   },
 ];
 
-export interface Command extends CommandFacts {
+export interface Command extends CommandMetadata {
   readonly subcommands?: readonly Command[];
   /** Overrides for some releases, e.g. `[[until('7.2'), { arity: -4 }]]`. All that match are applied. */
   readonly variants?: readonly CommandVariant[];
@@ -30,7 +30,7 @@ export interface Command extends CommandFacts {
     node: NodeContext,
     command: KnownCommand,
     argv: readonly ByteString[],
-  ) => CommandTraits | null;
+  ) => EffectiveCommandFlags | null;
   /** For MIGRATE: the node that the command is going to wait for; null if it has nothing to send. */
   readonly targetOf?: (
     node: NodeContext,

@@ -17,7 +17,7 @@ import { loadHyperLogLogCommands } from './hyperloglog/index.js';
 import { loadListCommands } from './list/index.js';
 import { loadPubSubCommands } from './pubsub/index.js';
 import { loadScriptingCommands } from './scripting/index.js';
-import { everydayServerCommands } from './server/everyday.js';
+import { commonServerCommands } from './server/common-commands.js';
 import { loadInspectionCommands } from './server/inspection.js';
 import { replicationCommands } from './server/replication.js';
 import { loadSetCommands } from './set/index.js';
@@ -41,7 +41,7 @@ export const COMMAND_GROUPS: readonly LazyCommands[] = [
   {
     names:
       'config dbsize flushall flushdb swapdb info time lastsave lolwut shutdown save bgsave bgrewriteaof',
-    load: () => everydayServerCommands,
+    load: () => commonServerCommands,
   },
   {
     names: 'acl command debug latency memory module monitor slowlog commandlog hotkeys trimslots',

@@ -5,15 +5,15 @@
 
 import type { ByteString } from '../resp/byte-string.js';
 import { parseInteger } from '../resp/integer.js';
-import type { CommandFacts, KeySpec } from './command-facts.js';
-import { wordAt } from './word-at.js';
+import type { CommandMetadata, KeySpec } from './command-metadata.js';
+import { keywordAt } from './keywords.js';
 
 const NONE: readonly number[] = [];
 
 /** Returns the positions of keys and shard channels in argv. Malformed arguments may give none. */
 export type KeyFinder = (argv: readonly ByteString[]) => readonly number[];
 
-export function keyFinderOf({ keyPositions, channelPositions, keySpecs = [] }: CommandFacts): KeyFinder {
+export function keyFinderOf({ keyPositions, channelPositions, keySpecs = [] }: CommandMetadata): KeyFinder {
   const own = keyPositions ?? channelPositions;
   if (own !== undefined) return own;
   if (keySpecs.some(isCounted)) return (argv) => countedKeyPositions(keySpecs, argv);
@@ -161,12 +161,12 @@ function firstPosition(spec: KeySpec, argv: readonly ByteString[]): number {
   const wanted = keyword.toLowerCase();
   if (startFrom > 0) {
     for (let position = startFrom; position < argv.length; position++) {
-      if (wordAt(argv, position) === wanted) return position + 1;
+      if (keywordAt(argv, position) === wanted) return position + 1;
     }
     return -1;
   }
   for (let position = argv.length + startFrom; position > 0; position--) {
-    if (wordAt(argv, position) === wanted) return position + 1;
+    if (keywordAt(argv, position) === wanted) return position + 1;
   }
   return -1;
 }

@@ -5,7 +5,7 @@
 
 import { since } from '../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
-import type { KeySpec, KeySpecFlag } from './command-facts.js';
+import type { KeySpec, KeySpecFlag } from './command-metadata.js';
 import { countedKeyPositions, positionsOfSpec } from './key-positions.js';
 import type { KnownCommand } from './known-command.js';
 

@@ -1,5 +1,5 @@
 /** Shorthands for the most common key specs. https://redis.io/docs/latest/develop/reference/key-specs/ */
-import type { KeySpec, KeySpecFlag } from './command-facts.js';
+import type { KeySpec, KeySpecFlag } from './command-metadata.js';
 
 /** A single key at argv[index]. */
 export function oneKey(index: number, ...flags: KeySpecFlag[]): KeySpec {

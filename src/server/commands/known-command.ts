@@ -2,19 +2,19 @@
 
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
-import type { AclCategory, CommandFacts, CommandFlag, KeySpec } from './command-facts.js';
+import type { AclCategory, CommandFlag, CommandMetadata, KeySpec } from './command-metadata.js';
 import type { KnownModule } from './known-module.js';
 
 /** The flags that a node checks before it runs a command. A script's own flags can override them. */
-export interface CommandTraits {
+export interface EffectiveCommandFlags {
   readonly isWrite: boolean;
   readonly isReadonly: boolean;
   readonly mayReplicate: boolean;
   readonly flags: ReadonlySet<CommandFlag>;
 }
 
-export interface KnownCommand extends CommandTraits {
-  readonly declaration: CommandFacts;
+export interface KnownCommand extends EffectiveCommandFlags {
+  readonly declaration: CommandMetadata;
   readonly version: RedisVersion;
   /** The `since` that COMMAND DOCS reports, for the node's family (Redis or Valkey). */
   readonly since: string;

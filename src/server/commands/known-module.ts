@@ -1,6 +1,6 @@
 /** The view of a module for code that does not run its commands: MODULE LIST, COMMAND DOCS, ACL categories and RDB loading. */
 import type { ModuleType } from '../keyspace/values/module-value.js';
-import type { ModuleCategory } from './command-facts.js';
+import type { ModuleCategory } from './command-metadata.js';
 
 export interface KnownModule {
   /** The name in MODULE LIST, such as `ReJSON`. */

@@ -10,7 +10,7 @@ import { parseBlockTimeout } from './block-timeout.js';
 import type { CommandContext } from './context.js';
 
 /** How to pop from either end of a list (left, right) or sorted set (min, max). */
-export interface MultiPopType<End extends string> {
+export interface MultiPopStrategy<End extends string> {
   readonly type: 'list' | 'zset';
   /** Parses LEFT or RIGHT for a list, MIN or MAX for a sorted set; null for any other word. */
   parseEnd(word: ByteString): End | null;
@@ -28,7 +28,7 @@ interface MultiPop<End> {
 function parseMultiPop<End extends string>(
   argv: readonly ByteString[],
   start: number,
-  { parseEnd }: MultiPopType<End>,
+  { parseEnd }: MultiPopStrategy<End>,
 ): MultiPop<End> | ErrorReply {
   const numkeys = parseInteger(argv[start]!);
   if (numkeys === null || numkeys < 1) return NUMKEYS_NOT_POSITIVE;
@@ -49,7 +49,7 @@ function parseMultiPop<End extends string>(
 function takeFromFirst<End extends string>(
   context: CommandContext,
   { keys, end, count }: MultiPop<End>,
-  type: MultiPopType<End>,
+  type: MultiPopStrategy<End>,
 ): Reply {
   for (const key of keys) {
     const taken = type.take(context, key, end, count);
@@ -62,7 +62,7 @@ function takeFromFirst<End extends string>(
 export function runMultiPop<End extends string>(
   context: CommandContext,
   argv: readonly ByteString[],
-  type: MultiPopType<End>,
+  type: MultiPopStrategy<End>,
 ): Reply {
   const request = parseMultiPop(argv, 1, type);
   if (request instanceof ErrorReply) return request;
@@ -73,7 +73,7 @@ export function runMultiPop<End extends string>(
 export function runBlockingMultiPop<End extends string>(
   context: CommandContext,
   argv: readonly ByteString[],
-  type: MultiPopType<End>,
+  type: MultiPopStrategy<End>,
 ): Reply {
   const request = parseMultiPop(argv, 2, type);
   if (request instanceof ErrorReply) return request;
@@ -97,7 +97,7 @@ export function runBlockingMultiPop<End extends string>(
 export function runBlockingPop(
   context: CommandContext,
   argv: readonly ByteString[],
-  type: MultiPopType<string>['type'],
+  type: MultiPopStrategy<string>['type'],
   take: (key: ByteString) => Reply,
 ): Reply {
   const timeout = argv[argv.length - 1]!;

@@ -1,6 +1,6 @@
 /** Aborts the process with a crash report (serverPanic in debug.c). */
 import type { Config } from '../config/config.js';
-import { type RedisVersion, wordsOf } from '../releases/releases.js';
+import { type RedisVersion, termsFor } from '../releases/releases.js';
 
 /** The shell's exit code for SIGABRT. */
 const ABORTED = 128 + 6;
@@ -13,7 +13,7 @@ interface PanickingNode {
 }
 
 export function logBugReport(node: PanickingNode, lines: readonly string[]): void {
-  const title = wordsOf(node.version).title.toUpperCase();
+  const title = termsFor(node.version).title.toUpperCase();
   node.log('warning', `\n\n=== ${title} BUG REPORT START: Cut & paste starting from here ===`);
   for (const line of lines) node.log('warning', line);
 }

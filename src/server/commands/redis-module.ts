@@ -4,22 +4,22 @@ import type { ModuleType } from '../keyspace/values/module-value.js';
 import type { CommandGroupTable } from './command.js';
 import type { NodeContext } from './context.js';
 import type { KnownModule } from './known-module.js';
-import type { Definition } from './modules-port.js';
+import type { DefinitionCommand } from './modules-api.js';
 import type { InfoSection } from './server/info/section.js';
 
 /** The summary of a module command that is declared only to return an error. */
-export const REFUSED_SUMMARY = 'Not supported: it needs a real server.';
+export const UNSUPPORTED_COMMAND_SUMMARY = 'Not supported: it needs a real server.';
 
 /** Restores what a module keeps outside of keys, such as a search index, from saved commands such as FT.CREATE. */
 export interface ModuleDefinitions {
   /** The name of a replicated command that passes its arguments, such as a whole FT.CREATE, to `restore`. */
   readonly restoreCommand: string;
-  problemWith(node: NodeContext, definition: Definition): string | null;
+  problemWith(node: NodeContext, definition: DefinitionCommand): string | null;
   /**
    * Applies a saved command, such as FT.CREATE, to this node only, unless it has taken effect already. Keys are loaded
    * afterwards.
    */
-  restore(node: NodeContext, definition: Definition): void;
+  restore(node: NodeContext, definition: DefinitionCommand): void;
 }
 
 /** The module's code, which is loaded on demand. */

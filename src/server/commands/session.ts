@@ -1,15 +1,15 @@
 /** A client connection as commands see it. The node implements it; the io layer or an in-memory pipe carries its bytes. */
-import type { MigrationInput } from '../cluster/slot-migration/ports.js';
+import type { MigrationCommandReceiver } from '../cluster/slot-migration/migration-host.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Reply } from '../resp/reply.js';
 import type { User } from './acl/user.js';
-import type { CommandTraits, KnownCommand } from './known-command.js';
+import type { EffectiveCommandFlags, KnownCommand } from './known-command.js';
 
 export interface QueuedCommand {
   readonly command: KnownCommand;
   readonly argv: readonly ByteString[];
   /** The command's traits when it was queued, which may differ from its flags. */
-  readonly traits?: CommandTraits;
+  readonly traits?: EffectiveCommandFlags;
 }
 
 /** State between MULTI and EXEC. */
@@ -71,7 +71,7 @@ export interface Session {
   /** The number of socket reads from the client, and of the requests in them. */
   readonly reads?: number;
   readonly requests?: number;
-  /** The CLIENT TRACKING options; null or absent if off. Only `TrackingPort` sets this. */
+  /** The CLIENT TRACKING options; null or absent if off. Only `TrackingApi` sets this. */
   tracking?: ClientTracking | null;
   /** Bytes of unread output that count towards the output buffer limits, including those in the socket. */
   readonly pendingBytes: number;
@@ -83,14 +83,14 @@ export interface Session {
   /** The size of the static reply buffer, and its recent peak use. */
   readonly replyRoom: number;
   readonly replyPeak: number;
-  /** Null or absent without subscriptions. Only `PubSubPort` sets this. */
+  /** Null or absent without subscriptions. Only `PubSubApi` sets this. */
   subscriptions?: Subscriptions | null;
   /** Where the commands come from: a client, our master, an AOF, a script, or the source of a slot migration. */
   readonly kind: 'normal' | 'master-link' | 'aof' | 'script' | 'import';
   /** The client is a replica of ours (it sent PSYNC or SYNC). */
   isReplica: boolean;
   /** The atomic slot migration that handles this session's requests; null for an ordinary client. */
-  migration: MigrationInput | null;
+  migration: MigrationCommandReceiver | null;
   /** MONITOR was sent. */
   isMonitor?: boolean;
   /** Bytes of replies that are queued, and written to the connection after the current request or timer. */
@@ -134,7 +134,7 @@ export interface Session {
  * Whether the commands come from our master, the AOF or a slot migration's source, and so must be applied without the usual
  * limits (mustObeyClient in server.c).
  */
-export function isObeyed({ kind }: Session): boolean {
+export function mustObeyClient({ kind }: Session): boolean {
   return kind === 'master-link' || kind === 'aof' || kind === 'import';
 }
 

@@ -3,14 +3,14 @@
  * container's handler detects a wrong subcommand, so MULTI queues such a call.
  */
 import { until } from '../releases/since.js';
-import { asWordedBefore70 } from '../resp/errors/before-70.js';
+import { errorTextBefore70 } from '../resp/errors/before-70.js';
 import { unknownSubcommandOrArity } from '../resp/errors/index.js';
 import { ErrorReply } from '../resp/reply.js';
 import type { Command } from './command.js';
-import type { AclCategory, CommandFlag } from './command-facts.js';
+import type { AclCategory, CommandFlag } from './command-metadata.js';
 import { oneKey } from './key-specs.js';
 
-export const hasFlatTable = until('7.0');
+export const lacksSubcommandEntries = until('7.0');
 
 const ADMIN: readonly CommandFlag[] = ['admin', 'noscript', 'loading', 'stale'];
 const SCRIPT: readonly CommandFlag[] = ['noscript', 'skip_monitor', 'may_replicate'];
@@ -59,7 +59,7 @@ const CATEGORIES: Readonly<Record<string, AclCategory>> = {
 const CONTAINERS_WITH_KEY = ['object', 'xgroup', 'xinfo'];
 
 /** @param name for a subcommand, the name of its container. */
-export function declaredBefore70(command: Command, name = command.name): Command {
+export function declarationBefore70(command: Command, name = command.name): Command {
   const { run, subcommands } = command;
   const [flags, category] = [FLAGS[name], CATEGORIES[name]];
   return {
@@ -74,7 +74,7 @@ export function declaredBefore70(command: Command, name = command.name): Command
     run(context, argv) {
       const isUnknown = run === undefined || (command.name === 'command' && argv.length > 1);
       const reply = isUnknown ? unknownSubcommandOrArity(name, argv[1] ?? '') : run(context, argv);
-      return reply instanceof ErrorReply && flags !== SCRIPT ? asWordedBefore70(reply, argv) : reply;
+      return reply instanceof ErrorReply && flags !== SCRIPT ? errorTextBefore70(reply, argv) : reply;
     },
   };
 }

@@ -1,16 +1,16 @@
 /** Builds the command table from the groups. A table is for one version and set of modules, and nodes can share it. */
 
 import type { RedisVersion } from '../releases/releases.js';
-import { firstNumberFor, isSince } from '../releases/since.js';
+import { firstVersionFor, isSince } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Command, CommandGroupTable, LazyCommands } from './command.js';
-import type { AclCategory, CommandFlag, KeySpec } from './command-facts.js';
+import type { AclCategory, CommandFlag, KeySpec } from './command-metadata.js';
 import { type KeyFinder, type KeyRange, keyFinderOf, keyRangeOf } from './key-positions.js';
+import { subcommandName } from './keywords.js';
 import type { KnownCommand, KnownCommands } from './known-command.js';
 import { hasCommand } from './known-module.js';
 import type { RedisModule } from './redis-module.js';
-import { declaredBefore70, hasFlatTable } from './table-before-70.js';
-import { subcommandName } from './word-at.js';
+import { declarationBefore70, lacksSubcommandEntries } from './table-before-70.js';
 
 /** A command of one version, with what dispatch needs precomputed. */
 export class ResolvedCommand implements KnownCommand {
@@ -54,7 +54,7 @@ export class ResolvedCommand implements KnownCommand {
     const declaration = declarationFor(version, declared, parent);
     this.declaration = declaration;
     this.version = version;
-    this.since = firstNumberFor(version, declaration.documentedSince ?? declaration.since) ?? '';
+    this.since = firstVersionFor(version, declaration.documentedSince ?? declaration.since) ?? '';
     this.parent = parent;
     this.module = module;
     this.fullName = parent === null ? declaration.name : `${parent.fullName}|${declaration.name}`;
@@ -228,7 +228,7 @@ export class CommandTable implements KnownCommands {
     const command = this.get(argv[0] ?? '');
     if (command === undefined || command.subcommands.size === 0 || argv.length < 2) return command;
     const subcommand = command.subcommands.get(subcommandName(argv[1] as ByteString, this.version));
-    return hasFlatTable(this.version) && !subcommand?.acceptsArgumentCount(argv.length)
+    return lacksSubcommandEntries(this.version) && !subcommand?.acceptsArgumentCount(argv.length)
       ? command
       : subcommand;
   }
@@ -238,7 +238,7 @@ function declarationFor(version: RedisVersion, declared: Command, parent: Resolv
   let declaration = declared;
   for (const [where, differs] of declared.variants ?? [])
     if (where(version)) declaration = { ...declaration, ...differs };
-  return hasFlatTable(version) ? declaredBefore70(declaration, parent?.fullName) : declaration;
+  return lacksSubcommandEntries(version) ? declarationBefore70(declaration, parent?.fullName) : declaration;
 }
 
 function existsIn(version: RedisVersion, { since, until }: Command): boolean {

@@ -2,7 +2,7 @@
 
 import { redactDirective, redactText } from '../../base/secrets.js';
 import { type RedisVersion, releaseOf } from '../releases/releases.js';
-import { namedValkey } from '../releases/since.js';
+import { isValkeyProduct } from '../releases/since.js';
 
 /** The UTF-8 byte order mark, which editors do not show. */
 const BYTE_ORDER_MARK = '\xef\xbb\xbf';
@@ -37,6 +37,6 @@ export class ConfigError extends Error {
     const hint = this.lineText?.startsWith(BYTE_ORDER_MARK)
       ? 'The line begins with a byte-order mark, which cannot be seen: save the file as UTF-8 without one.\n'
       : '';
-    return `\n*** FATAL CONFIG FILE ERROR (${namedValkey(version) ? 'Version' : 'Redis'} ${releaseOf(version).number}) ***\n${where}${this.reason}\n${hint}`;
+    return `\n*** FATAL CONFIG FILE ERROR (${isValkeyProduct(version) ? 'Version' : 'Redis'} ${releaseOf(version).number}) ***\n${where}${this.reason}\n${hint}`;
   }
 }

@@ -1,12 +1,12 @@
 // Reads redis.conf texts and command lines of redis-server into directives (loadServerConfigFromString in config.c, main in server.c).
 // https://redis.io/docs/latest/operate/oss_and_stack/management/config/
-import { DEFAULT_VERSION, newestFilesOf, type RedisVersion } from '../releases/releases.js';
+import { DEFAULT_VERSION, newestLoadableRelease, type RedisVersion } from '../releases/releases.js';
 import { type ByteString, toByteString, toLowerAscii } from '../resp/byte-string.js';
 import { splitArguments } from '../resp/split-arguments.js';
 import { ConfigError } from './config-error.js';
 import { directiveEntries } from './directives.js';
 import { quoteArgument } from './quote-argument.js';
-import { SIGNATURE } from './rewrite.js';
+import { REWRITE_SIGNATURE } from './rewrite.js';
 
 export interface ConfigLine {
   /** The name, in lower case. */
@@ -25,7 +25,7 @@ export function parseConfigFile(
   version: RedisVersion = DEFAULT_VERSION,
 ): ConfigLine[] {
   const lines: ConfigLine[] = [];
-  const isRewritten = text.includes(SIGNATURE);
+  const isRewritten = text.includes(REWRITE_SIGNATURE);
   for (const [index, rawLine] of text.split('\n').entries()) {
     const line = trimLine(rawLine);
     if (line === '' || line.startsWith('#')) continue;
@@ -43,10 +43,12 @@ export function parseConfigFile(
   return lines;
 }
 
-/** CONFIG REWRITE of a later release uses newer names, and adds directives that this release lacks: see newestFilesOf(). */
+/** CONFIG REWRITE of a later release uses newer names, and adds directives that this release lacks: see newestLoadableRelease(). */
 function withOwnName(line: ConfigLine, version: RedisVersion): ConfigLine[] {
   const own = directiveEntries(version);
-  const later = own.has(line.name) ? undefined : directiveEntries(newestFilesOf(version)).get(line.name);
+  const later = own.has(line.name)
+    ? undefined
+    : directiveEntries(newestLoadableRelease(version)).get(line.name);
   if (later === undefined) return [line];
   const name = [...own.values()].find(({ directiveName }) => directiveName === later.directiveName)?.name;
   return name === undefined ? [] : [{ ...line, name }];
@@ -101,7 +103,7 @@ export type ConfigValue = string | number | boolean | readonly (string | number)
 const REPEATED = new Set(['user', 'rename-command', 'sentinel']);
 
 /** Converts an object of directives to configuration lines. */
-export function linesOf(directives: Readonly<Record<string, ConfigValue | undefined>>): ConfigLine[] {
+export function configLinesOf(directives: Readonly<Record<string, ConfigValue | undefined>>): ConfigLine[] {
   const lines: ConfigLine[] = [];
   for (const [name, value] of Object.entries(directives)) {
     if (value === undefined) continue;

@@ -1,15 +1,15 @@
 // The configuration of a node: the value of every directive, and CONFIG GET, SET and REWRITE on them (config.c).
 // https://redis.io/docs/latest/commands/config-get/ https://redis.io/docs/latest/commands/config-set/
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
-import { allOf, type ReleaseTrait, since, until } from '../releases/since.js';
+import { allOf, type ReleasePredicate, since, until } from '../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
 import { LOADING } from '../resp/errors/index.js';
 import { ErrorReply } from '../resp/reply.js';
 import { splitArguments } from '../resp/split-arguments.js';
 import { globMatches } from '../structures/glob.js';
 import { ConfigError } from './config-error.js';
-import { type ConfigLine, type ConfigValue, linesOf } from './config-file.js';
-import type { Accepted, Refused } from './directive.js';
+import { type ConfigLine, type ConfigValue, configLinesOf } from './config-file.js';
+import type { AcceptedValue, RefusedValue } from './directive.js';
 import {
   type ConfigurableModule,
   type ConfigValues,
@@ -21,18 +21,18 @@ import {
   directiveFor,
   isHidden,
 } from './directives.js';
-import { isLaterDirective } from './later-directives.js';
+import { isIgnoredNewerDirective } from './ignored-directives.js';
 import { type RewrittenDirective, rewriteConfigText, sentinelDirectives } from './rewrite.js';
 
 export type { ConfigLine, ConfigValue } from './config-file.js';
-export type { Refused } from './directive.js';
+export type { RefusedValue } from './directive.js';
 export type { ConfigValues, DirectiveName } from './directives.js';
 
 /** Directives by name, or the lines of a file. */
 export type ConfigInput = Readonly<Record<string, ConfigValue | undefined>> | readonly ConfigLine[];
 
 /** The circumstances of a CONFIG SET. */
-export interface ConfigOrigin {
+export interface ConfigSetContext {
   /** The node is loading its dataset. */
   readonly isLoading?: boolean;
   /** The client is on the same machine. */
@@ -45,12 +45,12 @@ export interface ConfigOrigin {
  */
 export type ConfigListener = (names: ReadonlySet<DirectiveName>) => RefusedChange | undefined;
 
-export interface RefusedChange extends Refused {
+export interface RefusedChange extends RefusedValue {
   readonly name: DirectiveName;
 }
 
 /** The lines of a configuration file that set no directive's value. */
-export interface FileOnlyLines {
+export interface NonDirectiveLines {
   readonly users: readonly ConfigLine[];
   readonly modules: readonly ConfigLine[];
   /** The `rename-command` lines. Their arguments are the old name, and the new one or '' to disable. */
@@ -62,7 +62,7 @@ export interface FileOnlyLines {
 type MutableValues = Record<string, unknown>;
 
 /** Retired directives, and the releases that ignore them in a file. CONFIG GET and SET do not know them there. */
-const IGNORED = new Map<string, ReleaseTrait>([
+const IGNORED = new Map<string, ReleasePredicate>([
   ['list-max-ziplist-entries', since('3.2')],
   ['list-max-ziplist-value', since('3.2')],
   ['lua-replicate-commands', since('7.0')],
@@ -112,7 +112,7 @@ export class Config {
   readonly version: RedisVersion;
   /** The current values, as plain properties for hot paths. */
   readonly values: ConfigValues;
-  readonly fileOnly: FileOnlyLines;
+  readonly fileOnly: NonDirectiveLines;
   readonly #defaults: Defaults;
   readonly #values: MutableValues;
   readonly #entries: ReadonlyMap<string, DirectiveEntry>;
@@ -141,10 +141,10 @@ export class Config {
     this.#defaults = defaultsOf(version, this.#entries);
     this.#values = Object.create(this.#defaults.values) as MutableValues;
     this.values = this.#values as ConfigValues;
-    const lines = isLines(input) ? input : linesOf(input);
+    const lines = isLines(input) ? input : configLinesOf(input);
     const sentinel = isSentinel ? lines.filter(({ name }) => name === 'sentinel') : [];
     const others = isSentinel
-      ? [...linesOf(SENTINEL_DEFAULTS), ...lines.filter(({ name }) => name !== 'sentinel')]
+      ? [...configLinesOf(SENTINEL_DEFAULTS), ...lines.filter(({ name }) => name !== 'sentinel')]
       : lines;
     // The option --sentinel arrives as a line without arguments.
     this.fileOnly = { ...this.#load(others), sentinel: sentinel.filter(({ args }) => args.length > 0) };
@@ -184,7 +184,7 @@ export class Config {
   /** CONFIG SET: applies all pairs or none. Returns null on success. */
   set(
     pairs: readonly (readonly [name: ByteString, value: ByteString])[],
-    origin: ConfigOrigin = {},
+    origin: ConfigSetContext = {},
   ): ErrorReply | null {
     const chosen: { readonly entry: DirectiveEntry; readonly value: ByteString }[] = [];
     let refusal: ErrorReply | null = null;
@@ -206,13 +206,13 @@ export class Config {
   }
 
   /** The present values of the directives that CONFIG SET has changed. */
-  saveChanges(): ReadonlyMap<DirectiveName, Accepted<unknown>> {
+  saveChanges(): ReadonlyMap<DirectiveName, AcceptedValue<unknown>> {
     return new Map(
       [...this.#changed].map((name) => [name, { value: this.#values[name], text: this.#storedText(name) }]),
     );
   }
 
-  restoreChanges(saved: ReadonlyMap<DirectiveName, Accepted<unknown>>): void {
+  restoreChanges(saved: ReadonlyMap<DirectiveName, AcceptedValue<unknown>>): void {
     for (const [name, accepted] of saved) {
       this.#store(name, accepted);
       this.#changed.add(name);
@@ -267,7 +267,7 @@ export class Config {
     directives.push(...sentinelDirectives(sentinelLines));
     return rewriteConfigText(oldText, directives, (name) =>
       // A later release may need its directives when it reads the same file, so they are not commented out.
-      isLaterDirective(name, this.version) ? name : this.#entries.get(name)?.directiveName,
+      isIgnoredNewerDirective(name, this.version) ? name : this.#entries.get(name)?.directiveName,
     );
   }
 
@@ -279,7 +279,7 @@ export class Config {
     return { name, lines: isForced ? lines.map(({ line }) => ({ line, force: true })) : lines };
   }
 
-  #refusalOf(entry: DirectiveEntry, givenName: ByteString, origin: ConfigOrigin): ErrorReply | null {
+  #refusalOf(entry: DirectiveEntry, givenName: ByteString, origin: ConfigSetContext): ErrorReply | null {
     const { directive } = entry;
     if (directive.immutable === true) return setFailed(givenName, "can't set immutable config");
     if (directive.protected === true) {
@@ -358,7 +358,7 @@ export class Config {
     return undefined;
   }
 
-  #load(lines: readonly ConfigLine[]): Omit<FileOnlyLines, 'sentinel'> {
+  #load(lines: readonly ConfigLine[]): Omit<NonDirectiveLines, 'sentinel'> {
     const fileOnly = {
       users: [] as ConfigLine[],
       modules: [] as ConfigLine[],
@@ -366,7 +366,7 @@ export class Config {
     };
     const loaded = new Set<DirectiveName>();
     for (const line of lines) {
-      if (line.args.length === 1 && isLaterDirective(line.name, this.version)) continue;
+      if (line.args.length === 1 && isIgnoredNewerDirective(line.name, this.version)) continue;
       const entry = this.#entries.get(line.name);
       const reason =
         entry === undefined
@@ -400,7 +400,7 @@ export class Config {
     { directive, directiveName }: DirectiveEntry,
     args: readonly ByteString[],
     repeatedInFile: boolean,
-  ): Accepted<unknown> | Refused {
+  ): AcceptedValue<unknown> | RefusedValue {
     return directive.parse(args, {
       version: this.version,
       others: this.#values,
@@ -413,7 +413,7 @@ export class Config {
     return this.#texts.get(name) ?? this.#defaults.texts.get(name) ?? '';
   }
 
-  #store(name: DirectiveName, { value, text }: Accepted<unknown>): void {
+  #store(name: DirectiveName, { value, text }: AcceptedValue<unknown>): void {
     this.#values[name] = value;
     this.#texts.set(name, text);
   }

@@ -1,7 +1,7 @@
 // What a configuration directive is: how its value is read, printed and written back to a file.
 // https://redis.io/docs/latest/operate/oss_and_stack/management/config/
 import type { RedisVersion } from '../releases/releases.js';
-import type { ReleaseTrait, Since } from '../releases/since.js';
+import type { ReleasePredicate, Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
 export interface DirectiveOptions {
@@ -14,7 +14,7 @@ export interface DirectiveOptions {
   /** CONFIG SET refuses this directive. */
   readonly immutable?: true;
   /** CONFIG GET finds this directive only by its exact name, in all or some releases. */
-  readonly hidden?: true | ReleaseTrait;
+  readonly hidden?: true | ReleasePredicate;
   /** The value is a secret, which the slow log shows as `(redacted)`. */
   readonly sensitive?: true;
   /** CONFIG SET refuses this directive while the dataset is loading. */
@@ -40,13 +40,13 @@ export interface ParseContext<T> {
   readonly repeatedInFile: boolean;
 }
 
-export interface Accepted<T> {
+export interface AcceptedValue<T> {
   readonly value: T;
   /** The value as CONFIG GET prints it. It is exact even where `value` is rounded. */
   readonly text: ByteString;
 }
 
-export interface Refused {
+export interface RefusedValue {
   /** The reason as Redis words it. */
   readonly refused: string;
 }
@@ -59,8 +59,8 @@ export interface RewrittenLine {
 
 export interface Directive<T> extends DirectiveOptions {
   readonly defaultValue: T;
-  readonly variants?: readonly (readonly [where: ReleaseTrait, directive: Directive<T>])[];
-  parse(args: readonly ByteString[], context: ParseContext<T>): Accepted<T> | Refused;
+  readonly variants?: readonly (readonly [where: ReleasePredicate, directive: Directive<T>])[];
+  parse(args: readonly ByteString[], context: ParseContext<T>): AcceptedValue<T> | RefusedValue;
   print(value: T): ByteString;
   /** Why CONFIG SET refuses this value, given the value at startup; null if it is allowed. */
   refusesLater?(value: T, atStart: T): string | null;
@@ -69,7 +69,7 @@ export interface Directive<T> extends DirectiveOptions {
 }
 
 /** A directive whose default, limits or choices differ between releases. The first matching variant wins. */
-export function varying<T>(
+export function withReleaseVariants<T>(
   usual: Directive<T>,
   ...variants: NonNullable<Directive<T>['variants']>
 ): Directive<T> {

@@ -1,14 +1,14 @@
 // Directives with a syntax of their own: save, client-output-buffer-limit, bind, replicaof... (the "special" ones of config.c).
 
-import { wordsOf } from '../releases/releases.js';
+import { termsFor } from '../releases/releases.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
 import { parseDouble } from '../resp/double.js';
 import { formatMemory, parseMemory, strtoll } from './c-numbers.js';
-import type { Accepted, Directive, DirectiveOptions, Refused } from './directive.js';
+import type { AcceptedValue, Directive, DirectiveOptions, RefusedValue } from './directive.js';
 import { formatKeyspaceEvents, hasSubkeyEvents, parseKeyspaceEvents } from './keyspace-events.js';
 import { quoteArgument } from './quote-argument.js';
 
-const WRONG_COUNT: Refused = { refused: 'wrong number of arguments' };
+const WRONG_COUNT: RefusedValue = { refused: 'wrong number of arguments' };
 
 /** A save starts once `seconds` have passed since the last one, with at least `changes` changes. */
 export interface SavePoint {
@@ -26,7 +26,7 @@ export function savePoints(
   return {
     multiArgument: true,
     defaultValue,
-    parse(args, { previous, repeatedInFile }): Accepted<readonly SavePoint[]> | Refused {
+    parse(args, { previous, repeatedInFile }): AcceptedValue<readonly SavePoint[]> | RefusedValue {
       const isEmpty = args.length === 1 && asCString(args[0]!) === '';
       const numbers = isEmpty ? [] : args.map(strtoll);
       const isBad = (number: bigint | null, index: number): boolean =>
@@ -78,7 +78,7 @@ export function outputBufferLimits(defaultValue: OutputBufferLimits): Directive<
   return {
     multiArgument: true,
     defaultValue,
-    parse(args, { previous, version }): Accepted<OutputBufferLimits> | Refused {
+    parse(args, { previous, version }): AcceptedValue<OutputBufferLimits> | RefusedValue {
       if (args.length % 4 !== 0)
         return { refused: 'Wrong number of arguments in buffer limit configuration.' };
       const limits = { ...previous };
@@ -122,7 +122,7 @@ export function oomScoreValues(defaultValue: readonly number[]): Directive<reado
   return {
     multiArgument: true,
     defaultValue,
-    parse(args): Accepted<readonly number[]> | Refused {
+    parse(args): AcceptedValue<readonly number[]> | RefusedValue {
       if (args.length !== defaultValue.length) return WRONG_COUNT;
       const scores = args.map(strtoll);
       if (scores.some((score) => score === null || score < -OOM_SCORE_LIMIT || score > OOM_SCORE_LIMIT)) {
@@ -145,7 +145,7 @@ export function keyspaceEvents(): Directive<string> {
     defaultValue: '',
     // With `A`, adding `n` does not change the text, so every CONFIG SET counts as a change.
     volatile: true,
-    parse(args, { version }): Accepted<string> | Refused {
+    parse(args, { version }): AcceptedValue<string> | RefusedValue {
       if (args.length !== 1) return WRONG_COUNT;
       const value = parseKeyspaceEvents(asCString(args[0]!), version);
       const newer = hasSubkeyEvents(version) ? 'ocaSTIV' : '';
@@ -165,7 +165,7 @@ export function bindAddresses(defaultValue: readonly string[]): Directive<readon
   return {
     multiArgument: true,
     defaultValue,
-    parse(args): Accepted<readonly ByteString[]> | Refused {
+    parse(args): AcceptedValue<readonly ByteString[]> | RefusedValue {
       if (args.length > MAX_BIND_ADDRESSES) return { refused: 'Too many bind addresses specified.' };
       const addresses = args.length === 1 && args[0] === '' ? [] : args.map((arg) => asCString(arg));
       return { value: addresses, text: addresses.join(' ') };
@@ -190,13 +190,13 @@ export function masterAddress(options: DirectiveOptions): Directive<MasterAddres
     ...options,
     multiArgument: true,
     defaultValue: null,
-    parse(args, { version }): Accepted<MasterAddress | null> | Refused {
+    parse(args, { version }): AcceptedValue<MasterAddress | null> | RefusedValue {
       if (args.length !== 2) return WRONG_COUNT;
       const [host, portText] = args.map((arg) => asCString(arg)) as [string, string];
       if (host.toLowerCase() === 'no' && portText.toLowerCase() === 'one') return { value: null, text: '' };
       const port = strtoll(portText);
       if (port === null || port < 0n || port > 65535n)
-        return { refused: `Invalid ${wordsOf(version).primary} port` };
+        return { refused: `Invalid ${termsFor(version).primary} port` };
       const address = { host, port: Number(port) };
       return { value: address, text: print(address) };
     },
@@ -212,7 +212,7 @@ export function percentiles(defaultValue: readonly number[]): Directive<readonly
   return {
     multiArgument: true,
     defaultValue,
-    parse(args, { version }): Accepted<readonly number[]> | Refused {
+    parse(args, { version }): AcceptedValue<readonly number[]> | RefusedValue {
       const given = args.length === 1 && args[0] === '' ? [] : args;
       const values: number[] = [];
       for (const arg of given) {
@@ -242,7 +242,7 @@ export function directory(defaultValue: string, options: DirectiveOptions): Dire
   return {
     ...options,
     defaultValue,
-    parse(args): Accepted<ByteString> | Refused {
+    parse(args): AcceptedValue<ByteString> | RefusedValue {
       if (args.length !== 1) return WRONG_COUNT;
       const value = asCString(args[0]!);
       return { value, text: value };

@@ -3,7 +3,7 @@ import type { RedisVersion } from '../releases/releases.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
 import { parseBigInteger } from '../resp/integer.js';
 import { formatMemory, parseMemory, parseOctal } from './c-numbers.js';
-import type { Accepted, Directive, DirectiveOptions, Refused } from './directive.js';
+import type { AcceptedValue, Directive, DirectiveOptions, RefusedValue } from './directive.js';
 
 /** The limits of C's integer types, for the directives' ranges. */
 export const INT_MAX = 2147483647;
@@ -71,7 +71,7 @@ const MEMORY_OR_PERCENT: NumberFormat = {
   printLine: (value) => (value < 0n ? `${-value}%` : formatMemory(value)),
 };
 
-export function integer(
+export function integerDirective(
   defaultValue: number,
   min: Limit,
   max: Limit,
@@ -80,7 +80,7 @@ export function integer(
   return numberDirective(PLAIN, defaultValue, BigInt(min), BigInt(max), options);
 }
 
-export function octal(
+export function octalDirective(
   defaultValue: number,
   min: Limit,
   max: Limit,
@@ -90,7 +90,7 @@ export function octal(
 }
 
 /** A size in bytes, which accepts the units b, k, kb, m, mb, g and gb. */
-export function memory(
+export function memoryDirective(
   defaultValue: number,
   min: Limit,
   max: Limit,
@@ -120,7 +120,7 @@ function numberDirective(
   return {
     ...options,
     defaultValue,
-    parse(args, { version, others }): Accepted<number> | Refused {
+    parse(args, { version, others }): AcceptedValue<number> | RefusedValue {
       const given = args[0] ?? '';
       const parsed =
         format.parse(given, version) ?? (options.signed === true ? parseBigInteger(given) : null);

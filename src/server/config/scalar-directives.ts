@@ -4,7 +4,7 @@ import { ownValue } from '../../base/own-values.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { isSince, type Since } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
-import type { Accepted, Directive, DirectiveOptions, Refused } from './directive.js';
+import type { AcceptedValue, Directive, DirectiveOptions, RefusedValue } from './directive.js';
 import { quoteArgument } from './quote-argument.js';
 
 export function yesNo(
@@ -27,7 +27,7 @@ export function yesNo(
   };
 }
 
-export interface ChoiceOptions<W extends string> extends DirectiveOptions {
+export interface EnumOptions<W extends string> extends DirectiveOptions {
   /** Other spellings of a word. They are listed in the error after the word they stand for. */
   readonly synonyms?: Readonly<Record<string, W>>;
   /** The first release of each word that was added after 7.0. */
@@ -37,16 +37,16 @@ export interface ChoiceOptions<W extends string> extends DirectiveOptions {
 }
 
 /** A directive whose value is one of several words, case-insensitive. */
-export function choice<const W extends string>(
+export function enumDirective<const W extends string>(
   words: readonly W[],
   defaultValue: NoInfer<W>,
-  options: ChoiceOptions<NoInfer<W>> = {},
+  options: EnumOptions<NoInfer<W>> = {},
 ): Directive<W> {
   const synonyms: Readonly<Record<string, W>> = options.synonyms ?? {};
   return {
     ...options,
     defaultValue,
-    parse(args, { version }): Accepted<W> | Refused {
+    parse(args, { version }): AcceptedValue<W> | RefusedValue {
       const word = asCString(args[0] ?? '').toLowerCase();
       const known = words.filter((each) => {
         const first = options.wordsSince?.[each];
@@ -70,7 +70,7 @@ export function choice<const W extends string>(
 /**
  * A directive that takes several words. The first of `words` means none. The value lists the chosen words, separated by spaces.
  */
-export function choices(
+export function multiEnumDirective(
   words: readonly [string, ...string[]],
   options: DirectiveOptions & {
     readonly conflict?: readonly [string, string, string];
@@ -84,7 +84,7 @@ export function choices(
     ...options,
     multiArgument: true,
     defaultValue: none,
-    parse(args): Accepted<string> | Refused {
+    parse(args): AcceptedValue<string> | RefusedValue {
       const asked = new Set(args.map((arg) => asCString(arg).toLowerCase()));
       if (asked.size === 0 || [...asked].some((word) => !words.includes(word))) return mustBeOneOf(words);
       if (options.conflict !== undefined) {
@@ -111,11 +111,11 @@ export interface TextOptions extends DirectiveOptions {
   readonly validate?: (value: ByteString, version: RedisVersion) => string | null;
 }
 
-export function text(defaultValue: ByteString, options: TextOptions = {}): Directive<ByteString> {
+export function stringDirective(defaultValue: ByteString, options: TextOptions = {}): Directive<ByteString> {
   return {
     ...options,
     defaultValue,
-    parse([arg = ''], { version }): Accepted<ByteString> | Refused {
+    parse([arg = ''], { version }): AcceptedValue<ByteString> | RefusedValue {
       const value = options.binary === true ? arg : asCString(arg);
       const refused = options.validate?.(value, version) ?? null;
       return refused === null ? { value, text: value } : { refused };
@@ -131,6 +131,6 @@ export function text(defaultValue: ByteString, options: TextOptions = {}): Direc
 /** Redis formats the list into a buffer of this size. */
 const REASON_LIMIT = 255;
 
-function mustBeOneOf(words: readonly string[]): Refused {
+function mustBeOneOf(words: readonly string[]): RefusedValue {
   return { refused: `argument(s) must be one of the following: ${words.join(', ')}`.slice(0, REASON_LIMIT) };
 }

@@ -1,6 +1,6 @@
 // Extra checks of single directives. Each returns Redis's error text, or null.
 
-import { fitsIntoField } from '../releases/field-text.js';
+import { isValidAuxField } from '../releases/field-text.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
@@ -16,7 +16,7 @@ export function validateHostname(hostname: ByteString): string | null {
 }
 
 export function validateNodename(nodename: ByteString, version: RedisVersion): string | null {
-  return fitsIntoField(nodename, version) ? null : 'Announced human node name contained invalid character';
+  return isValidAuxField(nodename, version) ? null : 'Announced human node name contained invalid character';
 }
 
 const IP_LENGTH_LIMIT = 46;
@@ -27,7 +27,7 @@ const checksAnnouncedIp = since({ redis: '8.6.0' });
 export function validateAnnouncedIp(address: ByteString, version: RedisVersion): string | null {
   if (checksAnnouncedText(version)) {
     if (address.length >= IP_LENGTH_LIMIT) return 'cluster-announce-ip is too long';
-    return fitsIntoField(address, version) ? null : 'cluster-announce-ip contains invalid character';
+    return isValidAuxField(address, version) ? null : 'cluster-announce-ip contains invalid character';
   }
   if (!checksAnnouncedIp(version) || address === '') return null;
   if (parseIpv4(address) !== null || parseIpv6(address) !== null) return null;

@@ -20,7 +20,7 @@ export interface AcceptedClient {
 
 export const acceptedClients = perThread('accepted-clients', (realm) => new realm.Set<AcceptedClient>());
 
-export function noteAccepted(client: AcceptedClient): void {
+export function trackAcceptedClient(client: AcceptedClient): void {
   acceptedClients.add(client);
   client.socket.once('close', () => acceptedClients.delete(client));
 }

@@ -1,6 +1,6 @@
 /** Binds a port for a node, and turns failures into helpful errors. */
 import { RedisTestClusterError } from '../../base/error.js';
-import { nodesOfThread } from '../../runtime/natives.js';
+import { localNodeUsage } from '../../runtime/natives.js';
 import { releaseForwardedPort } from './forwarded-ports.js';
 import { choosePort, giveBackPort } from './port-range.js';
 
@@ -21,27 +21,27 @@ export async function bindPort<Bound>(
     const port = wanted ?? (await choosePort(attempt, host, probes));
     try {
       const bound = await bind(port);
-      nodesOfThread.ports.add(port);
+      localNodeUsage.ports.add(port);
       return bound;
     } catch (error) {
       if (wanted === null) await giveBackPort(port);
-      if (wanted !== null || attempt === ATTEMPTS || !isUnavailable(error))
+      if (wanted !== null || attempt === ATTEMPTS || !isPortUnavailableError(error))
         throw portError(host, port, error);
     }
   }
 }
 
-export function isTaken(error: unknown): boolean {
+export function isAddressInUseError(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
 }
 
 /** Windows answers EACCES for ports that Hyper-V has reserved or that another process has bound exclusively. */
-export function isUnavailable(error: unknown): boolean {
-  return isTaken(error) || (error as NodeJS.ErrnoException).code === 'EACCES';
+export function isPortUnavailableError(error: unknown): boolean {
+  return isAddressInUseError(error) || (error as NodeJS.ErrnoException).code === 'EACCES';
 }
 
 export function portError(host: string, port: number, cause: unknown): RedisTestClusterError {
-  if (isTaken(cause)) {
+  if (isAddressInUseError(cause)) {
     return new RedisTestClusterError(
       'PORT_IN_USE',
       `${host}:${port} (or its bus port) is already in use. Omit the option port to get free ports.`,

@@ -4,7 +4,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { openNodeSocket } from '../../runtime/natives.js';
 import type { BusLink } from '../cluster/bus/bus-link.js';
-import { takesLightMessages } from '../cluster/bus/light-messages.js';
+import { supportsLightHeader } from '../cluster/bus/light-messages.js';
 import type { BusMessage } from '../cluster/bus/message.js';
 import type { ClusterNode } from '../cluster/membership/cluster-node.js';
 import { SlotSet } from '../cluster/slots/slot-bitmap.js';
@@ -61,7 +61,7 @@ export class BusTcpLink implements BusLink {
   constructor(socket: Socket, options: BusTcpOptions, peerIp: string | null, localIp: string) {
     this.#socket = socket;
     this.#options = options;
-    this.#reader = new PacketReader(takesLightMessages(options.version ?? DEFAULT_VERSION));
+    this.#reader = new PacketReader(supportsLightHeader(options.version ?? DEFAULT_VERSION));
     this.inbound = peerIp === null;
     this.createdAtMs = options.nowMs();
     this.#peerIp = peerIp ?? '';

@@ -3,7 +3,7 @@ import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject,
 import { isIP } from 'node:net';
 
 /** A certificate and its private key, in PEM format. */
-export interface Identity {
+export interface TlsIdentity {
   readonly cert: string;
   readonly key: string;
 }
@@ -25,7 +25,7 @@ const LINE = /.{1,64}/g;
  * @param hosts the addresses and names to certify.
  * @param nowMs wall-clock time; the certificate is valid from the day before, for ten years.
  */
-export function createCertificate(hosts: readonly string[], nowMs: number): Identity {
+export function createCertificate(hosts: readonly string[], nowMs: number): TlsIdentity {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
   return {
     cert: signCertificate(privateKey, AUTHORITY_NAME, [authority(), alternativeNames(hosts)], nowMs),
@@ -34,7 +34,7 @@ export function createCertificate(hosts: readonly string[], nowMs: number): Iden
 }
 
 /** A certificate for other hosts with the same key. Clients that trust `issuer` accept it. */
-export function issueCertificate(issuer: Identity, hosts: readonly string[], nowMs: number): string {
+export function issueCertificate(issuer: TlsIdentity, hosts: readonly string[], nowMs: number): string {
   return signCertificate(
     createPrivateKey(issuer.key),
     `${AUTHORITY_NAME} node`,

@@ -3,28 +3,28 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { noteSecured, wireStateOf } from '../../runtime/internals/sockets.js';
-import { beforeAccept, nextTurn } from '../../runtime/natives.js';
+import { markWrappedByTls, socketIoStateOf } from '../../runtime/internals/sockets.js';
+import { beforeAcceptListeners, realSetImmediate } from '../../runtime/natives.js';
 import { type ByteString, toByteString } from '../resp/byte-string.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import {
+  type AcceptDecision,
+  acceptDecisionFor,
   type ClientInput,
   ClientLink,
   isBlackholed,
-  type Welcome,
-  welcomeOf,
 } from '../virtual-network/client-link.js';
 import type { FindSocket } from '../virtual-network/client-tcp.js';
-import { noteAccepted } from './accepted-clients.js';
+import { trackAcceptedClient } from './accepted-clients.js';
 import { certificateNamesOf } from './certificate-names.js';
+import { ChunkedOutput } from './chunked-output.js';
+import type { ClockController } from './clock-controller.js';
 import { watchForDrop } from './dropped-clients.js';
-import { watchHandshake } from './handshake-timeout.js';
-import { watchForHanging } from './hanging-clients.js';
+import { startTlsHandshakeTimeout } from './handshake-timeout.js';
+import { warnIfClientHangs } from './hanging-clients.js';
 import { BACKLOG, onListening } from './listening.js';
-import { PiecedOutput } from './pieced-output.js';
-import type { RealTimePump } from './real-time-pump.js';
 import { remoteSocketFinder } from './remote-socket.js';
-import { socketOrderOf } from './socket-order.js';
+import { sharedSocketOrder } from './socket-order.js';
 import { SocketTransport } from './socket-transport.js';
 import { createTlsServer } from './tls-server.js';
 import type { TlsSettings } from './tls-settings.js';
@@ -35,7 +35,7 @@ const TLS_HANDSHAKE_RECORD = 0x16;
 const UNEXPECTED_END_ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 50);
 
 /** What a connection in memory provides besides its socket. */
-export interface InMemory {
+export interface InMemoryConnectionHooks {
   readonly findSocket: FindSocket;
   /** Runs the function that wraps the socket in TLS. */
   wrap(secure: () => void): void;
@@ -48,7 +48,7 @@ export interface InMemory {
 export class ClientListener {
   /** The node that serves the clients. Until it is set, new connections are closed. */
   process: ClientHost | null = null;
-  readonly #pump: RealTimePump;
+  readonly #clockController: ClockController;
   readonly #refusalOf: (socket: Socket) => string | null;
   /** The path of the Unix socket; '' for TCP. */
   #path: ByteString = '';
@@ -75,7 +75,7 @@ export class ClientListener {
    * The in-memory connections. The key is the peer's address, because a TLS socket and its underlying socket
    * have the same one.
    */
-  readonly #inMemory = new Map<string, InMemory>();
+  readonly #inMemory = new Map<string, InMemoryConnectionHooks>();
   /**
    * Sockets whose TLS handshake or rejection waits for a frozen or unreachable node. Each socket's function
    * tells whether the node is unreachable.
@@ -88,8 +88,8 @@ export class ClientListener {
   #server: Server | null = null;
 
   /** @param refusalOf the error for a client that is refused; null to serve it. */
-  constructor(pump: RealTimePump, refusalOf: (socket: Socket) => string | null = () => null) {
-    this.#pump = pump;
+  constructor(clockController: ClockController, refusalOf: (socket: Socket) => string | null = () => null) {
+    this.#clockController = clockController;
     this.#refusalOf = refusalOf;
   }
 
@@ -134,7 +134,7 @@ export class ClientListener {
    * Serves an in-memory connection, or one that another port has accepted. Resets it if this listener is
    * closed.
    */
-  adopt(socket: Socket, inMemory?: InMemory): void {
+  adopt(socket: Socket, inMemory?: InMemoryConnectionHooks): void {
     if (inMemory !== undefined) {
       const peer = peerOf(socket);
       this.#inMemory.set(peer, inMemory);
@@ -239,7 +239,7 @@ export class ClientListener {
       this.#handshakes.get(peerOf(socket))?.();
       this.#handshakes.delete(peerOf(socket));
       const wire = this.#wires.get(peerOf(socket));
-      if (wire !== undefined) noteSecured(wire, socket);
+      if (wire !== undefined) markWrappedByTls(wire, socket);
       // The node has stopped since this handshake began.
       if (wire !== undefined && this.#cutOff.has(wire)) socket.on('error', () => undefined);
       else if (tls.isWelcome(socket)) this.#accept(socket, true, 'accept');
@@ -270,11 +270,11 @@ export class ClientListener {
     const { process } = this;
     if (process === null) return;
     const close = AsyncResource.bind(() => {
-      this.#pump.traffic++;
+      this.#clockController.traffic++;
       socket.destroy();
     });
-    this.#pump.input(() => {
-      const stop = watchHandshake(process, close);
+    this.#clockController.input(() => {
+      const stop = startTlsHandshakeTimeout(process, close);
       this.#handshakes.set(peer, stop);
       socket.once('close', () => {
         stop();
@@ -283,12 +283,12 @@ export class ClientListener {
     });
   }
 
-  #welcomeOf(peer: string): Welcome {
+  #welcomeOf(peer: string): AcceptDecision {
     const { process } = this;
-    let welcome: Welcome = 'accept';
+    let welcome: AcceptDecision = 'accept';
     if (process !== null)
-      this.#pump.input(() => {
-        welcome = welcomeOf(process, peer);
+      this.#clockController.input(() => {
+        welcome = acceptDecisionFor(process, peer);
       });
     return welcome;
   }
@@ -300,7 +300,7 @@ export class ClientListener {
   #whenGreeted(socket: Socket, shakeHands: () => void): void {
     // Only Node.js is known to pass bytes that a socket has already read on to TLS. In other runtimes, the
     // handshake starts at once.
-    if (wireStateOf(socket) === null && !this.#inMemory.has(peerOf(socket))) {
+    if (socketIoStateOf(socket) === null && !this.#inMemory.has(peerOf(socket))) {
       shakeHands();
       return;
     }
@@ -343,8 +343,8 @@ export class ClientListener {
       if (process.machine !== machine) network.unansweredClients.add(socket);
       if (isCutOff() || process.isSuspended) return;
       stopWaiting();
-      this.#pump.traffic++;
-      if (process.isRunning && this.#sockets.has(socket)) nextTurn(begin);
+      this.#clockController.traffic++;
+      if (process.isRunning && this.#sockets.has(socket)) realSetImmediate(begin);
       // The kernel resets a connection whose process has not read the start of its TLS handshake.
       else if (socket.readableLength > 0) socket.resetAndDestroy();
       else socket.destroy();
@@ -357,25 +357,25 @@ export class ClientListener {
 
   #track(socket: Socket): void {
     this.#sockets.set(socket, this.process?.machine);
-    watchForDrop(this.#pump, socket);
+    watchForDrop(this.#clockController, socket);
     // A client's own socket keeps the process alive while it waits. The node's end must not keep it alive.
     socket.unref();
-    const isReal = wireStateOf(socket) !== null;
-    if (isReal) this.#pump.socketTurns.realClients++;
+    const isReal = socketIoStateOf(socket) !== null;
+    if (isReal) this.#clockController.socketDelivery.realClients++;
     socket.on('close', () => {
-      if (isReal) this.#pump.socketTurns.realClients--;
+      if (isReal) this.#clockController.socketDelivery.realClients--;
       if (!this.#sockets.delete(socket)) this.#cutOff.delete(socket);
     });
   }
 
   /** @param welcome how injected faults treat this connection, if that is already decided. */
-  #accept(socket: Socket, tls: boolean, welcome?: Welcome): void {
+  #accept(socket: Socket, tls: boolean, welcome?: AcceptDecision): void {
     const { process } = this;
     if (process === null || !process.isRunning) {
       socket.destroy();
       return;
     }
-    const order = socketOrderOf(this.#pump);
+    const order = sharedSocketOrder(this.#clockController);
     // While a test calls advance() with `suspend`, the clients' data is held back. A new connection would
     // look idle, and the directive `timeout` would close it. So it is accepted after that call.
     if (order.isSuspended) {
@@ -383,7 +383,7 @@ export class ClientListener {
       order.onData(socket, () => socket.readable && this.#accept(socket, tls, welcome));
       return;
     }
-    for (const listener of beforeAccept) listener(process.node);
+    for (const listener of beforeAcceptListeners) listener(process.node);
     const refusal = this.#refusalOf(socket);
     if (refusal !== null) {
       socket.end(refusal);
@@ -393,12 +393,14 @@ export class ClientListener {
     const keepAliveS = values['tcp-keepalive'];
     if (keepAliveS > 0) socket.setKeepAlive(true, keepAliveS * 1000);
     let link: ClientInput | null = null;
-    const output = new PiecedOutput(socket, this.#outputGateOf(socket, process));
-    this.#pump.input(() => {
+    const output = new ChunkedOutput(socket, this.#outputGateOf(socket, process));
+    this.#clockController.input(() => {
       const isUnix = this.#path !== '';
-      const transport: SocketTransport = new SocketTransport(socket, output, this.#pump, {
-        remoteAddress: isUnix ? `${this.#path}:0` : addressOf(socket.remoteAddress, socket.remotePort),
-        localAddress: isUnix ? `${this.#path}:0` : addressOf(socket.localAddress, socket.localPort),
+      const transport: SocketTransport = new SocketTransport(socket, output, this.#clockController, {
+        remoteAddress: isUnix
+          ? `${this.#path}:0`
+          : formatClientAddress(socket.remoteAddress, socket.remotePort),
+        localAddress: isUnix ? `${this.#path}:0` : formatClientAddress(socket.localAddress, socket.localPort),
         tls,
         certificateNames: tls
           ? certificateNamesOf(socket as TLSSocket, values['tls-auth-clients-user'])
@@ -406,11 +408,15 @@ export class ClientListener {
         wire: isUnix ? undefined : tls ? this.#wires.get(peerOf(socket)) : socket,
         findSocket:
           this.#inMemory.get(peerOf(socket))?.findSocket ??
-          remoteSocketFinder(process, { socket, pump: this.#pump, reset: () => transport.reset() }),
+          remoteSocketFinder(process, {
+            socket,
+            clockController: this.#clockController,
+            reset: () => transport.reset(),
+          }),
       });
       link = ClientLink.accept(process, transport, welcome);
     });
-    watchForHanging(socket, () => link?.library ?? '');
+    warnIfClientHangs(socket, () => link?.library ?? '');
     if (link === null) socket.on('error', () => undefined);
     else this.#read(socket, process, link, output);
   }
@@ -436,7 +442,7 @@ export class ClientListener {
         if (isHeldUp()) return;
         stopWaiting();
         socket.off('close', stopWaiting);
-        this.#pump.traffic++;
+        this.#clockController.traffic++;
         resume();
       };
       network.lossWatchers.add(check);
@@ -444,8 +450,8 @@ export class ClientListener {
     };
   }
 
-  #read(socket: Socket, process: ClientHost, link: ClientInput, output: PiecedOutput): void {
-    const order = socketOrderOf(this.#pump);
+  #read(socket: Socket, process: ClientHost, link: ClientInput, output: ChunkedOutput): void {
+    const order = sharedSocketOrder(this.#clockController);
     let isClosed = false;
     const close = (): void => {
       if (isClosed) return;
@@ -453,7 +459,7 @@ export class ClientListener {
       link.onClosed();
     };
     order.onAccepted(socket);
-    noteAccepted({
+    trackAcceptedClient({
       host: process,
       link,
       socket,
@@ -492,10 +498,10 @@ export class ClientListener {
 }
 
 function peerOf({ remoteAddress, remotePort }: Socket): string {
-  return addressOf(remoteAddress, remotePort);
+  return formatClientAddress(remoteAddress, remotePort);
 }
 
 /** Formats an address as CLIENT LIST does (anetFormatAddr in anet.c). */
-export function addressOf(ip = '', port = 0): string {
+export function formatClientAddress(ip = '', port = 0): string {
   return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

@@ -20,10 +20,10 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { NodeStorage } from '../node/ports.js';
+import type { NodeStorage } from '../node/node-host.js';
 import { type ByteString, fromByteString, toByteString } from '../resp/byte-string.js';
 import { FileLock } from './file-lock.js';
-import { systemWords } from './system-words.js';
+import { strerror } from './strerror.js';
 import { withUmask } from './umask.js';
 
 export class DirectoryStorage implements NodeStorage {
@@ -123,12 +123,12 @@ export class DirectoryStorage implements NodeStorage {
       // A separate descriptor, because the appending one may be closed meanwhile.
       descriptor = withUmask(this.#umask, () => openSync(path, 'a'));
     } catch (error) {
-      done(systemWords(error));
+      done(strerror(error));
       return;
     }
     fdatasync(descriptor, (error) => {
       closeSync(descriptor);
-      this.#later(() => done(error === null ? null : systemWords(error)));
+      this.#later(() => done(error === null ? null : strerror(error)));
     });
   }
 
@@ -250,6 +250,6 @@ function inSystemWords<T>(run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw new Error(systemWords(error), { cause: error });
+    throw new Error(strerror(error), { cause: error });
   }
 }

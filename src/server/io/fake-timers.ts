@@ -1,9 +1,9 @@
 /** The fake timers of a test (vitest, jest, sinon, node:test), moved in step with the time of a cluster. */
 import { RedisTestClusterError } from '../../base/error.js';
-import { holdProcessFor, isNextTickFaked, startRealTimer } from '../../runtime/natives.js';
+import { isNextTickFaked, keepProcessAliveUntil, startRealTimer } from '../../runtime/natives.js';
 import { threadGlobals } from '../../runtime/thread.js';
 
-export const EXCLUDE_NEXT_TICK =
+export const EXCLUDE_NEXT_TICK_ADVICE =
   "Exclude it from the fake timers: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })";
 
 /** @throws RedisTestClusterError FAKED_TIMERS when process.nextTick is faked: streams do not move without it. */
@@ -12,7 +12,7 @@ export function assertSocketsCanWork(call: string): void {
   const advice =
     call === 'inVirtualTime()'
       ? 'Turn the fake timers off: the real ones run in virtual time here.'
-      : EXCLUDE_NEXT_TICK;
+      : EXCLUDE_NEXT_TICK_ADVICE;
   throw new RedisTestClusterError(
     'FAKED_TIMERS',
     `${call}: process.nextTick is faked, so sockets cannot work. ${advice}`,
@@ -28,7 +28,7 @@ export function assertOpenSocketsCanWork(call: string): void {
 }
 
 /** Ports open and close through process.nextTick. If that is faked, its callbacks are run until `work` has ended. */
-export function runningFakeTicks<Result>(work: Promise<Result>): Promise<Result> {
+export function withFakeTicksFlushed<Result>(work: Promise<Result>): Promise<Result> {
   const { clock } = threadGlobals.process.nextTick as { readonly clock?: FakeClock };
   if (clock === undefined) return work;
   const run = (): void => {
@@ -36,7 +36,7 @@ export function runningFakeTicks<Result>(work: Promise<Result>): Promise<Result>
     clock.runMicrotasks?.();
   };
   let timer = startRealTimer(1, run);
-  return holdProcessFor(work).finally(() => timer.cancel());
+  return keepProcessAliveUntil(work).finally(() => timer.cancel());
 }
 
 /** The clock object that the package @sinonjs/fake-timers attaches to the functions it replaces. */
@@ -68,7 +68,7 @@ export function areLegacyJestTimersOn(): boolean {
   return [setTimeout, setInterval, clearInterval].every((timer) => Object(timer)._isMockFunction === true);
 }
 
-export class TimersInStep {
+export class FakeTimerStepper {
   readonly #timers: Readonly<Record<string, unknown>>;
   #hasWarned = false;
 

@@ -1,7 +1,7 @@
 /**
  * Explains a timeout under fake timers. This is separate from fake-timers.ts so that it can load on demand.
  */
-import { EXCLUDE_NEXT_TICK, type FakeClock, timersOf } from './fake-timers.js';
+import { EXCLUDE_NEXT_TICK_ADVICE, type FakeClock, timersOf } from './fake-timers.js';
 
 /**
  * Advice for the error message of a timeout, if fake timers keep back a callback of process.nextTick or
@@ -11,5 +11,7 @@ import { EXCLUDE_NEXT_TICK, type FakeClock, timersOf } from './fake-timers.js';
 export function remediesForFakedTicks(): string[] {
   const { clock } = process.nextTick as { readonly clock?: FakeClock };
   if (!clock?.jobs?.length && !timersOf(clock ?? {}).some(({ immediate }) => immediate)) return [];
-  return [`process.nextTick is faked, which can keep a Redis client from connecting. ${EXCLUDE_NEXT_TICK}`];
+  return [
+    `process.nextTick is faked, which can keep a Redis client from connecting. ${EXCLUDE_NEXT_TICK_ADVICE}`,
+  ];
 }

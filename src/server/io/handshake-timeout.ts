@@ -2,7 +2,7 @@
 import { type ClientHost, isBlackholed } from '../virtual-network/client-link.js';
 
 /** Checks every second, because CONFIG SET applies to open connections too. @returns a function that stops the checks. */
-export function watchHandshake(process: ClientHost, close: () => void): () => void {
+export function startTlsHandshakeTimeout(process: ClientHost, close: () => void): () => void {
   const { machine } = process;
   const { clock } = process.network;
   let idleS = 0;

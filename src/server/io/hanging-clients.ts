@@ -29,7 +29,7 @@ let pendingBefore: ReadonlySet<unknown> = new Set();
 let warned = false;
 
 /** Watches a client until its connection closes. */
-export function watchForHanging(socket: Socket, libraryOf: () => string): void {
+export function warnIfClientHangs(socket: Socket, libraryOf: () => string): void {
   if (warned) return;
   const client: Client = { socket, libraryOf, bytesRead: -1 };
   clients.add(client);

@@ -1,7 +1,7 @@
 /** The listening side of json-lines.ts. It is a separate file so that a client does not load the listeners of nodes. */
 
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { JsonLines } from './json-lines.js';
+import { JsonLinesConnection } from './json-lines.js';
 import { onListening } from './listening.js';
 
 /** Accepts JSON-lines connections, without keeping the process alive. */
@@ -9,12 +9,12 @@ export class JsonLinesServer {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
-  private constructor(onConnection: (lines: JsonLines) => void) {
+  private constructor(onConnection: (lines: JsonLinesConnection) => void) {
     this.#server = createServer((socket) => {
       this.#sockets.add(socket);
       socket.unref();
       socket.once('close', () => this.#sockets.delete(socket));
-      onConnection(new JsonLines(socket));
+      onConnection(new JsonLinesConnection(socket));
     });
     this.#server.unref();
   }
@@ -23,7 +23,7 @@ export class JsonLinesServer {
   static async listen(
     host: string,
     port: number,
-    onConnection: (lines: JsonLines) => void,
+    onConnection: (lines: JsonLinesConnection) => void,
   ): Promise<JsonLinesServer> {
     const server = new JsonLinesServer(onConnection);
     await onListening(server.#server, { host, port });

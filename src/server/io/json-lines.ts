@@ -9,24 +9,24 @@ import { RedisTestClusterError } from '../../base/error.js';
 import { nextLoopTurn } from '../../runtime/natives.js';
 
 /** The maximum length of a message, in characters. */
-export const LONGEST_LINE = 256 * 1024 * 1024;
+export const MAX_LINE_LENGTH = 256 * 1024 * 1024;
 
 /** The error for a call whose message send() has refused. */
 export function tooLargeToSend(method: string, what: 'the request' | 'the result'): RedisTestClusterError {
   return new RedisTestClusterError(
     'UNSUPPORTED',
-    `${method}(): ${what} is too large for a shared cluster, whose limit is ${LONGEST_LINE / 2 ** 20} MiB of JSON; make this call in the process that started the nodes`,
+    `${method}(): ${what} is too large for a shared cluster, whose limit is ${MAX_LINE_LENGTH / 2 ** 20} MiB of JSON; make this call in the process that started the nodes`,
   );
 }
 
-export class JsonLines {
+export class JsonLinesConnection {
   readonly #socket: Socket;
   #onMessage: (message: unknown) => void = () => undefined;
   #rest: string[] = [];
   #restLength = 0;
   readonly #decoder = new StringDecoder('utf8');
   /** The connection is closed if an unfinished line has more characters than this. */
-  longestLine = LONGEST_LINE;
+  longestLine = MAX_LINE_LENGTH;
   /** Parses a line. If it throws, the connection is closed. */
   parse: (line: string) => unknown = JSON.parse;
 
@@ -63,7 +63,7 @@ export class JsonLines {
       if (error instanceof RangeError) return false;
       throw error;
     }
-    if (line.length > LONGEST_LINE) return false;
+    if (line.length > MAX_LINE_LENGTH) return false;
     if (this.#socket.writable) this.#socket.write(line);
     return true;
   }
@@ -119,13 +119,13 @@ export class JsonLines {
 }
 
 /** @throws the system's error if the connection fails. */
-export function connectJsonLines(host: string, port: number): Promise<JsonLines> {
+export function connectJsonLines(host: string, port: number): Promise<JsonLinesConnection> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port });
     socket.once('error', reject);
     socket.once('connect', () => {
       socket.off('error', reject);
-      resolve(new JsonLines(socket));
+      resolve(new JsonLinesConnection(socket));
     });
   });
 }

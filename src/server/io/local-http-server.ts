@@ -16,7 +16,7 @@ export interface LocalRequest {
   body(limit: number): Promise<Buffer>;
 }
 
-export type Answer = (request: LocalRequest, response: ServerResponse) => Promise<void>;
+export type RequestHandler = (request: LocalRequest, response: ServerResponse) => Promise<void>;
 
 export class BodyTooLarge extends Error {
   /** The exceeded limit, in bytes. */
@@ -43,9 +43,9 @@ const HEADERS = {
 export class LocalHttpServer {
   readonly #server: Server;
   readonly #token = randomBytes(TOKEN_BYTES).toString('hex');
-  readonly #answer: Answer;
+  readonly #answer: RequestHandler;
 
-  private constructor(answer: Answer) {
+  private constructor(answer: RequestHandler) {
     this.#answer = answer;
     this.#server = createServer((request, response) => void this.#onRequest(request, response));
     this.#server.on('connection', (socket) => socket.unref());
@@ -53,7 +53,7 @@ export class LocalHttpServer {
   }
 
   /** @param port 0 for any free one. @throws the system's error. */
-  static async listen(port: number, answer: Answer): Promise<LocalHttpServer> {
+  static async listen(port: number, answer: RequestHandler): Promise<LocalHttpServer> {
     const server = new LocalHttpServer(answer);
     await onListening(server.#server, { host: HOST, port });
     return server;

@@ -7,18 +7,18 @@ import { createRequire } from 'node:module';
 import { nextLoopTurn, realNowMs } from '../../runtime/natives.js';
 import { unstubbedFs } from '../../runtime/unstubbed-fs.js';
 import { LuaEngine } from '../lua/engine.js';
-import type { ScriptingHost } from '../node/ports.js';
-import type { RealTimePump } from './real-time-pump.js';
+import type { ScriptingHost } from '../node/node-host.js';
+import type { ClockController } from './clock-controller.js';
 
 /**
  * Gives nodes the Lua engine. A long script runs in slices, one per turn of the event loop.
- * @param pump drives the clock, and runs each slice as it runs a client's request.
+ * @param clockController drives the clock, and runs each slice as it runs a client's request.
  */
-export function scriptingHostOf(pump: RealTimePump): ScriptingHost {
+export function scriptingHostOf(clockController: ClockController): ScriptingHost {
   return {
     engine: luaEngine,
     realNowMs,
-    later: (run) => void nextLoopTurn().then(() => pump.input(run)),
+    later: (run) => void nextLoopTurn().then(() => clockController.input(run)),
   };
 }
 

@@ -5,7 +5,7 @@ import type { RedisVersion } from '../releases/releases.js';
 
 let hasHinted = false;
 
-export function hintAtModule(
+export function warnOfMissingModule(
   command: string,
   version: RedisVersion,
   loaded: readonly ModuleName[] = [],

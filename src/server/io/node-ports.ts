@@ -1,15 +1,15 @@
 /** The TCP ports of one node: bound at its start, closed when it is killed, and bound again on restart. */
 
 import type { Socket } from 'node:net';
-import { holdProcessFor, startRealTimer } from '../../runtime/natives.js';
+import { keepProcessAliveUntil, startRealTimer } from '../../runtime/natives.js';
 import { BUS_PORT_OFFSET } from '../cluster/constants.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
-import { bindPort, isTaken, isUnavailable, portError } from './bind-port.js';
-import { ClientListener, type InMemory } from './client-listener.js';
-import { runningFakeTicks } from './fake-timers.js';
+import { bindPort, isAddressInUseError, isPortUnavailableError, portError } from './bind-port.js';
+import { ClientListener, type InMemoryConnectionHooks } from './client-listener.js';
+import type { ClockController } from './clock-controller.js';
+import { withFakeTicksFlushed } from './fake-timers.js';
 import { releaseForwardedPort } from './forwarded-ports.js';
 import { giveBackPort } from './port-range.js';
-import type { RealTimePump } from './real-time-pump.js';
 import type { ReservedPort } from './reserved-port.js';
 import type { TlsSettings } from './tls-settings.js';
 import type { UnixSocket } from './unix-socket.js';
@@ -62,12 +62,17 @@ export class NodePorts {
   }
 
   /** Creates an address without sockets, for a node that only this process talks to. */
-  static inMemory(pump: RealTimePump, bus: BusPorts | null, host: string, port: number): NodePorts {
+  static inMemory(
+    clockController: ClockController,
+    bus: BusPorts | null,
+    host: string,
+    port: number,
+  ): NodePorts {
     return new NodePorts(
       host,
       port,
       bus === null ? 0 : port + BUS_PORT_OFFSET,
-      new ClientListener(pump),
+      new ClientListener(clockController),
       bus,
       null,
       false,
@@ -75,8 +80,8 @@ export class NodePorts {
   }
 
   /** Takes over an already bound client port, for a node without cluster mode or TLS. */
-  static at(pump: RealTimePump, { host, port, server }: ReservedPort): NodePorts {
-    const client = new ClientListener(pump);
+  static at(clockController: ClockController, { host, port, server }: ReservedPort): NodePorts {
+    const client = new ClientListener(clockController);
     client.takeOver(server);
     return new NodePorts(host, port, 0, client, null, null);
   }
@@ -90,14 +95,14 @@ export class NodePorts {
    * @throws RedisTestClusterError PORT_IN_USE, START_FAILED.
    */
   static open(
-    pump: RealTimePump,
+    clockController: ClockController,
     bus: BusPorts | null,
     host: string,
     wanted: number | null,
     tls: TlsSettings | null,
   ): Promise<NodePorts> {
     return bindPort(host, wanted, async (port) => {
-      const client = new ClientListener(pump);
+      const client = new ClientListener(clockController);
       try {
         await client.listen(host, port, tls);
         const busPort =
@@ -121,7 +126,7 @@ export class NodePorts {
   }
 
   /** Serves a client that connected in memory, or through another port, such as the node's former one. */
-  adopt(socket: Socket, inMemory?: InMemory): void {
+  adopt(socket: Socket, inMemory?: InMemoryConnectionHooks): void {
     this.onRefused();
     this.#client.adopt(socket, inMemory);
   }
@@ -163,7 +168,7 @@ export class NodePorts {
       if (this.#isOpen && this.hasSockets) await this.#listenForClients();
       if (this.unixSocket !== null) await this.#openUnixSocket();
     });
-    return runningFakeTicks(opening);
+    return withFakeTicksFlushed(opening);
   }
 
   /** Resolves when the ports have opened or closed as requested so far. */
@@ -221,7 +226,8 @@ export class NodePorts {
           this.#isOpen = true;
         } catch (error) {
           await this.#client.close();
-          if (attempt === REOPEN_ATTEMPTS || !isTaken(error)) throw portError(this.host, this.port, error);
+          if (attempt === REOPEN_ATTEMPTS || !isAddressInUseError(error))
+            throw portError(this.host, this.port, error);
           await realDelay(REOPEN_DELAY_MS);
         }
       }
@@ -237,7 +243,7 @@ export class NodePorts {
 }
 
 function realDelay(delayMs: number): Promise<void> {
-  return holdProcessFor(
+  return keepProcessAliveUntil(
     new Promise((resolve) => {
       startRealTimer(delayMs, resolve);
     }),
@@ -255,7 +261,7 @@ async function openBusPort(
     try {
       return await listen(usual);
     } catch (error) {
-      if (!orAny || !isUnavailable(error)) throw error;
+      if (!orAny || !isPortUnavailableError(error)) throw error;
     }
   }
   return listen(0);

@@ -2,22 +2,22 @@
  * A node's connection to a server that was not started together with it. Faults injected on the node's own
  * machine apply to it, whether the bytes travel over a socket or in memory.
  */
-import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
+import type { ByteStream, ByteStreamHandlers } from '../replication/replication-host.js';
 import { isBlackholed } from '../virtual-network/client-link.js';
 import type { NodeProcess } from '../virtual-network/node-process.js';
-import type { RealTimePump } from './real-time-pump.js';
+import type { ClockController } from './clock-controller.js';
 
 /**
  * Opens a socket or a connection in memory. The handlers are called only after this function has returned.
  */
-export type OpenWire = (handlers: ByteStreamHandlers) => ByteStream;
+export type StreamDialer = (handlers: ByteStreamHandlers) => ByteStream;
 
 /** @param streams holds the stream and its process until the stream ends. */
 export function openOutsideStream(
   process: NodeProcess,
-  pump: RealTimePump,
+  clockController: ClockController,
   handlers: ByteStreamHandlers,
-  openWire: OpenWire,
+  openWire: StreamDialer,
   streams: Map<ByteStream, NodeProcess>,
 ): ByteStream {
   const { node, network, machine } = process;
@@ -25,7 +25,7 @@ export function openOutsideStream(
   let isOpen = true;
   const input = (run: () => void): void =>
     whenReachable(() =>
-      pump.input(() =>
+      clockController.input(() =>
         process.deliver(() => {
           if (isOpen && process.node === node) run();
         }),

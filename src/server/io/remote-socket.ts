@@ -2,10 +2,10 @@
 import type { Socket } from 'node:net';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import type { ClientSocket, FindSocket } from '../virtual-network/client-tcp.js';
-import type { NotedSocket } from '../virtual-network/surroundings.js';
+import type { RemoteSocketState } from '../virtual-network/redirect-hooks.js';
 import type { TcpEnd } from '../virtual-network/tcp-end.js';
 import type { KeepAlive } from '../virtual-network/tcp-timeouts.js';
-import type { RealTimePump } from './real-time-pump.js';
+import type { ClockController } from './clock-controller.js';
 
 /**
  * Above this many unacknowledged bytes, the socket is paused. The loopback buffers take a few more megabytes before the client's
@@ -16,7 +16,7 @@ const MAX_UNACKNOWLEDGED_BYTES = 1024 * 1024;
 /** The node's end of the connection. */
 interface Carrier {
   readonly socket: Socket;
-  readonly pump: RealTimePump;
+  readonly clockController: ClockController;
   reset(): void;
 }
 
@@ -25,16 +25,16 @@ export function remoteSocketFinder(process: ClientHost, carrier: Carrier): FindS
   return ({ isDisturbed }) => {
     // Skip the lookup of the remote socket while the connection is healthy.
     if (!isDisturbed && process.isSuspended !== true) return undefined;
-    const noted = process.network.surroundings?.socketAt(remotePort, localPort);
+    const noted = process.network.redirectHooks?.socketAt(remotePort, localPort);
     return noted && new RemoteSocket(noted, carrier);
   };
 }
 
 class RemoteSocket implements ClientSocket {
-  readonly #noted: NotedSocket;
+  readonly #noted: RemoteSocketState;
   readonly #carrier: Carrier;
 
-  constructor(noted: NotedSocket, carrier: Carrier) {
+  constructor(noted: RemoteSocketState, carrier: Carrier) {
     this.#noted = noted;
     this.#carrier = carrier;
   }
@@ -54,11 +54,11 @@ class RemoteSocket implements ClientSocket {
   }
 
   onProgress({ state, unacknowledgedBytes }: TcpEnd): void {
-    const { socket, pump } = this.#carrier;
+    const { socket, clockController } = this.#carrier;
     if (state !== 'closed' && unacknowledgedBytes > MAX_UNACKNOWLEDGED_BYTES) socket.pause();
     else if (socket.isPaused()) {
       // Report activity, so that the clock stops jumping ahead.
-      pump.traffic++;
+      clockController.traffic++;
       socket.resume();
     }
   }

@@ -1,7 +1,7 @@
 /** A port that is bound before its node exists, so that the node can start synchronously. */
 import { createServer, type Server } from 'node:net';
 import { bindPort } from './bind-port.js';
-import { runningFakeTicks } from './fake-timers.js';
+import { withFakeTicksFlushed } from './fake-timers.js';
 import { BACKLOG, onListening } from './listening.js';
 import { giveBackPort } from './port-range.js';
 
@@ -28,6 +28,6 @@ export function reservePort(host: string): Promise<ReservedPort> {
 
 /** Releases a reserved port that no node has taken over. */
 export async function releasePort({ port, server }: ReservedPort): Promise<void> {
-  await runningFakeTicks(new Promise((resolve) => server.close(resolve)));
+  await withFakeTicksFlushed(new Promise((resolve) => server.close(resolve)));
   await giveBackPort(port);
 }

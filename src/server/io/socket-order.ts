@@ -5,8 +5,8 @@
  * data that closely follows another socket's data waits for one turn. Data also waits during advance()
  * with `suspend`.
  */
-import { nextTurn } from '../../runtime/natives.js';
-import type { RealTimePump } from './real-time-pump.js';
+import { realSetImmediate } from '../../runtime/natives.js';
+import type { ClockController } from './clock-controller.js';
 
 interface Input {
   readonly socket: object;
@@ -27,20 +27,20 @@ const TURNS_AFTER_DATA = 2;
  */
 const TURNS_AFTER_ACCEPT = 3;
 
-const orders = new WeakMap<RealTimePump, SocketOrder>();
+const orders = new WeakMap<ClockController, SocketOrder>();
 
 /**
  * Nodes that were started together share one SocketOrder, because a command on one node can affect another
  * node's clients.
  */
-export function socketOrderOf(pump: RealTimePump): SocketOrder {
-  const order = orders.get(pump) ?? new SocketOrder(pump);
-  orders.set(pump, order);
+export function sharedSocketOrder(clockController: ClockController): SocketOrder {
+  const order = orders.get(clockController) ?? new SocketOrder(clockController);
+  orders.set(clockController, order);
   return order;
 }
 
 class SocketOrder {
-  readonly #pump: RealTimePump;
+  readonly #clockController: ClockController;
   #waiting: Input[] = [];
   readonly #lastWaiting = new Map<object, Input>();
   /** The data that was handled last. It is kept while its socket may still turn out to be closed. */
@@ -53,8 +53,8 @@ class SocketOrder {
   #isCounting = false;
   #suspensions = 0;
 
-  constructor(pump: RealTimePump) {
-    this.#pump = pump;
+  constructor(clockController: ClockController) {
+    this.#clockController = clockController;
   }
 
   get isSuspended(): boolean {
@@ -89,7 +89,7 @@ class SocketOrder {
     else {
       this.#waiting.push(input);
       this.#lastWaiting.set(socket, input);
-      if (!this.isSuspended) this.#pump.traffic++;
+      if (!this.isSuspended) this.#clockController.traffic++;
     }
     this.#countTurns();
   }
@@ -101,7 +101,7 @@ class SocketOrder {
   onEnd(socket: object, run: () => void): void {
     const last = this.#lastWaiting.get(socket);
     if (last === undefined) {
-      this.#pump.input(run);
+      this.#clockController.input(run);
       return;
     }
     const earlier = last.end;
@@ -147,8 +147,8 @@ class SocketOrder {
 
   #run(input: Input): void {
     this.#unconfirmed = this.#isRecent(input) ? input : null;
-    this.#pump.input(input.run);
-    if (input.end !== null) this.#pump.input(input.end);
+    this.#clockController.input(input.run);
+    if (input.end !== null) this.#clockController.input(input.end);
   }
 
   #isRecent({ turn }: Input): boolean {
@@ -159,7 +159,7 @@ class SocketOrder {
     if (this.#isCounting || (this.#unconfirmed === null && this.#accepted.size === 0)) return;
     if (this.#openSockets <= 1 && this.#accepted.size === 0 && this.#waiting.length === 0) return;
     this.#isCounting = true;
-    nextTurn(() => this.#onTurn());
+    realSetImmediate(() => this.#onTurn());
   }
 
   #onTurn(): void {
@@ -174,7 +174,7 @@ class SocketOrder {
 
   #release(): void {
     // Report activity, so that advance() keeps waiting for this data.
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     let released = 0;
     for (const input of this.#waiting) {
       if (!this.#mayRun(input)) break;

@@ -3,12 +3,12 @@
  * own in V8, which slows every access once there are several connections.
  */
 import type { Socket } from 'node:net';
-import { nextTurn } from '../../runtime/natives.js';
+import { realSetImmediate } from '../../runtime/natives.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ClientTransport } from '../virtual-network/client-link.js';
 import type { FindSocket } from '../virtual-network/client-tcp.js';
-import type { PiecedOutput } from './pieced-output.js';
-import type { RealTimePump } from './real-time-pump.js';
+import type { ChunkedOutput } from './chunked-output.js';
+import type { ClockController } from './clock-controller.js';
 
 /**
  * TLS takes a turn of the event loop for each write. A reset waits up to this many turns for earlier replies
@@ -34,10 +34,10 @@ export class SocketTransport implements ClientTransport {
   readonly findSocket: FindSocket | undefined;
   readonly #wire: Socket | undefined;
   readonly #socket: Socket;
-  readonly #output: PiecedOutput;
-  readonly #pump: RealTimePump;
+  readonly #output: ChunkedOutput;
+  readonly #clockController: ClockController;
 
-  constructor(socket: Socket, output: PiecedOutput, pump: RealTimePump, facts: SocketFacts) {
+  constructor(socket: Socket, output: ChunkedOutput, clockController: ClockController, facts: SocketFacts) {
     this.remoteAddress = facts.remoteAddress;
     this.localAddress = facts.localAddress;
     this.tls = facts.tls;
@@ -46,7 +46,7 @@ export class SocketTransport implements ClientTransport {
     this.#wire = facts.wire;
     this.#socket = socket;
     this.#output = output;
-    this.#pump = pump;
+    this.#clockController = clockController;
   }
 
   get pendingBytes(): number {
@@ -54,7 +54,7 @@ export class SocketTransport implements ClientTransport {
   }
 
   write(bytes: ByteString | Uint8Array): void {
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     this.#output.write(bytes);
   }
 
@@ -63,12 +63,12 @@ export class SocketTransport implements ClientTransport {
    * the connection is closed.
    */
   end(): void {
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     this.#output.end();
   }
 
   destroy(): void {
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     this.#socket.destroy();
   }
 
@@ -77,10 +77,11 @@ export class SocketTransport implements ClientTransport {
   }
 
   #resetWithin(turns: number): void {
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     const wire = this.#wire;
     if (wire === undefined || wire.destroyed) this.#socket.destroy();
-    else if (turns > 0 && this.#socket.writableLength > 0) nextTurn(() => this.#resetWithin(turns - 1));
+    else if (turns > 0 && this.#socket.writableLength > 0)
+      realSetImmediate(() => this.#resetWithin(turns - 1));
     else wire.resetAndDestroy();
   }
 }

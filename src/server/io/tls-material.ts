@@ -1,5 +1,5 @@
 /** The PEM certificates and key for a TLS client of the cluster. */
-import type { Identity } from './certificate.js';
+import type { TlsIdentity } from './certificate.js';
 
 export interface TlsMaterial {
   /** The CA certificate with which clients verify the nodes, in PEM format. */
@@ -10,6 +10,6 @@ export interface TlsMaterial {
 }
 
 /** The client's TLS material for this certificate; null without TLS. */
-export function tlsMaterialOf(identity: Identity | null): TlsMaterial | null {
+export function tlsMaterialOf(identity: TlsIdentity | null): TlsMaterial | null {
   return identity === null ? null : { ca: identity.cert, cert: identity.cert, key: identity.key };
 }

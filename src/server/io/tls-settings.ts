@@ -12,8 +12,8 @@ import {
 } from 'node:tls';
 import type { Config } from '../config/config.js';
 import { fromByteString } from '../resp/byte-string.js';
-import type { Identity } from './certificate.js';
-import { systemWords } from './system-words.js';
+import type { TlsIdentity } from './certificate.js';
+import { strerror } from './strerror.js';
 
 export interface TlsSettings {
   /** The options for accepted sockets. Listeners notice when this is replaced. */
@@ -34,7 +34,7 @@ class TlsProblem extends Error {}
  * @param generated the certificate and key to use where the directives name no files.
  * @throws TlsProblem when a file or a directive is missing or wrong.
  */
-export function tlsSettingsOf(values: Config['values'], generated: Identity | null): TlsSettings {
+export function tlsSettingsOf(values: Config['values'], generated: TlsIdentity | null): TlsSettings {
   const file = (path: string): Buffer | undefined => (path === '' ? undefined : read(path, path));
   const ca = authoritiesOf(values) ?? generated?.cert;
   const cert = certificateOf(values['tls-cert-file']) ?? generated?.cert;
@@ -85,7 +85,7 @@ export function tlsSettingsOf(values: Config['values'], generated: Identity | nu
 /** @returns null if the directives are unusable, after passing the reason to `warn`. */
 export function usableTlsSettingsOf(
   values: Config['values'],
-  generated: Identity | null,
+  generated: TlsIdentity | null,
   warn: (problem: string) => void,
 ): TlsSettings | null {
   try {
@@ -100,7 +100,7 @@ export function usableTlsSettingsOf(
 }
 
 /** Calls `load` when CONFIG SET changes a tls-* directive, and refuses that command if it returns false. */
-export function followTlsDirectives(config: Config, load: () => boolean): void {
+export function reloadTlsOnConfigSet(config: Config, load: () => boolean): void {
   config.onChange((names) => {
     const name = [...names].find((each) => each.startsWith('tls-'));
     if (name === undefined || load()) return undefined;
@@ -137,7 +137,7 @@ function read(path: string, what: string): Buffer {
   try {
     return readFileSync(fromByteString(path));
   } catch (error) {
-    throw new TlsProblem(`Failed to load ${what}: ${systemWords(error)}`, { cause: error });
+    throw new TlsProblem(`Failed to load ${what}: ${strerror(error)}`, { cause: error });
   }
 }
 
@@ -180,6 +180,6 @@ function authoritiesOf(values: Config['values']): Buffer[] | undefined {
     const names = readdirSync(folder).filter((name) => HASHED_NAME.test(name));
     return [...found, ...names.map((name) => readFileSync(join(folder, name)))];
   } catch (error) {
-    throw new TlsProblem(`Failed to load ${what}: ${directory}: ${systemWords(error)}`, { cause: error });
+    throw new TlsProblem(`Failed to load ${what}: ${directory}: ${strerror(error)}`, { cause: error });
   }
 }

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import { ClientListener } from './client-listener.js';
-import type { RealTimePump } from './real-time-pump.js';
+import type { ClockController } from './clock-controller.js';
 
 /** The size of `sun_path` without its terminator. Node.js would truncate a longer path. */
 const LONGEST_PATH = process.platform === 'linux' ? 107 : 103;
@@ -18,10 +18,10 @@ export class UnixSocket {
   #work: Promise<void> = Promise.resolve();
 
   /** @param mode the file's permissions; 0 leaves them to the umask. */
-  constructor(pump: RealTimePump, path: string, mode: number) {
+  constructor(clockController: ClockController, path: string, mode: number) {
     this.#path = path;
     this.#mode = mode;
-    this.#listener = new ClientListener(pump);
+    this.#listener = new ClientListener(clockController);
   }
 
   get connectionCount(): number {

@@ -14,8 +14,8 @@ import { VirtualClock } from '../time/virtual-clock.js';
 import { MemoryStorage } from '../virtual-network/memory-storage.js';
 import { Network } from '../virtual-network/network.js';
 import { NodeProcess } from '../virtual-network/node-process.js';
+import type { ClockController } from './clock-controller.js';
 import { luaEngine } from './lua-interpreter.js';
-import type { RealTimePump } from './real-time-pump.js';
 import { commandNamesIn } from './request-names.js';
 
 /**
@@ -78,9 +78,11 @@ const rehearsed = new Set<Rehearsal>();
  * Creates the callback that loads a request's code before the request runs. It does nothing with a manual
  * clock, which stands still while code loads.
  */
-export function warmUpOf(pump: RealTimePump): (request: Uint8Array, node: Node) => void {
+export function createRequestPreloader(
+  clockController: ClockController,
+): (request: Uint8Array, node: Node) => void {
   return (request, node) => {
-    if (pump.mode !== 'manual') attempt(() => loadFor(request, node));
+    if (clockController.mode !== 'manual') attempt(() => loadFor(request, node));
   };
 }
 
@@ -94,7 +96,7 @@ export function warmUpFully(version: RedisVersion, nodes: readonly Node[] = []):
 
 /**
  * Loads only the code that most test suites use, at less than half the cost of warmUpFully(). The nodes load
- * the rest on demand, through warmUpOf().
+ * the rest on demand, through createRequestPreloader().
  */
 export function warmUpForSuite(version: RedisVersion, nodes: readonly Node[]): void {
   warmUpWith([SCRIPTS, FLOATS, EVERYDAY], version, nodes);

@@ -18,11 +18,11 @@ import type { HiddenSlots } from './hidden-slots.js';
 import type { KeyspaceHost, KeyspaceObserver } from './host.js';
 import { KeySizes, NO_BIN, sizeBinOf } from './key-sizes.js';
 import { KeyEntry, KeyTable } from './key-table.js';
-import { EXPIRY_BYTES, keyBytes, piecesOf, storedBytes } from './memory-size.js';
-import type { OwnExpiries } from './own-expiries.js';
+import { EXPIRY_BYTES, freeEffort, keyBytes, storedBytes } from './memory-size.js';
 import { fieldExpiryOf, PackedValue } from './packed-value.js';
+import type { WritableReplicaExpiries } from './replica-expiries.js';
 import { SampledExpiryTable } from './sampled-expiry-table.js';
-import type { KeyOrder, SlotPlace, SlotScan } from './slot-index.js';
+import type { KeyScanOrder, SlotScan, SlotScanPosition } from './slot-index.js';
 import type { HashValue } from './values/hash-value.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
 import type { WatchedData, WatchRegistry } from './watch-registry.js';
@@ -40,7 +40,7 @@ export interface DatabaseOwner {
   readonly accessPolicy: AccessPolicy;
   /** The current client has CLIENT NO-TOUCH on: lookups do not update access times. */
   readonly noTouch: boolean;
-  readonly ownExpiries: OwnExpiries;
+  readonly ownExpiries: WritableReplicaExpiries;
   readonly hidden: HiddenSlots;
   readonly observer: KeyspaceObserver | null;
   dirty: number;
@@ -373,13 +373,13 @@ export class Database implements WatchedData {
   scan(
     cursor: number,
     count: number,
-    order?: KeyOrder,
+    order?: KeyScanOrder,
   ): { readonly cursor: number; readonly keys: ByteString[] } {
     return this.#keys.scan(cursor, count, this.#owner.hidden, order);
   }
 
   /** As `scan`, up to slot `last`. */
-  scanSlots(from: SlotPlace, last: number, count: number, order?: KeyOrder): SlotScan {
+  scanSlots(from: SlotScanPosition, last: number, count: number, order?: KeyScanOrder): SlotScan {
     return this.#keys.scanSlots(from, last, count, order);
   }
 
@@ -405,7 +405,7 @@ export class Database implements WatchedData {
   deleteExpired(key: ByteString): void {
     const { host } = this.#owner;
     const entry = this.#keys.get(key);
-    if (entry !== undefined) host.onExpired?.(piecesOf(entry.value));
+    if (entry !== undefined) host.onExpired?.(freeEffort(entry.value));
     this.delete(key);
     host.notify('x', 'expired', key, this.index);
     this.signalModified(key, 0, true);

@@ -4,7 +4,7 @@
  */
 
 import type { ByteString } from '../resp/byte-string.js';
-import { DueHeap } from '../structures/due-heap.js';
+import { DeadlineHeap } from '../structures/deadline-heap.js';
 import type { Random } from '../time/random.js';
 import { HiddenSlots } from './hidden-slots.js';
 
@@ -15,7 +15,7 @@ const NONE_HIDDEN = new HiddenSlots();
 export class ExpiryTable {
   #times: Map<ByteString, number> | null = null;
   /** Holds an entry for each key that is not hidden, and outdated ones of keys whose time changed. */
-  #due: DueHeap | null = null;
+  #due: DeadlineHeap | null = null;
   /** Expiry times above 2^53, which EXPIRETIME must report exactly. */
   #exact: Map<ByteString, bigint> | null = null;
 
@@ -42,7 +42,7 @@ export class ExpiryTable {
 
   set(key: ByteString, atMs: bigint | number): void {
     this.#times ??= new Map();
-    this.#due ??= new DueHeap();
+    this.#due ??= new DeadlineHeap();
     const rounded = Number(atMs);
     if (!Number.isSafeInteger(rounded)) {
       this.#exact ??= new Map();
@@ -122,7 +122,7 @@ export class ExpiryTable {
   }
 
   #rebuildHeap(): void {
-    const heap = new DueHeap();
+    const heap = new DeadlineHeap();
     for (const [key, atMs] of this.#times ?? []) if (!this.#hidden.hides(key)) heap.add(atMs, key);
     this.#due = heap;
   }

@@ -8,7 +8,7 @@ import type { Random } from '../time/random.js';
 import type { HiddenSlots } from './hidden-slots.js';
 import { NO_BIN } from './key-sizes.js';
 import type { PackedValue } from './packed-value.js';
-import { type KeyOrder, SlotIndex, type SlotPlace, type SlotScan } from './slot-index.js';
+import { type KeyScanOrder, SlotIndex, type SlotScan, type SlotScanPosition } from './slot-index.js';
 import type { StoredValue } from './values/stored-value.js';
 
 /** The sampling list is rebuilt when its deleted keys outnumber the others by more than this. */
@@ -135,7 +135,7 @@ export class KeyTable {
     cursor: number,
     count: number,
     hidden: HiddenSlots,
-    order?: KeyOrder,
+    order?: KeyScanOrder,
   ): { readonly cursor: number; readonly keys: ByteString[] } {
     return this.size === 0
       ? { cursor: 0, keys: [] }
@@ -143,7 +143,7 @@ export class KeyTable {
   }
 
   /** As `scan`, through the slots up to `last` only. */
-  scanSlots(from: SlotPlace, last: number, count: number, order?: KeyOrder): SlotScan {
+  scanSlots(from: SlotScanPosition, last: number, count: number, order?: KeyScanOrder): SlotScan {
     return this.size === 0 ? { next: null, keys: [] } : this.#slotIndex().scanSlots(from, last, count, order);
   }
 

@@ -5,7 +5,7 @@ import type { AccessPolicy } from './access-times.js';
 import { Database, type DatabaseOwner } from './database.js';
 import { HiddenSlots } from './hidden-slots.js';
 import type { KeyspaceHost, KeyspaceObserver } from './host.js';
-import { OwnExpiries } from './own-expiries.js';
+import { WritableReplicaExpiries } from './replica-expiries.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
 import { type Watcher, WatchRegistry } from './watch-registry.js';
 
@@ -30,7 +30,7 @@ export class Keyspace implements DatabaseOwner {
   /** Counts the keys that commands have created. */
   added = 0;
   observer: KeyspaceObserver | null = null;
-  readonly ownExpiries = new OwnExpiries();
+  readonly ownExpiries = new WritableReplicaExpiries();
   readonly hidden = new HiddenSlots();
   /** Where the next active expire cycle begins, so that one database cannot starve the others. */
   #nextToExpire = 0;

@@ -4,7 +4,7 @@
  */
 
 import type { ByteString } from '../resp/byte-string.js';
-import { allocated, dictTableBytes, textBytes } from '../structures/allocation-size.js';
+import { allocationSize, dictTableBytes, sdsAllocationSize } from '../structures/allocation-size.js';
 import { LISTPACK_FRAME_BYTES } from '../structures/listpack-size.js';
 import {
   DICT_BYTES,
@@ -16,12 +16,12 @@ import {
   SKIPLIST_BYTES,
   SKIPLIST_NODE_BYTES,
   STREAM_BYTES,
-  STREAM_NODE_ROOM,
+  STREAM_NODE_PREALLOC_BYTES,
 } from './struct-sizes.js';
 import type { ArrayValue } from './values/array-value.js';
 import type { StoredValue } from './values/stored-value.js';
 import type { StreamValue } from './values/stream-value.js';
-import { naturalEncodingOf } from './values/string-value.js';
+import { defaultEncodingOf } from './values/string-value.js';
 
 /** The entry in the table of keys, with its links to the other keys of the slot. */
 const KEY_ENTRY_BYTES = 40;
@@ -44,7 +44,7 @@ export function storedBytes(key: ByteString, value: StoredValue): number {
 }
 
 export function keyBytes(key: ByteString): number {
-  return textBytes(key.length) + KEY_ENTRY_BYTES;
+  return sdsAllocationSize(key.length) + KEY_ENTRY_BYTES;
 }
 
 /** Values with more allocations than this are freed in the background (LAZYFREE_THRESHOLD). */
@@ -52,11 +52,11 @@ const FREED_AT_ONCE = 64;
 
 /** Whether UNLINK frees this value in the background. */
 export function isFreedLazily(value: StoredValue): boolean {
-  return piecesOf(value) > FREED_AT_ONCE;
+  return freeEffort(value) > FREED_AT_ONCE;
 }
 
 /** The approximate number of allocations in a value (lazyfreeGetFreeEffort). */
-export function piecesOf(value: StoredValue): number {
+export function freeEffort(value: StoredValue): number {
   if (typeof value === 'string') return 1;
   switch (value.type) {
     case 'string':
@@ -71,7 +71,7 @@ export function piecesOf(value: StoredValue): number {
 }
 
 export function valueBytes(value: StoredValue): number {
-  if (typeof value === 'string') return stringBytes(naturalEncodingOf(value), value.length);
+  if (typeof value === 'string') return stringBytes(defaultEncodingOf(value), value.length);
   switch (value.type) {
     case 'string':
       return stringBytes(value.encoding, value.length);
@@ -89,7 +89,7 @@ export function valueBytes(value: StoredValue): number {
       );
     case 'set': {
       const { intWidth, size, textLength } = value;
-      if (intWidth !== null) return OBJECT_BYTES + allocated(INTSET_HEADER_BYTES + intWidth * size);
+      if (intWidth !== null) return OBJECT_BYTES + allocationSize(INTSET_HEADER_BYTES + intWidth * size);
       if (value.encoding === 'listpack') return listpackBytes(textLength, size);
       return OBJECT_BYTES + DICT_BYTES + tableBytes(size, 1) + textLength;
     }
@@ -107,12 +107,12 @@ export function valueBytes(value: StoredValue): number {
       );
     case 'list':
       if (value.encoding === 'listpack')
-        return OBJECT_BYTES + allocated(LISTPACK_FRAME_BYTES + value.elementBytes);
+        return OBJECT_BYTES + allocationSize(LISTPACK_FRAME_BYTES + value.elementBytes);
       return (
         OBJECT_BYTES +
         LIST_BYTES +
         (LIST_NODE_BYTES + LISTPACK_FRAME_BYTES) * value.nodeCount +
-        allocated(value.elementBytes)
+        allocationSize(value.elementBytes)
       );
     case 'stream':
       return OBJECT_BYTES + streamBytes(value);
@@ -125,11 +125,13 @@ export function valueBytes(value: StoredValue): number {
 
 function stringBytes(encoding: 'int' | 'embstr' | 'raw', length: number): number {
   if (encoding === 'int') return OBJECT_BYTES;
-  return encoding === 'embstr' ? allocated(OBJECT_BYTES + 4 + length) : OBJECT_BYTES + textBytes(length);
+  return encoding === 'embstr'
+    ? allocationSize(OBJECT_BYTES + 4 + length)
+    : OBJECT_BYTES + sdsAllocationSize(length);
 }
 
 function listpackBytes(textLength: number, elements: number): number {
-  return OBJECT_BYTES + allocated(LISTPACK_FRAME_BYTES + textLength + LISTPACK_ENTRY_BYTES * elements);
+  return OBJECT_BYTES + allocationSize(LISTPACK_FRAME_BYTES + textLength + LISTPACK_ENTRY_BYTES * elements);
 }
 
 /** Overhead of a dict with `size` entries of `textsInEntry` strings each. */
@@ -141,7 +143,7 @@ function streamBytes({ entries, groups }: StreamValue): number {
   const { nodes } = entries;
   let bytes = STREAM_BYTES + STREAM_NODE_BYTES * nodes.length + entries.bytes;
   // The last stream node is preallocated.
-  if (nodes.length > 0) bytes += Math.max(0, STREAM_NODE_ROOM - nodes.at(nodes.length - 1).bytes);
+  if (nodes.length > 0) bytes += Math.max(0, STREAM_NODE_PREALLOC_BYTES - nodes.at(nodes.length - 1).bytes);
   for (const { pending, consumers } of groups.values()) {
     bytes += STREAM_GROUP_BYTES + PENDING_BYTES * pending.size + STREAM_CONSUMER_BYTES * consumers.size;
   }

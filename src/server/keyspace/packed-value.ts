@@ -7,7 +7,7 @@ import { valueBytes } from './memory-size.js';
 import type { StoredValue } from './values/stored-value.js';
 
 /** What a database has to know about a value in order to store it. */
-export interface ValueMeasures {
+export interface ValueMetadata {
   /** The estimated memory, without the key. */
   readonly bytes: number;
   readonly sizeBin: number;
@@ -15,12 +15,12 @@ export interface ValueMeasures {
   readonly fieldExpiryAtMs: number | null;
 }
 
-export abstract class PackedValue implements ValueMeasures {
+export abstract class PackedValue implements ValueMetadata {
   readonly bytes: number;
   readonly sizeBin: number;
   readonly fieldExpiryAtMs: number | null;
 
-  constructor({ bytes, sizeBin, fieldExpiryAtMs }: ValueMeasures) {
+  constructor({ bytes, sizeBin, fieldExpiryAtMs }: ValueMetadata) {
     this.bytes = bytes;
     this.sizeBin = sizeBin;
     this.fieldExpiryAtMs = fieldExpiryAtMs;
@@ -36,7 +36,7 @@ export abstract class PackedValue implements ValueMeasures {
   abstract derive<Result>(id: string, compute: (value: StoredValue) => Result): Result;
 }
 
-export function measuresOf(value: StoredValue): ValueMeasures {
+export function valueMetadataOf(value: StoredValue): ValueMetadata {
   return { bytes: valueBytes(value), sizeBin: sizeBinOf(value), fieldExpiryAtMs: fieldExpiryOf(value) };
 }
 

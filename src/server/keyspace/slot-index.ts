@@ -4,7 +4,7 @@
  */
 import { SLOT_COUNT } from '../../../fixtures/key-slot.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { COMMON_ORDER, OpenScans, type ScanOrder } from '../structures/scan-index.js';
+import { DEFAULT_SCAN_ORDER, OpenScans, type ScanOrder } from '../structures/scan-index.js';
 import type { Random } from '../time/random.js';
 import { slotOfKey } from './slot-of-key.js';
 
@@ -20,7 +20,7 @@ const SLOT_STEP = 0x1_0000_0000;
 const CHEAP_TO_SORT = 256;
 
 /** The position at which a scan continues. */
-export interface SlotPlace {
+export interface SlotScanPosition {
   readonly slot: number;
   readonly position: number;
 }
@@ -28,11 +28,11 @@ export interface SlotPlace {
 export interface SlotScan {
   readonly keys: ByteString[];
   /** Where the scan continues; null at the end. */
-  readonly next: SlotPlace | null;
+  readonly next: SlotScanPosition | null;
 }
 
 /** The order in which one node scans its keys. */
-export interface KeyOrder extends ScanOrder {
+export interface KeyScanOrder extends ScanOrder {
   /** All keys are in one hash table. Otherwise the scan goes slot by slot. */
   readonly isOneTable?: boolean;
 }
@@ -126,7 +126,7 @@ export class SlotIndex {
     cursor: number,
     count: number,
     skipped: ReadonlySet<number>,
-    order: KeyOrder = COMMON_ORDER,
+    order: KeyScanOrder = DEFAULT_SCAN_ORDER,
   ): { readonly cursor: number; readonly keys: ByteString[] } {
     if (order.isOneTable) {
       const { members, next } = this.#scansOfAll().take(cursor, count, order);
@@ -138,10 +138,10 @@ export class SlotIndex {
   }
 
   scanSlots(
-    from: SlotPlace,
+    from: SlotScanPosition,
     last: number,
     count: number,
-    order = COMMON_ORDER,
+    order = DEFAULT_SCAN_ORDER,
     skipped?: ReadonlySet<number>,
   ): SlotScan {
     const found: ByteString[] = [];
@@ -152,8 +152,8 @@ export class SlotIndex {
       if (slot !== from.slot) position = 0;
       if (found.length >= count) return { next: { slot, position }, keys: found };
       const keys = this.#keysOf(slot) as SlotKeys;
-      // With COMMON_ORDER, a slot that fits into this SCAN step is listed in insertion order.
-      const needsSorting = order !== COMMON_ORDER && keys.size > 1;
+      // With DEFAULT_SCAN_ORDER, a slot that fits into this SCAN step is listed in insertion order.
+      const needsSorting = order !== DEFAULT_SCAN_ORDER && keys.size > 1;
       if (position === 0 && keys.size <= count - found.length && !needsSorting) {
         for (const key of keys) found.push(key);
         continue;

@@ -1,4 +1,4 @@
-/** The keyspace as the cluster state machine sees it: by hash slot. It has the shape of SlotKeys in cluster/ports.ts. */
+/** The keyspace as the cluster state machine sees it: by hash slot. It has the shape of SlotKeys in cluster/cluster-host.ts. */
 import type { ByteString } from '../resp/byte-string.js';
 import type { Keyspace } from './keyspace.js';
 

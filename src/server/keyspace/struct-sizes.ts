@@ -12,4 +12,4 @@ export const SKIPLIST_BYTES = 16 + 32 + 640;
 export const SKIPLIST_NODE_BYTES = 53;
 export const STREAM_BYTES = 80;
 /** The preallocation of a stream's last node. */
-export const STREAM_NODE_ROOM = 4096;
+export const STREAM_NODE_PREALLOC_BYTES = 4096;

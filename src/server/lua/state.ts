@@ -26,13 +26,13 @@ export const LuaType = {
 /** What lua_pcall(), lua_resume() and luaL_loadbuffer() return. */
 export const LuaStatus = { ok: 0, yield: 1, runtimeError: 2, syntaxError: 3, memoryError: 4 } as const;
 
-export const REGISTRY = -10000;
-export const GLOBALS = -10002;
+export const REGISTRY_INDEX = -10000;
+export const GLOBALS_INDEX = -10002;
 /** The result count that means all results (LUA_MULTRET). */
 export const ALL_RESULTS = -1;
 
 /** A guard (see pushGuarded()) returns this to let the original function run, possibly with changed arguments. */
-export const UNGUARDED = -1;
+export const CALL_ORIGINAL = -1;
 
 export const HookMask = { line: 4, count: 8 } as const;
 
@@ -51,7 +51,7 @@ const ACTIVATION_LINE = 20;
 const ACTIVATION_SOURCE = 16;
 
 /** A stack frame, as debug.getinfo(level, 'Sl') describes it. */
-export interface LuaActivation {
+export interface LuaStackFrame {
   /** The kind of function: `Lua`, `C`, `main` or `tail`. */
   readonly what: string;
   readonly source: ByteString;
@@ -167,7 +167,7 @@ export class LuaState {
 
   /**
    * Pops a C function and its upvalue below it, and pushes a guard. The guard calls `run` if `when` holds. Otherwise, or if
-   * `run` returns UNGUARDED, the C function runs as usual.
+   * `run` returns CALL_ORIGINAL, the C function runs as usual.
    */
   pushGuarded(run: HostFunction, when: GuardCondition): void {
     const pointer = this.#api.lua_tocfunction(this.thread, -1);
@@ -250,11 +250,11 @@ export class LuaState {
   }
 
   getGlobal(name: string): void {
-    this.getField(GLOBALS, name);
+    this.getField(GLOBALS_INDEX, name);
   }
 
   setGlobal(name: string): void {
-    this.setField(GLOBALS, name);
+    this.setField(GLOBALS_INDEX, name);
   }
 
   getTable(index: number): void {
@@ -289,15 +289,15 @@ export class LuaState {
 
   /** Pops a value into the registry. @returns its reference. */
   ref(): number {
-    return this.#api.luaL_ref(this.thread, REGISTRY);
+    return this.#api.luaL_ref(this.thread, REGISTRY_INDEX);
   }
 
   unref(reference: number): void {
-    this.#api.luaL_unref(this.thread, REGISTRY, reference);
+    this.#api.luaL_unref(this.thread, REGISTRY_INDEX, reference);
   }
 
   pushRef(reference: number): void {
-    this.#api.lua_rawgeti(this.thread, REGISTRY, reference);
+    this.#api.lua_rawgeti(this.thread, REGISTRY_INDEX, reference);
   }
 
   // Loading and running code
@@ -419,7 +419,7 @@ export class LuaState {
   }
 
   /** The stack frame at `level`, where 0 is the running function; null if there is none. */
-  activation(level: number): LuaActivation | null {
+  activation(level: number): LuaStackFrame | null {
     const pointer = this.#api.malloc(ACTIVATION_BYTES);
     try {
       if (this.#api.lua_getstack(this.thread, level, pointer) === 0) return null;
@@ -482,7 +482,7 @@ export class LuaState {
   }
 
   #absolute(index: number): number {
-    return index < 0 && index > REGISTRY ? this.top + index + 1 : index;
+    return index < 0 && index > REGISTRY_INDEX ? this.top + index + 1 : index;
   }
 
   #bytesAt(pointer: number, length: number): ByteString {

@@ -3,23 +3,23 @@ import type { ClusterNode } from '../cluster/membership/cluster-node.js';
 import type { CommandContext, NodeContext } from '../commands/context.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { ErrorReply, NO_REPLY, type Reply } from '../resp/reply.js';
-import { encodeReply, type Protocol } from '../resp/reply-encoder.js';
+import { encodeReply, type RespVersion } from '../resp/reply-encoder.js';
 import type { Timer } from '../time/clock.js';
-import { type Answer, decodeAnswer, ShardLinks } from './shard-links.js';
+import { decodeShardResponse, ShardLinks, type ShardResponse } from './shard-links.js';
 
 /** A shard's address. It is a copy, so a module can keep it after the cluster has changed. */
-export interface Shard {
+export interface ShardAddress {
   readonly id: string;
   readonly ip: string;
   readonly port: number;
 }
 
 export interface ShardRequest {
-  readonly shards: readonly Shard[];
+  readonly shards: readonly ShardAddress[];
   /** The command for a shard. Its handler has to reply at once, for that node alone. The asking node runs it directly. */
-  commandFor(shard: Shard): readonly ByteString[];
+  commandFor(shard: ShardAddress): readonly ByteString[];
   /** The protocol of the shards' replies. Only RESP3 keeps maps and doubles apart from arrays and strings. */
-  readonly protocol: Protocol;
+  readonly protocol: RespVersion;
   /** How long to wait for the shards; 0 for no timeout. */
   readonly timeoutMs: number;
   /**
@@ -28,13 +28,16 @@ export interface ShardRequest {
    * @param answers in the order of `shards`; undefined where none has arrived.
    * @returns the client's reply, or undefined to keep waiting.
    */
-  decide(answers: readonly (Answer | undefined)[], isTimeUp: boolean): Reply | undefined;
+  decide(answers: readonly (ShardResponse | undefined)[], isTimeUp: boolean): Reply | undefined;
 }
 
 const CHECK_INTERVAL_MS = 100;
 const NO_ANSWER = new ErrorReply('ERR a shard did not reply');
 
-export function shardOf({ config }: NodeContext, { id, ip, port, tlsPort }: ClusterNode): Shard {
+export function shardAddressOf(
+  { config }: NodeContext,
+  { id, ip, port, tlsPort }: ClusterNode,
+): ShardAddress {
   return { id, ip, port: config.values['tls-replication'] ? tlsPort : port };
 }
 
@@ -94,7 +97,11 @@ export function askShards(context: CommandContext, request: ShardRequest): Reply
 }
 
 /** Runs the command locally. Its reply is encoded and decoded, to have the same form as those of other shards. */
-function askMyself(context: CommandContext, argv: readonly ByteString[], protocol: Protocol): Answer {
+function askMyself(
+  context: CommandContext,
+  argv: readonly ByteString[],
+  protocol: RespVersion,
+): ShardResponse {
   const { node, session } = context;
   const command = node.commands.original.resolve(argv);
   if (command === undefined) throw new Error(`there is no command ${argv[0]}`);
@@ -102,5 +109,5 @@ function askMyself(context: CommandContext, argv: readonly ByteString[], protoco
   session.protocol = protocol;
   const reply = context.call({ command, argv });
   session.protocol = ownProtocol;
-  return decodeAnswer(encodeReply(reply, protocol, node.version));
+  return decodeShardResponse(encodeReply(reply, protocol, node.version));
 }

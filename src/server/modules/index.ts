@@ -2,7 +2,7 @@
 import { hasCommand } from '../commands/known-module.js';
 import type { RedisModule } from '../commands/redis-module.js';
 import type { RedisVersion } from '../releases/releases.js';
-import { namedValkey, perRelease, since } from '../releases/since.js';
+import { isValkeyProduct, perRelease, since } from '../releases/since.js';
 import { bloomModule } from './bloom/module.js';
 import { jsonModule } from './json/module.js';
 import { searchModule } from './search/module.js';
@@ -62,6 +62,6 @@ const acceptsModules = since({ redis: '7.2.0' });
 /** Why the release cannot load these modules; null if it can. */
 export function modulesProblem(names: readonly ModuleName[], version: RedisVersion): string | null {
   if (names.length === 0 || acceptsModules(version)) return null;
-  const reason = namedValkey(version) ? ": Valkey's own modules have other commands and replies" : '';
+  const reason = isValkeyProduct(version) ? ": Valkey's own modules have other commands and replies" : '';
   return `modules (${names.join(', ')}) need Redis 7.2 or later, such as version '8.8', not ${version}${reason}`;
 }

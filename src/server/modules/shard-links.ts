@@ -1,19 +1,19 @@
 /** A node's connections to the client ports of other nodes, for ask-shards.ts. Each carries one command at a time. */
 import { INTERNAL_USER } from '../commands/acl/user.js';
 import type { NodeContext } from '../commands/context.js';
-import type { ModulePart } from '../commands/modules-port.js';
-import type { ByteStream } from '../replication/ports.js';
+import type { ModuleState } from '../commands/modules-api.js';
+import type { ByteStream } from '../replication/replication-host.js';
 import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
 import { DoubleReply, ErrorReply, MapReply, type Reply, SetReply, SimpleString } from '../resp/reply.js';
 import { decodeReplies, type ReplyBuilder, ReplyDecoder } from '../resp/reply-decoder.js';
-import type { Protocol } from '../resp/reply-encoder.js';
+import type { RespVersion } from '../resp/reply-encoder.js';
 import { requestPieces } from '../resp/request-encoder.js';
 
 /**
  * A shard's reply, or why it is lost: `refused` if connecting or logging in did not finish, `closed` if the
  * connection ended later.
  */
-export type Answer = { readonly reply: Reply } | { readonly lost: 'refused' | 'closed' };
+export type ShardResponse = { readonly reply: Reply } | { readonly lost: 'refused' | 'closed' };
 
 /**
  * The limit on idle connections for each address and protocol. A burst of queries opens more, and closes them
@@ -33,7 +33,7 @@ const REPLIES: ReplyBuilder<Reply> = {
     type === '%' ? new MapReply(items) : type === '~' ? new SetReply(items) : items,
 };
 
-export function decodeAnswer(bytes: ByteString): Answer {
+export function decodeShardResponse(bytes: ByteString): ShardResponse {
   return { reply: decodeReplies(bytes, REPLIES)[0] ?? null };
 }
 
@@ -41,10 +41,10 @@ interface Link {
   readonly stream: ByteStream;
   /** The command to send when the connection opens; null once it is open. */
   unsent: readonly ByteString[] | null;
-  onAnswer: ((answer: Answer) => void) | null;
+  onAnswer: ((answer: ShardResponse) => void) | null;
 }
 
-export class ShardLinks implements ModulePart {
+export class ShardLinks implements ModuleState {
   readonly #node: NodeContext;
   /** The idle connections, by address and protocol. */
   readonly #idle = new Map<string, Set<Link>>();
@@ -59,9 +59,9 @@ export class ShardLinks implements ModulePart {
    */
   send(
     { ip, port }: { readonly ip: string; readonly port: number },
-    protocol: Protocol,
+    protocol: RespVersion,
     argv: readonly ByteString[],
-    onAnswer: (answer: Answer) => void,
+    onAnswer: (answer: ShardResponse) => void,
   ): (() => void) | null {
     const name = `${ip} ${port} ${protocol}`;
     const idle = this.#idle.get(name) ?? new Set();
@@ -85,9 +85,9 @@ export class ShardLinks implements ModulePart {
     this.#idle.clear();
   }
 
-  #open(ip: string, port: number, protocol: Protocol, idle: Set<Link>): Link | null {
+  #open(ip: string, port: number, protocol: RespVersion, idle: Set<Link>): Link | null {
     let greetingReplies = 0;
-    const finish = (answer: Answer): void => {
+    const finish = (answer: ShardResponse): void => {
       const { onAnswer } = link;
       link.onAnswer = null;
       onAnswer?.(answer);

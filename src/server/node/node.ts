@@ -35,14 +35,14 @@ import { ClientLimits } from './clients/client-limits.js';
 import { ClientSession } from './clients/client-session.js';
 import type { CommandInterceptor, WriteOutcome } from './clients/command-interceptor.js';
 import { NodeClients } from './clients/node-clients.js';
-import { OwnOutput } from './clients/own-output.js';
 import { PauseState } from './clients/pause.js';
-import { UnreadClients } from './clients/unread-clients.js';
+import { PendingPushes } from './clients/pending-pushes.js';
+import { DeferredClientReads } from './clients/unread-clients.js';
 import { WaitingClients } from './clients/waiting-clients.js';
 import { Memory } from './dataset/memory.js';
-import { KeptMigrationLinks } from './dataset/migration-links.js';
+import { MigrationLinkCache } from './dataset/migration-links.js';
 import { Snapshots } from './dataset/snapshots.js';
-import { Dispatcher, type DispatchHost } from './execution/dispatch.js';
+import { CommandDispatcher, type DispatchHost } from './execution/dispatch.js';
 import { type ExecutionHost, Executor } from './execution/execution.js';
 import { Propagation } from './execution/propagation.js';
 import { slotOfCommand } from './execution/slot-of-command.js';
@@ -58,14 +58,14 @@ import { NodeStart } from './lifecycle/node-start.js';
 import { ServerCron } from './lifecycle/server-cron.js';
 import { Shutdown } from './lifecycle/shutdown.js';
 import { NodeModules } from './modules/node-modules.js';
+import type { ClientConnection, LogLevel, NodeHost, NodeStorage, SentinelApi } from './node-host.js';
 import { KeyspaceEvents } from './notifications/keyspace-events.js';
 import { Monitors } from './notifications/monitors.js';
 import { PubSub } from './notifications/pub-sub.js';
 import { Tracking } from './notifications/tracking.js';
-import type { ClientConnection, LogLevel, NodeHost, NodeStorage, SentinelPart } from './ports.js';
-import { Functions } from './scripts/functions.js';
+import { NodeFunctions } from './scripts/functions.js';
 import { Scripts } from './scripts/scripts.js';
-import { followConfig } from './settings/config-changes.js';
+import { subscribeToConfigChanges } from './settings/config-changes.js';
 import { NodeDebugSwitches } from './settings/debug-switches.js';
 import { countReplicated, countShardMessage } from './statistics/key-use.js';
 import { LatencyMonitor } from './statistics/latency-monitor.js';
@@ -77,7 +77,7 @@ const selectsBeforeMulti = until('7.2');
 /** Makes a node a Sentinel. It is passed in, so that data nodes do not load its code. */
 export interface SentinelMode {
   commandsOf(version: RedisVersion, renamedCommands: readonly ConfigLine[]): CommandTable;
-  create(node: Node, host: NodeHost): SentinelPart<Node>;
+  create(node: Node, host: NodeHost): SentinelApi<Node>;
 }
 
 export interface NodeOptions {
@@ -100,21 +100,21 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly cluster: ClusterStateMachine | null;
   readonly slotMigrations: SlotMigrations | null;
   /** The Sentinel that runs in this node; null on a data node. */
-  readonly sentinel: SentinelPart<Node> | null;
+  readonly sentinel: SentinelApi<Node> | null;
   readonly stats: ServerStats;
   readonly pause: PauseState;
   readonly propagation: Propagation;
   readonly executor: Executor;
-  readonly ownOutput: OwnOutput;
+  readonly pendingPushes: PendingPushes;
   readonly pubSub: PubSub;
   readonly keyspaceEvents: KeyspaceEvents;
   readonly tracking: Tracking;
   readonly monitors: Monitors;
   readonly blockedOnKeys: BlockedOnKeys;
-  readonly unread = new UnreadClients<ClientSession>((session) => this.waiting.onUnblocked(session));
+  readonly unread = new DeferredClientReads<ClientSession>((session) => this.waiting.onUnblocked(session));
   readonly clients: NodeClients;
   readonly waiting: WaitingClients;
-  readonly migrationLinks: KeptMigrationLinks;
+  readonly migrationLinks: MigrationLinkCache;
   readonly limits: ClientLimits;
   readonly memory: Memory;
   rates = new NodeRates();
@@ -125,7 +125,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   /** Tells the test kit when a key is added. */
   onKeyAdded: ((dbIndex: number, key: ByteString) => void) | null = null;
   readonly scripting: Scripts | null;
-  readonly functions: Functions | null;
+  readonly functions: NodeFunctions | null;
   readonly modules: NodeModules;
   readonly debugSwitches = new NodeDebugSwitches(this);
   readonly configFile: ConfigFile | null;
@@ -144,7 +144,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   /** Whether directives, users or scripts were restored without a command. See lifecycle/saved-settings.ts. */
   hasRestoredSettings = false;
   readonly #host: NodeHost;
-  readonly #dispatcher: Dispatcher;
+  readonly #dispatcher: CommandDispatcher;
   readonly #masterSession: ClientSession;
   readonly cron: ServerCron;
   readonly #loop = new EventLoop(this);
@@ -192,8 +192,8 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     });
     this.propagation.selectsBeforeMulti = selectsBeforeMulti(options.version);
     this.executor = new Executor(this);
-    this.ownOutput = new OwnOutput(options.version, () => this.executor);
-    const push = (session: Session, bytes: ByteString): void => this.ownOutput.push(session, bytes);
+    this.pendingPushes = new PendingPushes(options.version, () => this.executor);
+    const push = (session: Session, bytes: ByteString): void => this.pendingPushes.push(session, bytes);
     this.pubSub = new PubSub(push);
     this.pubSub.onShardMessage = (channel, bytes) => countShardMessage(this, channel, bytes);
     this.keyspaceEvents = new KeyspaceEvents(this.pubSub);
@@ -208,9 +208,9 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
       isLoading: () => this.loading || this.asyncLoading,
       nowMs: () => host.clock.nowMs(),
       masterAddress: () => masterAddressOf(this.replication),
-      print: (session, line) => this.ownOutput.print(session, line),
+      print: (session, line) => this.pendingPushes.print(session, line),
     });
-    this.#dispatcher = new Dispatcher(this);
+    this.#dispatcher = new CommandDispatcher(this);
     this.waiting = new WaitingClients(this, this.#dispatcher);
     this.clients = new NodeClients(this, host, this.#dispatcher);
     const clusterEnabled = this.config.values['cluster-enabled'];
@@ -222,7 +222,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
       keyspace: this.keyspace,
       serve: (waiter, key) => this.waiting.serve(waiter, key),
     });
-    this.migrationLinks = new KeptMigrationLinks({
+    this.migrationLinks = new MigrationLinkCache({
       clock: host.clock,
       random: host.random,
       connect: (target, port, timeoutMs, spend) => host.connectBlocking(target, port, timeoutMs, spend),
@@ -284,10 +284,10 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.functions =
       host.scripting === null || this.scripting === null
         ? null
-        : new Functions(this, host.scripting, this.scripting.runner);
+        : new NodeFunctions(this, host.scripting, this.scripting.runner);
     this.cron = new ServerCron(this, host);
     this.sentinel = options.sentinel?.create(this, host) ?? null;
-    followConfig(this);
+    subscribeToConfigChanges(this);
   }
 
   /**

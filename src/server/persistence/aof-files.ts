@@ -1,7 +1,7 @@
 /** Manages the AOF's directory, manifest and files on the disk (aof.c). */
 import { byteStringToBytes, bytesToByteString } from '../resp/byte-string.js';
 import { AofManifest, AofManifestError } from './aof-manifest.js';
-import type { PersistenceHost } from './ports.js';
+import type { PersistenceHost } from './persistence-host.js';
 import { StartError } from './start-error.js';
 
 export class AofFiles {
@@ -60,7 +60,7 @@ export class AofFiles {
     } catch (error) {
       this.#host.log(
         'warning',
-        `Can't open the AOF manifest file temp-${this.#manifestName}: ${wordsOf(error)}`,
+        `Can't open the AOF manifest file temp-${this.#manifestName}: ${systemErrorText(error)}`,
       );
       return false;
     }
@@ -75,7 +75,10 @@ export class AofFiles {
       storage.makeDirectory(config.appenddirname);
       return true;
     } catch (error) {
-      log('warning', `Can't open or create append-only dir ${config.appenddirname}: ${wordsOf(error)}`);
+      log(
+        'warning',
+        `Can't open or create append-only dir ${config.appenddirname}: ${systemErrorText(error)}`,
+      );
       return false;
     }
   }
@@ -86,7 +89,7 @@ export class AofFiles {
       this.#host.storage.write(this.pathOf(name), new Uint8Array(0), false);
       return true;
     } catch (error) {
-      this.#host.log('warning', `Can't open the append-only file ${name}: ${wordsOf(error)}`);
+      this.#host.log('warning', `Can't open the append-only file ${name}: ${systemErrorText(error)}`);
       return false;
     }
   }
@@ -117,7 +120,7 @@ export class AofFiles {
     try {
       storage.rename(name, this.pathOf(name));
     } catch (error) {
-      const text = `Error trying to move the old AOF file ${name} into dir ${directory}: ${wordsOf(error)}`;
+      const text = `Error trying to move the old AOF file ${name} into dir ${directory}: ${systemErrorText(error)}`;
       log('warning', text);
       throw new StartError(text, { cause: error });
     }
@@ -133,6 +136,6 @@ export class AofFiles {
 }
 
 /** The system's error text. */
-export function wordsOf(error: unknown): string {
+export function systemErrorText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -1,13 +1,13 @@
 /** Loads the files of an AOF in order, and handles a truncated or corrupt tail (loadAppendOnlyFiles in aof.c). */
 
 import { RdbFormatError } from '../rdb/rdb-format-error.js';
-import { beginsAsRdb } from '../rdb/read-rdb.js';
+import { hasRdbSignature } from '../rdb/read-rdb.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { type AofFiles, wordsOf } from './aof-files.js';
+import { type AofFiles, systemErrorText } from './aof-files.js';
 import type { AofFile } from './aof-manifest.js';
 import { AofReader } from './aof-reader.js';
-import type { PersistenceHost } from './ports.js';
+import type { PersistenceHost } from './persistence-host.js';
 import { logRdbFailure, logRdbSummary } from './rdb-loader.js';
 
 export type AofLoadResult = 'ok' | 'truncated' | 'missing' | 'empty' | 'failed';
@@ -78,7 +78,7 @@ export class AofLoader {
     }
     if (content.length === 0) return 'empty';
     let start = 0;
-    if (beginsAsRdb(content)) {
+    if (hasRdbSignature(content)) {
       const isOldStyle = name === config.appendfilename;
       const end = this.#loadPreamble(content, name, isOldStyle);
       if (end === null) return 'failed';
@@ -177,7 +177,7 @@ export class AofLoader {
       this.#host.storage.truncate(this.#files.pathOf(name), size);
       return true;
     } catch (error) {
-      this.#host.log('warning', `Error truncating the AOF file ${name}: ${wordsOf(error)}`);
+      this.#host.log('warning', `Error truncating the AOF file ${name}: ${systemErrorText(error)}`);
       return false;
     }
   }

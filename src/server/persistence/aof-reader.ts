@@ -7,7 +7,7 @@ import { LONGEST_STRING } from '../resp/longest-string.js';
 const LINE_LIMIT = 1023;
 const LINE_FEED = 10;
 
-export type AofStep =
+export type AofReadResult =
   | { readonly kind: 'command'; readonly argv: readonly ByteString[] }
   /** The file ends where a command might begin. */
   | { readonly kind: 'end' }
@@ -15,9 +15,9 @@ export type AofStep =
   | { readonly kind: 'truncated' }
   | { readonly kind: 'malformed' };
 
-const END: AofStep = { kind: 'end' };
-const TRUNCATED: AofStep = { kind: 'truncated' };
-const MALFORMED: AofStep = { kind: 'malformed' };
+const END: AofReadResult = { kind: 'end' };
+const TRUNCATED: AofReadResult = { kind: 'truncated' };
+const MALFORMED: AofReadResult = { kind: 'malformed' };
 
 export class AofReader {
   readonly #buffer: SliceableBuffer;
@@ -33,7 +33,7 @@ export class AofReader {
     return this.#position;
   }
 
-  next(): AofStep {
+  next(): AofReadResult {
     let line = this.#line();
     // Skip annotations, such as those of aof-timestamp-enabled.
     while (line?.startsWith('#') === true) line = this.#line();

@@ -7,10 +7,10 @@ import * as errors from '../resp/errors/index.js';
 import { piecesToBytes } from '../resp/pieces.js';
 import { type Reply, SimpleString } from '../resp/reply.js';
 import { requestPieces } from '../resp/request-encoder.js';
-import { type AofFiles, wordsOf } from './aof-files.js';
+import { type AofFiles, systemErrorText } from './aof-files.js';
 import { type AppendOnlyFile, timestampAnnotation } from './append-only-file.js';
 import { type BackgroundChild, type ChildOutcome, SIGUSR1 } from './child.js';
-import type { PersistenceHost } from './ports.js';
+import type { PersistenceHost } from './persistence-host.js';
 import { rewriteCommands } from './rewrite-commands.js';
 
 /** After this many consecutive failures, automatic and scheduled rewrites back off. */
@@ -82,7 +82,7 @@ export class AofRewriter {
     } catch (error) {
       this.#host.log(
         'warning',
-        `Opening the temp file for AOF rewrite in rewriteAppendOnlyFile(): ${wordsOf(error)}`,
+        `Opening the temp file for AOF rewrite in rewriteAppendOnlyFile(): ${systemErrorText(error)}`,
       );
       return false;
     }
@@ -233,7 +233,7 @@ export class AofRewriter {
     } catch (error) {
       this.#host.log(
         'warning',
-        `Error trying to rename the temporary AOF ${part} file ${from} into ${to}: ${wordsOf(error)}`,
+        `Error trying to rename the temporary AOF ${part} file ${from} into ${to}: ${systemErrorText(error)}`,
       );
       return false;
     }

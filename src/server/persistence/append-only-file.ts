@@ -7,9 +7,9 @@ import type { ByteString } from '../resp/byte-string.js';
 import { addPiece, lengthOfPieces, piecesToBytes } from '../resp/pieces.js';
 import { encodeRequest, requestPieces } from '../resp/request-encoder.js';
 import { wholeSeconds } from '../time/seconds.js';
-import { type AofFiles, wordsOf } from './aof-files.js';
+import { type AofFiles, systemErrorText } from './aof-files.js';
 import type { BackgroundChild } from './child.js';
-import type { PersistenceHost } from './ports.js';
+import type { PersistenceHost } from './persistence-host.js';
 
 /** `wait-rewrite`: the AOF was switched on, and its first base is being written. */
 export type AofState = 'off' | 'on' | 'wait-rewrite';
@@ -171,7 +171,7 @@ export class AppendOnlyFile {
     try {
       this.#host.storage.sync(this.#files.pathOf(this.#file));
     } catch (error) {
-      this.#host.log('warning', `Fail to fsync the AOF file: ${wordsOf(error)}`);
+      this.#host.log('warning', `Fail to fsync the AOF file: ${systemErrorText(error)}`);
     }
   }
 
@@ -235,7 +235,7 @@ export class AppendOnlyFile {
     try {
       storage.append(this.#files.pathOf(file), piecesToBytes(this.#buffer));
     } catch (error) {
-      this.#onWriteFailure(file, wordsOf(error));
+      this.#onWriteFailure(file, systemErrorText(error));
       return false;
     }
     if (this.writeFailure !== null) {
@@ -263,7 +263,7 @@ export class AppendOnlyFile {
       if (mayLog) {
         log(
           'warning',
-          `Could not remove short write from the append-only file.  Redis may refuse to load the AOF the next time it starts.  ftruncate: ${wordsOf(error)}`,
+          `Could not remove short write from the append-only file.  Redis may refuse to load the AOF the next time it starts.  ftruncate: ${systemErrorText(error)}`,
         );
       }
     }
@@ -283,7 +283,7 @@ export class AppendOnlyFile {
       } catch (error) {
         log(
           'warning',
-          `Can't persist AOF for fsync error when the AOF fsync policy is 'always': ${wordsOf(error)}. Exiting...`,
+          `Can't persist AOF for fsync error when the AOF fsync policy is 'always': ${systemErrorText(error)}. Exiting...`,
         );
         this.#host.exit(1);
         return;

@@ -2,7 +2,7 @@
  * Models the child process of a background save, one at a time. There is no fork: the file is written immediately, and the
  * duration passes on the node's clock.
  */
-import type { ChildProcess, PersistenceHost } from './ports.js';
+import type { ChildProcess, PersistenceHost } from './persistence-host.js';
 
 export type ChildKind = 'rdb' | 'aof';
 
@@ -19,7 +19,7 @@ export interface ChildOutcome {
   readonly failed: boolean;
 }
 
-export interface Child {
+export interface SaveChildInfo {
   readonly kind: ChildKind;
   readonly pid: number;
   readonly startedAtMs: number;
@@ -27,7 +27,7 @@ export interface Child {
   readonly keys: number;
 }
 
-interface RunningChild extends Child {
+interface RunningChild extends SaveChildInfo {
   /** A real process that stands in for the child; null unless the child takes time and `spawnChild` provides one. */
   process: ChildProcess | null;
   readonly failed: boolean;
@@ -59,7 +59,7 @@ export class BackgroundChild {
     this.#host = host;
   }
 
-  get running(): Child | null {
+  get running(): SaveChildInfo | null {
     return this.#running;
   }
 
@@ -96,7 +96,7 @@ export class BackgroundChild {
     onEnd: (outcome: ChildOutcome) => void,
     onProgress: (part: number) => void = () => undefined,
     isHeldUp: (() => boolean) | null = null,
-  ): Child {
+  ): SaveChildInfo {
     const { clock, keyspace } = this.#host;
     // A made-up pid, for a child that has no real process.
     const modelledPid = this.#host.processId + 1 + this.#forks++;

@@ -4,12 +4,12 @@ import type { RdbInfo } from '../rdb/read-rdb.js';
 import type { ByteString } from '../resp/byte-string.js';
 import * as errors from '../resp/errors/index.js';
 import { type ErrorReply, OK, type Reply } from '../resp/reply.js';
-import { AofFiles, wordsOf } from './aof-files.js';
+import { AofFiles, systemErrorText } from './aof-files.js';
 import { AofLoader } from './aof-loader.js';
 import { AofRewriter } from './aof-rewriter.js';
 import { AppendOnlyFile } from './append-only-file.js';
-import { BackgroundChild, type Child, keyDelayMs, SIGUSR1 } from './child.js';
-import type { LoadedRdb, LoadRdbOptions, PersistenceHost } from './ports.js';
+import { BackgroundChild, keyDelayMs, type SaveChildInfo, SIGUSR1 } from './child.js';
+import type { LoadedRdb, LoadRdbOptions, PersistenceHost } from './persistence-host.js';
 import { failReload, loadRdbFile, logRdbSummary } from './rdb-loader.js';
 import { RdbSaver, type SaveWatcher } from './rdb-saver.js';
 import { StartError } from './start-error.js';
@@ -36,7 +36,7 @@ export class Persistence {
   #loader: AofLoader | undefined;
   lastLoad: LastLoad = { startedAtMs: 0, sinceMs: 0, bytes: 0, keys: 0, expired: 0 };
   /** The last child that sent a snapshot straight to replicas. */
-  #streaming: Child | null = null;
+  #streaming: SaveChildInfo | null = null;
 
   constructor(host: PersistenceHost) {
     this.#host = host;
@@ -227,7 +227,10 @@ export class Persistence {
       try {
         storage.write(config.dbfilename, rdb, true);
       } catch (error) {
-        log('warning', `Failed trying to rename the temp DB into ${config.dbfilename}: ${wordsOf(error)}`);
+        log(
+          'warning',
+          `Failed trying to rename the temp DB into ${config.dbfilename}: ${systemErrorText(error)}`,
+        );
       }
     }
     if (config.appendonly && !this.followAppendOnly()) {

@@ -4,7 +4,7 @@
  */
 import { DuplicateKeyError, RdbFormatError } from '../rdb/rdb-format-error.js';
 import { parseSafeInteger } from '../resp/integer.js';
-import type { LoadedRdb, LoadRdbOptions, PersistenceHost } from './ports.js';
+import type { LoadedRdb, LoadRdbOptions, PersistenceHost } from './persistence-host.js';
 
 const MB = 1024 * 1024;
 

@@ -4,7 +4,7 @@ import * as errors from '../resp/errors/index.js';
 import { OK, type Reply, SimpleString } from '../resp/reply.js';
 import { secondsSince } from '../time/seconds.js';
 import { type BackgroundChild, type ChildOutcome, SIGUSR1 } from './child.js';
-import type { PersistenceHost } from './ports.js';
+import type { PersistenceHost } from './persistence-host.js';
 
 /** After a failed background save, save points and scheduled saves wait this many seconds. */
 const RETRY_DELAY_S = 5;

@@ -13,13 +13,13 @@ export const RDB_VERSION_88 = 14;
 export const RDB_VERSION_VALKEY = 80;
 
 /** The first nine bytes of a file. */
-export function signatureOf(rdbVersion: number): string {
+export function rdbSignatureOf(rdbVersion: number): string {
   const isValkey = rdbVersion >= RDB_VERSION_VALKEY;
   return (isValkey ? 'VALKEY' : 'REDIS') + String(rdbVersion).padStart(isValkey ? 3 : 4, '0');
 }
 
 /** Whether a node that writes RDB version `own` can read `rdbVersion`. */
-export function isReadable(rdbVersion: number, own: number, isRelaxed = false): boolean {
+export function canReadRdbVersion(rdbVersion: number, own: number, isRelaxed = false): boolean {
   // With `rdb-version-check relaxed`, Valkey 9 tries any version, and older releases try those of Valkey 9 and later.
   if (isRelaxed && rdbVersion >= 1 && Math.max(own, rdbVersion) >= RDB_VERSION_VALKEY) return true;
   if (rdbVersion < 1 || rdbVersion > own) return false;
@@ -57,7 +57,7 @@ export const AUX_OPEN_SLOTS = 'cluster-slot-states';
  * The module id of auxiliary data that holds commands, such as FT.CREATE: the type name `rtc-defns`, encoding version
  * 0. A real server cannot load this data. It has our own format, because those of Redis's modules are not public.
  */
-export const DEFINITIONS_ID = 0xaed73e75e7e7b000n;
+export const DEFINITIONS_MODULE_ID = 0xaed73e75e7e7b000n;
 
 /** The point in the replication stream at which a snapshot was made. */
 export interface ReplicationPoint {
@@ -71,8 +71,8 @@ const FIRST_UNSHARED = 22;
 const LAST_UNSHARED = 243;
 
 /** Whether a type or opcode has an unknown meaning, in a file that only the relaxed version check admits. */
-export function isForeignType(type: number, rdbVersion: number, own: number): boolean {
-  if (type < FIRST_UNSHARED || type > LAST_UNSHARED || isReadable(rdbVersion, own)) return false;
+export function isUnknownRdbType(type: number, rdbVersion: number, own: number): boolean {
+  if (type < FIRST_UNSHARED || type > LAST_UNSHARED || canReadRdbVersion(rdbVersion, own)) return false;
   return Math.min(own, rdbVersion) < RDB_VERSION_VALKEY;
 }
 

@@ -7,7 +7,7 @@ import { type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { LONGEST_STRING } from '../resp/longest-string.js';
 import { lzfDecompress, lzfHead } from './lzf.js';
 import { RdbFormatError } from './rdb-format-error.js';
-import { ENCODED, INT8, INT16, INT32, LENGTH_32, LENGTH_64, LZF } from './string-encoding.js';
+import { ENCODED_STRING_MASK, INT8, INT16, INT32, LENGTH_32, LENGTH_64, LZF } from './string-encoding.js';
 
 export interface SkippedString {
   /** The length without compression. */
@@ -72,7 +72,8 @@ export class RdbReader {
   /** Reads a length, which is rounded if it exceeds 2^53. */
   len(): number {
     const first = this.byte();
-    if (first >= ENCODED) throw new RdbFormatError(`Unknown length encoding ${first & 63} in rdbLoadLen()`);
+    if (first >= ENCODED_STRING_MASK)
+      throw new RdbFormatError(`Unknown length encoding ${first & 63} in rdbLoadLen()`);
     return this.#lenAfter(first);
   }
 
@@ -103,7 +104,7 @@ export class RdbReader {
   /** Like string(), but without a length limit. */
   bulk(): Bulk {
     const first = this.byte();
-    if (first < ENCODED) {
+    if (first < ENCODED_STRING_MASK) {
       const length = this.#lenAfter(first);
       return length > LONGEST_STRING ? bytesToBulk(this.bytes(length)) : this.rawString(length);
     }
@@ -115,7 +116,7 @@ export class RdbReader {
   /** Reads a string as bytes, such as a listpack. The result is a view, unless it had to be decoded. */
   blob(): Uint8Array {
     const first = this.byte();
-    if (first < ENCODED) return this.bytes(this.#lenAfter(first));
+    if (first < ENCODED_STRING_MASK) return this.bytes(this.#lenAfter(first));
     const encoding = first & 63;
     if (encoding === LZF) return this.#lzf();
     return Buffer.from(String(this.#integer(encoding)), 'latin1');
@@ -124,8 +125,8 @@ export class RdbReader {
   /** Moves past a string without decoding it. @returns its length and the place of its bytes. */
   skipString(): SkippedString {
     const first = this.byte();
-    const isCompressed = first === (ENCODED | LZF);
-    if (first >= ENCODED && !isCompressed) {
+    const isCompressed = first === (ENCODED_STRING_MASK | LZF);
+    if (first >= ENCODED_STRING_MASK && !isCompressed) {
       const { length } = String(this.#integer(first & 63));
       return { length, start: this.#position, isCompressed };
     }

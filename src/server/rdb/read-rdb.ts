@@ -3,14 +3,14 @@
 import type { StoredValue } from '../keyspace/values/stored-value.js';
 import { asBuffer, type ByteString } from '../resp/byte-string.js';
 import { parseSafeInteger } from '../resp/integer.js';
-import { skipModuleFields, typeNameIn } from './codecs/module-codec.js';
+import { skipModuleFields, typeNameOfModuleId } from './codecs/module-codec.js';
 import { crc64 } from './crc64.js';
 import type { SlotImportRecord } from './rdb-file.js';
 import {
-  DEFINITIONS_ID,
+  canReadRdbVersion,
+  DEFINITIONS_MODULE_ID,
   FIRST_VERSION_WITH_CHECKSUM,
-  isForeignType,
-  isReadable,
+  isUnknownRdbType,
   OPCODE,
   RDB_VERSION_VALKEY,
 } from './rdb-file.js';
@@ -26,13 +26,13 @@ const CHECKSUM_LENGTH = 8;
 const LAST_SLOT = 16_383;
 
 /** Whether a file begins as an RDB file does, whatever its version is. */
-export function beginsAsRdb(file: Uint8Array): boolean {
+export function hasRdbSignature(file: Uint8Array): boolean {
   const start = Buffer.from(file.subarray(0, LONGEST_MAGIC)).toString('latin1');
   return MAGICS.some((magic) => start.startsWith(magic));
 }
 
 /** A key's LRU idle time or LFU counter, if the file has one. */
-export interface KeyUse {
+export interface KeyAccessInfo {
   readonly idleSeconds?: number;
   readonly frequency?: number;
 }
@@ -60,7 +60,7 @@ export interface RdbSink {
     key: ByteString,
     value: StoredValue,
     expiresAtMs: bigint | number | null,
-    use: KeyUse | null,
+    use: KeyAccessInfo | null,
     encoded: EncodedValue,
   ): boolean;
   onFunction?(code: ByteString): void;
@@ -71,7 +71,7 @@ export interface RdbSink {
 }
 
 export interface ReadRdbOptions {
-  /** The reading node's own RDB version, which decides the versions that it accepts; see isReadable(). */
+  /** The reading node's own RDB version, which decides the versions that it accepts; see canReadRdbVersion(). */
   readonly rdbVersion: number;
   /** Whether rdb-version-check is `relaxed`, so that other versions are tried too. */
   readonly isRelaxed?: boolean;
@@ -112,9 +112,9 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
   let keys = 0;
   let emptyKeysSkipped = 0;
   let expiresAtMs: bigint | number | null = null;
-  let use: KeyUse | null = null as KeyUse | null;
+  let use: KeyAccessInfo | null = null as KeyAccessInfo | null;
   for (let opcode = reader.byte(); opcode !== OPCODE.end; opcode = reader.byte()) {
-    if (isForeignType(opcode, rdbVersion, options.rdbVersion))
+    if (isUnknownRdbType(opcode, rdbVersion, options.rdbVersion))
       throw new RdbFormatError(
         `Can't handle foreign type or opcode ${opcode} in RDB with version ${rdbVersion}`,
       );
@@ -199,19 +199,19 @@ function readHeader(reader: RdbReader, { rdbVersion: newestVersion, isRelaxed }:
   // Like C's atoi: parses the leading digits, and gives 0 without any.
   const version = Number(/^\d*/.exec(signature.slice(magic.length))?.[0] ?? 0);
   const isOfValkey = version >= RDB_VERSION_VALKEY;
-  if (!isReadable(version, newestVersion, isRelaxed) || isOfValkey !== (magic === 'VALKEY'))
+  if (!canReadRdbVersion(version, newestVersion, isRelaxed) || isOfValkey !== (magic === 'VALKEY'))
     throw new RdbFormatError(`Can't handle RDB format version ${version}`);
   return version;
 }
 
 function readModuleAux(reader: RdbReader, sink: RdbSink): void {
   const id = reader.length64();
-  if (id === DEFINITIONS_ID) {
+  if (id === DEFINITIONS_MODULE_ID) {
     const argv = readDefinition(reader);
     sink.onDefinition?.(argv);
     return;
   }
-  const name = typeNameIn(id);
+  const name = typeNameOfModuleId(id);
   if (sink.skipsModuleAux?.(name) !== true)
     throw new RdbFormatError(
       `The RDB file contains AUX module data I can't load: no matching module '${name}'`,

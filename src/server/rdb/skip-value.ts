@@ -1,7 +1,7 @@
 /**
  * Moves past a value in RDB data without building it, and tells how large it is. It checks only the framing.
  */
-import { skipModuleFields, typeNameIn } from './codecs/module-codec.js';
+import { skipModuleFields, typeNameOfModuleId } from './codecs/module-codec.js';
 import { UNKNOWN_COUNT } from './listpack.js';
 import { RdbFormatError } from './rdb-format-error.js';
 import type { RdbReader, SkippedString } from './rdb-reader.js';
@@ -112,7 +112,7 @@ class Skipper implements ValueSize {
         break;
       case RDB_TYPE.module2:
         this.elements++;
-        this.moduleType = typeNameIn(reader.length64());
+        this.moduleType = typeNameOfModuleId(reader.length64());
         skipModuleFields(reader, () => this.#element());
         break;
       default:

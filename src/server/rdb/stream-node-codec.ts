@@ -5,7 +5,13 @@
 import type { ByteString } from '../resp/byte-string.js';
 import { parseInteger } from '../resp/integer.js';
 import { millisecondsOf, type StreamId, sequenceOf, streamId } from '../structures/stream-id.js';
-import { DELETED, differenceText, elementsOf, SAME_FIELDS, StreamNode } from '../structures/stream-node.js';
+import {
+  DELETED,
+  idDeltaText,
+  listpackElementCount,
+  SAME_FIELDS,
+  StreamNode,
+} from '../structures/stream-node.js';
 import { decodeListpack, encodeListpack } from './listpack.js';
 import { RdbFormatError } from './rdb-format-error.js';
 
@@ -19,10 +25,7 @@ export function encodeStreamNode(node: StreamNode): Uint8Array {
   for (const { id, fields, values, isDeleted } of node.entries) {
     const isShared = fields === masterFields;
     elements.push(String((isShared ? SAME_FIELDS : 0) | (isDeleted ? DELETED : 0)));
-    elements.push(
-      differenceText(millisecondsOf(id), masterMs),
-      differenceText(sequenceOf(id), masterSequence),
-    );
+    elements.push(idDeltaText(millisecondsOf(id), masterMs), idDeltaText(sequenceOf(id), masterSequence));
     if (isShared) {
       for (const value of values) elements.push(value);
     } else {
@@ -31,7 +34,7 @@ export function encodeStreamNode(node: StreamNode): Uint8Array {
         elements.push(fields[index] as ByteString, values[index] as ByteString);
       }
     }
-    elements.push(String(elementsOf(values.length, isShared)));
+    elements.push(String(listpackElementCount(values.length, isShared)));
   }
   return encodeListpack(elements);
 }
@@ -60,7 +63,7 @@ export function decodeStreamNode(masterId: StreamId, bytes: Uint8Array): StreamN
       fields = pairs.filter((_, index) => index % 2 === 0);
       values = pairs.filter((_, index) => index % 2 === 1);
     }
-    if (elements.integer() !== elementsOf(values.length, isShared)) throw broken();
+    if (elements.integer() !== listpackElementCount(values.length, isShared)) throw broken();
     node.addStored({ id, fields, values, isDeleted: (flags & DELETED) !== 0 });
   }
   if (!elements.isAtEnd) throw broken();

@@ -3,7 +3,7 @@
 /**
  * If both upper bits are set, an encoded string follows instead of a length. The lower six bits name the encoding.
  */
-export const ENCODED = 0xc0;
+export const ENCODED_STRING_MASK = 0xc0;
 export const LENGTH_32 = 0x80;
 export const LENGTH_64 = 0x81;
 

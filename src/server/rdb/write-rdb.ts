@@ -4,7 +4,13 @@ import type { StoredValue } from '../keyspace/values/stored-value.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { CRC64_START } from './crc64.js';
 import type { SlotImportRecord } from './rdb-file.js';
-import { AUX_OPEN_SLOTS, DEFINITIONS_ID, OPCODE, type ReplicationPoint, signatureOf } from './rdb-file.js';
+import {
+  AUX_OPEN_SLOTS,
+  DEFINITIONS_MODULE_ID,
+  OPCODE,
+  type ReplicationPoint,
+  rdbSignatureOf,
+} from './rdb-file.js';
 import { RdbWriter } from './rdb-writer.js';
 import { writableValue } from './value-codecs.js';
 
@@ -47,7 +53,7 @@ export interface WriteRdbOptions {
 /** Builds an RDB file from these databases, including expired keys. */
 export function writeRdb(databases: Iterable<WritableDatabase>, options: WriteRdbOptions): Uint8Array {
   const writer = new RdbWriter(options.compress ?? true);
-  writer.rawString(signatureOf(options.rdbVersion));
+  writer.rawString(rdbSignatureOf(options.rdbVersion));
   writeAuxFields(writer, options);
   for (const code of options.functions ?? []) {
     writer.byte(OPCODE.function);
@@ -55,7 +61,7 @@ export function writeRdb(databases: Iterable<WritableDatabase>, options: WriteRd
   }
   for (const argv of options.definitions ?? []) {
     writer.byte(OPCODE.moduleAux);
-    writer.length64(DEFINITIONS_ID);
+    writer.length64(DEFINITIONS_MODULE_ID);
     // Written as typed module fields, so that other tools can skip them: when to load (before the keys), the argument count,
     // the arguments and the end mark.
     for (const field of [2, 1, 2, argv.length]) writer.len(field);

@@ -1,7 +1,7 @@
 /** An idle process that stands in for the child of a background save, for test suites that look for it or kill it. */
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import type { ChildProcess } from '../persistence/ports.js';
+import type { ChildProcess } from '../persistence/persistence-host.js';
 
 /** @returns null when no process can be started. */
 export function spawnChild(onKilled: (signal: number) => void): ChildProcess | null {

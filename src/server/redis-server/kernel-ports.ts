@@ -11,7 +11,7 @@ const DEFAULT_FIRST_FREE_PORT = 1024;
  * @param host an IPv4 address.
  * @returns the error code that listening would give, null if it would work, or undefined if unknown.
  */
-export function codeByKernel(host: string, port: number): string | null | undefined {
+export function predictListenError(host: string, port: number): string | null | undefined {
   if (isIP(host) === 0 || !isIPv4(host)) return undefined;
   try {
     if (!isOwn(host)) return 'EADDRNOTAVAIL';

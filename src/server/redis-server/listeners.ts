@@ -4,21 +4,21 @@ import type { Socket } from 'node:net';
 import { BUS_PORT_OFFSET } from '../cluster/constants.js';
 import type { ConfigValues } from '../config/config.js';
 import { ClientListener } from '../io/client-listener.js';
+import type { ClockController } from '../io/clock-controller.js';
 import type { TcpConnector } from '../io/outside-connector.js';
-import type { RealTimePump } from '../io/real-time-pump.js';
-import { systemWords } from '../io/system-words.js';
+import { strerror } from '../io/strerror.js';
 import type { TlsSettings } from '../io/tls-settings.js';
 import { withUmask } from '../io/umask.js';
 import { perRelease, until } from '../releases/since.js';
 import { type ByteString, fromByteString } from '../resp/byte-string.js';
 import type { NodeProcess } from '../virtual-network/node-process.js';
 import type { ServerLog } from './server-log.js';
-import { wildcard } from './wildcard.js';
+import { resolveBindWildcard } from './wildcard.js';
 
 const labelOfTcp = perRelease('tcp', [until('7.2'), 'TCP']);
 
 /** The address family is unavailable on this machine, but other addresses may work. */
-export const FAMILY_MISSING: readonly string[] = ['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'ENOPROTOOPT'];
+export const UNSUPPORTED_FAMILY_CODES: readonly string[] = ['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'ENOPROTOOPT'];
 
 const DENIED =
   "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the default user. In this mode connections are only accepted from the loopback interface. If you want to connect from external computers to Redis you may adopt one of the following solutions: 1) Just disable protected mode sending the command 'CONFIG SET protected-mode no' from the loopback interface by connecting to Redis from the same host the server is running, however MAKE SURE Redis is not publicly accessible from internet if you do so. Use CONFIG REWRITE to make this change permanent. 2) Alternatively you can just disable the protected mode by editing the Redis configuration file, and setting the protected mode option to 'no', and then restarting the server. 3) If you started the server manually just for testing, restart it with the '--protected-mode no' option. 4) Set up an authentication password for the default user. NOTE: You only need to do one of the above things in order for the server to start accepting connections from the outside.\r\n";
@@ -31,7 +31,7 @@ export class ListenError extends Error {}
 export type Listeners = Pick<ServerListeners, 'isOpen' | 'open' | 'change' | 'serve' | 'refuse' | 'close'>;
 
 export class ServerListeners {
-  readonly #pump: RealTimePump;
+  readonly #clockController: ClockController;
   readonly #connector: TcpConnector;
   readonly #log: ServerLog;
   readonly #process: NodeProcess;
@@ -43,13 +43,13 @@ export class ServerListeners {
   #bus: { readonly host: string; readonly port: number }[] = [];
 
   constructor(
-    pump: RealTimePump,
+    clockController: ClockController,
     connector: TcpConnector,
     log: ServerLog,
     process: NodeProcess,
     tls: TlsSettings | null,
   ) {
-    this.#pump = pump;
+    this.#clockController = clockController;
     this.#tls = tls;
     this.#connector = connector;
     this.#log = log;
@@ -142,7 +142,7 @@ export class ServerListeners {
   }
 
   #newListener(): ClientListener {
-    return new ClientListener(this.#pump, (socket) => this.#refusalOf(socket));
+    return new ClientListener(this.#clockController, (socket) => this.#refusalOf(socket));
   }
 
   async #openBus(values: ConfigValues): Promise<void> {
@@ -159,9 +159,9 @@ export class ServerListeners {
     removeSocket(path);
     const listener = this.#newListener();
     try {
-      await withUmask(this.#log.terminal.umask, () => listener.listenOn({ path }));
+      await withUmask(this.#log.environment.umask, () => listener.listenOn({ path }));
     } catch (error) {
-      this.#log.write('warning', `Failed opening Unix socket: bind: ${systemWords(error)}`);
+      this.#log.write('warning', `Failed opening Unix socket: bind: ${strerror(error)}`);
       throw new ListenError('Failed listening on port 0 (unix), aborting.', { cause: error });
     }
     if (mode !== 0) chmodSync(path, mode);
@@ -184,9 +184,9 @@ export class ServerListeners {
         const code = (error as NodeJS.ErrnoException).code ?? '';
         this.#log.write(
           'warning',
-          `Warning: Could not create server TCP listening socket ${address.replace(/^-/, '')}:${port}: bind: ${systemWords(error)}`,
+          `Warning: Could not create server TCP listening socket ${address.replace(/^-/, '')}:${port}: bind: ${strerror(error)}`,
         );
-        if ((isOptional && code === 'EADDRNOTAVAIL') || FAMILY_MISSING.includes(code)) continue;
+        if ((isOptional && code === 'EADDRNOTAVAIL') || UNSUPPORTED_FAMILY_CODES.includes(code)) continue;
         throw new ListenError(`Failed listening on port ${port} (${label}), aborting.`, { cause: error });
       }
     }
@@ -196,12 +196,12 @@ export class ServerListeners {
   #refusalOf(socket: Socket): string | null {
     const { remoteAddress = '' } = socket;
     const isLocal = remoteAddress === '' || /^(::ffff:)?127\.|^::1$/.test(remoteAddress);
-    return isLocal ? null : refusalOfRemoteClient(this.#process);
+    return isLocal ? null : protectedModeError(this.#process);
   }
 }
 
 /** @returns the error of protected mode, or null if the client is served. */
-export function refusalOfRemoteClient(process: NodeProcess): string | null {
+export function protectedModeError(process: NodeProcess): string | null {
   if (!process.isRunning) return null;
   const { acl, config, stats, version } = process.node;
   if (!config.values['protected-mode'] || !acl.defaultUser.noPassword) return null;
@@ -210,7 +210,7 @@ export function refusalOfRemoteClient(process: NodeProcess): string | null {
 }
 
 /** A killed process leaves the file of its Unix socket behind, whereas Node.js removes it when the listener closes. */
-export function keepingSocket(path: string, close: () => void): void {
+export function closeKeepingSocketFile(path: string, close: () => void): void {
   const spare = `${path}.tmp-${process.pid}`;
   try {
     linkSync(path, spare);
@@ -235,7 +235,7 @@ export function busPortOf(values: ConfigValues): number {
 
 /** @param word an address from `bind`. */
 function hostOf(word: string): string {
-  return wildcard(word.replace(/^-/, ''));
+  return resolveBindWildcard(word.replace(/^-/, ''));
 }
 
 function placeOf(word: string, port: number): string {

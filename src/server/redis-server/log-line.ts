@@ -1,7 +1,7 @@
 /** Formats a log line according to Valkey's log-format and log-timestamp-format. Redis has only the legacy formats. */
-import { escaped } from '../../base/arguments.js';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import type { ConfigValues } from '../config/config.js';
-import type { LogLevel } from '../node/ports.js';
+import type { LogLevel } from '../node/node-host.js';
 
 export type LogFormat = Pick<ConfigValues, 'log-format' | 'log-timestamp-format'>;
 
@@ -34,7 +34,9 @@ export function logLine({ pid, role, at, level, message }: LogEntry, format: Log
  * a log line. Higher bytes may be UTF-8, and stay. The crash banner keeps its line breaks.
  */
 function oneLine(message: string): string {
-  return CRASH_BANNER.test(message) ? message : message.replace(/[^\t -~\x80-\uffff]/g, escaped);
+  return CRASH_BANNER.test(message)
+    ? message
+    : message.replace(/[^\t -~\x80-\uffff]/g, escapeControlCharacters);
 }
 
 /** `22 Nov 2026 14:03:07.004` or `2026-11-22T14:03:07.004+01:00`, in local time; or Unix milliseconds. */

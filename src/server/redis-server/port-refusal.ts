@@ -1,7 +1,7 @@
 /** Checks the ports and addresses of CONFIG SET (applyBind and others in config.c). */
 import type { RefusedChange } from '../config/config.js';
-import { systemWords } from '../io/system-words.js';
-import { FAMILY_MISSING } from './listeners.js';
+import { strerror } from '../io/strerror.js';
+import { UNSUPPORTED_FAMILY_CODES } from './listeners.js';
 import { type PortTarget, tryPorts } from './port-trial.js';
 
 export interface Ports {
@@ -18,7 +18,7 @@ interface Trial extends PortTarget {
 }
 
 /** @returns null if the wanted ports can be bound. */
-export function portRefusal(
+export function checkPortChange(
   working: Ports,
   wanted: Ports,
 ): (RefusedChange & { readonly log: string }) | null {
@@ -30,11 +30,11 @@ export function portRefusal(
   const codes = tryPorts(trials);
   for (const [index, { name, address, port, mayBeMissing }] of trials.entries()) {
     const code = codes[index] ?? null;
-    if (code === null || FAMILY_MISSING.includes(code)) continue;
+    if (code === null || UNSUPPORTED_FAMILY_CODES.includes(code)) continue;
     if (mayBeMissing && code === 'EADDRNOTAVAIL') continue;
     // The port is unchanged, so the server itself probably holds it, and will release it.
     if (name === 'bind' && code === 'EADDRINUSE') continue;
-    const words = systemWords(Object.assign(new Error(code), { code }));
+    const words = strerror(Object.assign(new Error(code), { code }));
     return {
       name,
       refused:

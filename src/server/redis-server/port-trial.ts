@@ -3,8 +3,8 @@
  * later.
  */
 import { spawnSync } from 'node:child_process';
-import { codeByKernel } from './kernel-ports.js';
-import { wildcard } from './wildcard.js';
+import { predictListenError } from './kernel-ports.js';
+import { resolveBindWildcard } from './wildcard.js';
 
 export interface PortTarget {
   /** An address from `bind`, without the leading '-' that marks it as optional. */
@@ -30,10 +30,10 @@ const codes = [];
 /** @returns each target's error code, or null if it can be bound. All are null if the check cannot run. */
 export function tryPorts(targets: readonly PortTarget[]): (string | null)[] {
   const list = targets.map(({ address, port }) => {
-    const host = wildcard(address);
+    const host = resolveBindWildcard(address);
     return { host, port, ipv6Only: host.includes(':') };
   });
-  const known = list.map(({ host, port }) => codeByKernel(host, port));
+  const known = list.map(({ host, port }) => predictListenError(host, port));
   if (known.every((code) => code !== undefined)) return known;
   const { stdout } = spawnSync(process.execPath, ['-e', TRIAL, JSON.stringify(list)], { encoding: 'utf8' });
   try {

@@ -5,9 +5,9 @@ import { constants } from 'node:os';
 import { parseCommandLine } from '../config/config-file.js';
 import { warmUpFully } from '../io/warm-up.js';
 import type { ModuleName } from '../modules/index.js';
-import { type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
+import { type RedisVersion, releaseOf, termsFor } from '../releases/releases.js';
 import { loadConfig } from './load-config.js';
-import { announceStdin, reportBadConfig, Server } from './server.js';
+import { logReadingStdin, reportBadConfig, Server } from './server.js';
 import { ServerConfig } from './server-config.js';
 import { ServerLog } from './server-log.js';
 import { runSpecialOption } from './special-options.js';
@@ -37,7 +37,7 @@ export async function runServer(
   let server: Server;
   try {
     const commandLine = parseCommandLine(argv);
-    if (commandLine.readsStdin) announceStdin(version, log);
+    if (commandLine.readsStdin) logReadingStdin(version, log);
     const config = new ServerConfig(commandLine, process.cwd(), version);
     const sentinel = argv.includes('--sentinel')
       ? (await import('../sentinel/index.js')).sentinelMode
@@ -67,7 +67,7 @@ export async function runServer(
     log.write('warning', BUG_REPORT);
     log.write(
       'warning',
-      `${wordsOf(version).title} ${releaseOf(version).number} crashed by signal: 6, si_code: 0`,
+      `${termsFor(version).title} ${releaseOf(version).number} crashed by signal: 6, si_code: 0`,
     );
     endBy('SIGABRT');
   });

@@ -9,8 +9,8 @@ import type { ConfigLine } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
 import { type CommandLine, parseConfigFile } from '../config/config-file.js';
 import { DirectoryStorage } from '../io/directory-storage.js';
-import { filesLike } from '../io/files-like.js';
-import { systemWords } from '../io/system-words.js';
+import { globFiles } from '../io/glob-files.js';
+import { strerror } from '../io/strerror.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { type ByteString, fromByteString, toByteString } from '../resp/byte-string.js';
 
@@ -73,7 +73,7 @@ export class ServerConfig {
       accessSync(this.path, constants.W_OK);
     } catch (error) {
       throw new UnreadableConfig(
-        `Sentinel config file ${this.path} is not writable: ${systemWords(error)}. Exiting...`,
+        `Sentinel config file ${this.path} is not writable: ${strerror(error)}. Exiting...`,
         { cause: error },
       );
     }
@@ -115,7 +115,7 @@ export class ServerConfig {
 
   #readFiles(path: string): ByteString[] {
     if (!/[*?[]/.test(path)) return [readText(path, path)];
-    return filesLike(path).map((file) => readText(file, file));
+    return globFiles(path).map((file) => readText(file, file));
   }
 }
 
@@ -125,7 +125,7 @@ function enter(storage: DirectoryStorage, directory: ByteString): string | null 
     storage.changeDirectory(directory);
     return null;
   } catch (error) {
-    return systemWords(error);
+    return strerror(error);
   }
 }
 
@@ -133,7 +133,7 @@ function readText(path: string, shown: string): ByteString {
   try {
     return readFileSync(path === '/dev/stdin' ? 0 : path, 'latin1');
   } catch (error) {
-    throw new UnreadableConfig(`Fatal error, can't open config file '${shown}': ${systemWords(error)}`, {
+    throw new UnreadableConfig(`Fatal error, can't open config file '${shown}': ${strerror(error)}`, {
       cause: error,
     });
   }

@@ -3,13 +3,13 @@
 import { appendFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { redactText } from '../../base/secrets.js';
-import { systemWords } from '../io/system-words.js';
+import { strerror } from '../io/strerror.js';
 import { withUmask } from '../io/umask.js';
-import type { LogLevel } from '../node/ports.js';
+import type { LogLevel } from '../node/node-host.js';
 import { type ByteString, fromByteString } from '../resp/byte-string.js';
 import { type LogFormat, logLine } from './log-line.js';
+import { type ProcessEnvironment, realProcessEnvironment } from './process-environment.js';
 import type { SystemLog } from './system-log.js';
-import { ownTerminal, type Terminal } from './terminal.js';
 
 const LEVELS: readonly string[] = ['debug', 'verbose', 'notice', 'warning', 'nothing'];
 const MAX_MESSAGE = 1024;
@@ -29,10 +29,10 @@ export class ServerLog {
   isStarting = true;
   /** The syslog output; null unless syslog-enabled is set. */
   system: SystemLog | null = null;
-  readonly terminal: Terminal;
+  readonly environment: ProcessEnvironment;
 
-  constructor(terminal = ownTerminal()) {
-    this.terminal = terminal;
+  constructor(environment = realProcessEnvironment()) {
+    this.environment = environment;
   }
 
   /** Why the log file cannot be written; null if it can. */
@@ -41,7 +41,7 @@ export class ServerLog {
       if (this.file !== '') this.#append('');
       return null;
     } catch (error) {
-      return systemWords(error);
+      return strerror(error);
     }
   }
 
@@ -50,7 +50,7 @@ export class ServerLog {
   }
 
   #append(text: string): void {
-    withUmask(this.terminal.umask, () => appendFileSync(this.#path, text, 'latin1'));
+    withUmask(this.environment.umask, () => appendFileSync(this.#path, text, 'latin1'));
   }
 
   write(level: LogLevel, text: string): void {
@@ -58,20 +58,20 @@ export class ServerLog {
     const role = this.isSentinel ? 'X' : this.isStarting ? 'C' : this.isReplica ? 'S' : 'M';
     const line = redactText(text.slice(0, MAX_MESSAGE));
     this.system?.write(level, line);
-    const { pid, nowMs } = this.terminal;
+    const { pid, nowMs } = this.environment;
     this.writeRaw(`${logLine({ pid, role, at: new Date(nowMs()), level, message: line }, this.format)}\n`);
   }
 
   /** Logs from a signal handler, at any level and with a Unix timestamp, as Redis does. */
   writeFromHandler(text: string): void {
-    const { pid, nowMs } = this.terminal;
+    const { pid, nowMs } = this.environment;
     this.writeRaw(`${pid}:signal-handler (${Math.floor(nowMs() / 1000)}) ${text}\n`);
   }
 
   /** Writes text without a prefix, whatever the log level. */
   writeRaw(text: string): void {
     try {
-      if (this.file === '') this.terminal.print(text);
+      if (this.file === '') this.environment.print(text);
       else this.#append(text);
     } catch {
       // Like Redis, continue without a log if it cannot be written.

@@ -2,7 +2,7 @@
 import type { TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import type { Config, ConfigValues } from '../config/config.js';
-import { followTlsDirectives, type TlsSettings, usableTlsSettingsOf } from '../io/tls-settings.js';
+import { reloadTlsOnConfigSet, type TlsSettings, usableTlsSettingsOf } from '../io/tls-settings.js';
 import type { ServerLog } from './server-log.js';
 
 const UNUSED: TlsSettings = { server: {}, client: {}, isWelcome: () => false };
@@ -41,7 +41,7 @@ export class ServerTls implements TlsSettings {
   /** @param config the configuration of the node that has just started. */
   follow(config: Config): void {
     this.#planReloads(config.values);
-    followTlsDirectives(config, () => {
+    reloadTlsOnConfigSet(config, () => {
       if (!this.load(config.values)) return false;
       this.#planReloads(config.values);
       return true;

@@ -5,26 +5,32 @@ import { resolve } from 'node:path';
 import { realNowMs } from '../../runtime/natives.js';
 import type { ConfigValues } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
+import { ClockController } from '../io/clock-controller.js';
 import { DirectoryStorage } from '../io/directory-storage.js';
 import { scriptingHostOf } from '../io/lua-interpreter.js';
-import { hintAtModule } from '../io/module-hint.js';
+import { warnOfMissingModule } from '../io/module-hint.js';
 import { TcpConnector } from '../io/outside-connector.js';
-import { RealTimePump } from '../io/real-time-pump.js';
 import { withUmask } from '../io/umask.js';
 import type { ModuleName } from '../modules/index.js';
 import type { SentinelMode } from '../node/node.js';
 import { StartError } from '../persistence/start-error.js';
 import { lifecycleLogLevel } from '../releases/lifecycle-log-level.js';
-import { type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
+import { type RedisVersion, releaseOf, termsFor } from '../releases/releases.js';
 import { fromByteString } from '../resp/byte-string.js';
 import { Random } from '../time/random.js';
 import { VirtualClock } from '../time/virtual-clock.js';
 import { Network } from '../virtual-network/network.js';
 import { NodeProcess } from '../virtual-network/node-process.js';
 import { spawnChild } from './child-process.js';
-import { busPortOf, keepingSocket, ListenError, type Listeners, ServerListeners } from './listeners.js';
+import {
+  busPortOf,
+  closeKeepingSocketFile,
+  ListenError,
+  type Listeners,
+  ServerListeners,
+} from './listeners.js';
 import { logoOf } from './logo.js';
-import { portRefusal } from './port-refusal.js';
+import { checkPortChange } from './port-refusal.js';
 import { type ServerConfig, UnreadableConfig } from './server-config.js';
 import type { ServerLog } from './server-log.js';
 import { ServerTls } from './server-tls.js';
@@ -36,7 +42,7 @@ const KILLED = 128 + 9;
 
 /** What a server gets from a program that runs several of them on one clock. */
 export interface SharedProcess {
-  readonly pump: RealTimePump;
+  readonly clockController: ClockController;
   /** Carries replication and the cluster bus between the servers. */
   readonly network: Network;
   readonly ip: string;
@@ -55,7 +61,7 @@ export class Server {
   readonly #log: ServerLog;
   readonly #config: ServerConfig;
   readonly #values: ConfigValues;
-  readonly #pump: RealTimePump;
+  readonly #clockController: ClockController;
   readonly #connector: TcpConnector;
   readonly #storage: DirectoryStorage;
   readonly #process: NodeProcess;
@@ -93,19 +99,23 @@ export class Server {
       );
     this.#announceStart();
     log.isStarting = false;
-    this.#pump = shared?.pump ?? ownPump();
+    this.#clockController = shared?.clockController ?? ownClockController();
     const tls = new ServerTls(log);
     if (!tls.load(this.#values))
       throw new UnreadableConfig('Failed to configure TLS. Check logs for more info.');
     this.#tls = tls;
-    this.#connector = new TcpConnector(this.#pump, version, shared === undefined, tls);
-    this.#storage = new DirectoryStorage(fromByteString(dir), (run) => this.#input(run), log.terminal.umask);
+    this.#connector = new TcpConnector(this.#clockController, version, shared === undefined, tls);
+    this.#storage = new DirectoryStorage(
+      fromByteString(dir),
+      (run) => this.#input(run),
+      log.environment.umask,
+    );
     const ofMachine = pidfile === '' && daemonize ? DEFAULT_PID_FILE : pidfile;
     this.#pidFile = ofMachine === '' ? null : resolve(fromByteString(dir), fromByteString(ofMachine));
     this.#process = this.#newProcess(port);
     this.#listeners =
       shared?.listenersOf?.(this.#process, tls) ??
-      new ServerListeners(this.#pump, this.#connector, log, this.#process, tls);
+      new ServerListeners(this.#clockController, this.#connector, log, this.#process, tls);
   }
 
   get process(): NodeProcess {
@@ -125,7 +135,7 @@ export class Server {
     this.#announce();
     try {
       await this.#listeners.open(this.#values);
-      this.#pump.input(() => this.#process.start());
+      this.#clockController.input(() => this.#process.start());
     } catch (error) {
       // A StartError has already been logged.
       if (error instanceof ConfigError && this.#sentinel !== undefined)
@@ -159,22 +169,22 @@ export class Server {
   /** As SIGKILL, for a server in a shared process. */
   kill(): void {
     const socket = this.#process.isRunning ? fromByteString(this.#values.unixsocket) : '';
-    keepingSocket(socket, () => this.#pump.input(() => this.#process.kill()));
+    closeKeepingSocketFile(socket, () => this.#clockController.input(() => this.#process.kill()));
     this.#exit(KILLED);
   }
 
   /** As SIGSTOP and SIGCONT, for a server in a shared process. */
   setPaused(isPaused: boolean): void {
-    this.#pump.input(() => (isPaused ? this.#process.pause() : this.#process.resume()));
+    this.#clockController.input(() => (isPaused ? this.#process.pause() : this.#process.resume()));
   }
 
   #input(run: () => void): void {
-    this.#pump.input(() => this.#process.deliver(run));
+    this.#clockController.input(() => this.#process.deliver(run));
   }
 
   #newProcess(port: number): NodeProcess {
-    const { network = new Network(this.#pump.clock), ip = '' } = this.#shared ?? {};
-    const { pid } = this.#log.terminal;
+    const { network = new Network(this.#clockController.clock), ip = '' } = this.#shared ?? {};
+    const { pid } = this.#log.environment;
     const seed = Math.floor((realNowMs() * 1000 + pid * 7919) % 0x1_0000_0000);
     const made = new NodeProcess(
       network,
@@ -186,16 +196,16 @@ export class Server {
         busPort: busPortOf(this.#values),
         version: this.#version,
         modules: this.#modules,
-        onUnknownCommand: ([command = '']) => hintAtModule(command, this.#version, this.#modules),
+        onUnknownCommand: ([command = '']) => warnOfMissingModule(command, this.#version, this.#modules),
         config: () => this.#config.read(),
         configFile: this.#config.file,
         sentinel: this.#sentinel,
         storage: this.#storage,
         processId: pid,
-        scripting: scriptingHostOf(this.#pump),
+        scripting: scriptingHostOf(this.#clockController),
         spawnChild: (onKilled) =>
           this.#shared === undefined
-            ? spawnChild((signal) => this.#pump.input(() => onKilled(signal)))
+            ? spawnChild((signal) => this.#clockController.input(() => onKilled(signal)))
             : null,
         warmUp: () => this.#shared?.beforeRequest?.(),
         onShutdown: () => {
@@ -244,7 +254,7 @@ export class Server {
       const { values } = config;
       const wanted = { port: values.port, tlsPort: values['tls-port'], bind: values.bind };
       if (JSON.stringify(wanted) === JSON.stringify(working)) return undefined;
-      const refused = portRefusal(working, wanted);
+      const refused = checkPortChange(working, wanted);
       if (refused !== null) {
         this.#log.write('warning', refused.log);
         return refused;
@@ -267,7 +277,7 @@ export class Server {
             void this.#listeners.change(config.values);
           },
         )
-        .finally(() => this.#pump.input(() => this.#process.resume()));
+        .finally(() => this.#clockController.input(() => this.#process.resume()));
       return undefined;
     });
   }
@@ -282,10 +292,10 @@ export class Server {
 
   #announceStart(): void {
     const log = (text: string): void => this.#log.write(lifecycleLogLevel(this.#version), text);
-    const { title } = wordsOf(this.#version);
+    const { title } = termsFor(this.#version);
     log(`oO0OoO0OoO0Oo ${title} is starting oO0OoO0OoO0Oo`);
     const { number } = releaseOf(this.#version);
-    const { pid, hasArguments } = this.#log.terminal;
+    const { pid, hasArguments } = this.#log.environment;
     log(`${title} version=${number}, bits=64, commit=00000000, modified=0, pid=${pid}, just started`);
     if (!hasArguments) {
       this.#log.write(
@@ -303,12 +313,12 @@ export class Server {
     const mode = this.#sentinel ? 'sentinel' : isCluster ? 'cluster' : 'standalone';
     const shownPort = port === 0 ? tlsPort : port;
     if (this.#showsLogo)
-      this.#log.writeRaw(logoOf(releaseOf(this.#version).number, mode, shownPort, this.#log.terminal.pid));
+      this.#log.writeRaw(logoOf(releaseOf(this.#version).number, mode, shownPort, this.#log.environment.pid));
     else this.#log.write('notice', `Running mode=${mode}, port=${shownPort}.`);
   }
 
   get #showsLogo(): boolean {
-    const isTerminal = this.#log.file === '' && this.#log.terminal.isTty;
+    const isTerminal = this.#log.file === '' && this.#log.environment.isTty;
     return (isTerminal && !this.#values['syslog-enabled']) || this.#values['always-show-logo'];
   }
 
@@ -331,7 +341,7 @@ export class Server {
 
   #writePidFile(): void {
     const file = this.#pidFile;
-    const { pid, umask } = this.#log.terminal;
+    const { pid, umask } = this.#log.environment;
     if (file === null) return;
     try {
       withUmask(umask, () => writeFileSync(file, `${pid}\n`));
@@ -353,30 +363,30 @@ export class Server {
   async #close(code: number): Promise<number> {
     await this.#listeners.close();
     await this.#connector.closeStreams();
-    if (this.#shared === undefined) this.#pump.stop();
-    else this.#pump.input(() => this.#process.kill());
+    if (this.#shared === undefined) this.#clockController.stop();
+    else this.#clockController.input(() => this.#process.kill());
     this.#storage.close();
     return code;
   }
 }
 
-function ownPump(): RealTimePump {
-  const pump = new RealTimePump(new VirtualClock(realNowMs()), 'flowing');
+function ownClockController(): ClockController {
+  const clockController = new ClockController(new VirtualClock(realNowMs()), 'flowing');
   // The clock starts on a whole millisecond. Without this call, it would lag other processes by the remaining fraction.
-  pump.flowWithRealTime();
-  pump.skipsLostTime = true;
-  pump.clock.cronsSleep = false;
-  return pump;
+  clockController.flowWithRealTime();
+  clockController.skipsLostTime = true;
+  clockController.clock.cronsSleep = false;
+  return clockController;
 }
 
 /** This line is logged before the configuration applies, so it goes to standard output despite `logfile`. */
-export function announceStdin(version: RedisVersion, log: ServerLog): void {
+export function logReadingStdin(version: RedisVersion, log: ServerLog): void {
   log.write(lifecycleLogLevel(version), 'Reading config from stdin');
 }
 
 /** Reports a configuration or listening error as Redis does. @returns false for any other error. */
 export function reportBadConfig(error: unknown, version: RedisVersion, log: ServerLog): boolean {
-  if (error instanceof ConfigError) log.terminal.printError(error.report(version));
+  if (error instanceof ConfigError) log.environment.printError(error.report(version));
   else if (error instanceof UnreadableConfig || error instanceof ListenError)
     log.write('warning', error.message);
   else return false;

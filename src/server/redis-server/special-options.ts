@@ -1,7 +1,7 @@
 /** What redis-server does instead of serving: --version, --help, --test-memory, --check-system. */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
+import { type RedisVersion, releaseOf, termsFor } from '../releases/releases.js';
 
 const MB = 1024 * 1024;
 const PATTERNS = [0x00, 0xff, 0x55, 0xaa];
@@ -33,12 +33,12 @@ export function runSpecialOption(argv: readonly string[], version: RedisVersion)
     case '-v':
     case '--version':
       process.stdout.write(
-        `${wordsOf(version).title} server v=${releaseOf(version).number} sha=00000000:0 malloc=libc bits=64 build=0\n`,
+        `${termsFor(version).title} server v=${releaseOf(version).number} sha=00000000:0 malloc=libc bits=64 build=0\n`,
       );
       return 0;
     case '-h':
     case '--help':
-      process.stderr.write(usageOf(wordsOf(version).name));
+      process.stderr.write(usageOf(termsFor(version).name));
       return 1;
     case '--test-memory':
       return testMemory(argv);

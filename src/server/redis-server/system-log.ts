@@ -3,7 +3,7 @@
  * without it.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { LogLevel } from '../node/ports.js';
+import type { LogLevel } from '../node/node-host.js';
 
 /** Facility numbers from <syslog.h>. */
 const USER = 1;

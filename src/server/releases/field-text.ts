@@ -9,6 +9,6 @@ const NOT_IN_FIELDS = perRelease(
   [since({ redis: '8.6.0' }), /[\0-,:-@[-^{-\x7f]/],
 );
 
-export function fitsIntoField(text: string, version: RedisVersion): boolean {
+export function isValidAuxField(text: string, version: RedisVersion): boolean {
   return !NOT_IN_FIELDS(version).test(text);
 }

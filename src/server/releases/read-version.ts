@@ -1,5 +1,11 @@
 /** Reads the name of a release as people type it, and finds the nearest release that is implemented. */
-import { REDIS_VERSIONS, type RedisVersion, type ReleaseFamily, releaseOf, titleOf } from './releases.js';
+import {
+  REDIS_VERSIONS,
+  type RedisVersion,
+  type ReleaseFamily,
+  releaseOf,
+  releaseTitleOf,
+} from './releases.js';
 import { isSince } from './since.js';
 
 /** A release by its name, or spelled another usual way: `'7.2.4'`, `'Redis-7.2'`, `'valkey:9.1.2'`, `7.2`; or an image tag: `'redis:7-alpine'`, `'latest'`. */
@@ -14,7 +20,7 @@ const NUMBER = /^(?:latest|v?(\d{1,3})(?:\.x|\.(\d{1,3})(?:\.(?:\d{1,3}|x))?)?)?
 /** Matches the Docker images of Redis Stack, whose tags end with their own build number. */
 const STACK =
   /^(?:[\w.:-]+\/)*redis-stack(?:-server)?(?::(?:latest|(7\.[24])[\w.-]*))?(?:@sha256:[\da-f]{64})?$/;
-export const LAST_STACK = '7.4';
+export const LAST_REDIS_STACK_VERSION = '7.4';
 /**
  * Matches the name of the official Docker image of Redis, or a tag that is clearly not a release number, such
  * as `8-alpine`.
@@ -49,7 +55,7 @@ export function readVersion(input: unknown): RedisVersion | undefined {
  * Like `readVersion`, but a version that is too new gets the newest implemented release of Redis or Valkey.
  * For a higher major number, the input must include `redis` or `valkey`.
  */
-export function servingVersion(input: unknown): RedisVersion | undefined {
+export function resolveVersion(input: unknown): RedisVersion | undefined {
   const named = readVersion(input);
   if (named !== undefined) return named;
   const { family, major = 0, minor = 0 } = parse(input) ?? {};
@@ -60,22 +66,22 @@ export function servingVersion(input: unknown): RedisVersion | undefined {
   return isLater ? newest : undefined;
 }
 
-export function servedByNotice(subject: string, version: RedisVersion): string {
-  return `${subject} is served by ${titleOf(version)}, the nearest release that is built in.`;
+export function versionFallbackNotice(subject: string, version: RedisVersion): string {
+  return `${subject} is served by ${releaseTitleOf(version)}, the nearest release that is built in.`;
 }
 
 /**
  * Whether the input names a Docker image that loads JSON, search and the other modules: Redis Stack, or the
  * official image of Redis 8.
  */
-export function namesImageWithModules(input: unknown): boolean {
-  const version = servingVersion(input);
+export function isImageWithModules(input: unknown): boolean {
+  const version = resolveVersion(input);
   if (version === undefined) return false;
   const text = String(input).trim().toLowerCase();
   return STACK.test(text) || (OFFICIAL_IMAGE.test(text) && isSince(version, { redis: '8.0' }));
 }
 
-/** Why `servingVersion` refused the input. The text follows the name of an option: "version must be one of ...". */
+/** Why `resolveVersion` refused the input. The text follows the name of an option: "version must be one of ...". */
 export function versionProblem(input: unknown): string {
   const isPlain = typeof input === 'number' || typeof input === 'boolean' || input === null;
   const other = isPlain ? String(input) : typeof input;
@@ -87,7 +93,7 @@ export function versionProblem(input: unknown): string {
   if (spelled === undefined) return problem;
   const { family, major = 99, minor = 99 } = spelled;
   const ofValkey =
-    family === undefined ? servingVersion(`valkey-${major}.${spelled.minor ?? 'x'}`) : undefined;
+    family === undefined ? resolveVersion(`valkey-${major}.${spelled.minor ?? 'x'}`) : undefined;
   return `${problem}. The nearest release is '${ofValkey ?? nearestVersion(family ?? 'redis', major, minor)}'`;
 }
 
@@ -108,7 +114,7 @@ function parse(input: unknown): Spelled | undefined {
   const text = (Number.isInteger(input) ? `${input}.0` : String(input)).trim().toLowerCase();
   if (text === '' || text.length > LONGEST_INPUT) return undefined;
   const stack = STACK.exec(text);
-  if (stack !== null) return parse(stack[1] ?? LAST_STACK);
+  if (stack !== null) return parse(stack[1] ?? LAST_REDIS_STACK_VERSION);
   const [name = '', family] = NAME.exec(text) ?? [];
   const found = NUMBER.exec(text.slice(name.length).replace(BUILD, ''));
   if (found === null) return undefined;

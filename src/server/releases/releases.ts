@@ -54,7 +54,7 @@ const FORMER_RELEASES: Partial<Record<RedisVersion, RedisVersion>> = {
 };
 
 /** The newest release whose files a node loads from its disk. */
-export function newestFilesOf(version: RedisVersion): RedisVersion {
+export function newestLoadableRelease(version: RedisVersion): RedisVersion {
   return FORMER_RELEASES[version] ?? version;
 }
 
@@ -63,7 +63,7 @@ export function releaseOf(version: RedisVersion): Release {
 }
 
 /** What Redis or Valkey calls itself and its masters, in replies, errors and log lines. */
-export interface FamilyWords {
+export interface FamilyTerms {
   /** `redis`, `valkey` */
   readonly name: string;
   /** `Redis`, `Valkey` */
@@ -72,23 +72,23 @@ export interface FamilyWords {
   readonly primary: string;
 }
 
-const WORDS: Readonly<Record<ReleaseFamily, FamilyWords>> = {
+const WORDS: Readonly<Record<ReleaseFamily, FamilyTerms>> = {
   redis: { name: 'redis', title: 'Redis', primary: 'master' },
   valkey: { name: 'valkey', title: 'Valkey', primary: 'primary' },
 };
 
-export function wordsOf(version: RedisVersion): FamilyWords {
+export function termsFor(version: RedisVersion): FamilyTerms {
   if (version === 'valkey-7.2') return { ...WORDS.valkey, primary: WORDS.redis.primary };
   return WORDS[RELEASES[version].family];
 }
 
 /** The display name of a release, such as "Valkey 9.1". */
-export function titleOf(version: RedisVersion): string {
-  return `${wordsOf(version).title} ${releaseOf(version).number.replace(/\.\d+$/, '')}`;
+export function releaseTitleOf(version: RedisVersion): string {
+  return `${termsFor(version).title} ${releaseOf(version).number.replace(/\.\d+$/, '')}`;
 }
 
 /** The redis_version that the release reports to clients. Valkey reports 7.2.4. */
-export function compatibleNumberOf(version: RedisVersion): string {
+export function reportedRedisVersion(version: RedisVersion): string {
   const { family, number } = RELEASES[version];
   return family === 'redis' ? number : RELEASES['7.2'].number;
 }

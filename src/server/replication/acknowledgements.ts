@@ -2,8 +2,9 @@
  * Clients that wait for replicas to acknowledge their writes: WAIT, WAITAOF and Valkey's CLUSTER SETSLOT
  * (replication.c, "SYNCHRONOUS REPLICATION").
  */
-import type { ReplicationHost } from './ports.js';
+
 import type { PrimarySide } from './primary-side.js';
+import type { ReplicationHost } from './replication-host.js';
 
 export interface AckWaiter {
   /** `memory` for WAIT, `aof` for WAITAOF. */

@@ -1,9 +1,9 @@
 /** FAILOVER outside of cluster mode: a master hands its role to a replica that has caught up (replication.c, failoverCommand). */
 
 import type { ReplicationHistory } from './history.js';
-import type { MasterAddress, ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
 import type { PlannedFailover } from './replica-side.js';
+import type { MasterAddress, ReplicationHost } from './replication-host.js';
 
 /** The values of master_failover_state in INFO. */
 export type FailoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';

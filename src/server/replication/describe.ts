@@ -5,12 +5,12 @@ import type { Reply } from '../resp/reply.js';
 import { secondsSince } from '../time/seconds.js';
 import type { FailoverState } from './coordinated-failover.js';
 import type { ReplicationHistory } from './history.js';
-import type { ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
-import type { Replica, ReplicaState } from './replica.js';
+import type { ConnectedReplica, ReplicaState } from './replica.js';
 import type { ReplicaSide } from './replica-side.js';
+import type { ReplicationHost } from './replication-host.js';
 
-export interface DescribedReplication {
+export interface ReplicationView {
   readonly host: ReplicationHost;
   readonly history: ReplicationHistory;
   readonly primary: PrimarySide;
@@ -42,7 +42,7 @@ const STATE_NAMES: Readonly<Record<ReplicaState, string>> = {
 };
 
 /** The fields of INFO replication, without the header. */
-export function describeReplication(replication: DescribedReplication): Lines {
+export function describeReplication(replication: ReplicationView): Lines {
   const { history, host, link } = replication;
   const lines: Lines = [['role', link.master === null ? 'master' : 'slave']];
   if (link.master !== null) lines.push(...linkLines(host, link, link.master));
@@ -61,7 +61,7 @@ export function describeReplication(replication: DescribedReplication): Lines {
   return lines;
 }
 
-export function describeRole({ history, link, primary }: DescribedReplication): Reply {
+export function describeRole({ history, link, primary }: ReplicationView): Reply {
   if (link.master !== null) {
     return ['slave', link.master.host, link.master.port, link.state, link.liveOffset];
   }
@@ -69,7 +69,7 @@ export function describeRole({ history, link, primary }: DescribedReplication): 
   return ['master', history.offset, replicas.map(roleOfReplica)];
 }
 
-function roleOfReplica(replica: Replica): Reply {
+function roleOfReplica(replica: ConnectedReplica): Reply {
   return [replica.ip, String(replica.listeningPort), String(replica.ackOffset)];
 }
 
@@ -132,7 +132,7 @@ function linkLines(
   return lines;
 }
 
-function replicaLines({ host, primary }: DescribedReplication): Lines {
+function replicaLines({ host, primary }: ReplicationView): Lines {
   const lines: Lines = [['connected_slaves', String(primary.replicas.length)]];
   if (host.config['min-replicas-to-write'] !== 0 && host.config['min-replicas-max-lag'] !== 0) {
     lines.push(['min_slaves_good_slaves', String(primary.goodReplicas)]);

@@ -4,8 +4,8 @@
  */
 import { RdbFormatError } from '../rdb/rdb-format-error.js';
 import type { Timer } from '../time/clock.js';
-import { LoadPace } from './load-pace.js';
-import type { LoadedSnapshot, ReplicationHost } from './ports.js';
+import { LoadThrottle } from './load-throttle.js';
+import type { LoadedSnapshot, ReplicationHost } from './replication-host.js';
 import { SnapshotReceiver } from './snapshot-receiver.js';
 
 export interface FullSyncEvents {
@@ -39,7 +39,7 @@ export class FullSync {
   #isComplete = false;
   readonly #later: Uint8Array[] = [];
   #timer: Timer | null = null;
-  #pace: LoadPace | null = null;
+  #pace: LoadThrottle | null = null;
   #isOver = false;
 
   constructor(host: ReplicationHost, sharesHistory: boolean, events: FullSyncEvents) {
@@ -127,7 +127,7 @@ export class FullSync {
     if (this.#way === 'disk') return;
     this.#beginLoading();
     this.#host.loading?.readClients('not');
-    this.#pace = new LoadPace(this.#host, this.#receiver, (isBusy) => {
+    this.#pace = new LoadThrottle(this.#host, this.#receiver, (isBusy) => {
       this.#events.onBusy(isBusy);
       if (isBusy) this.#host.loading?.readClients('once');
     });

@@ -3,7 +3,7 @@ import { DEFAULT_VERSION, releaseOf } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { encodeRequest } from '../resp/request-encoder.js';
-import type { ReplicationHost } from './ports.js';
+import type { ReplicationHost } from './replication-host.js';
 
 /** The master chooses the RDB version from the replica's version. */
 const reportsVersion = since({ valkey: '8.0.0' });

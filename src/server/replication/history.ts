@@ -1,7 +1,7 @@
 /** The replication ids, offset and backlog of a node, shared by its master and replica sides. */
 import type { ByteString } from '../resp/byte-string.js';
 import { ReplicationBacklog } from './backlog.js';
-import type { ReplicationHost } from './ports.js';
+import type { ReplicationHost } from './replication-host.js';
 
 const ID_LENGTH = 40;
 const NO_ID = '0'.repeat(ID_LENGTH);

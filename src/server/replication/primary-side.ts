@@ -5,10 +5,10 @@ import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { piecesToBytes } from '../resp/pieces.js';
 import { encodeRequest, requestPieces } from '../resp/request-encoder.js';
-import { secondsSince, shifted } from '../time/seconds.js';
+import { secondsSince, shiftTimestamp } from '../time/seconds.js';
 import type { ReplicationHistory } from './history.js';
-import type { ReplicaSession, ReplicationHost } from './ports.js';
-import { Replica } from './replica.js';
+import { ConnectedReplica } from './replica.js';
+import type { ReplicaSession, ReplicationHost } from './replication-host.js';
 
 /** Without a backlog, each command for the AOF adds one to the offset, because WAITAOF needs it to grow. */
 const countsWithoutReplicas = since('7.2');
@@ -30,9 +30,9 @@ export class PrimarySide {
   readonly #host: ReplicationHost;
   readonly #history: ReplicationHistory;
   /** The open sessions that sent REPLCONF, PSYNC or SYNC. */
-  readonly #known = new Map<ReplicaSession, Replica>();
+  readonly #known = new Map<ReplicaSession, ConnectedReplica>();
   /** The replicas that have sent PSYNC or SYNC, oldest first. */
-  readonly #attached: Replica[] = [];
+  readonly #attached: ConnectedReplica[] = [];
   /** Database that the stream has selected (slaveseldb). */
   #selectedDb = NOTHING_SELECTED;
   #noReplicasSinceMs: number;
@@ -55,7 +55,7 @@ export class PrimarySide {
     history.neededFrom = () => this.#firstHeldOffset;
   }
 
-  get replicas(): readonly Replica[] {
+  get replicas(): readonly ConnectedReplica[] {
     return this.#attached;
   }
 
@@ -69,22 +69,22 @@ export class PrimarySide {
   }
 
   /** The replica state of a session, created on first use. */
-  replicaOf(session: ReplicaSession): Replica {
+  replicaOf(session: ReplicaSession): ConnectedReplica {
     let replica = this.#known.get(session);
     if (replica === undefined) {
-      replica = new Replica(session);
+      replica = new ConnectedReplica(session);
       this.#known.set(session, replica);
     }
     return replica;
   }
 
   /** The session's replica, if it has sent PSYNC or SYNC. */
-  attachedBy(session: ReplicaSession): Replica | undefined {
+  attachedBy(session: ReplicaSession): ConnectedReplica | undefined {
     const replica = this.#known.get(session);
     return replica === undefined || replica.state === null ? undefined : replica;
   }
 
-  find(host: string, port: number): Replica | undefined {
+  find(host: string, port: number): ConnectedReplica | undefined {
     const wanted = host.toLowerCase();
     return this.#attached.find(
       (replica) =>
@@ -94,13 +94,13 @@ export class PrimarySide {
     );
   }
 
-  attach(replica: Replica): void {
+  attach(replica: ConnectedReplica): void {
     replica.session.isReplica = true;
     this.#attached.push(replica);
   }
 
   /** Marks the replica online. After a diskless sync, its stream still waits for its first acknowledgement. */
-  putOnline(replica: Replica, resync: 'full' | 'partial'): void {
+  putOnline(replica: ConnectedReplica, resync: 'full' | 'partial'): void {
     replica.state = 'online';
     // Reset the time of the last ACK, or the replica might time out at once.
     replica.ackAtMs = this.#host.clock.nowMs();
@@ -177,12 +177,12 @@ export class PrimarySide {
   }
 
   /** Sends a replica the part of the stream that was held back during its full sync. */
-  startStream(replica: Replica): void {
+  startStream(replica: ConnectedReplica): void {
     if (replica.heldFrom === null) return;
     replica.startStream(this.#history.backlog?.readFrom(replica.heldFrom) ?? []);
   }
 
-  onAck(replica: Replica, offset: number, aofOffset: number | null): void {
+  onAck(replica: ConnectedReplica, offset: number, aofOffset: number | null): void {
     replica.ackOffset = Math.max(replica.ackOffset, offset);
     if (aofOffset !== null) replica.aofAckOffset = Math.max(replica.aofAckOffset, aofOffset);
     replica.ackAtMs = this.#host.clock.nowMs();
@@ -215,7 +215,7 @@ export class PrimarySide {
     const { offset, backlog } = this.#history;
     // Sentinels' hellos need no acknowledgement here, because they can arrive faster than replicas acknowledge them.
     const neededOffset = (isMaster ? this.#hellosFrom : null) ?? offset;
-    const isIdle = ({ state, ackOffset, heldFrom }: Replica): boolean =>
+    const isIdle = ({ state, ackOffset, heldFrom }: ConnectedReplica): boolean =>
       state === 'online' && ackOffset >= neededOffset && ackOffset <= offset && heldFrom === null;
     if (!this.#attached.every(isIdle)) return null;
     const ttl = this.#host.config['repl-backlog-ttl'];
@@ -244,7 +244,7 @@ export class PrimarySide {
 
   shiftTime(byMs: number): void {
     this.#noReplicasSinceMs += byMs;
-    for (const replica of this.#attached) replica.ackAtMs = shifted(replica.ackAtMs, byMs);
+    for (const replica of this.#attached) replica.ackAtMs = shiftTimestamp(replica.ackAtMs, byMs);
   }
 
   /**
@@ -321,7 +321,7 @@ export class PrimarySide {
     log('notice', `Replication backlog freed after ${ttl} seconds without connected replicas.`);
   }
 
-  disconnect(replica: Replica, reason: string): void {
+  disconnect(replica: ConnectedReplica, reason: string): void {
     this.remove(replica.session);
     replica.session.close(reason);
   }
@@ -334,7 +334,7 @@ export class PrimarySide {
     return first;
   }
 
-  #countOnline(wanted: (replica: Replica) => boolean): number {
+  #countOnline(wanted: (replica: ConnectedReplica) => boolean): number {
     let count = 0;
     for (const replica of this.#attached) {
       if (replica.state === 'online' && wanted(replica)) count++;

@@ -8,7 +8,7 @@ import * as errors from '../resp/errors/index.js';
 import { parseSafeInteger } from '../resp/integer.js';
 import { type ErrorReply, NO_REPLY, OK, type Reply } from '../resp/reply.js';
 import { splitArguments } from '../resp/split-arguments.js';
-import type { Replica } from './replica.js';
+import type { ConnectedReplica } from './replica.js';
 
 const MAX_HOST_LENGTH = 255;
 
@@ -24,7 +24,7 @@ const knowsNodeIds = since({ valkey: '9.0.0' });
 
 /** Handles REPLCONF. `argv` is the whole command, and `release` is this node's. */
 export function applyReplconf(
-  replica: Replica,
+  replica: ConnectedReplica,
   argv: readonly ByteString[],
   actions: ReplconfActions,
   release: RedisVersion,
@@ -47,7 +47,11 @@ export function applyReplconf(
 }
 
 /** Handles `ACK offset [FACK offset]`. */
-function acknowledge(replica: Replica, words: readonly ByteString[], actions: ReplconfActions): void {
+function acknowledge(
+  replica: ConnectedReplica,
+  words: readonly ByteString[],
+  actions: ReplconfActions,
+): void {
   if (replica.state === null) return;
   const offset = parseSafeInteger(words[1]!);
   if (offset === null) return;
@@ -63,7 +67,7 @@ function acknowledge(replica: Replica, words: readonly ByteString[], actions: Re
 }
 
 function setOption(
-  replica: Replica,
+  replica: ConnectedReplica,
   option: string,
   asSent: ByteString,
   value: ByteString,
@@ -101,7 +105,7 @@ function setOption(
   }
 }
 
-function setVersion(replica: Replica, value: ByteString): ErrorReply | null {
+function setVersion(replica: ConnectedReplica, value: ByteString): ErrorReply | null {
   const parts = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(value);
   if (parts === null) return errors.unrecognizedVersionFormat(value);
   const [major, minor, patch] = parts.slice(1).map(Number) as [number, number, number];
@@ -109,7 +113,7 @@ function setVersion(replica: Replica, value: ByteString): ErrorReply | null {
   return null;
 }
 
-function setSnapshotOnly(replica: Replica, value: ByteString): ErrorReply | null {
+function setSnapshotOnly(replica: ConnectedReplica, value: ByteString): ErrorReply | null {
   const flag = parseSafeInteger(value);
   if (flag === null) return errors.NOT_AN_INTEGER;
   if (flag !== 0 && flag !== 1) return errors.outOfRangeBetween(0, 1);
@@ -117,7 +121,7 @@ function setSnapshotOnly(replica: Replica, value: ByteString): ErrorReply | null
   return null;
 }
 
-function setFilter(replica: Replica, value: ByteString): ErrorReply | null {
+function setFilter(replica: ConnectedReplica, value: ByteString): ErrorReply | null {
   const filters = splitArguments(value);
   if (filters === null) return errors.MISSING_RDB_FILTER;
   replica.excludeData = true;

@@ -4,14 +4,14 @@ import { DEFAULT_VERSION } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { encodeRequest } from '../resp/request-encoder.js';
-import { secondsSince, shifted } from '../time/seconds.js';
+import { secondsSince, shiftTimestamp } from '../time/seconds.js';
 import { FullSync } from './full-sync.js';
 import type { PsyncAnswer } from './handshake.js';
-import { HandshakeDialog, type StreamPosition } from './handshake-dialog.js';
 import type { ReplicationHistory } from './history.js';
 import { MasterStream } from './master-stream.js';
-import type { ByteStream, LoadedSnapshot, MasterAddress, ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
+import { ReplicaHandshake, type StreamPosition } from './replica-handshake.js';
+import type { ByteStream, LoadedSnapshot, MasterAddress, ReplicationHost } from './replication-host.js';
 
 /** The link states that ROLE reports. */
 export type LinkState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
@@ -53,7 +53,7 @@ export class ReplicaSide {
   #master: MasterAddress | null = null;
   #state: LinkState = 'none';
   #connection: ByteStream | null = null;
-  #handshake: HandshakeDialog | null = null;
+  #handshake: ReplicaHandshake | null = null;
   #fullSync: FullSync | null = null;
   /** From FULLRESYNC: where the stream begins after the snapshot. */
   #announced: StreamPosition = { replicationId: '', offset: -1 };
@@ -142,9 +142,9 @@ export class ReplicaSide {
 
   shiftTime(byMs: number): void {
     if (this.#live !== null) this.#live.lastInteractionMs += byMs;
-    this.#lastTransferMs = shifted(this.#lastTransferMs, byMs);
-    this.#downSinceMs = shifted(this.#downSinceMs, byMs);
-    this.#upSinceMs = shifted(this.#upSinceMs, byMs);
+    this.#lastTransferMs = shiftTimestamp(this.#lastTransferMs, byMs);
+    this.#downSinceMs = shiftTimestamp(this.#downSinceMs, byMs);
+    this.#upSinceMs = shiftTimestamp(this.#upSinceMs, byMs);
     this.#handshake?.shiftTime(byMs);
   }
 
@@ -306,7 +306,7 @@ export class ReplicaSide {
     this.#host.log('notice', 'Non blocking connect for SYNC fired the event.');
     this.#state = 'handshake';
     this.#announced = { replicationId: '', offset: -1 };
-    this.#handshake = new HandshakeDialog(this.#host, {
+    this.#handshake = new ReplicaHandshake(this.#host, {
       onLine: () => {
         this.#lastTransferMs = this.#host.clock.nowMs();
       },
@@ -588,7 +588,7 @@ export class ReplicaSide {
     this.#state = 'connect';
   }
 
-  #endHandshake(): HandshakeDialog | null {
+  #endHandshake(): ReplicaHandshake | null {
     const handshake = this.#handshake;
     this.#handshake = null;
     return handshake;

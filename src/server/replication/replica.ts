@@ -1,11 +1,11 @@
 /** The master's record of one replica: its REPLCONF options, sync state and acknowledged offsets. */
 import type { ByteString } from '../resp/byte-string.js';
-import type { ReplicaSession } from './ports.js';
+import type { ReplicaSession } from './replication-host.js';
 
 /** The sync state of a replica that has sent PSYNC or SYNC. */
 export type ReplicaState = 'waiting-for-snapshot' | 'snapshot-under-way' | 'online' | 'snapshot-only';
 
-export class Replica {
+export class ConnectedReplica {
   readonly session: ReplicaSession;
   state: ReplicaState | null = null;
   /** REPLCONF listening-port; 0 if not sent. */
@@ -68,12 +68,12 @@ export class Replica {
   }
 
   /** Whether both replicas have the same RDB filters, and so can share a snapshot. */
-  hasRequirementsOf(other: Replica): boolean {
+  hasRequirementsOf(other: ConnectedReplica): boolean {
     return this.excludeData === other.excludeData && this.excludeFunctions === other.excludeFunctions;
   }
 
   /** Whether this replica has all the capabilities of the other. */
-  hasCapabilitiesOf(other: Replica): boolean {
+  hasCapabilitiesOf(other: ConnectedReplica): boolean {
     if (other.understandsEof && !this.understandsEof) return false;
     return this.understandsPsync2 || !other.understandsPsync2;
   }

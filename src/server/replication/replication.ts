@@ -17,17 +17,17 @@ import { parseInteger } from '../resp/integer.js';
 import { type ErrorReply, NO_REPLY, type Reply } from '../resp/reply.js';
 import { Acknowledgements } from './acknowledgements.js';
 import { CoordinatedFailover } from './coordinated-failover.js';
-import { type DescribedReplication, describeReplication, describeRole } from './describe.js';
+import { describeReplication, describeRole, type ReplicationView } from './describe.js';
 import { ReplicationHistory } from './history.js';
-import type { MasterAddress, ReplicaSession, ReplicationHost } from './ports.js';
 import { PrimarySide, type SkippedPings } from './primary-side.js';
-import type { Replica } from './replica.js';
+import type { ConnectedReplica } from './replica.js';
 import { applyReplconf } from './replica-options.js';
 import { type LinkState, ReplicaSide } from './replica-side.js';
+import type { MasterAddress, ReplicaSession, ReplicationHost } from './replication-host.js';
 import { Resynchronization } from './resynchronization.js';
 
 /**
- * Implements ReplicationPort (cluster/ports.ts) for the cluster state machine, and the rest of replication for the
+ * Implements ReplicationApi (cluster/cluster-host.ts) for the cluster state machine, and the rest of replication for the
  * node.
  */
 export class Replication {
@@ -204,12 +204,12 @@ export class Replication {
     return this.#history.secondOffset;
   }
 
-  get replicas(): readonly Replica[] {
+  get replicas(): readonly ConnectedReplica[] {
     return this.#primary.replicas;
   }
 
   /** Finds a replica by its announced port, and its announced IP or else that of its connection. */
-  findReplica(host: string, port: number): Replica | undefined {
+  findReplica(host: string, port: number): ConnectedReplica | undefined {
     return this.#primary.find(host, port);
   }
 
@@ -424,7 +424,7 @@ export class Replication {
     this.#primary.refreshGoodReplicas();
   }
 
-  #described(): DescribedReplication {
+  #described(): ReplicationView {
     return {
       host: this.#host,
       history: this.#history,

@@ -5,9 +5,9 @@ import type { ByteString } from '../resp/byte-string.js';
 import * as errors from '../resp/errors/index.js';
 import { secondsSince } from '../time/seconds.js';
 import type { ReplicationHistory } from './history.js';
-import type { ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
-import type { Replica } from './replica.js';
+import type { ConnectedReplica } from './replica.js';
+import type { ReplicationHost } from './replication-host.js';
 import { SnapshotTransfer } from './snapshot-transfer.js';
 
 const EOF_MARK_LENGTH = 40;
@@ -40,7 +40,7 @@ export class Resynchronization {
   }
 
   /** PSYNC: continues from the backlog if it can. @returns false when a full resynchronization is needed. */
-  tryPartial(replica: Replica, replicationId: ByteString, offset: number): boolean {
+  tryPartial(replica: ConnectedReplica, replicationId: ByteString, offset: number): boolean {
     if (!this.#sharesHistory(replica, replicationId, offset)) return false;
     const { backlog } = this.#history;
     if (backlog === null || !backlog.covers(offset)) {
@@ -78,7 +78,7 @@ export class Resynchronization {
   /**
    * Joins a running full sync or starts one: now, after repl-diskless-sync-delay, or when the running child has ended.
    */
-  startFull(replica: Replica): void {
+  startFull(replica: ConnectedReplica): void {
     replica.state = 'waiting-for-snapshot';
     this.#primary.attach(replica);
     if (this.#primary.replicas.length === 1 && this.#history.backlog === null) {
@@ -144,7 +144,7 @@ export class Resynchronization {
     if (first !== undefined) this.#sendSnapshot(this.#waitingLike(first));
   }
 
-  #sharesHistory(replica: Replica, replicationId: ByteString, offset: number): boolean {
+  #sharesHistory(replica: ConnectedReplica, replicationId: ByteString, offset: number): boolean {
     const wanted = replicationId.toLowerCase();
     const { replicationId: firstId, secondId, secondOffset } = this.#history;
     if (wanted === firstId || (wanted === secondId && offset <= secondOffset)) return true;
@@ -165,7 +165,7 @@ export class Resynchronization {
   }
 
   /** The waiting replicas that can share a snapshot with this one. */
-  #waitingLike(replica: Replica): Replica[] {
+  #waitingLike(replica: ConnectedReplica): ConnectedReplica[] {
     return this.#primary.replicas.filter(
       (other) =>
         other.state === 'waiting-for-snapshot' &&
@@ -175,11 +175,11 @@ export class Resynchronization {
   }
 
   /** Valkey 9 has a new RDB format, but sends the old one to older replicas so that clusters can be upgraded. */
-  #isOlder(replica: Replica): boolean {
+  #isOlder(replica: ConnectedReplica): boolean {
     return hasOwnFiles(this.#host.version ?? DEFAULT_VERSION) && replica.version < VALKEY_9;
   }
 
-  #sendSnapshot(replicas: readonly Replica[]): void {
+  #sendSnapshot(replicas: readonly ConnectedReplica[]): void {
     const [first] = replicas;
     if (first === undefined) return;
     const { config } = this.#host;
@@ -209,7 +209,7 @@ export class Resynchronization {
     else saver.start(rdb, withEofMark ? 'sockets' : 'disk', transfer);
   }
 
-  #refuse(replicas: readonly Replica[]): void {
+  #refuse(replicas: readonly ConnectedReplica[]): void {
     this.#log('warning', 'BGSAVE for replication failed');
     for (const { session } of replicas) {
       this.#primary.remove(session);

@@ -5,9 +5,9 @@
 
 import { secondsSince } from '../time/seconds.js';
 import type { ReplicationHistory } from './history.js';
-import type { ReplicationHost, SnapshotOutcome } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
-import type { Replica } from './replica.js';
+import type { ConnectedReplica } from './replica.js';
+import type { ReplicationHost, SnapshotOutcome } from './replication-host.js';
 
 /** The capacity of the pipe from the child, which can exit only when at most this is left to send. */
 const PIPE_BYTES = 64 * 1024;
@@ -24,9 +24,9 @@ export class SnapshotTransfer {
   readonly #snapshot: Snapshot;
   readonly #replicationId: string;
   readonly #offset: number;
-  readonly #replicas: Replica[] = [];
+  readonly #replicas: ConnectedReplica[] = [];
   /** For each slow replica: its unread bytes, and since when that number has not changed. */
-  readonly #slow = new Map<Replica, { readonly bytes: number; sinceMs: number }>();
+  readonly #slow = new Map<ConnectedReplica, { readonly bytes: number; sinceMs: number }>();
   #sentBytes = 0;
   #isAbandoned = false;
 
@@ -35,7 +35,7 @@ export class SnapshotTransfer {
     history: ReplicationHistory,
     primary: PrimarySide,
     snapshot: Snapshot,
-    replicas: readonly Replica[],
+    replicas: readonly ConnectedReplica[],
   ) {
     this.#host = host;
     this.#primary = primary;
@@ -53,7 +53,7 @@ export class SnapshotTransfer {
    * Adds a replica to a running disk-based transfer. @returns false if it cannot join, as when its capabilities or
    * filters do not match.
    */
-  join(replica: Replica): boolean {
+  join(replica: ConnectedReplica): boolean {
     if (this.#snapshot.mark !== null) return false;
     const other = this.#waiting.find((waiting) => !waiting.snapshotOnly || replica.snapshotOnly);
     if (other === undefined || !replica.hasRequirementsOf(other) || !replica.hasCapabilitiesOf(other))
@@ -129,11 +129,11 @@ export class SnapshotTransfer {
   }
 
   /** The replicas that are still connected and waiting. */
-  get #waiting(): Replica[] {
+  get #waiting(): ConnectedReplica[] {
     return this.#replicas.filter((replica) => replica.state === 'snapshot-under-way' && !replica.isGone);
   }
 
-  #announceTo(replica: Replica): void {
+  #announceTo(replica: ConnectedReplica): void {
     this.#replicas.push(replica);
     replica.state = 'snapshot-under-way';
     replica.heldFrom = replica.snapshotOnly ? null : this.#offset + 1;
@@ -151,7 +151,7 @@ export class SnapshotTransfer {
     }
   }
 
-  #finish(replica: Replica): void {
+  #finish(replica: ConnectedReplica): void {
     const { session } = replica;
     const { mark, rdb } = this.#snapshot;
     if (mark === null) {
@@ -180,7 +180,7 @@ export class SnapshotTransfer {
     if (mark === null) this.#primary.startStream(replica);
   }
 
-  #giveUp(replica: Replica): void {
+  #giveUp(replica: ConnectedReplica): void {
     this.#log('warning', 'SYNC failed. BGSAVE child returned an error');
     this.#primary.disconnect(replica, 'no snapshot');
   }

@@ -1,7 +1,7 @@
 /** Operations on long doubles that only INCREX and AROP need. */
 import type { ByteString } from './byte-string.js';
 import type { LongDouble } from './long-double.js';
-import { layOutGeneral } from './number-format.js';
+import { toGeneralNotation } from './number-format.js';
 
 const PRECISION = 17;
 
@@ -41,5 +41,5 @@ export function formatLongDouble(number: LongDouble): ByteString {
   const twiceRest = 2n * (whole % unit);
   const roundsUp = twiceRest > unit || (twiceRest === unit && kept % 2n === 1n);
   const digits = String(roundsUp ? kept + 1n : kept);
-  return layOutGeneral(sign, digits, digits.length - 1 + dropped + Math.min(exponent, 0), PRECISION);
+  return toGeneralNotation(sign, digits, digits.length - 1 + dropped + Math.min(exponent, 0), PRECISION);
 }

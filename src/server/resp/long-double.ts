@@ -4,7 +4,7 @@
  * 10.59999999999999964.
  */
 import type { ByteString } from './byte-string.js';
-import { pointBefore } from './number-format.js';
+import { insertDecimalPoint } from './number-format.js';
 import { type BinaryParts, bitLength, shiftRightRounded, toBinaryParts, toFixedPoint } from './rounding.js';
 
 const MANTISSA_BITS = 64;
@@ -110,7 +110,7 @@ export class LongDouble {
   /** Formats like ld2string's human mode: no exponent, at most 17 decimals, and no trailing zeros. */
   toHumanString(): ByteString {
     if (!this.isFinite) return this.isNegative ? '-inf' : 'inf';
-    const fixed = pointBefore(toFixedPoint(this, FRACTION_DIGITS), FRACTION_DIGITS);
+    const fixed = insertDecimalPoint(toFixedPoint(this, FRACTION_DIGITS), FRACTION_DIGITS);
     const trimmed = fixed.replace(ZEROS_AT_END, '');
     return this.isNegative && trimmed !== '0' ? `-${trimmed}` : trimmed;
   }

@@ -48,11 +48,16 @@ export function formatGeneral(value: number, precision: number): ByteString {
   if (value === 0) return Object.is(value, -0) ? '-0' : '0';
   const sign = value < 0 ? '-' : '';
   const { digits, exponent } = roundToDigits(Math.abs(value), precision);
-  return layOutGeneral(sign, digits, exponent, precision);
+  return toGeneralNotation(sign, digits, exponent, precision);
 }
 
 /** The notation of `%g` for digits that are already rounded. @param exponent of the first digit. */
-export function layOutGeneral(sign: string, digits: string, exponent: number, precision: number): ByteString {
+export function toGeneralNotation(
+  sign: string,
+  digits: string,
+  exponent: number,
+  precision: number,
+): ByteString {
   const significant = trimZeros(digits);
   if (exponent < -4 || exponent >= precision) {
     const magnitude = Math.abs(exponent);
@@ -68,7 +73,9 @@ export function formatFixed(value: number, fractionDigits: number): ByteString {
   const special = formatSpecial(value);
   if (special !== null) return special;
   const sign = value < 0 || Object.is(value, -0) ? '-' : '';
-  return sign + pointBefore(toFixedPoint(toBinaryParts(Math.abs(value)), fractionDigits), fractionDigits);
+  return (
+    sign + insertDecimalPoint(toFixedPoint(toBinaryParts(Math.abs(value)), fractionDigits), fractionDigits)
+  );
 }
 
 /** As fixedpoint_d2string of 7.2 (distances of GEODIST): the product is rounded first, as a double. */
@@ -79,7 +86,7 @@ export function formatFixedPoint(value: number, fractionDigits: number): ByteStr
   const rest = magnitude - floor;
   const rounded = rest > 0.5 || (rest === 0.5 && floor % 2 === 1) ? floor + 1 : floor;
   const sign = product < 0 && rounded > 0 ? '-' : '';
-  return sign + pointBefore(BigInt(rounded), fractionDigits);
+  return sign + insertDecimalPoint(BigInt(rounded), fractionDigits);
 }
 
 function formatSpecial(value: number): ByteString | null {
@@ -137,7 +144,7 @@ function isOddDigit(charCode: number): boolean {
 }
 
 /** `value` with a decimal point before its last `fractionDigits` digits. */
-export function pointBefore(value: bigint, fractionDigits: number): ByteString {
+export function insertDecimalPoint(value: bigint, fractionDigits: number): ByteString {
   const digits = value.toString().padStart(fractionDigits + 1, '0');
   return withPoint(digits, digits.length - fractionDigits);
 }

@@ -157,21 +157,21 @@ const ITEMS: ReplyBuilder<ReplyItem> = {
   aggregate: (type, items) => ({ type, text: null, items }),
 };
 
-export function decodeItem(frame: ReplyFrame): ReplyItem {
+export function decodeReplyItem(frame: ReplyFrame): ReplyItem {
   return decodeReplies(frame.join(''), ITEMS)[0] as ReplyItem;
 }
 
-export function encodeItem({ type, text, items }: ReplyItem): ByteString {
+export function encodeReplyItem({ type, text, items }: ReplyItem): ByteString {
   if (items === null) {
     if (text === null) return `${type}-1\r\n`;
     return BULK_TYPES.includes(type) ? `${type}${text.length}\r\n${text}\r\n` : `${type}${text}\r\n`;
   }
-  const parts = items.map(encodeItem);
+  const parts = items.map(encodeReplyItem);
   return `${type}${'%|'.includes(type) ? parts.length >> 1 : parts.length}\r\n${parts.join('')}`;
 }
 
 /** The first `length` bytes of a reply. */
-export function startOf(frame: ReplyFrame, length: number): ByteString {
+export function replyPrefix(frame: ReplyFrame, length: number): ByteString {
   let start = '';
   for (const piece of frame) {
     start += piece.slice(0, length - start.length);

@@ -8,7 +8,7 @@ import { LongBytes } from './long-bytes.js';
 import { formatDouble } from './number-format.js';
 import { MapReply, OK, PushReply, type Reply, SetReply } from './reply.js';
 
-export type Protocol = 2 | 3;
+export type RespVersion = 2 | 3;
 
 const OK_BYTES = '+OK\r\n';
 const CACHED_LENGTHS = 1024;
@@ -18,7 +18,7 @@ const arrayHeaders = Array.from({ length: CACHED_LENGTHS }, (_, length) => `*${l
 const integers = Array.from({ length: CACHED_LENGTHS }, (_, value) => `:${value}\r\n`);
 
 /** The encoded length of an empty bulk string. */
-export const SHORTEST_BULK = 6;
+export const EMPTY_BULK_LENGTH = 6;
 
 /**
  * Encodes a reply, formatting doubles as `version` does.
@@ -26,7 +26,7 @@ export const SHORTEST_BULK = 6;
  */
 export function encodeReply(
   reply: Reply,
-  protocol: Protocol,
+  protocol: RespVersion,
   version: RedisVersion = DEFAULT_VERSION,
 ): ByteString {
   if (typeof reply === 'string') return encodeBulk(reply);
@@ -43,7 +43,7 @@ export function encodeReply(
 /** Encodes a reply in pieces. Bulk strings stay separate pieces, because joining would copy them. */
 export function* replyPieces(
   reply: Reply,
-  protocol: Protocol,
+  protocol: RespVersion,
   version: RedisVersion,
 ): Generator<ByteString | Uint8Array> {
   if (typeof reply === 'string' || reply instanceof LongBytes) {
@@ -162,7 +162,7 @@ function encodeTyped3(reply: TypedReply, version: RedisVersion): ByteString {
 function encodeItems(
   header: ByteString,
   items: readonly Reply[],
-  protocol: Protocol,
+  protocol: RespVersion,
   version: RedisVersion,
 ): ByteString {
   let bytes = header;

@@ -3,13 +3,13 @@
 import type { LuaState } from '../lua/state.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
-import { environmentOf } from './environment-of.js';
+import { hostEnvironmentOf } from './environment-of.js';
 
 const hasClock = since({ redis: '7.4', valkey: '8.0' });
 
 /** The script's real running time in seconds. Virtual time would never end a loop that waits for this clock. */
 function clock(lua: LuaState): number {
-  lua.pushNumber(environmentOf(lua).run.elapsedMs / 1000);
+  lua.pushNumber(hostEnvironmentOf(lua).run.elapsedMs / 1000);
   return 1;
 }
 

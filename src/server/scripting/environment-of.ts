@@ -6,11 +6,11 @@
 import type { LuaState } from '../lua/state.js';
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
+import type { CoroutineStack } from './coroutine-stack.js';
 import type { LibraryFunction } from './function-libraries.js';
 import type { LibraryError } from './library-error.js';
 import type { Random48 } from './random48.js';
 import type { LogLevel, ScriptRun } from './script-run.js';
-import type { ThreadChain } from './thread-chain.js';
 
 /** The data of one Lua state, for the JavaScript functions that Lua calls. */
 export interface HostEnvironment {
@@ -21,7 +21,7 @@ export interface HostEnvironment {
   /** Records an error to report after the library has run. */
   refuseAtEnd(error: LibraryError): void;
   log(level: LogLevel, text: ByteString): void;
-  readonly chain: ThreadChain;
+  readonly chain: CoroutineStack;
   /** Whether the running script was killed, or is being ended because it ran too long without yielding. */
   readonly isKilled: boolean;
   readonly run: ScriptRun;
@@ -31,7 +31,7 @@ export function attachEnvironment(lua: LuaState, environment: HostEnvironment): 
   lua.attachment = environment;
 }
 
-export function environmentOf(lua: LuaState): HostEnvironment {
+export function hostEnvironmentOf(lua: LuaState): HostEnvironment {
   if (lua.attachment === null) throw new Error('a Lua state without an environment');
   return lua.attachment as HostEnvironment;
 }

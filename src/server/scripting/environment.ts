@@ -7,20 +7,20 @@ import type { RedisVersion } from '../releases/releases.js';
 import { until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../resp/reply.js';
-import { proceed } from './chained-calls.js';
 import { openClock } from './clock-library.js';
+import { type CoroutineFrame, CoroutineStack } from './coroutine-stack.js';
 import { attachEnvironment, type HostEnvironment } from './environment-of.js';
 import type { LibraryFunction } from './function-libraries.js';
 import type { LibraryError } from './library-error.js';
 import { popReply } from './lua-to-reply.js';
 import { openMathLibrary } from './math-library.js';
+import { resumeYieldedScript } from './protected-calls.js';
 import type { Random48 } from './random48.js';
-import { openRedisLibrary, raiseKilled, raiseStuck } from './redis-library.js';
+import { openRedisLibrary, raiseCannotYield, raiseKilled } from './redis-library.js';
 import { lockGlobals } from './sandbox.js';
-import { failureOf } from './script-failure.js';
+import { scriptErrorReply } from './script-failure.js';
 import { type LogLevel, type ScriptRun, SUSPENDED } from './script-run.js';
-import { type Link, ThreadChain } from './thread-chain.js';
-import { openWideIntegers } from './wide-integers.js';
+import { patchInt64Arguments } from './wide-integers.js';
 
 /** The number of scripts between steps of garbage collection, and also the step size. */
 const COLLECTION_PERIOD = 50;
@@ -60,9 +60,9 @@ export class ScriptEnvironment implements HostEnvironment {
   protected readonly globals: number;
   readonly #forFunctions: boolean;
   #call: ScriptCall | null = null;
-  readonly chain: ThreadChain;
+  readonly chain: CoroutineStack;
   /** The coroutine of the running script. */
-  #link: Link | null = null;
+  #link: CoroutineFrame | null = null;
   #runs = 0;
   /** Set once the script was ordered to stop, although it may catch the error. */
   #isEnded = false;
@@ -73,14 +73,14 @@ export class ScriptEnvironment implements HostEnvironment {
     this.random = options.random;
     const lua = engine.newState();
     this.lua = lua;
-    this.chain = new ThreadChain(lua);
+    this.chain = new CoroutineStack(lua);
     attachEnvironment(lua, this);
     lua.openStandardLibraries();
     openRedisLibraries(lua, options.version);
     openRedisLibrary(lua, options.version, this.#forFunctions);
     openClock(lua, options.version);
     openMathLibrary(lua);
-    openWideIntegers(lua);
+    patchInt64Arguments(lua);
     this.globals = lockGlobals(lua, options.enablesDeprecated === true || deprecatesNothing(options.version));
     lua.onHook = () => this.onHook();
   }
@@ -140,10 +140,10 @@ export class ScriptEnvironment implements HostEnvironment {
     const call = this.#call;
     const link = this.#link;
     if (call === null || link === null) throw new Error('no script to resume');
-    return this.#settle(call, link, proceed(this.lua, link.thread));
+    return this.#settle(call, link, resumeYieldedScript(this.lua, link.thread));
   }
 
-  #settle(call: ScriptCall, link: Link, status: number): Reply | typeof SUSPENDED {
+  #settle(call: ScriptCall, link: CoroutineFrame, status: number): Reply | typeof SUSPENDED {
     const { lua } = this;
     if (status === LuaStatus.yield) return SUSPENDED;
     lua.thread = link.thread;
@@ -172,7 +172,7 @@ export class ScriptEnvironment implements HostEnvironment {
 
   #failure(call: ScriptCall, status: number): Reply {
     const { lua } = this;
-    const failure = failureOf(lua, status, call.name, this.version);
+    const failure = scriptErrorReply(lua, status, call.name, this.version);
     if (failure.isCounted) return failure;
     call.onError(failure, false);
     return new ErrorReply(failure.text, true);
@@ -207,7 +207,7 @@ export class ScriptEnvironment implements HostEnvironment {
       this.#isEnded = true;
       chain.watchClosely(lua.thread);
       if (isKilled) raiseKilled(lua, this.#forFunctions);
-      raiseStuck(lua);
+      raiseCannotYield(lua);
     }
     if (run.isInterrupted()) chain.tryToLeave();
   }

@@ -13,7 +13,7 @@ import type { LogLevel } from './script-run.js';
 const INTERRUPT_INTERVAL = 100_000;
 const CHUNK_NAME = '@user_function';
 
-export interface LibraryLoad {
+export interface LibraryLoadOptions {
   /**
    * True for FUNCTION RESTORE and trial loads. Other nodes and later tests may restore the library too, so its bytecode
    * is cached.
@@ -27,7 +27,7 @@ export interface LibraryLoad {
 export class FunctionEnvironment extends ScriptEnvironment {
   readonly #shown: FunctionGlobals;
   readonly #chunks: LuaEngine['chunks'];
-  #load: LibraryLoad | null = null;
+  #load: LibraryLoadOptions | null = null;
   #refusedAtEnd: LibraryError | null = null;
 
   constructor(engine: LuaEngine, options: EnvironmentOptions) {
@@ -47,7 +47,7 @@ export class FunctionEnvironment extends ScriptEnvironment {
   }
 
   /** Compiles and runs the code of a library. @returns the functions that it registered. Throws LibraryError. */
-  loadLibrary(source: ByteString, load: LibraryLoad): ReadonlyMap<ByteString, LibraryFunction> {
+  loadLibrary(source: ByteString, load: LibraryLoadOptions): ReadonlyMap<ByteString, LibraryFunction> {
     const { lua } = this;
     const registered = new Map<ByteString, LibraryFunction>();
     this.#shown.show('library');

@@ -26,7 +26,7 @@ const TWO_TO_63 = 2 ** 63;
 const LINE_BREAKS = /[\r\n]/g;
 const FORMAT_LENGTH = 3;
 
-export interface ReturnStyle {
+export interface ReturnConversionOptions {
   /** The protocol set by redis.setresp(). Only RESP3 has a boolean type. */
   readonly protocol: 2 | 3;
   /** The client's protocol, for deeply nested replies that are encoded directly. */
@@ -39,7 +39,7 @@ export interface ReturnStyle {
 const DEEPEST_CALL = 100;
 
 /** Pops the value on top of the stack, and converts it to a reply. */
-export function popReply(lua: LuaState, style: ReturnStyle): Reply {
+export function popReply(lua: LuaState, style: ReturnConversionOptions): Reply {
   return new ReplyReader(lua, style).pop();
 }
 
@@ -55,10 +55,10 @@ const NIL = Symbol('nil');
 
 class ReplyReader {
   readonly #lua: LuaState;
-  readonly #style: ReturnStyle;
+  readonly #style: ReturnConversionOptions;
   #depth = 0;
 
-  constructor(lua: LuaState, style: ReturnStyle) {
+  constructor(lua: LuaState, style: ReturnConversionOptions) {
     this.#lua = lua;
     this.#style = style;
   }

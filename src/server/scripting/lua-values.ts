@@ -2,10 +2,10 @@
 import type { LuaState } from '../lua/state.js';
 import { until } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
-import { environmentOf } from './environment-of.js';
+import { hostEnvironmentOf } from './environment-of.js';
 
 /** Before Redis 7.0, script errors have no code, and are raised as strings. */
-export const hasPlainErrors = until('7.0');
+export const raisesErrorsAsStrings = until('7.0');
 
 const LINE_ENDS = /^[\r\n]+|[\r\n]+$/g;
 
@@ -15,7 +15,7 @@ const LINE_ENDS = /^[\r\n]+|[\r\n]+$/g;
  */
 export function pushError(lua: LuaState, text: ByteString): void {
   const whole = asCString(text);
-  if (hasPlainErrors(environmentOf(lua).version)) {
+  if (raisesErrorsAsStrings(hostEnvironmentOf(lua).version)) {
     const caller = lua.activation(1);
     const line = whole.startsWith('-') ? `${whole}\r\n` : whole;
     pushErrorTable(lua, caller === null ? line : `${caller.source}: ${caller.line}: ${line}`);
@@ -38,8 +38,8 @@ export function pushErrorTable(lua: LuaState, text: ByteString): void {
 }
 
 /** Marks the error table on top of the stack as already counted in INFO errorstats. Does nothing before Redis 7.0. */
-export function markCounted(lua: LuaState): void {
-  if (hasPlainErrors(environmentOf(lua).version)) return;
+export function markErrorCounted(lua: LuaState): void {
+  if (raisesErrorsAsStrings(hostEnvironmentOf(lua).version)) return;
   lua.pushBoolean(true);
   lua.setField(-2, 'ignore_error_stats_update');
 }

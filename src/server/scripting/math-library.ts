@@ -2,11 +2,11 @@
 
 import { LuaError } from '../lua/engine.js';
 import type { HostFunction, LuaState } from '../lua/state.js';
-import { environmentOf } from './environment-of.js';
+import { hostEnvironmentOf } from './environment-of.js';
 import { RANDOM48_LIMIT } from './random48.js';
 
 const random: HostFunction = (lua) => {
-  const fraction = (environmentOf(lua).random.next() % RANDOM48_LIMIT) / RANDOM48_LIMIT;
+  const fraction = (hostEnvironmentOf(lua).random.next() % RANDOM48_LIMIT) / RANDOM48_LIMIT;
   switch (lua.top) {
     case 0:
       lua.pushNumber(fraction);
@@ -30,7 +30,7 @@ const random: HostFunction = (lua) => {
 };
 
 const randomSeed: HostFunction = (lua) => {
-  environmentOf(lua).random.seed(int32(lua, 1));
+  hostEnvironmentOf(lua).random.seed(int32(lua, 1));
   return 0;
 };
 

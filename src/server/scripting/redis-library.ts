@@ -3,14 +3,14 @@
 import { LuaErrorValue } from '../lua/engine.js';
 import type { HostFunction } from '../lua/state.js';
 import { type LuaState, LuaType } from '../lua/state.js';
-import { compatibleNumberOf, type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
-import { inValkey, namedValkey, perRelease, since, until } from '../releases/since.js';
+import { type RedisVersion, releaseOf, reportedRedisVersion, termsFor } from '../releases/releases.js';
+import { inValkey, isValkeyProduct, perRelease, since, until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { formatGeneral, formatShortestDigits } from '../resp/number-format.js';
 import { ErrorReply } from '../resp/reply.js';
-import { environmentOf } from './environment-of.js';
-import { nameOfLibrary } from './library-name.js';
-import { hasPlainErrors, markCounted, pushError, pushErrorTable } from './lua-values.js';
+import { hostEnvironmentOf } from './environment-of.js';
+import { luaApiNameOf } from './library-name.js';
+import { markErrorCounted, pushError, pushErrorTable, raisesErrorsAsStrings } from './lua-values.js';
 import { registerFunction } from './register-function.js';
 import { pushReply } from './reply-to-lua.js';
 import { sha1Hex } from './script-digest.js';
@@ -74,7 +74,7 @@ export function openRedisLibrary(lua: LuaState, version: RedisVersion, forFuncti
     lua.setField(-2, name);
   }
   setReleaseAndLevels(lua, version);
-  if (namedValkey(version)) {
+  if (isValkeyProduct(version)) {
     lua.pushValue(-1);
     lua.setGlobal('server');
   }
@@ -98,10 +98,10 @@ function setReleaseAndLevels(lua: LuaState, version: RedisVersion): void {
     lua.pushNumber(level);
     lua.setField(-2, name);
   }
-  if (hasApiOf70(version)) setRelease(lua, 'REDIS', compatibleNumberOf(version));
-  if (!namedValkey(version)) return;
+  if (hasApiOf70(version)) setRelease(lua, 'REDIS', reportedRedisVersion(version));
+  if (!isValkeyProduct(version)) return;
   setRelease(lua, 'VALKEY', releaseOf(version).number);
-  lua.pushBytes(wordsOf(version).name);
+  lua.pushBytes(termsFor(version).name);
   lua.setField(-2, 'SERVER_NAME');
 }
 
@@ -118,20 +118,20 @@ function versionNumber(release: string): number {
 }
 
 export function raise(lua: LuaState, text: ByteString): never {
-  if (hasPlainErrors(environmentOf(lua).version)) lua.pushBytes(text);
+  if (raisesErrorsAsStrings(hostEnvironmentOf(lua).version)) lua.pushBytes(text);
   else pushError(lua, text);
   throw new LuaErrorValue();
 }
 
 /** Raises the error table on top of the stack or, before Redis 7.0, its text. */
 function raisePushed(lua: LuaState, version: RedisVersion): never {
-  if (hasPlainErrors(version)) lua.rawGetField(-1, 'err');
+  if (raisesErrorsAsStrings(version)) lua.rawGetField(-1, 'err');
   throw new LuaErrorValue();
 }
 
 /** Runs a command for redis.call(), which raises errors, or redis.pcall(), which returns them. */
 function callCommand(lua: LuaState, raises: boolean): number {
-  const { run, version } = environmentOf(lua);
+  const { run, version } = hostEnvironmentOf(lua);
   const argv = commandArguments(lua, version);
   if (typeof argv === 'string') {
     pushError(lua, argv);
@@ -141,7 +141,7 @@ function callCommand(lua: LuaState, raises: boolean): number {
   const reply = run.call(argv);
   if (typeof reply === 'object' && reply !== null && 'refusal' in reply) {
     pushError(lua, reply.refusal);
-    markCounted(lua);
+    markErrorCounted(lua);
     if (raises) raisePushed(lua, version);
     return 1;
   }
@@ -189,7 +189,7 @@ function formatNumber(value: number, version: RedisVersion): ByteString {
 }
 
 function libraryOf(lua: LuaState): string {
-  return nameOfLibrary(environmentOf(lua).version);
+  return luaApiNameOf(hostEnvironmentOf(lua).version);
 }
 
 function log(lua: LuaState): number {
@@ -197,13 +197,13 @@ function log(lua: LuaState): number {
   if (count < 2) raise(lua, `${libraryOf(lua)}.log() requires two arguments or more.`);
   if (!lua.isNumeric(1)) raise(lua, 'First argument must be a number (log level).');
   const level = LOG_LEVELS[Math.trunc(lua.toNumber(1))];
-  if (level === undefined) raise(lua, badLogLevel(environmentOf(lua).version));
+  if (level === undefined) raise(lua, badLogLevel(hostEnvironmentOf(lua).version));
   const parts: ByteString[] = [];
   for (let index = 2; index <= count; index++) {
     const part = lua.toBytes(index);
     if (part !== null) parts.push(part);
   }
-  environmentOf(lua).log(level, parts.join(' '));
+  hostEnvironmentOf(lua).log(level, parts.join(' '));
   return 0;
 }
 
@@ -211,7 +211,7 @@ function setProtocol(lua: LuaState): number {
   if (lua.top !== 1) raise(lua, `${libraryOf(lua)}.setresp() requires one argument.`);
   const protocol = Math.trunc(lua.toNumber(1));
   if (protocol !== 2 && protocol !== 3) raise(lua, 'RESP version must be 2 or 3.');
-  environmentOf(lua).run.protocol = protocol;
+  hostEnvironmentOf(lua).run.protocol = protocol;
   return 0;
 }
 
@@ -224,7 +224,7 @@ function sha1hex(lua: LuaState): number {
 function errorReply(lua: LuaState): number {
   const text = onlyString(lua);
   if (text === null) pushError(lua, 'wrong number or type of arguments');
-  else if (hasPlainErrors(environmentOf(lua).version)) pushErrorTable(lua, text);
+  else if (raisesErrorsAsStrings(hostEnvironmentOf(lua).version)) pushErrorTable(lua, text);
   else pushError(lua, text.startsWith('-') ? text : `-${text}`);
   return 1;
 }
@@ -246,7 +246,7 @@ function onlyString(lua: LuaState): ByteString | null {
 }
 
 function setReplication(lua: LuaState): number {
-  const { run, version } = environmentOf(lua);
+  const { run, version } = hostEnvironmentOf(lua);
   if (lua.top !== 1) raise(lua, `${libraryOf(lua)}.set_repl() requires ${argumentsOfSetRepl(version)}.`);
   const flags = Math.trunc(lua.toNumber(1));
   if ((flags & ~ReplicationFlag.all) !== 0)
@@ -256,7 +256,7 @@ function setReplication(lua: LuaState): number {
 }
 
 function checkAcl(lua: LuaState): number {
-  const { run, version } = environmentOf(lua);
+  const { run, version } = hostEnvironmentOf(lua);
   const argv = commandArguments(lua, version);
   if (typeof argv === 'string') raise(lua, argv);
   const allowed = run.mayRun(argv);
@@ -267,12 +267,12 @@ function checkAcl(lua: LuaState): number {
 
 /** The error that a script sees when it was killed. */
 export function raiseKilled(lua: LuaState, isFunction: boolean): never {
-  const { version } = environmentOf(lua);
+  const { version } = hostEnvironmentOf(lua);
   if (!namesHowItDied(version)) return raise(lua, 'Script killed by user with SCRIPT KILL...');
   return raise(lua, `Script killed by user with ${isFunction ? 'FUNCTION' : 'SCRIPT'} KILL.`);
 }
 
 /** Ends a long script that cannot yield. In Redis it would continue, and the server would reply BUSY. */
-export function raiseStuck(lua: LuaState): never {
+export function raiseCannotYield(lua: LuaState): never {
   return raise(lua, 'Script ended: it ran for 10 s where nothing else of this process could run beside it');
 }

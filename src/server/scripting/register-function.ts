@@ -7,15 +7,15 @@ import { LuaErrorValue } from '../lua/engine.js';
 import { type LuaState, LuaType } from '../lua/state.js';
 import { since } from '../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
-import { environmentOf } from './environment-of.js';
+import { hostEnvironmentOf } from './environment-of.js';
 import { checkName, type LibraryFunction } from './function-libraries.js';
 import { LibraryError } from './library-error.js';
-import { nameOfLibrary } from './library-name.js';
+import { luaApiNameOf } from './library-name.js';
 import { pushError } from './lua-values.js';
 import { SCRIPT_FLAGS, type ScriptFlag } from './shebang.js';
 
 function prefixOf(lua: LuaState): string {
-  return `${nameOfLibrary(environmentOf(lua).version)}.register_function`;
+  return `${luaApiNameOf(hostEnvironmentOf(lua).version)}.register_function`;
 }
 
 /**
@@ -31,7 +31,7 @@ export function registerFunction(lua: LuaState): number {
 }
 
 function refusalOf(lua: LuaState): ByteString | null {
-  const { registered } = environmentOf(lua);
+  const { registered } = hostEnvironmentOf(lua);
   try {
     const prefix = prefixOf(lua);
     if (registered === null) throw new LibraryError(`${prefix} can only be called on FUNCTION LOAD command`);
@@ -49,7 +49,7 @@ function checkFunction(
   { name, reference }: LibraryFunction,
   registered: ReadonlyMap<ByteString, LibraryFunction>,
 ): boolean {
-  const environment = environmentOf(lua);
+  const environment = hostEnvironmentOf(lua);
   const isLate = checksAtEnd(environment.version);
   try {
     checkName(name, isLate ? 'Function' : 'Library');

@@ -9,10 +9,10 @@ import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { formatDouble } from '../resp/number-format.js';
 import { AttributeReply, ErrorReply, NullArray, type Reply, SimpleString } from '../resp/reply.js';
-import { hasPlainErrors, markCounted, pushError, pushErrorTable } from './lua-values.js';
+import { markErrorCounted, pushError, pushErrorTable, raisesErrorsAsStrings } from './lua-values.js';
 
 /** The protocol that a script asked for with redis.setresp(), and how the release writes doubles. */
-export interface ReplyStyle {
+export interface ReplyConversionOptions {
   readonly protocol: 2 | 3;
   readonly version: RedisVersion;
 }
@@ -21,13 +21,17 @@ export interface ReplyStyle {
 const sizesArrays = since({ valkey: '8.1.0' });
 const sizesMaps = since({ valkey: '9.1.0' });
 
-export function pushReply(lua: LuaState, reply: Reply, style: ReplyStyle): void {
+export function pushReply(lua: LuaState, reply: Reply, style: ReplyConversionOptions): void {
   if (typeof reply === 'string') lua.pushBytes(reply);
   else if (typeof reply === 'number') lua.pushNumber(reply);
   else pushOther(lua, reply, style);
 }
 
-function pushOther(lua: LuaState, reply: Exclude<Reply, string | number>, style: ReplyStyle): void {
+function pushOther(
+  lua: LuaState,
+  reply: Exclude<Reply, string | number>,
+  style: ReplyConversionOptions,
+): void {
   lua.reserve(5);
   if (typeof reply === 'bigint') lua.pushNumber(Number(reply));
   else if (reply === null || reply instanceof NullArray) pushNull(lua, style);
@@ -51,18 +55,18 @@ type Plain =
   | AttributeReply;
 type Typed = Exclude<Reply, Plain>;
 
-function pushErrorReply(lua: LuaState, reply: ErrorReply, { version }: ReplyStyle): void {
-  if (hasPlainErrors(version)) pushErrorTable(lua, reply.text);
+function pushErrorReply(lua: LuaState, reply: ErrorReply, { version }: ReplyConversionOptions): void {
+  if (raisesErrorsAsStrings(version)) pushErrorTable(lua, reply.text);
   else pushError(lua, `-${reply.text}`);
-  markCounted(lua);
+  markErrorCounted(lua);
 }
 
-function pushNull(lua: LuaState, style: ReplyStyle): void {
+function pushNull(lua: LuaState, style: ReplyConversionOptions): void {
   if (style.protocol === 2) lua.pushBoolean(false);
   else lua.pushNil();
 }
 
-function pushArray(lua: LuaState, items: readonly Reply[], style: ReplyStyle): void {
+function pushArray(lua: LuaState, items: readonly Reply[], style: ReplyConversionOptions): void {
   // With nil elements, the # operator depends on how the table grew. RESP2 has no nil elements, so
   // preallocating is safe.
   lua.newTable(style.protocol === 2 || sizesArrays(style.version) ? items.length : 0);
@@ -79,7 +83,7 @@ function pushField(lua: LuaState, name: string, value: ByteString): void {
   lua.setField(-2, name);
 }
 
-function pushAsResp2(lua: LuaState, reply: Typed, style: ReplyStyle): void {
+function pushAsResp2(lua: LuaState, reply: Typed, style: ReplyConversionOptions): void {
   switch (reply.kind) {
     case 'map':
       pushArray(lua, reply.flat, style);
@@ -103,7 +107,7 @@ function pushAsResp2(lua: LuaState, reply: Typed, style: ReplyStyle): void {
   }
 }
 
-function pushAsResp3(lua: LuaState, reply: Typed, style: ReplyStyle): void {
+function pushAsResp3(lua: LuaState, reply: Typed, style: ReplyConversionOptions): void {
   switch (reply.kind) {
     case 'map':
       pushMap(lua, reply.flat, style);
@@ -137,7 +141,7 @@ function pushAsResp3(lua: LuaState, reply: Typed, style: ReplyStyle): void {
   }
 }
 
-function pushMap(lua: LuaState, flat: readonly Reply[], style: ReplyStyle): void {
+function pushMap(lua: LuaState, flat: readonly Reply[], style: ReplyConversionOptions): void {
   lua.newTable(0, 1);
   // The order of pairs() depends on the table's initial size.
   lua.newTable(0, sizesMaps(style.version) ? flat.length / 2 : 0);
@@ -148,7 +152,7 @@ function pushMap(lua: LuaState, flat: readonly Reply[], style: ReplyStyle): void
   lua.setField(-2, 'map');
 }
 
-function pushSet(lua: LuaState, items: readonly Reply[], style: ReplyStyle): void {
+function pushSet(lua: LuaState, items: readonly Reply[], style: ReplyConversionOptions): void {
   lua.newTable(0, 1);
   lua.newTable(0, sizesMaps(style.version) ? items.length : 0);
   for (const item of items) {

@@ -6,9 +6,9 @@
 
 import { LuaError, LuaErrorValue } from '../lua/engine.js';
 import type { HostFunction } from '../lua/state.js';
-import { GLOBALS, type LuaState, LuaStatus, LuaType, UNGUARDED } from '../lua/state.js';
+import { CALL_ORIGINAL, GLOBALS_INDEX, type LuaState, LuaStatus, LuaType } from '../lua/state.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { CHAINED_CALLS, COROUTINE_CALLS, raiseAtLevel } from './chained-calls.js';
+import { COROUTINE_CALLS, PROTECTED_CALLS, raiseAtLevel } from './protected-calls.js';
 
 const BAD_PIECE = 'reader function must return a string';
 const READONLY = 'Attempt to modify a readonly table';
@@ -142,14 +142,14 @@ export function lockGlobals(lua: LuaState, withDeprecated: boolean): number {
   if (lua.protectedCall(3, 3) !== LuaStatus.ok) throw new Error(`${lua.toBytes(-1)}`);
   ownFunctions.set(lua, { next, load, asText: lua.ref() });
   const globals = lua.ref();
-  lua.replace(GLOBALS);
+  lua.replace(GLOBALS_INDEX);
   return globals;
 }
 
 /** Pushes the table of replacement functions that PRELUDE receives as `host`. */
 function pushHost(lua: LuaState, next: number): void {
   lua.newTable(0, 32);
-  for (const [name, run] of Object.entries({ ...HOST, ...CHAINED_CALLS, ...COROUTINE_CALLS })) {
+  for (const [name, run] of Object.entries({ ...HOST, ...PROTECTED_CALLS, ...COROUTINE_CALLS })) {
     lua.pushFunction(run);
     lua.setField(-2, name);
   }
@@ -192,7 +192,7 @@ export class FunctionGlobals {
     if (lua.protectedCall(5, 3) !== LuaStatus.ok) throw new Error(`${lua.toBytes(-1)}`);
     this.#library = lua.ref();
     this.#metatable = lua.ref();
-    lua.replace(GLOBALS);
+    lua.replace(GLOBALS_INDEX);
   }
 
   /** Selects the globals for loading a library, or for running functions. */
@@ -246,13 +246,13 @@ const HOST: Readonly<Record<string, HostFunction>> = {
 const TABLE_GUARDS: Readonly<Record<string, HostFunction>> = {
   insert: (lua) => {
     const isCall = lua.top === 2 || (lua.top === 3 && lua.isNumeric(2));
-    return isCall ? refuseLocked(lua) : UNGUARDED;
+    return isCall ? refuseLocked(lua) : CALL_ORIGINAL;
   },
   foreach: (lua) => {
-    if (lockOf(lua, 1) === undefined) return UNGUARDED;
+    if (lockOf(lua, 1) === undefined) return CALL_ORIGINAL;
     pushCopy(lua);
     lua.replace(1);
-    return UNGUARDED;
+    return CALL_ORIGINAL;
   },
 };
 
@@ -261,20 +261,20 @@ const GUARDS: Readonly<Record<string, HostFunction>> = {
   ...TABLE_GUARDS,
   getmetatable: (lua) => {
     const found = lockOf(lua, 1);
-    if (found === undefined) return UNGUARDED;
+    if (found === undefined) return CALL_ORIGINAL;
     if (found.metatable === null) lua.pushNil();
     else lua.pushRef(found.metatable);
     return 1;
   },
   setmetatable: (lua) => {
     const type = lua.type(2);
-    return type === LuaType.nil || type === LuaType.table ? refuseLocked(lua) : UNGUARDED;
+    return type === LuaType.nil || type === LuaType.table ? refuseLocked(lua) : CALL_ORIGINAL;
   },
   rawget: showInner,
-  rawset: (lua) => (lua.top < 3 ? UNGUARDED : refuseLocked(lua)),
+  rawset: (lua) => (lua.top < 3 ? CALL_ORIGINAL : refuseLocked(lua)),
   next: showInner,
   pairs: (lua) => {
-    if (lockOf(lua, 1) === undefined) return UNGUARDED;
+    if (lockOf(lua, 1) === undefined) return CALL_ORIGINAL;
     lua.pushRef(ownOf(lua).next);
     // Lua's own next() runs the loop and gets a copy, because the real table would be writable.
     pushCopy(lua);
@@ -321,7 +321,7 @@ function showInner(lua: LuaState): number {
     lua.pushRef(found.inner);
     lua.replace(1);
   }
-  return UNGUARDED;
+  return CALL_ORIGINAL;
 }
 
 /**
@@ -329,7 +329,7 @@ function showInner(lua: LuaState): number {
  * script position.
  */
 function refuseLocked(lua: LuaState): number {
-  if (lockOf(lua, 1) === undefined) return UNGUARDED;
+  if (lockOf(lua, 1) === undefined) return CALL_ORIGINAL;
   lua.pushBytes(READONLY satisfies ByteString);
   throw new LuaErrorValue();
 }

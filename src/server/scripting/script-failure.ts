@@ -1,11 +1,11 @@
 /** The reply to a script that failed: what it raised, and where (luaCallFunction of script_lua.c). */
 
-import { type LuaActivation, type LuaState, LuaStatus, LuaType } from '../lua/state.js';
+import { type LuaStackFrame, type LuaState, LuaStatus, LuaType } from '../lua/state.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { until } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
 import { ErrorReply } from '../resp/reply.js';
-import { hasPlainErrors } from './lua-values.js';
+import { raisesErrorsAsStrings } from './lua-values.js';
 
 const namesScript = until({ valkey: '9.1' });
 
@@ -17,13 +17,18 @@ const SHORT_MESSAGE = 100;
  * call stack intact.
  * @param name the script's SHA1, or the function's name.
  */
-export function failureOf(lua: LuaState, status: number, name: string, version: RedisVersion): ErrorReply {
+export function scriptErrorReply(
+  lua: LuaState,
+  status: number,
+  name: string,
+  version: RedisVersion,
+): ErrorReply {
   if (status !== LuaStatus.runtimeError) {
     const message = asCString(lua.toBytes(-1) ?? 'execution failure').slice(0, SHORT_MESSAGE);
     return new ErrorReply(`ERR Error running script ${name}, ${message}`);
   }
   const place = placeOfFailure(lua);
-  if (hasPlainErrors(version))
+  if (raisesErrorsAsStrings(version))
     return new ErrorReply(`ERR Error running script (call to f_${name}): ${plainFailure(lua, place)}`);
   const { text, counted } = describe(lua);
   const where =
@@ -34,7 +39,7 @@ export function failureOf(lua: LuaState, status: number, name: string, version: 
 }
 
 /** The error handler of Redis 6.2 is a Lua function, which itself fails on anything but a string or a number. */
-function plainFailure(lua: LuaState, place: LuaActivation | null): ByteString {
+function plainFailure(lua: LuaState, place: LuaStackFrame | null): ByteString {
   const text = lua.toBytes(-1);
   if (text === null)
     return `@err_handler_def:8: err_handler_def:8: attempt to concatenate local 'err' (a ${TYPE_NAMES[lua.type(-1)]} value)`;
@@ -42,7 +47,7 @@ function plainFailure(lua: LuaState, place: LuaActivation | null): ByteString {
 }
 
 /** For an error in a C function, reports its caller, which is in the script. */
-function placeOfFailure(lua: LuaState): LuaActivation | null {
+function placeOfFailure(lua: LuaState): LuaStackFrame | null {
   const failed = lua.activation(0);
   return failed?.what === 'C' ? lua.activation(1) : failed;
 }

@@ -4,7 +4,7 @@
  * where it prints or parses more bits.
  */
 import type { HostFunction } from '../lua/state.js';
-import { GLOBALS, type LuaState, LuaType, UNGUARDED } from '../lua/state.js';
+import { CALL_ORIGINAL, GLOBALS_INDEX, type LuaState, LuaType } from '../lua/state.js';
 import type { ByteString } from '../resp/byte-string.js';
 
 const INT32_MAX = 2 ** 31 - 1;
@@ -40,7 +40,7 @@ const CLAMPERS = CLAMPED.map(
   ([place, name, positions]) => [place, name, converter(positions, clamp)] as const,
 );
 
-export function openWideIntegers(lua: LuaState): void {
+export function patchInt64Arguments(lua: LuaState): void {
   for (const [place, name, run] of [...CUTTERS, ...CLAMPERS]) guard(lua, place, name, run, 'wideNumber');
   guard(lua, 'string', 'format', formatWide, 'always');
   guard(lua, 'global', 'tonumber', toNumberOfBase, 'several');
@@ -53,7 +53,7 @@ function guard(
   run: HostFunction,
   when: 'wideNumber' | 'always' | 'several',
 ): void {
-  if (place === 'global') lua.pushValue(GLOBALS);
+  if (place === 'global') lua.pushValue(GLOBALS_INDEX);
   else lua.getGlobal(place);
   lua.pushNil();
   lua.getField(-2, name);
@@ -73,7 +73,7 @@ function converter(positions: readonly number[] | 'all', convert: (value: number
       lua.pushNumber(convert(value));
       lua.replace(index);
     }
-    return UNGUARDED;
+    return CALL_ORIGINAL;
   };
 }
 
@@ -107,7 +107,7 @@ const MAX_DIGITS = 2;
  * formatted here and passed as `%s`.
  */
 function formatWide(lua: LuaState): number {
-  if (lua.top < 2 || lua.type(1) !== LuaType.string) return UNGUARDED;
+  if (lua.top < 2 || lua.type(1) !== LuaType.string) return CALL_ORIGINAL;
   const format = lua.toBytes(1) ?? '';
   let argument = 1;
   let changed = '';
@@ -133,7 +133,7 @@ function formatWide(lua: LuaState): number {
     lua.pushBytes(changed + format.slice(copied));
     lua.replace(1);
   }
-  return UNGUARDED;
+  return CALL_ORIGINAL;
 }
 
 /** Formats a 64-bit integer like printf(). */
@@ -163,9 +163,9 @@ function printInteger(
 /** tonumber() with a base other than ten: as strtoul(), which wraps negative numbers around. */
 function toNumberOfBase(lua: LuaState): number {
   const type = lua.type(1);
-  if ((type !== LuaType.string && type !== LuaType.number) || !lua.isNumeric(2)) return UNGUARDED;
+  if ((type !== LuaType.string && type !== LuaType.number) || !lua.isNumeric(2)) return CALL_ORIGINAL;
   const base = cut(lua.toNumber(2));
-  if (base < 2 || base > 36 || base === 10) return UNGUARDED;
+  if (base < 2 || base > 36 || base === 10) return CALL_ORIGINAL;
   const value = readUnsigned(lua.toBytes(1) ?? '', base);
   if (value === null) lua.pushNil();
   else lua.pushNumber(Number(value));

@@ -1,13 +1,13 @@
 /** The address of a monitored instance. */
-import type { NodeHost } from '../node/ports.js';
-import type { Settings } from './settings.js';
+import type { NodeHost } from '../node/node-host.js';
+import type { SentinelSettings } from './settings.js';
 
 const IP_ADDRESS = /^(?:(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
 const HOSTNAME = /^[\w.-]+$/;
 
 /** What resolving a hostname needs of a Sentinel. */
 interface Resolving {
-  readonly settings: Settings;
+  readonly settings: SentinelSettings;
   readonly host: Pick<NodeHost, 'lookUp' | 'isSamePort'>;
   readonly node: Pick<NodeHost, 'log'>;
 }
@@ -25,7 +25,7 @@ export function resolveHost({ settings, host }: Resolving, given: string, blocks
   return listed === undefined ? name : listed;
 }
 
-export class Address {
+export class InstanceAddress {
   readonly hostname: string;
   /** The result of the last successful resolveHost(); empty if there was none. */
   target = '';
@@ -67,7 +67,7 @@ export class Address {
 
   /** `host:port`, the name of a replica. */
   get name(): string {
-    return joinAddress(this);
+    return formatHostPort(this);
   }
 
   /** The error that makes this address invalid, or null. */
@@ -84,7 +84,7 @@ export class Address {
     return target === null ? this.#hasName(host) : this.#ipOf(target) === this.ip;
   }
 
-  equals({ hostname, ip, port }: Address): boolean {
+  equals({ hostname, ip, port }: InstanceAddress): boolean {
     return this.#hasPort(port) && (this.#hasName(hostname) || (ip !== '' && ip === this.ip));
   }
 
@@ -106,6 +106,6 @@ export class Address {
   }
 }
 
-export function joinAddress({ host, port }: Pick<Address, 'host' | 'port'>): string {
+export function formatHostPort({ host, port }: Pick<InstanceAddress, 'host' | 'port'>): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -1,12 +1,12 @@
 /** Instances as a Sentinel shows them to clients: with the addresses of mapAddresses(), if there are any. */
 import type { AdvertisedAddress } from '../cluster/describe/endpoint.js';
-import { type Address, joinAddress } from './address.js';
-import type { Instance } from './instances.js';
+import { formatHostPort, type InstanceAddress } from './address.js';
+import type { MonitoredInstance } from './instances.js';
 
 /** Gives the host and port to show for an address. */
-export type AddressView = (address: Pick<Address, 'host' | 'port'>) => AdvertisedAddress;
+export type ClientAddressMapper = (address: Pick<InstanceAddress, 'host' | 'port'>) => AdvertisedAddress;
 
-export function addressText(view: AddressView, address: Address): string {
+export function addressText(view: ClientAddressMapper, address: InstanceAddress): string {
   const { host, port } = view(address);
   return `${host} ${port}`;
 }
@@ -15,7 +15,10 @@ export function addressText(view: AddressView, address: Address): string {
  * The name that clients see for an instance. A replica is named after the address that it had when it was
  * discovered.
  */
-export function nameOf(view: AddressView, { kind, name, address }: Instance): string {
+export function instanceNameForClient(
+  view: ClientAddressMapper,
+  { kind, name, address }: MonitoredInstance,
+): string {
   const shown = view(address);
-  return kind === 'slave' && shown !== address ? joinAddress(shown) : name;
+  return kind === 'slave' && shown !== address ? formatHostPort(shown) : name;
 }

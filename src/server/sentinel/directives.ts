@@ -3,7 +3,7 @@ import type { ConfigLine } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
 import { inValkey } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import type { Primary } from './instances.js';
+import type { MonitoredPrimary } from './instances.js';
 import { leadingInteger, parseYesNo } from './settings.js';
 import type { SentinelState } from './state.js';
 
@@ -64,7 +64,7 @@ function loadGlobal(state: SentinelState, name: string, value: ByteString): Refu
     state.currentEpoch = Math.max(state.currentEpoch, leadingInteger(value));
     return null;
   }
-  return setGlobal(state, name, value);
+  return setGlobalSetting(state, name, value);
 }
 
 const SWITCHES = {
@@ -74,7 +74,7 @@ const SWITCHES = {
 } as const;
 
 /** Applies a global setting, from the file or from SENTINEL CONFIG SET. */
-export function setGlobal({ settings }: SentinelState, name: string, value: ByteString): Refusal {
+export function setGlobalSetting({ settings }: SentinelState, name: string, value: ByteString): Refusal {
   if (Object.hasOwn(SWITCHES, name)) {
     const isOn = parseYesNo(value);
     if (isOn === null)
@@ -90,7 +90,7 @@ export function setGlobal({ settings }: SentinelState, name: string, value: Byte
 
 function loadKnown(
   state: SentinelState,
-  primary: Primary,
+  primary: MonitoredPrimary,
   [host = '', port, id]: readonly ByteString[],
 ): Refusal {
   const address = state.addressOf(host, leadingInteger(port));
@@ -106,7 +106,7 @@ function loadKnown(
 
 function loadOption(
   state: SentinelState,
-  primary: Primary,
+  primary: MonitoredPrimary,
   name: string,
   [value = '', newName = '']: readonly ByteString[],
 ): Refusal {

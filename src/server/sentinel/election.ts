@@ -2,7 +2,7 @@
 import { lifecycleLogLevel } from '../releases/lifecycle-log-level.js';
 import { since } from '../releases/since.js';
 import type { ReplyItem } from '../resp/reply-decoder.js';
-import type { Peer, Primary } from './instances.js';
+import type { MonitoredPrimary, PeerSentinel } from './instances.js';
 import type { SentinelState } from './state.js';
 
 /** The maximum random delay, which keeps Sentinels from retrying a failover at the same moment. */
@@ -14,20 +14,20 @@ const MAX_DESYNC_MS = 1000;
  */
 const keepsAnswers = since({ valkey: '9.1' });
 
-export function majorityOf({ sentinels }: Primary): number {
+export function majorityOf({ sentinels }: MonitoredPrimary): number {
   return Math.floor((sentinels.size + 1) / 2) + 1;
 }
 
 /** How many Sentinels consider the primary down; 0 unless this one does. */
-export function countAgreeing({ isSdown, sentinels }: Primary): number {
+export function countDownReports({ isSdown, sentinels }: MonitoredPrimary): number {
   if (!isSdown) return 0;
   let count = 1;
   for (const peer of sentinels.values()) if (peer.saysPrimaryIsDown) count++;
   return count;
 }
 
-export function checkObjectivelyDown(state: SentinelState, primary: Primary): void {
-  const agreeing = countAgreeing(primary);
+export function checkObjectivelyDown(state: SentinelState, primary: MonitoredPrimary): void {
+  const agreeing = countDownReports(primary);
   if (agreeing >= primary.quorum === primary.isOdown) return;
   primary.isOdown = !primary.isOdown;
   if (primary.isOdown) {
@@ -41,7 +41,7 @@ export function checkObjectivelyDown(state: SentinelState, primary: Primary): vo
 /** While the primary is subjectively down, asks for the others' opinion and, during a failover, for their votes. */
 export function askOtherSentinels(
   state: SentinelState,
-  primary: Primary,
+  primary: MonitoredPrimary,
   when: 'now' | 'periodically',
 ): void {
   const { nowMs } = state;
@@ -62,12 +62,12 @@ export function askOtherSentinels(
   }
 }
 
-export function answerExpiresAtMs({ periods, node }: SentinelState, peer: Peer): number {
+export function answerExpiresAtMs({ periods, node }: SentinelState, peer: PeerSentinel): number {
   if (!peer.primary.isSdown && keepsAnswers(node.version)) return Number.POSITIVE_INFINITY;
   return peer.answeredAtMs + 5 * periods['ask-period'] + 1;
 }
 
-function receiveAnswer(state: SentinelState, peer: Peer, { items }: ReplyItem): void {
+function receiveAnswer(state: SentinelState, peer: PeerSentinel, { items }: ReplyItem): void {
   if (items?.map(({ type }) => type).join('') !== ':$:') return;
   const [isDown, leader, epoch] = items.map(({ text }) => text ?? '*');
   peer.answeredAtMs = state.nowMs;
@@ -83,7 +83,12 @@ function receiveAnswer(state: SentinelState, peer: Peer, { items }: ReplyItem): 
  * Votes for the first candidate of an epoch, unless a newer epoch is known. The vote is in `primary.leader` and
  * `primary.leaderEpoch`.
  */
-export function vote(state: SentinelState, primary: Primary, epoch: number, candidate: string): void {
+export function vote(
+  state: SentinelState,
+  primary: MonitoredPrimary,
+  epoch: number,
+  candidate: string,
+): void {
   state.observeEpoch(epoch);
   if (primary.leaderEpoch >= epoch || state.currentEpoch > epoch) return;
   primary.leader = candidate;
@@ -93,7 +98,7 @@ export function vote(state: SentinelState, primary: Primary, epoch: number, cand
   if (candidate !== state.myId) postponeNextFailover(state, primary);
 }
 
-export function postponeNextFailover(state: SentinelState, primary: Primary): void {
+export function postponeNextFailover(state: SentinelState, primary: MonitoredPrimary): void {
   primary.failoverStartMs = state.nowMs + state.random.below(MAX_DESYNC_MS);
   primary.hasLoggedDelay = false;
 }
@@ -102,7 +107,7 @@ export function postponeNextFailover(state: SentinelState, primary: Primary): vo
  * Casts this Sentinel's vote, for the front-runner or else itself, unless it has voted already. A leader needs both the
  * quorum and a majority.
  */
-export function isElected(state: SentinelState, primary: Primary, epoch: number): boolean {
+export function isElected(state: SentinelState, primary: MonitoredPrimary, epoch: number): boolean {
   const votes = new Map<string, number>();
   for (const { leader, leaderEpoch } of primary.sentinels.values())
     if (leader !== null && leaderEpoch === state.currentEpoch)

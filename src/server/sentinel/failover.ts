@@ -2,14 +2,14 @@
 import { lifecycleLogLevel } from '../releases/lifecycle-log-level.js';
 import { formatCtime } from './ctime.js';
 import { askOtherSentinels, isElected, postponeNextFailover } from './election.js';
-import type { Failover, Primary, Replica } from './instances.js';
-import { finishHandover, sendHandover, sendReplicaOf } from './reconfiguration.js';
+import type { Failover, MonitoredPrimary, MonitoredReplica } from './instances.js';
+import { finishCoordinatedFailover, sendCoordinatedFailover, sendReplicaOf } from './reconfiguration.js';
 import type { SentinelState } from './state.js';
 
 /** A coordinated failover is aborted if less time than this is left for the handover. */
 const MIN_HANDOVER_MS = 1000;
 
-export function startFailover(state: SentinelState, primary: Primary, mode: Failover['mode']): void {
+export function startFailover(state: SentinelState, primary: MonitoredPrimary, mode: Failover['mode']): void {
   const epoch = ++state.currentEpoch;
   primary.failover = { mode, epoch, state: 'wait_start', stateAtMs: state.nowMs, promoted: null };
   state.publish('warning', '+new-epoch', String(epoch));
@@ -19,15 +19,15 @@ export function startFailover(state: SentinelState, primary: Primary, mode: Fail
 }
 
 /** The earliest time for an automatic failover. */
-export function nextFailoverAtMs({ failoverStartMs, failoverTimeoutMs }: Primary): number {
+export function nextFailoverAtMs({ failoverStartMs, failoverTimeoutMs }: MonitoredPrimary): number {
   return failoverStartMs === 0 ? 0 : failoverStartMs + 2 * failoverTimeoutMs;
 }
 
-export function electionEndsAtMs({ periods }: SentinelState, primary: Primary): number {
+export function electionEndsAtMs({ periods }: SentinelState, primary: MonitoredPrimary): number {
   return primary.failoverStartMs + Math.min(periods['election-timeout'], primary.failoverTimeoutMs) + 1;
 }
 
-export function startFailoverIfNeeded(state: SentinelState, primary: Primary): void {
+export function startFailoverIfNeeded(state: SentinelState, primary: MonitoredPrimary): void {
   if (!primary.isOdown || primary.failover !== null) return;
   const allowedAtMs = nextFailoverAtMs(primary);
   if (state.nowMs >= allowedAtMs) {
@@ -45,7 +45,10 @@ export function startFailoverIfNeeded(state: SentinelState, primary: Primary): v
  * Of the reachable replicas with recent INFO and data, the one with the lowest priority above 0, then the highest
  * offset, then the lowest run ID.
  */
-export function selectReplica({ nowMs, periods }: SentinelState, primary: Primary): Replica | null {
+export function selectReplica(
+  { nowMs, periods }: SentinelState,
+  primary: MonitoredPrimary,
+): MonitoredReplica | null {
   const maxLinkDownMs = (primary.isSdown ? nowMs - primary.sdownAtMs : 0) + 10 * primary.downAfterMs;
   const maxSilenceMs = 5 * periods['ping-period'];
   const maxInfoAgeMs = primary.isSdown ? maxSilenceMs : 3 * periods['info-period'];
@@ -67,7 +70,7 @@ export function selectReplica({ nowMs, periods }: SentinelState, primary: Primar
   return candidates[0] ?? null;
 }
 
-export function continueFailover(state: SentinelState, primary: Primary): void {
+export function continueFailover(state: SentinelState, primary: MonitoredPrimary): void {
   const { failover } = primary;
   if (failover === null) return;
   const { promoted } = failover;
@@ -86,12 +89,12 @@ function enter({ nowMs }: SentinelState, failover: Failover, next: Failover['sta
   failover.stateAtMs = nowMs;
 }
 
-function abort(state: SentinelState, primary: Primary, reason: string): void {
+function abort(state: SentinelState, primary: MonitoredPrimary, reason: string): void {
   state.report('warning', `-failover-abort-${reason}`, primary);
   primary.failover = null;
 }
 
-function awaitElection(state: SentinelState, primary: Primary, failover: Failover): void {
+function awaitElection(state: SentinelState, primary: MonitoredPrimary, failover: Failover): void {
   if (!isElected(state, primary, failover.epoch) && failover.mode !== 'forced') {
     if (state.nowMs >= electionEndsAtMs(state, primary)) abort(state, primary, 'not-elected');
     return;
@@ -105,7 +108,7 @@ function awaitElection(state: SentinelState, primary: Primary, failover: Failove
   state.report('warning', '+failover-state-select-slave', primary);
 }
 
-function chooseReplica(state: SentinelState, primary: Primary, failover: Failover): void {
+function chooseReplica(state: SentinelState, primary: MonitoredPrimary, failover: Failover): void {
   const replica = selectReplica(state, primary);
   if (replica === null) {
     abort(state, primary, 'no-good-slave');
@@ -117,12 +120,12 @@ function chooseReplica(state: SentinelState, primary: Primary, failover: Failove
   state.report('notice', '+failover-state-send-slaveof-noone', replica);
 }
 
-function promote(state: SentinelState, replica: Replica, failover: Failover, leftMs: number): void {
+function promote(state: SentinelState, replica: MonitoredReplica, failover: Failover, leftMs: number): void {
   const { primary } = replica;
   if (failover.mode === 'coordinated') {
     if (leftMs < MIN_HANDOVER_MS) abort(state, primary, 'master-timeout');
     if (leftMs < MIN_HANDOVER_MS || primary.link.isDisconnected) return;
-    sendHandover(primary, replica.address, leftMs);
+    sendCoordinatedFailover(primary, replica.address, leftMs);
   } else if (replica.link.isDisconnected) {
     if (leftMs < 0) abort(state, primary, 'slave-timeout');
     return;
@@ -134,7 +137,7 @@ function promote(state: SentinelState, replica: Replica, failover: Failover, lef
 }
 
 /** The selected replica's INFO says that it is a primary. From here on the failover cannot be aborted. */
-export function onPromoted(state: SentinelState, replica: Replica, failover: Failover): void {
+export function onPromoted(state: SentinelState, replica: MonitoredReplica, failover: Failover): void {
   const { primary } = replica;
   primary.configEpoch = failover.epoch;
   enter(state, failover, 'reconf_slaves');
@@ -144,7 +147,7 @@ export function onPromoted(state: SentinelState, replica: Replica, failover: Fai
     state.simulateCrash();
     return;
   }
-  if (failover.mode === 'coordinated') for (const node of [primary, replica]) finishHandover(node);
+  if (failover.mode === 'coordinated') for (const node of [primary, replica]) finishCoordinatedFailover(node);
   state.report('warning', '+failover-state-reconf-slaves', primary);
   // The next tick sends the new configuration to the connected instances, in hellos.
   for (const instance of primary.instances) instance.helloSentAtMs -= state.periods['publish-period'] + 1;
@@ -154,19 +157,26 @@ export function onPromoted(state: SentinelState, replica: Replica, failover: Fai
  * The order in which replicas are reconfigured. Redis uses that of a hash table, which differs in each process. Here
  * it varies only if a silent replica could hold up others. It then depends on the Sentinel's id, and so on the seed.
  */
-function inOrderOfReconfiguration({ myId, nowMs, periods }: SentinelState, promoted: Replica): Replica[] {
+function inOrderOfReconfiguration(
+  { myId, nowMs, periods }: SentinelState,
+  promoted: MonitoredReplica,
+): MonitoredReplica[] {
   const replicas = [...promoted.primary.replicas.values()].filter((replica) => replica !== promoted);
-  const isSilent = ({ isSdown, link }: Replica): boolean =>
+  const isSilent = ({ isSdown, link }: MonitoredReplica): boolean =>
     isSdown || (link.unansweredPingAtMs > 0 && nowMs - link.unansweredPingAtMs >= periods['ping-period']);
   if (!replicas.some((replica) => isSilent(replica) && !replica.link.isDisconnected)) return replicas;
   const first = (Number.parseInt(myId.slice(0, 6), 16) || 0) % replicas.length;
   return [...replicas.slice(first), ...replicas.slice(0, first)];
 }
 
-function reconfigureReplicas(state: SentinelState, primary: Primary, promoted: Replica): void {
+function reconfigureReplicas(
+  state: SentinelState,
+  primary: MonitoredPrimary,
+  promoted: MonitoredReplica,
+): void {
   const { nowMs, periods } = state;
   const replicas = inOrderOfReconfiguration(state, promoted);
-  const isSyncing = ({ reconfiguration }: Replica): boolean =>
+  const isSyncing = ({ reconfiguration }: MonitoredReplica): boolean =>
     reconfiguration === 'sent' || reconfiguration === 'inprog';
   let syncing = replicas.filter(isSyncing).length;
   for (const replica of replicas) {
@@ -188,7 +198,12 @@ function reconfigureReplicas(state: SentinelState, primary: Primary, promoted: R
   }
 }
 
-function detectEnd(state: SentinelState, promoted: Replica, failover: Failover, hasTimedOut: boolean): void {
+function detectEnd(
+  state: SentinelState,
+  promoted: MonitoredReplica,
+  failover: Failover,
+  hasTimedOut: boolean,
+): void {
   const { primary } = promoted;
   const remaining = [...primary.replicas.values()].filter(
     (replica) => replica !== promoted && replica.reconfiguration !== 'done',

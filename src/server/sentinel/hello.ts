@@ -1,13 +1,13 @@
 /** Hello messages, by which Sentinels discover each other and spread the newest configuration. */
 import { HELLO_CHANNEL } from '../replication/primary-side.js';
 import type { ByteString } from '../resp/byte-string.js';
-import type { Address } from './address.js';
-import type { Instance, Peer, Primary } from './instances.js';
+import type { InstanceAddress } from './address.js';
+import type { MonitoredInstance, MonitoredPrimary, PeerSentinel } from './instances.js';
 import { switchPrimary } from './reconfiguration.js';
 import { leadingInteger } from './settings.js';
 import type { SentinelState } from './state.js';
 
-export function sendHello(state: SentinelState, instance: Instance): void {
+export function sendHello(state: SentinelState, instance: MonitoredInstance): void {
   const hello = helloFor(state, instance);
   if (hello === null) return;
   instance.send([['PUBLISH', HELLO_CHANNEL, hello]], ({ type }) => {
@@ -16,7 +16,7 @@ export function sendHello(state: SentinelState, instance: Instance): void {
 }
 
 /** The hello message to send to an instance; null while the Sentinel does not know its own IP address. */
-export function helloFor(state: SentinelState, instance: Instance): ByteString | null {
+export function helloFor(state: SentinelState, instance: MonitoredInstance): ByteString | null {
   const { settings, node } = state;
   const { values } = node.config;
   const ip = settings.announceIp || instance.link.commands?.localIp;
@@ -54,7 +54,12 @@ export function receiveHello(state: SentinelState, hello: ByteString): void {
  * Adds a new or moved Sentinel. A moved one loses its old entry even if its new address is unusable, such as a
  * hostname without resolve-hostnames.
  */
-function discover(state: SentinelState, primary: Primary, id: string, address: Address): Peer | null {
+function discover(
+  state: SentinelState,
+  primary: MonitoredPrimary,
+  id: string,
+  address: InstanceAddress,
+): PeerSentinel | null {
   const hasMoved = primary.removeSentinel(id);
   if (hasMoved)
     state.report(
@@ -85,7 +90,7 @@ function discover(state: SentinelState, primary: Primary, id: string, address: A
 }
 
 /** Removes the Sentinel known at this address, because one with a new ID has taken it over. */
-function forgetSentinelAt(state: SentinelState, primary: Primary, address: Address): void {
+function forgetSentinelAt(state: SentinelState, primary: MonitoredPrimary, address: InstanceAddress): void {
   const replaced = [...primary.sentinels.values()].find((peer) => peer.address.equals(address));
   if (replaced === undefined) return;
   state.report('notice', '+sentinel-invalid-addr', replaced);

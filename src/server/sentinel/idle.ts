@@ -8,14 +8,14 @@
 import type { Node } from '../node/node.js';
 import { HELLO_CHANNEL } from '../replication/primary-side.js';
 import { encodeRequest } from '../resp/request-encoder.js';
-import { answerExpiresAtMs, countAgreeing } from './election.js';
+import { answerExpiresAtMs, countDownReports } from './election.js';
 import { electionEndsAtMs, nextFailoverAtMs } from './failover.js';
 import { helloFor } from './hello.js';
-import { mayNeedCorrection } from './info.js';
-import type { Instance, Primary } from './instances.js';
-import { downAtMs, infoPeriodOf, isAnswering, pingPeriodOf } from './monitoring.js';
+import { mayNeedReconfiguration } from './info.js';
+import type { MonitoredInstance, MonitoredPrimary } from './instances.js';
+import { infoPeriodOf, isAnswering, pingPeriodOf, subjectivelyDownAtMs } from './monitoring.js';
 import type { SentinelState } from './state.js';
-import { LONGEST_GAP_MS } from './ticks.js';
+import { MAX_TICK_INTERVAL_MS } from './ticks.js';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -26,7 +26,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export function sentinelIdleUntilMs(state: SentinelState, unchangedMs: number): number | null {
   const { nowMs, periods } = state;
   const roundMs = Math.max(periods['ping-period'], periods['publish-period'], periods['ask-period']);
-  if (state.isTilted || unchangedMs < roundMs + LONGEST_GAP_MS) return null;
+  if (state.isTilted || unchangedMs < roundMs + MAX_TICK_INTERVAL_MS) return null;
   let untilMs = NEVER;
   for (const primary of state.primaries.values()) {
     untilMs = Math.min(untilMs, failoverDeadlineMs(state, primary));
@@ -36,16 +36,16 @@ export function sentinelIdleUntilMs(state: SentinelState, unchangedMs: number): 
   return untilMs > nowMs ? untilMs : null;
 }
 
-function failoverDeadlineMs(state: SentinelState, primary: Primary): number {
-  if (countAgreeing(primary) >= primary.quorum !== primary.isOdown) return 0;
+function failoverDeadlineMs(state: SentinelState, primary: MonitoredPrimary): number {
+  if (countDownReports(primary) >= primary.quorum !== primary.isOdown) return 0;
   if (primary.failover === null) return primary.isOdown ? nextFailoverAtMs(primary) : NEVER;
   return primary.failover.state === 'wait_start' ? electionEndsAtMs(state, primary) : 0;
 }
 
-function deadlineMs(state: SentinelState, instance: Instance, changedAtMs: number): number {
+function deadlineMs(state: SentinelState, instance: MonitoredInstance, changedAtMs: number): number {
   const { nowMs, ticks } = state;
   const { link, primary, isSdown } = instance;
-  const downMs = downAtMs(state, instance);
+  const downMs = subjectivelyDownAtMs(state, instance);
   if (isSdown !== nowMs >= downMs || (!isSdown && link.pendingCommands > 0)) return 0;
   const untilMs = isSdown ? NEVER : downMs;
   // A client may have killed the connection, as with CLIENT KILL. Only a new attempt shows whether the instance is
@@ -59,7 +59,7 @@ function deadlineMs(state: SentinelState, instance: Instance, changedAtMs: numbe
     const isAsked = answers && primary.isSdown;
     return hasAnswer && !isAsked ? Math.min(untilMs, answerExpiresAtMs(state, instance)) : untilMs;
   }
-  if (!answers || (instance.infoAtMs > changedAtMs && !mayNeedCorrection(instance))) return untilMs;
+  if (!answers || (instance.infoAtMs > changedAtMs && !mayNeedReconfiguration(instance))) return untilMs;
   return Math.min(untilMs, ticks.from(ticks.dueMs(instance.infoAtMs, infoPeriodOf(state, instance))));
 }
 
@@ -81,7 +81,7 @@ export function lastInfoRoundMs(state: SentinelState, endMs: number): number {
 }
 
 /** Sets the timestamps that the heartbeats of the last `durationMs` would have left. */
-export function skipHeartbeats(state: SentinelState, durationMs: number): void {
+export function skipSentinelHeartbeats(state: SentinelState, durationMs: number): void {
   const { nowMs, ticks, periods } = state;
   const last = (lastMs: number, periodMs: number): number =>
     ticks.repeat(lastMs, periodMs, nowMs - durationMs, nowMs).lastMs;
@@ -112,9 +112,13 @@ export function skipHeartbeats(state: SentinelState, durationMs: number): void {
 
 /**
  * When idle time is skipped, applies this Sentinel's omitted pings and hellos to the other nodes. A primary replicates hellos,
- * which raises its offset and fills its backlog. Call it before skipHeartbeats().
+ * which raises its offset and fills its backlog. Call it before skipSentinelHeartbeats().
  */
-export function passHeartbeats(state: SentinelState, nodes: readonly Node[], durationMs: number): void {
+export function deliverSkippedHeartbeats(
+  state: SentinelState,
+  nodes: readonly Node[],
+  durationMs: number,
+): void {
   const { nowMs, ticks, periods } = state;
   const fromMs = nowMs - durationMs;
   const periodsByName = new Map<string | null, number>([

@@ -2,10 +2,10 @@
 import type { ByteString } from '../resp/byte-string.js';
 import { resolveHost } from './address.js';
 import { onPromoted } from './failover.js';
-import type { DataNode, Primary, Replica } from './instances.js';
+import type { DataNode, MonitoredPrimary, MonitoredReplica } from './instances.js';
 import { sendReplicaOf } from './reconfiguration.js';
 import { leadingInteger } from './settings.js';
-import { coordinatesFailovers, type SentinelState } from './state.js';
+import { hasCoordinatedFailover, type SentinelState } from './state.js';
 
 const FIELDS = /\n(run_id|role|master_\w+|slave_\w+|replica_announced):([^\r]*)/g;
 const REPLICAS = /\nslave\d+:ip=([^,\r]*),port=(\d+)/g;
@@ -25,7 +25,7 @@ export function receiveInfo(state: SentinelState, node: DataNode, info: ByteStri
   const ownFailover = fields.get('master_failover_state');
   if (
     ownFailover !== undefined &&
-    coordinatesFailovers(state.node.version) &&
+    hasCoordinatedFailover(state.node.version) &&
     node.isInOwnFailover !== (ownFailover !== 'no-failover')
   ) {
     node.isInOwnFailover = ownFailover !== 'no-failover';
@@ -56,7 +56,7 @@ function readRunId(state: SentinelState, node: DataNode, runId: string | undefin
   node.runId = runId;
 }
 
-function discoverReplicas(state: SentinelState, primary: Primary, info: ByteString): void {
+function discoverReplicas(state: SentinelState, primary: MonitoredPrimary, info: ByteString): void {
   for (const [, host = '', port] of info.matchAll(REPLICAS)) {
     const address = state.addressOf(host, leadingInteger(port));
     const replica = address.problem === null ? primary.addReplica(address, state.nowMs) : null;
@@ -66,7 +66,7 @@ function discoverReplicas(state: SentinelState, primary: Primary, info: ByteStri
   }
 }
 
-function readReplication(replica: Replica, fields: Fields, nowMs: number): void {
+function readReplication(replica: MonitoredReplica, fields: Fields, nowMs: number): void {
   replica.masterLinkDownMs = leadingInteger(fields.get('master_link_down_since_seconds')) * 1000;
   if (fields.get('role') !== 'slave') return;
   const host = fields.get('master_host') ?? null;
@@ -80,7 +80,7 @@ function readReplication(replica: Replica, fields: Fields, nowMs: number): void 
   replica.isAnnounced = fields.get('replica_announced') !== '0';
 }
 
-function onReportsPrimary(state: SentinelState, replica: Replica): void {
+function onReportsPrimary(state: SentinelState, replica: MonitoredReplica): void {
   if (!replica.isPromoted) {
     // Another Sentinel may have promoted this replica, so wait for its hello before undoing that.
     correct(
@@ -95,7 +95,7 @@ function onReportsPrimary(state: SentinelState, replica: Replica): void {
   }
 }
 
-function onReportsReplica(state: SentinelState, replica: Replica): void {
+function onReportsReplica(state: SentinelState, replica: MonitoredReplica): void {
   const { address, failover, failoverTimeoutMs } = replica.primary;
   // Redis resolves this name for the comparisons below, which blocks it if DNS hangs.
   resolveHost(state, replica.masterHost ?? '');
@@ -118,7 +118,7 @@ function onReportsReplica(state: SentinelState, replica: Replica): void {
 }
 
 /** Whether a later INFO with the same contents may make the Sentinel reconfigure the node. */
-export function mayNeedCorrection(node: DataNode): boolean {
+export function mayNeedReconfiguration(node: DataNode): boolean {
   if (node.kind === 'master' || node.primary.isSdown) return false;
   return (
     node.reportedRole !== 'slave' || node.isInOwnFailover === true || !node.replicates(node.primary.address)
@@ -131,7 +131,7 @@ export function mayNeedCorrection(node: DataNode): boolean {
  */
 function correct(
   state: SentinelState,
-  replica: Replica,
+  replica: MonitoredReplica,
   event: string,
   wrongSinceMs: number,
   waitMs: number,

@@ -1,17 +1,17 @@
 /** What a Sentinel knows about a primary, its replicas and the other Sentinels that monitor it. A timestamp of 0 is unset. */
 import type { ByteString } from '../resp/byte-string.js';
-import type { Address } from './address.js';
-import { Link, type ReplyHandler } from './link.js';
+import type { InstanceAddress } from './address.js';
+import { InstanceLink, type ReplyHandler } from './link.js';
 import type { Periods } from './settings.js';
 
-export type DataNode = Primary | Replica;
-export type Instance = DataNode | Peer;
+export type DataNode = MonitoredPrimary | MonitoredReplica;
+export type MonitoredInstance = DataNode | PeerSentinel;
 
 abstract class Monitored {
-  abstract readonly primary: Primary;
+  abstract readonly primary: MonitoredPrimary;
   readonly name: ByteString;
-  address: Address;
-  link: Link;
+  address: InstanceAddress;
+  link: InstanceLink;
   runId: string | null = null;
   /** Subjectively down: in the opinion of this Sentinel. */
   isSdown = false;
@@ -20,7 +20,7 @@ abstract class Monitored {
   sentScriptKill = false;
   #isReleased = false;
 
-  constructor(name: ByteString, address: Address, link: Link, nowMs: number) {
+  constructor(name: ByteString, address: InstanceAddress, link: InstanceLink, nowMs: number) {
     this.name = name;
     this.address = address;
     this.link = link;
@@ -64,8 +64,8 @@ abstract class MonitoredDataNode extends Monitored {
   isInOwnFailover: boolean | null = null;
   ownFailoverChangedAtMs: number;
 
-  constructor(name: ByteString, address: Address, role: 'master' | 'slave', nowMs: number) {
-    super(name, address, new Link(true, nowMs), nowMs);
+  constructor(name: ByteString, address: InstanceAddress, role: 'master' | 'slave', nowMs: number) {
+    super(name, address, new InstanceLink(true, nowMs), nowMs);
     this.reportedRole = role;
     this.reportedRoleAtMs = nowMs;
     this.ownFailoverChangedAtMs = nowMs;
@@ -85,16 +85,16 @@ export interface Failover {
     | 'reconf_slaves'
     | 'update_config';
   stateAtMs: number;
-  promoted: Replica | null;
+  promoted: MonitoredReplica | null;
 }
 
-export class Primary extends MonitoredDataNode {
+export class MonitoredPrimary extends MonitoredDataNode {
   readonly kind = 'master';
-  readonly primary: Primary = this;
+  readonly primary: MonitoredPrimary = this;
   /** The replicas, by `host:port`. */
-  readonly replicas = new Map<string, Replica>();
+  readonly replicas = new Map<string, MonitoredReplica>();
   /** The other Sentinels, by ID. */
-  readonly sentinels = new Map<string, Peer>();
+  readonly sentinels = new Map<string, PeerSentinel>();
   /** The `sentinel rename-command` entries, by their lower-case original name. */
   readonly renamedCommands = new Map<string, readonly [from: ByteString, to: ByteString]>();
   quorum: number;
@@ -118,7 +118,7 @@ export class Primary extends MonitoredDataNode {
   failoverStartMs = 0;
   hasLoggedDelay = false;
 
-  constructor(name: ByteString, address: Address, quorum: number, periods: Periods, nowMs: number) {
+  constructor(name: ByteString, address: InstanceAddress, quorum: number, periods: Periods, nowMs: number) {
     super(name, address, 'master', nowMs);
     this.quorum = quorum;
     this.downAfterMs = periods['default-down-after'];
@@ -129,13 +129,13 @@ export class Primary extends MonitoredDataNode {
    * The address for clients. The Sentinel that leads a failover gives out the new one as soon as it has seen the
    * promotion.
    */
-  get currentAddress(): Address {
+  get currentAddress(): InstanceAddress {
     const { failover } = this;
     const isPromoted = failover?.state === 'reconf_slaves' || failover?.state === 'update_config';
     return (isPromoted ? failover.promoted?.address : undefined) ?? this.address;
   }
 
-  get instances(): Instance[] {
+  get instances(): MonitoredInstance[] {
     return [this, ...this.replicas.values(), ...this.sentinels.values()];
   }
 
@@ -143,16 +143,16 @@ export class Primary extends MonitoredDataNode {
    * Adds a replica. As in Redis, one that is known under another name can be listed twice.
    * @returns null if it is known already.
    */
-  addReplica(address: Address, nowMs: number): Replica | null {
+  addReplica(address: InstanceAddress, nowMs: number): MonitoredReplica | null {
     if (this.replicas.has(address.name)) return null;
-    const isAtOtherPort = ({ host, port }: Address): boolean =>
+    const isAtOtherPort = ({ host, port }: InstanceAddress): boolean =>
       host === address.host && port !== address.port;
     // Also compare addresses: a name can change to an IP after the first connection, and two ports can lead to one
     // node.
     for (const { address: known } of this.replicas.values())
       if ((known.resolvesLate || address.resolvesLate || isAtOtherPort(known)) && known.equals(address))
         return null;
-    const replica = new Replica(this, address, nowMs);
+    const replica = new MonitoredReplica(this, address, nowMs);
     this.replicas.set(replica.name, replica);
     return replica;
   }
@@ -181,9 +181,9 @@ export class Primary extends MonitoredDataNode {
   }
 }
 
-export class Replica extends MonitoredDataNode {
+export class MonitoredReplica extends MonitoredDataNode {
   readonly kind = 'slave';
-  readonly primary: Primary;
+  readonly primary: MonitoredPrimary;
   /** The replica's master, according to its INFO. */
   masterHost: string | null = null;
   masterPort = 0;
@@ -197,7 +197,7 @@ export class Replica extends MonitoredDataNode {
   reconfiguration: 'sent' | 'inprog' | 'done' | null = null;
   reconfigurationSentAtMs = 0;
 
-  constructor(primary: Primary, address: Address, nowMs: number) {
+  constructor(primary: MonitoredPrimary, address: InstanceAddress, nowMs: number) {
     super(address.name, address, 'slave', nowMs);
     this.primary = primary;
     this.masterChangedAtMs = nowMs;
@@ -207,15 +207,15 @@ export class Replica extends MonitoredDataNode {
     return this.primary.failover?.promoted === this;
   }
 
-  replicates(address: Address): boolean {
+  replicates(address: InstanceAddress): boolean {
     return this.masterHost !== null && address.is(this.masterHost, this.masterPort);
   }
 }
 
 /** Another Sentinel. Its name is its ID. */
-export class Peer extends Monitored {
+export class PeerSentinel extends Monitored {
   readonly kind = 'sentinel';
-  readonly primary: Primary;
+  readonly primary: MonitoredPrimary;
   helloAtMs: number;
   /** When this peer last answered IS-MASTER-DOWN-BY-ADDR. */
   answeredAtMs: number;
@@ -223,8 +223,8 @@ export class Peer extends Monitored {
   leader: string | null = null;
   leaderEpoch = 0;
 
-  constructor(primary: Primary, id: string, address: Address, nowMs: number) {
-    super(id, address, new Link(false, nowMs), nowMs);
+  constructor(primary: MonitoredPrimary, id: string, address: InstanceAddress, nowMs: number) {
+    super(id, address, new InstanceLink(false, nowMs), nowMs);
     this.primary = primary;
     this.runId = id;
     this.helloAtMs = nowMs;

@@ -1,10 +1,10 @@
 /** A Sentinel's connections to one instance, on which it is an ordinary client. */
-import type { NodeHost } from '../node/ports.js';
-import type { ByteStream } from '../replication/ports.js';
+import type { NodeHost } from '../node/node-host.js';
+import type { ByteStream } from '../replication/replication-host.js';
 import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
 import { type ReplyBuilder, ReplyDecoder, type ReplyItem } from '../resp/reply-decoder.js';
 import { encodeRequest } from '../resp/request-encoder.js';
-import type { Address } from './address.js';
+import type { InstanceAddress } from './address.js';
 
 export type ReplyHandler = (reply: ReplyItem) => void;
 
@@ -15,7 +15,7 @@ const ITEMS: ReplyBuilder<ReplyItem> = {
   aggregate: (type, items) => ({ type, text: null, items }),
 };
 
-export class Connection {
+export class InstanceConnection {
   isOpen = true;
   openedAtMs: number;
   /** The first reply that refused the Sentinel's password or permissions. */
@@ -27,7 +27,7 @@ export class Connection {
   #unsent: ByteString | null = '';
 
   /** @param onMessage gets the replies that no command waits for: Pub/Sub messages. */
-  constructor(host: NodeHost, address: Address, onMessage?: ReplyHandler) {
+  constructor(host: NodeHost, address: InstanceAddress, onMessage?: ReplyHandler) {
     this.openedAtMs = host.clock.nowMs();
     const decoder = new ReplyDecoder((_frame, reply: ReplyItem) => {
       if (reply.type === '-' && LOGIN_ERROR.test(reply.text ?? '')) this.refusal ??= reply.text;
@@ -77,10 +77,10 @@ export class Connection {
 }
 
 /** The connections to one instance, and the times of its pings. A timestamp of 0 is unset. */
-export class Link {
-  commands: Connection | null = null;
+export class InstanceLink {
+  commands: InstanceConnection | null = null;
   /** The connection that is subscribed to the hello channel. Only a link to a data node has one. */
-  hellos: Connection | null = null;
+  hellos: InstanceConnection | null = null;
   /** The login error (`refusal`) of the last hello connection that got a reply. It outlasts that connection. */
   refusal: string | null = null;
   /** How many instances share this link. The link to another Sentinel serves all primaries that both monitor. */

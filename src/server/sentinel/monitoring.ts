@@ -5,8 +5,8 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { ReplyItem } from '../resp/reply-decoder.js';
 import { receiveHello, sendHello } from './hello.js';
 import { receiveInfo } from './info.js';
-import type { DataNode, Instance } from './instances.js';
-import { Connection } from './link.js';
+import type { DataNode, MonitoredInstance } from './instances.js';
+import { InstanceConnection } from './link.js';
 import type { SentinelState } from './state.js';
 
 const MAX_PENDING_COMMANDS = 100;
@@ -14,7 +14,7 @@ const MAX_PENDING_COMMANDS = 100;
 const FAST_INFO_PERIOD_MS = 1000;
 const VALID_PING_REPLY = /^(?:PONG|LOADING|MASTERDOWN)/;
 
-export function reconnect(state: SentinelState, instance: Instance, nowMs: number): void {
+export function reconnect(state: SentinelState, instance: MonitoredInstance, nowMs: number): void {
   const { link, address } = instance;
   if (!link.isDisconnected || address.port === 0) return;
   if (nowMs < state.ticks.dueMs(link.reconnectedAtMs, state.periods['ping-period'])) return;
@@ -22,7 +22,7 @@ export function reconnect(state: SentinelState, instance: Instance, nowMs: numbe
   if (link.commands?.isOpen !== true && state.settings.resolveHostnames) address.resolve();
   if (address.target === '') return;
   if (link.commands?.isOpen !== true) {
-    link.commands = new Connection(state.host, address);
+    link.commands = new InstanceConnection(state.host, address);
     instance.send(greeting(state, instance, 'cmd'));
     sendPing(state, instance);
   }
@@ -35,7 +35,7 @@ export function reconnect(state: SentinelState, instance: Instance, nowMs: numbe
       const hello = items?.length === 3 && items[0]?.text === 'message' ? items[2]?.text : null;
       if (hello != null && !hello.includes(state.myId)) receiveHello(state, hello);
     };
-    link.hellos = new Connection(state.host, address, onMessage);
+    link.hellos = new InstanceConnection(state.host, address, onMessage);
     const commands = [...greeting(state, instance, 'pubsub'), ['SUBSCRIBE', HELLO_CHANNEL]];
     link.hellos.send(
       commands.map((argv) => instance.renamed(argv)),
@@ -44,7 +44,11 @@ export function reconnect(state: SentinelState, instance: Instance, nowMs: numbe
   }
 }
 
-function greeting(state: SentinelState, instance: Instance, purpose: 'cmd' | 'pubsub'): ByteString[][] {
+function greeting(
+  state: SentinelState,
+  instance: MonitoredInstance,
+  purpose: 'cmd' | 'pubsub',
+): ByteString[][] {
   const setName = ['CLIENT', 'SETNAME', state.clientName(purpose)];
   const [user, password] = credentialsFor(state, instance);
   if (password === '') return [setName];
@@ -53,13 +57,13 @@ function greeting(state: SentinelState, instance: Instance, purpose: 'cmd' | 'pu
 
 function credentialsFor(
   { settings, node }: SentinelState,
-  { kind, primary }: Instance,
+  { kind, primary }: MonitoredInstance,
 ): [ByteString, ByteString] {
   if (kind !== 'sentinel') return [primary.authUser, primary.authPassword];
   return settings.password === '' ? ['', node.config.values.requirepass] : [settings.user, settings.password];
 }
 
-export function sendPeriodicCommands(state: SentinelState, instance: Instance, nowMs: number): void {
+export function sendPeriodicCommands(state: SentinelState, instance: MonitoredInstance, nowMs: number): void {
   const { link } = instance;
   const { periods, ticks } = state;
   if (link.isDisconnected || link.pendingCommands >= MAX_PENDING_COMMANDS * link.users) return;
@@ -80,11 +84,11 @@ export function infoPeriodOf({ periods }: SentinelState, node: DataNode): number
   return isUrgent ? FAST_INFO_PERIOD_MS : periods['info-period'];
 }
 
-export function pingPeriodOf({ periods }: SentinelState, { primary }: Instance): number {
+export function pingPeriodOf({ periods }: SentinelState, { primary }: MonitoredInstance): number {
   return Math.min(primary.downAfterMs, periods['ping-period']);
 }
 
-export function isAnswering({ link }: Instance): boolean {
+export function isAnswering({ link }: MonitoredInstance): boolean {
   return !link.isDisconnected && link.unansweredPingAtMs === 0;
 }
 
@@ -92,7 +96,7 @@ export function isAnswering({ link }: Instance): boolean {
  * Whether a node is handing over its role with FAILOVER. Its writes are paused, so a PUBLISH would block the
  * connection.
  */
-function isHandingOver(instance: Instance): boolean {
+function isHandingOver(instance: MonitoredInstance): boolean {
   if (instance.kind === 'sentinel') return false;
   if (instance.isInOwnFailover === true) return true;
   return (
@@ -102,13 +106,13 @@ function isHandingOver(instance: Instance): boolean {
   );
 }
 
-function sendPing(state: SentinelState, instance: Instance): void {
+function sendPing(state: SentinelState, instance: MonitoredInstance): void {
   if (!instance.send([['PING']], (reply) => receivePong(state, instance, reply))) return;
   instance.link.pingAtMs = state.nowMs;
   instance.link.unansweredPingAtMs ||= state.nowMs;
 }
 
-function receivePong({ nowMs }: SentinelState, instance: Instance, { type, text }: ReplyItem): void {
+function receivePong({ nowMs }: SentinelState, instance: MonitoredInstance, { type, text }: ReplyItem): void {
   const { link } = instance;
   const status = type === '+' || type === '-' ? (text ?? '') : '';
   link.pongAtMs = nowMs;
@@ -122,8 +126,12 @@ function receivePong({ nowMs }: SentinelState, instance: Instance, { type, text 
   }
 }
 
-export function checkSubjectivelyDown(state: SentinelState, instance: Instance, nowMs: number): void {
-  const isDown = nowMs >= downAtMs(state, instance);
+export function checkSubjectivelyDown(
+  state: SentinelState,
+  instance: MonitoredInstance,
+  nowMs: number,
+): void {
+  const isDown = nowMs >= subjectivelyDownAtMs(state, instance);
   closeSilentConnections(state, instance, nowMs);
   if (isDown === instance.isSdown) return;
   instance.isSdown = isDown;
@@ -133,7 +141,7 @@ export function checkSubjectivelyDown(state: SentinelState, instance: Instance, 
 }
 
 /** When the instance becomes subjectively down, unless its replies change; possibly infinite. */
-export function downAtMs({ periods }: SentinelState, instance: Instance): number {
+export function subjectivelyDownAtMs({ periods }: SentinelState, instance: MonitoredInstance): number {
   const { link, primary } = instance;
   const silentSinceMs =
     link.unansweredPingAtMs || (link.isDisconnected ? link.availableAtMs : Number.POSITIVE_INFINITY);
@@ -154,7 +162,7 @@ export function downAtMs({ periods }: SentinelState, instance: Instance): number
  */
 function closeSilentConnections(
   { periods }: SentinelState,
-  { link, primary }: Instance,
+  { link, primary }: MonitoredInstance,
   nowMs: number,
 ): void {
   const { commands, hellos, unansweredPingAtMs } = link;

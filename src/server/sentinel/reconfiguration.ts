@@ -1,7 +1,7 @@
 /** Changes the roles of data nodes with ordinary commands, and the Sentinel's own record of them. */
-import type { Address } from './address.js';
+import type { InstanceAddress } from './address.js';
 import { addressText } from './client-view.js';
-import type { DataNode, Primary } from './instances.js';
+import type { DataNode, MonitoredPrimary } from './instances.js';
 import type { SentinelState } from './state.js';
 
 /** Persists a node's new role and disconnects its clients, so that they ask a Sentinel for the primary again. */
@@ -17,7 +17,7 @@ function sendTransaction(node: DataNode, commands: readonly (readonly string[])[
 }
 
 /** Makes a node a replica of `primary`, or promotes it if that is null. @returns false if there is no connection. */
-export function sendReplicaOf(node: DataNode, primary: Address | null): boolean {
+export function sendReplicaOf(node: DataNode, primary: InstanceAddress | null): boolean {
   return sendTransaction(node, [
     ...(node.isInOwnFailover === true ? [['FAILOVER', 'ABORT']] : []),
     primary === null ? ['SLAVEOF', 'NO', 'ONE'] : ['SLAVEOF', primary.host, String(primary.port)],
@@ -26,14 +26,18 @@ export function sendReplicaOf(node: DataNode, primary: Address | null): boolean 
 }
 
 /** Starts a coordinated failover: writes pause until the replica has caught up and taken over. */
-export function sendHandover(primary: Primary, to: Address, timeoutMs: number): boolean {
+export function sendCoordinatedFailover(
+  primary: MonitoredPrimary,
+  to: InstanceAddress,
+  timeoutMs: number,
+): boolean {
   return sendTransaction(primary, [
     ['CLIENT', 'PAUSE', String(timeoutMs), 'WRITE'],
     ['FAILOVER', 'TO', to.host, String(to.port), 'TIMEOUT', String(timeoutMs)],
   ]);
 }
 
-export function finishHandover(node: DataNode): void {
+export function finishCoordinatedFailover(node: DataNode): void {
   sendTransaction(node, [...SAVE_AND_DISCONNECT, ['CLIENT', 'UNPAUSE']]);
 }
 
@@ -41,7 +45,7 @@ export function finishHandover(node: DataNode): void {
  * Monitors the primary at its new address. The old one is listed as a replica from now on. The data nodes' names are
  * resolved again.
  */
-export function switchPrimary(state: SentinelState, primary: Primary, to: Address): void {
+export function switchPrimary(state: SentinelState, primary: MonitoredPrimary, to: InstanceAddress): void {
   state.publish(
     'warning',
     '+switch-master',

@@ -3,21 +3,21 @@ import { quoteArgument } from '../config/quote-argument.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { inValkey } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import type { Primary } from './instances.js';
-import type { Periods, Settings } from './settings.js';
+import type { MonitoredPrimary } from './instances.js';
+import type { Periods, SentinelSettings } from './settings.js';
 
 interface SavedState {
   readonly node: { readonly version: RedisVersion };
   readonly myId: string;
   readonly currentEpoch: number;
-  readonly settings: Settings;
+  readonly settings: SentinelSettings;
   readonly periods: Periods;
-  readonly primaries: ReadonlyMap<ByteString, Primary>;
+  readonly primaries: ReadonlyMap<ByteString, MonitoredPrimary>;
 }
 
 type Words = readonly (string | number)[];
 
-export function savedLines(state: SavedState): ByteString[] {
+export function stateAsDirectives(state: SavedState): ByteString[] {
   const { settings } = state;
   const lines: Words[] = [['myid', state.myId]];
   if (!settings.denyScriptsReconfig) lines.push(['deny-scripts-reconfig', 'no']);
@@ -32,7 +32,7 @@ export function savedLines(state: SavedState): ByteString[] {
   return lines.map((words) => `sentinel ${words.map((word) => quoteIfNeeded(String(word))).join(' ')}`);
 }
 
-function primaryLines({ periods, node }: SavedState, primary: Primary): Words[] {
+function primaryLines({ periods, node }: SavedState, primary: MonitoredPrimary): Words[] {
   const { name, currentAddress: current } = primary;
   const lines: Words[] = [['monitor', name, current.host, current.port, primary.quorum]];
   const role = inValkey(node.version) ? 'primary' : 'master';

@@ -9,20 +9,20 @@
  */
 import { ConfigError } from '../config/config-error.js';
 import type { Node } from '../node/node.js';
-import type { NodeHost, SentinelPart } from '../node/ports.js';
+import type { NodeHost, SentinelApi } from '../node/node-host.js';
 import { lifecycleLogLevel } from '../releases/lifecycle-log-level.js';
 import type { Timer } from '../time/clock.js';
 import { loadDirectives } from './directives.js';
 import { askOtherSentinels, checkObjectivelyDown } from './election.js';
 import { continueFailover, startFailoverIfNeeded } from './failover.js';
-import { passHeartbeats, skipHeartbeats } from './idle.js';
-import type { Instance } from './instances.js';
+import { deliverSkippedHeartbeats, skipSentinelHeartbeats } from './idle.js';
+import type { MonitoredInstance } from './instances.js';
 import { checkSubjectivelyDown, reconnect, sendPeriodicCommands } from './monitoring.js';
 import { switchPrimary } from './reconfiguration.js';
 import { SentinelState } from './state.js';
-import { restartHeartbeats, shiftTime } from './timestamps.js';
+import { restartSentinelHeartbeats, shiftSentinelTime } from './timestamps.js';
 
-export class Sentinel extends SentinelState implements SentinelPart<Node> {
+export class Sentinel extends SentinelState implements SentinelApi<Node> {
   #timer: Timer | null = null;
 
   /** @throws ConfigError if the configuration is invalid for a Sentinel. */
@@ -53,7 +53,7 @@ export class Sentinel extends SentinelState implements SentinelPart<Node> {
   }
 
   shiftTime(byMs: number): void {
-    shiftTime(this, byMs);
+    shiftSentinelTime(this, byMs);
   }
 
   /** Stops the timer until onSkipped(), while the clock runs on. */
@@ -62,11 +62,11 @@ export class Sentinel extends SentinelState implements SentinelPart<Node> {
   }
 
   passHeartbeats(nodes: readonly Node[], durationMs: number): void {
-    passHeartbeats(this, nodes, durationMs);
+    deliverSkippedHeartbeats(this, nodes, durationMs);
   }
 
   onSkipped(durationMs: number): void {
-    skipHeartbeats(this, durationMs);
+    skipSentinelHeartbeats(this, durationMs);
     this.#scheduleTick();
   }
 
@@ -86,7 +86,7 @@ export class Sentinel extends SentinelState implements SentinelPart<Node> {
   }
 
   restartTiming(startedAtMs: number): void {
-    restartHeartbeats(this, startedAtMs);
+    restartSentinelHeartbeats(this, startedAtMs);
     this.ticks.draw(this.random);
     this.#scheduleTick();
   }
@@ -115,7 +115,7 @@ export class Sentinel extends SentinelState implements SentinelPart<Node> {
     }
   };
 
-  #watch(instance: Instance, nowMs: number): void {
+  #watch(instance: MonitoredInstance, nowMs: number): void {
     reconnect(this, instance, nowMs);
     sendPeriodicCommands(this, instance, nowMs);
     if (!this.isTilted) checkSubjectivelyDown(this, instance, nowMs);

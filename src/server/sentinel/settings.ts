@@ -1,8 +1,8 @@
 /** The settings that apply to a whole Sentinel, as opposed to one monitored primary. */
-import { keywordOf } from '../commands/word-at.js';
+import { keywordOf } from '../commands/keywords.js';
 
 /** SENTINEL CONFIG can change most of these directives. An empty string or 0 means not set. */
-export class Settings {
+export class SentinelSettings {
   resolveHostnames = false;
   announceHostnames = false;
   announceIp = '';

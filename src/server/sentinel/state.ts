@@ -1,27 +1,27 @@
 /** The shared state of a Sentinel, with its events and its configuration file. */
 import type { Node } from '../node/node.js';
-import type { LogLevel, NodeHost } from '../node/ports.js';
+import type { LogLevel, NodeHost } from '../node/node-host.js';
 
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
-import { Address } from './address.js';
-import { type AddressView, addressText, nameOf } from './client-view.js';
-import { type Instance, Peer, Primary } from './instances.js';
-import { savedLines } from './saved-lines.js';
-import { DEFAULT_PERIODS, Settings } from './settings.js';
-import { Ticks } from './ticks.js';
+import { InstanceAddress } from './address.js';
+import { addressText, type ClientAddressMapper, instanceNameForClient } from './client-view.js';
+import { type MonitoredInstance, MonitoredPrimary, PeerSentinel } from './instances.js';
+import { stateAsDirectives } from './saved-lines.js';
+import { DEFAULT_PERIODS, SentinelSettings } from './settings.js';
+import { TickSchedule } from './ticks.js';
 
 /** These releases have SENTINEL FAILOVER ... COORDINATED, and watch the FAILOVER command of data nodes. */
-export const coordinatesFailovers = since({ valkey: '9.0' });
+export const hasCoordinatedFailover = since({ valkey: '9.0' });
 
 export class SentinelState {
   readonly node: Node;
   readonly host: NodeHost;
-  readonly ticks: Ticks;
-  readonly settings = new Settings();
+  readonly ticks: TickSchedule;
+  readonly settings = new SentinelSettings();
   readonly periods = { ...DEFAULT_PERIODS };
-  readonly primaries = new Map<ByteString, Primary>();
+  readonly primaries = new Map<ByteString, MonitoredPrimary>();
   myId = '';
   currentEpoch = 0;
   tickAtMs = 0;
@@ -35,7 +35,7 @@ export class SentinelState {
   constructor(node: Node, host: NodeHost) {
     this.node = node;
     this.host = host;
-    this.ticks = new Ticks(host.clock);
+    this.ticks = new TickSchedule(host.clock);
   }
 
   get nowMs(): number {
@@ -51,7 +51,7 @@ export class SentinelState {
   }
 
   /** All monitored primaries, with their replicas and other Sentinels. */
-  get instances(): Instance[] {
+  get instances(): MonitoredInstance[] {
     return [...this.primaries.values()].flatMap(({ instances }) => instances);
   }
 
@@ -60,25 +60,25 @@ export class SentinelState {
     return `sentinel-${this.myId.slice(0, 8)}-${purpose}`;
   }
 
-  addressOf(host: string, port: number): Address {
-    return new Address(this, host, port);
+  addressOf(host: string, port: number): InstanceAddress {
+    return new InstanceAddress(this, host, port);
   }
 
-  readonly clientView: AddressView = (address) =>
+  readonly clientView: ClientAddressMapper = (address) =>
     this.host.advertisedAddresses?.(`${address.host}:${address.port}`) ?? address;
 
   /** Starts monitoring a primary. @returns it, or the error that prevents this. */
-  monitor(name: ByteString, address: Address, quorum: number): Primary | string {
+  monitor(name: ByteString, address: InstanceAddress, quorum: number): MonitoredPrimary | string {
     if (quorum <= 0) return 'Quorum must be 1 or greater.';
     if (address.problem !== null) return address.problem;
     if (this.primaries.has(name)) return 'Duplicate master name.';
-    const primary = new Primary(name, address, quorum, this.periods, this.nowMs);
+    const primary = new MonitoredPrimary(name, address, quorum, this.periods, this.nowMs);
     this.primaries.set(name, primary);
     return primary;
   }
 
-  addSentinel(primary: Primary, id: string, address: Address): Peer {
-    const peer = new Peer(primary, id, address, this.nowMs);
+  addSentinel(primary: MonitoredPrimary, id: string, address: InstanceAddress): PeerSentinel {
+    const peer = new PeerSentinel(primary, id, address, this.nowMs);
     const [known] = this.peersWithId(id);
     if (known !== undefined) {
       peer.link = known.link;
@@ -89,7 +89,7 @@ export class SentinelState {
   }
 
   /** The entries for another Sentinel, one for each primary that lists it. */
-  peersWithId(id: string): Peer[] {
+  peersWithId(id: string): PeerSentinel[] {
     return [...this.primaries.values()].flatMap(({ sentinels }) => sentinels.get(id) ?? []);
   }
 
@@ -105,7 +105,11 @@ export class SentinelState {
    * Logs an event and publishes it on the channel of its name.
    * @param describe the text. A function writes it for the log and for clients, who may be shown other addresses.
    */
-  publish(level: LogLevel, event: string, describe: ByteString | ((view: AddressView) => ByteString)): void {
+  publish(
+    level: LogLevel,
+    event: string,
+    describe: ByteString | ((view: ClientAddressMapper) => ByteString),
+  ): void {
     const textFor = typeof describe === 'string' ? () => describe : describe;
     const text = textFor((address) => address);
     this.node.log(level, `${event} ${text}`);
@@ -114,11 +118,11 @@ export class SentinelState {
   }
 
   /** Publishes an event about an instance. */
-  report(level: LogLevel, event: string, instance: Instance, details = ''): void {
+  report(level: LogLevel, event: string, instance: MonitoredInstance, details = ''): void {
     const { kind, address, primary } = instance;
     this.publish(level, event, (view) => {
       const owner = kind === 'master' ? '' : ` @ ${primary.name} ${addressText(view, primary.address)}`;
-      return `${kind} ${nameOf(view, instance)} ${addressText(view, address)}${owner}${details && ` ${details}`}`;
+      return `${kind} ${instanceNameForClient(view, instance)} ${addressText(view, address)}${owner}${details && ` ${details}`}`;
     });
   }
 
@@ -127,7 +131,7 @@ export class SentinelState {
     const { configFile, config, acl } = this.node;
     try {
       const users = acl.users.map((user) => acl.describe(user));
-      configFile?.write(config.rewrite(configFile.read(), users, false, savedLines(this)));
+      configFile?.write(config.rewrite(configFile.read(), users, false, stateAsDirectives(this)));
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       this.node.log(

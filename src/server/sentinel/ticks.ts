@@ -10,9 +10,9 @@ import type { Random } from '../time/random.js';
 const CYCLE_MS = 1000;
 /** The lowest tick frequency. Each tick's frequency is drawn between this and twice this. */
 const MIN_HZ = 10;
-export const LONGEST_GAP_MS = CYCLE_MS / MIN_HZ;
+export const MAX_TICK_INTERVAL_MS = CYCLE_MS / MIN_HZ;
 
-export class Ticks {
+export class TickSchedule {
   readonly #clock: Clock;
   /** The start of one of the one-second cycles, on the steady clock. */
   #originMs = 0;
@@ -26,9 +26,9 @@ export class Ticks {
   draw(random: Random): void {
     this.#originMs = this.#clock.steadyMs() - random.below(CYCLE_MS);
     this.#offsetsMs = [0];
-    for (let offsetMs = 0; CYCLE_MS - offsetMs > LONGEST_GAP_MS; ) {
+    for (let offsetMs = 0; CYCLE_MS - offsetMs > MAX_TICK_INTERVAL_MS; ) {
       const gapMs = Math.floor(CYCLE_MS / (MIN_HZ + random.below(MIN_HZ)));
-      offsetMs = Math.min(offsetMs + gapMs, CYCLE_MS - LONGEST_GAP_MS / 2);
+      offsetMs = Math.min(offsetMs + gapMs, CYCLE_MS - MAX_TICK_INTERVAL_MS / 2);
       this.#offsetsMs.push(offsetMs);
     }
   }

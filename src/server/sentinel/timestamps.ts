@@ -11,7 +11,7 @@ function shift<Name extends string>(
   for (const name of names) if (owner[name] !== 0) owner[name] += byMs;
 }
 
-export function shiftTime(state: SentinelState, byMs: number): void {
+export function shiftSentinelTime(state: SentinelState, byMs: number): void {
   const { instances } = state;
   shift(state, byMs, 'tickAtMs', 'tiltAtMs');
   for (const link of new Set(instances.map((instance) => instance.link))) {
@@ -34,7 +34,7 @@ export function shiftTime(state: SentinelState, byMs: number): void {
  * Resets the timestamps as if the Sentinel had just heard from every healthy instance, and had known it since
  * `startedAtMs`.
  */
-export function restartHeartbeats(state: SentinelState, startedAtMs: number): void {
+export function restartSentinelHeartbeats(state: SentinelState, startedAtMs: number): void {
   const { nowMs } = state;
   state.tickAtMs = nowMs;
   for (const instance of state.instances) {

@@ -3,7 +3,7 @@
 const EXACT_BITS = 31;
 
 /** Rounds up to jemalloc's size classes: 8, multiples of 16 up to 128, then four steps per power of two. */
-export function allocated(bytes: number): number {
+export function allocationSize(bytes: number): number {
   if (bytes <= 8) return 8;
   if (bytes <= 128) return (bytes + 15) & ~15;
   if (bytes >= 2 ** (EXACT_BITS - 1)) {
@@ -15,19 +15,19 @@ export function allocated(bytes: number): number {
 }
 
 /** The allocation for a string with its header and terminator (sds.h). Longer strings have larger headers. */
-export function textBytes(length: number): number {
-  if (length < 32) return allocated(length + 2);
-  if (length < 256) return allocated(length + 4);
-  if (length < 65_536) return allocated(length + 6);
-  return allocated(length < 2 ** 32 ? length + 10 : length + 18);
+export function sdsAllocationSize(length: number): number {
+  if (length < 32) return allocationSize(length + 2);
+  if (length < 256) return allocationSize(length + 4);
+  if (length < 65_536) return allocationSize(length + 6);
+  return allocationSize(length < 2 ** 32 ? length + 10 : length + 18);
 }
 
 /** The number of buckets in a hash table with `size` entries. */
-export function dictSlots(size: number): number {
+export function dictBucketCount(size: number): number {
   return size <= 4 ? 4 : 2 ** Math.ceil(Math.log2(size));
 }
 
 /** The bytes of the bucket array of a hash table with `size` entries. */
 export function dictTableBytes(size: number): number {
-  return size === 0 ? 0 : 8 * dictSlots(size);
+  return size === 0 ? 0 : 8 * dictBucketCount(size);
 }

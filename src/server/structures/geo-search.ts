@@ -1,17 +1,17 @@
 /** Distances on the globe, and the cells of the geohash grid that cover an area (geohash_helper.c). */
 import { arcSine, arcTangent, cosine, sine } from './accurate-trigonometry.js';
-import { areaOf, type Cell, cellOf, MAX_STEP, neighbourOf, type Position } from './geohash.js';
+import { areaOf, cellOf, type GeohashCell, type GeoPosition, MAX_STEP, neighbourOf } from './geohash.js';
 
 /** A circle or a rectangle around a position, or a polygon with its center; sizes in units of `unitMeters`. */
 export interface SearchShape {
-  readonly center: Position;
+  readonly center: GeoPosition;
   readonly unitMeters: number;
   /** The size of a rectangle; null for other shapes. */
   readonly box: { readonly width: number; readonly height: number } | null;
   /** Used only for a circle. */
   readonly radius: number;
   /** The polygon's vertices in order; absent for other shapes. */
-  readonly polygon?: readonly Position[];
+  readonly polygon?: readonly GeoPosition[];
 }
 
 interface Bounds {
@@ -31,7 +31,7 @@ const HIGH_LATITUDE = 66;
 const HIGHEST_LATITUDE = 80;
 
 /** Meters along the great circle, by the haversine formula. */
-export function distanceBetween(from: Position, to: Position): number {
+export function distanceBetween(from: GeoPosition, to: GeoPosition): number {
   const sineOfWidth = sine((radians(to.longitude) - radians(from.longitude)) / 2);
   if (sineOfWidth === 0) return distanceOfLatitudes(from.latitude, to.latitude);
   const fromLatitude = radians(from.latitude);
@@ -43,7 +43,7 @@ export function distanceBetween(from: Position, to: Position): number {
 }
 
 /** A position's distance from the center, in meters; null if it is outside the shape. */
-export function distanceWithin(shape: SearchShape, position: Position): number | null {
+export function distanceWithin(shape: SearchShape, position: GeoPosition): number | null {
   const { center, box, polygon, radius, unitMeters } = shape;
   if (polygon !== undefined) return isInside(polygon, position) ? distanceBetween(center, position) : null;
   if (box === null) {
@@ -57,7 +57,7 @@ export function distanceWithin(shape: SearchShape, position: Position): number |
 }
 
 /** The cells to search, in Redis's order: the center cell, then those neighbours that the shape may reach. */
-export function cellsCovering(shape: SearchShape): Cell[] {
+export function cellsCovering(shape: SearchShape): GeohashCell[] {
   const { center } = shape;
   const bounds = boundsOf(shape);
   let step = stepFor(reachOf(shape, bounds), center.latitude);
@@ -157,7 +157,7 @@ function degrees(angle: number): number {
 }
 
 /** The centroid of the vertices, on the globe. */
-export function centerOfPolygon(polygon: readonly Position[]): Position {
+export function centerOfPolygon(polygon: readonly GeoPosition[]): GeoPosition {
   let x = 0;
   let y = 0;
   let z = 0;
@@ -171,7 +171,7 @@ export function centerOfPolygon(polygon: readonly Position[]): Position {
   return { longitude: degrees(arcTangent(y, x)), latitude: degrees(arcTangent(z, Math.sqrt(x * x + y * y))) };
 }
 
-function boundsOfPolygon(polygon: readonly Position[]): Bounds {
+function boundsOfPolygon(polygon: readonly GeoPosition[]): Bounds {
   const bounds = {
     west: Number.POSITIVE_INFINITY,
     east: Number.NEGATIVE_INFINITY,
@@ -191,9 +191,9 @@ function boundsOfPolygon(polygon: readonly Position[]): Bounds {
  * A point is inside if a ray to the east crosses the edges an odd number of times.
  * https://wrfranklin.org/Research/Short_Notes/pnpoly.html
  */
-function isInside(polygon: readonly Position[], { longitude, latitude }: Position): boolean {
+function isInside(polygon: readonly GeoPosition[], { longitude, latitude }: GeoPosition): boolean {
   let inside = false;
-  let previous = polygon.at(-1) as Position;
+  let previous = polygon.at(-1) as GeoPosition;
   for (const corner of polygon) {
     if (corner.latitude > latitude !== previous.latitude > latitude) {
       const width = previous.longitude - corner.longitude;

@@ -10,13 +10,13 @@ export const MAX_STEP = 26;
 export const LONGITUDE_LIMIT = 180;
 export const LATITUDE_LIMIT = 85.05112878;
 
-export interface Position {
+export interface GeoPosition {
   readonly longitude: number;
   readonly latitude: number;
 }
 
 /** A grid cell. Each coordinate has `step` bits, or one more at the maximum longitude or latitude. */
-export interface Cell {
+export interface GeohashCell {
   readonly x: number;
   readonly y: number;
   readonly step: number;
@@ -37,10 +37,10 @@ const HASH_CHARS = 10;
 
 /** The cell that contains a valid position. @param latitudeLimit 90 for standard geohashes. */
 export function cellOf(
-  { longitude, latitude }: Position,
+  { longitude, latitude }: GeoPosition,
   step: number,
   latitudeLimit = LATITUDE_LIMIT,
-): Cell {
+): GeohashCell {
   const cells = 2 ** step;
   const x = ((longitude + LONGITUDE_LIMIT) / (2 * LONGITUDE_LIMIT)) * cells;
   const y = ((latitude + latitudeLimit) / (latitudeLimit - -latitudeLimit)) * cells;
@@ -48,7 +48,7 @@ export function cellOf(
 }
 
 /** The exact sorted set score of a position. */
-export function positionToScore(position: Position): bigint | number {
+export function positionToScore(position: GeoPosition): bigint | number {
   const { x, y } = cellOf(position, MAX_STEP);
   const high = interleave(x >>> 16, y >>> 16);
   const low = interleave(x & 0xffff, y & 0xffff);
@@ -57,7 +57,7 @@ export function positionToScore(position: Position): bigint | number {
 }
 
 /** The center of the cell that a score encodes. */
-export function scoreToPosition(score: number): Position {
+export function scoreToPosition(score: number): GeoPosition {
   const { west, east, south, north } = areaOf(scoreToCell(score));
   return {
     longitude: Math.max(-LONGITUDE_LIMIT, Math.min((west + east) / 2, LONGITUDE_LIMIT)),
@@ -65,7 +65,7 @@ export function scoreToPosition(score: number): Position {
   };
 }
 
-export function areaOf({ x, y, step }: Cell): Area {
+export function areaOf({ x, y, step }: GeohashCell): Area {
   const cells = 2 ** step;
   const width = 2 * LONGITUDE_LIMIT;
   const height = LATITUDE_LIMIT - -LATITUDE_LIMIT;
@@ -81,20 +81,20 @@ export function areaOf({ x, y, step }: Cell): Area {
 }
 
 /** The cell `east` columns and `north` rows away. The grid wraps around. */
-export function neighbourOf({ x, y, step }: Cell, east: number, north: number): Cell {
+export function neighbourOf({ x, y, step }: GeohashCell, east: number, north: number): GeohashCell {
   const mask = 2 ** step - 1;
   return { x: east === 0 ? x : (x + east) & mask, y: north === 0 ? y : (y + north) & mask, step };
 }
 
 /** The scores of everything in a cell: from `min` up to, not including, `max`. */
-export function scoresOf({ x, y, step }: Cell): { readonly min: number; readonly max: number } {
+export function scoresOf({ x, y, step }: GeohashCell): { readonly min: number; readonly max: number } {
   const bits = interleave(x >>> 16, y >>> 16) * UINT32 + interleave(x & 0xffff, y & 0xffff);
   const unit = 2 ** (HASH_BITS - 2 * step);
   return { min: bits * unit, max: (bits + 1) * unit };
 }
 
 /** The standard 11-character geohash (geohash.org). Redis has bits for ten, so the last is always 0. */
-export function geohashText(position: Position): string {
+export function geohashText(position: GeoPosition): string {
   const { x, y } = cellOf(position, MAX_STEP, 90);
   const bits = (BigInt(interleave(x >>> 16, y >>> 16)) << 32n) | BigInt(interleave(x & 0xffff, y & 0xffff));
   let text = '';
@@ -104,7 +104,7 @@ export function geohashText(position: Position): string {
   return `${text}0`;
 }
 
-function scoreToCell(score: number): Cell {
+function scoreToCell(score: number): GeohashCell {
   const [high, low] = halvesOf(score);
   return {
     x: separated(high >>> 1) * 0x10000 + separated(low >>> 1),

@@ -3,7 +3,7 @@
  * llllllll` up to 16384, `1vvvvvll` up to four registers with a value up to 32 (hyperloglog.c).
  */
 
-export interface Run {
+export interface RegisterRun {
   readonly value: number;
   readonly length: number;
   /** The size of the run's opcode. */
@@ -25,15 +25,15 @@ export interface SparseBytes {
   readonly behind: number;
 }
 
-function runAt({ bytes, behind }: SparseBytes, at: number): Run {
+function runAt({ bytes, behind }: SparseBytes, at: number): RegisterRun {
   const first = bytes[at] as number;
   if ((first & 0x80) !== 0) return { value: ((first >> 2) & 31) + 1, length: (first & 3) + 1, bytes: 1 };
   if ((first & 0x40) === 0) return { value: 0, length: (first & 63) + 1, bytes: 1 };
   return { value: 0, length: (((first & 63) << 8) | (bytes[at + 1] ?? behind)) + 1, bytes: 2 };
 }
 
-export function decodeRuns(sparse: SparseBytes, start: number): Run[] {
-  const runs: Run[] = [];
+export function decodeRuns(sparse: SparseBytes, start: number): RegisterRun[] {
+  const runs: RegisterRun[] = [];
   for (let at = start; at < sparse.bytes.length; ) {
     const run = runAt(sparse, at);
     runs.push(run);
@@ -46,7 +46,7 @@ export function decodeRuns(sparse: SparseBytes, start: number): Run[] {
  * Raises one register, following Redis's hllSparseSet as far as possible so that the bytes are the same.
  * @returns the changed bytes, or the reason why nothing was changed.
  */
-export function setInRuns(
+export function setSparseRegister(
   sparse: SparseBytes,
   start: number,
   index: number,
@@ -57,7 +57,7 @@ export function setInRuns(
   let at = start;
   let previousAt = start;
   let first = 0;
-  let run: Run | null = null;
+  let run: RegisterRun | null = null;
   while (at < bytes.length) {
     run = runAt(sparse, at);
     if (index < first + run.length) break;
@@ -80,7 +80,7 @@ export function setInRuns(
 function withCodes(
   { bytes, behind }: SparseBytes,
   at: number,
-  run: Run,
+  run: RegisterRun,
   codes: readonly number[],
 ): SparseBytes {
   const growth = codes.length - run.bytes;

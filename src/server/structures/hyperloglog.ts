@@ -3,7 +3,7 @@
  * six bits each or sparsely as runs (hyperloglog.c). https://redis.io/docs/latest/develop/data-types/probabilistic/hyperloglogs/
  */
 import { estimateCount } from './hyperloglog-count.js';
-import { decodeRuns, type Run, setInRuns } from './hyperloglog-runs.js';
+import { decodeRuns, type RegisterRun, setSparseRegister } from './hyperloglog-runs.js';
 import { murmurHash64 } from './murmur-hash.js';
 
 export const REGISTERS = 16_384;
@@ -79,7 +79,7 @@ export class HyperLogLog {
   setAtLeast(index: number, value: number): boolean {
     if (!this.isSparse) return this.#setDense(index, value);
     if (value <= MAX_SPARSE_VALUE) {
-      const set = setInRuns(this, HEADER_BYTES, index, value, this.#sparseMaxBytes);
+      const set = setSparseRegister(this, HEADER_BYTES, index, value, this.#sparseMaxBytes);
       if (set === 'corrupted') throw new CorruptedHyperLogLog();
       if (set === 'unchanged') return false;
       if (set !== 'too-long') {
@@ -138,7 +138,7 @@ export class HyperLogLog {
    * The runs of the sparse encoding. Unless `isStrict`, stops at a nonzero run that passes the last register. Throws
    * CorruptedHyperLogLog unless they cover exactly all registers.
    */
-  runs(isStrict = this.#isStrict): readonly Run[] {
+  runs(isStrict = this.#isStrict): readonly RegisterRun[] {
     const runs = decodeRuns(this, HEADER_BYTES);
     let registers = 0;
     let count = 0;
@@ -163,7 +163,7 @@ export class HyperLogLog {
     if (this.isSparse) this.runs(true);
     const registers = new Uint8Array(REGISTERS);
     this.mergeInto(registers);
-    const count = countOf(registers);
+    const count = cardinalityOf(registers);
     this.#view().setBigUint64(COUNT_AT, count, true);
     return count;
   }
@@ -197,7 +197,7 @@ export function isHyperLogLog(bytes: Uint8Array): boolean {
   return encoding === SPARSE || (encoding === DENSE && bytes.length === DENSE_BYTES);
 }
 
-export function countOf(registers: Uint8Array): bigint {
+export function cardinalityOf(registers: Uint8Array): bigint {
   const histogram = new Uint32Array(64);
   for (const value of registers) histogram[value]!++;
   const count = estimateCount(histogram);

@@ -11,7 +11,7 @@ export interface RankedEntry {
 }
 
 /** A predicate that must be false up to some entry, and true from there on. */
-export type EntryTest = (entry: RankedEntry) => boolean;
+export type EntryPredicate = (entry: RankedEntry) => boolean;
 
 interface Leaf {
   readonly isLeaf: true;
@@ -73,7 +73,7 @@ export class RankedTree {
   }
 
   /** How many entries come before the first one that passes. */
-  rankOfFirst(passes: EntryTest): number {
+  rankOfFirst(passes: EntryPredicate): number {
     let node = this.#root;
     let rank = 0;
     while (!node.isLeaf) {
@@ -137,7 +137,7 @@ function placeIn(entries: readonly RankedEntry[], score: number, member: string)
   return low;
 }
 
-function firstPassing(entries: readonly RankedEntry[], from: number, passes: EntryTest): number {
+function firstPassing(entries: readonly RankedEntry[], from: number, passes: EntryPredicate): number {
   let low = from;
   let high = entries.length;
   while (low < high) {

@@ -23,7 +23,7 @@ export interface ScanOrder {
 }
 
 /** The order that all nodes have by default. */
-export const COMMON_ORDER: ScanOrder = { seed: 0, bucketSize: 0 };
+export const DEFAULT_SCAN_ORDER: ScanOrder = { seed: 0, bucketSize: 0 };
 
 interface Collection {
   readonly size: number;

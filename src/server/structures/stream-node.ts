@@ -107,7 +107,7 @@ export class StreamNode {
     let bytes = 2 + differenceBytes(millisecondsOf(id), millisecondsOf(this.masterId));
     bytes += differenceBytes(sequenceOf(id), sequenceOf(this.masterId));
     for (const value of values) bytes += listpackEntryBytes(value);
-    bytes += integerBytes(elementsOf(values.length, isShared));
+    bytes += integerBytes(listpackElementCount(values.length, isShared));
     if (isShared) return bytes;
     bytes += integerBytes(fields.length);
     for (const field of fields) bytes += listpackEntryBytes(field);
@@ -116,18 +116,18 @@ export class StreamNode {
 }
 
 /** The number of listpack elements in an entry, not counting the last one, which stores this number. */
-export function elementsOf(fieldCount: number, isShared: boolean): number {
+export function listpackElementCount(fieldCount: number, isShared: boolean): number {
   return isShared ? fieldCount + 3 : 2 * fieldCount + 4;
 }
 
 /** The stored difference between ID parts, which wraps around as a signed 64-bit integer. */
-export function differenceText(part: bigint, masterPart: bigint): string {
+export function idDeltaText(part: bigint, masterPart: bigint): string {
   return String(BigInt.asIntN(64, part - masterPart));
 }
 
 function differenceBytes(part: bigint, masterPart: bigint): number {
   const difference = part - masterPart;
-  return difference >= 0n && difference <= 127n ? 2 : listpackEntryBytes(differenceText(part, masterPart));
+  return difference >= 0n && difference <= 127n ? 2 : listpackEntryBytes(idDeltaText(part, masterPart));
 }
 
 function integerBytes(value: number): number {

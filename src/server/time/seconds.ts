@@ -21,6 +21,6 @@ export function secondsSince(thenMs: number, clock: Clock, nowMs = clock.nowMs()
 }
 
 /** Moves a timestamp in which 0 means "never". */
-export function shifted(timeMs: number, byMs: number): number {
+export function shiftTimestamp(timeMs: number, byMs: number): number {
   return timeMs === 0 ? 0 : timeMs + byMs;
 }

@@ -2,8 +2,8 @@
 import type { BlockingConnection } from '../commands/generic/migration-link.js';
 import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
 import type { ConnectionEnd, ConnectionHandlers, Listener } from './connection.js';
+import { FrameQueue } from './frame-queue.js';
 import type { CombinedVerdict, FrameInfo, HostId } from './frames.js';
-import { Lane } from './lane.js';
 import type { Network } from './network.js';
 import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
 import { ORPHAN_LIMIT_MS } from './tcp-timeouts.js';
@@ -165,7 +165,7 @@ class WaitingEnd implements BlockingConnection {
   /** Keeps retransmitting the unsent data of the closed socket, which arrives if the partition heals in time. */
   #retransmit(frame: FrameInfo & { readonly payload: ByteString }): void {
     const { network, isLost } = this.#route;
-    const lane = new Lane(network, () => {
+    const queue = new FrameQueue(network, () => {
       limit.cancel();
       if (!this.#isBroken && isLost?.() !== true) this.#enter(() => this.#handlers?.onData(frame.payload));
       this.#closeFarEnd();
@@ -173,11 +173,11 @@ class WaitingEnd implements BlockingConnection {
     // The last retransmission is due exactly at ORPHAN_LIMIT_MS. Where nodes wait for retransmissions, the
     // limit is 1 ms later, so that the last one still happens.
     const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS + (network.hasOwnHosts ? 1 : 0), () => {
-      lane.clear();
+      queue.clear();
       this.#closeFarEnd();
     });
-    lane.push(frame, network.clock.nowMs());
-    if (network.hasOwnHosts) lane.orphan(() => false);
+    queue.push(frame, network.clock.nowMs());
+    if (network.hasOwnHosts) queue.orphan(() => false);
   }
 
   #closeFarEnd(): void {

@@ -3,8 +3,8 @@
  * partition keeps the handshake from completing.
  */
 
-import { CLIENTS, type FrameInfo, type HostId } from './frames.js';
-import { Lane, type LaneNetwork } from './lane.js';
+import { FrameQueue, type FrameQueueNetwork } from './frame-queue.js';
+import { CLIENTS_HOST, type FrameInfo, type HostId } from './frames.js';
 
 /** When Linux gives up connecting, with the default tcp_syn_retries of 6. */
 export const CONNECT_TIMEOUT_MS = 127_000;
@@ -20,13 +20,13 @@ export const SYN_RETRIES_MS = [1000, 2000, 3000, 4000, 5000, 7000, 11_000, 19_00
  * holds a function that sends the SYN.
  * @returns a function that gives up, for a client that closes its socket first.
  */
-export function shakeHands(
-  network: LaneNetwork,
+export function simulateTcpHandshake(
+  network: FrameQueueNetwork,
   host: HostId,
   done: (outcome: 'reached' | 'timeout') => void,
   hasMoved = (): boolean => false,
   retries?: Set<() => void>,
-  { from: client, traffic }: Pick<FrameInfo, 'from' | 'traffic'> = { from: CLIENTS, traffic: 'clients' },
+  { from: client, traffic }: Pick<FrameInfo, 'from' | 'traffic'> = { from: CLIENTS_HOST, traffic: 'clients' },
 ): () => void {
   const { clock } = network;
   const frameOf = (step: 'connect' | 'accept', from: HostId, to: HostId): FrameInfo => ({
@@ -46,7 +46,7 @@ export function shakeHands(
   const giveUp = (): void => {
     for (const timer of timers) timer.cancel();
     retries?.delete(retry);
-    lane.clear();
+    queue.clear();
   };
   const end = (outcome: 'reached' | 'timeout'): void => {
     giveUp();
@@ -60,10 +60,10 @@ export function shakeHands(
     retries.add(retry);
     for (const ms of SYN_RETRIES_MS) timers.push(clock.schedule(clock.nowMs() + ms, retry));
   }
-  const lane = new Lane(
+  const queue = new FrameQueue(
     network,
     ({ step }) => step === 'accept' && retries === undefined && !hasMoved() && end('reached'),
   );
-  for (const frame of frames) lane.push(frame, clock.nowMs());
+  for (const frame of frames) queue.push(frame, clock.nowMs());
   return giveUp;
 }

@@ -6,12 +6,12 @@
 import type { Config } from '../config/config.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import type { CommandInterceptor } from '../node/clients/command-interceptor.js';
-import type { ClientConnection } from '../node/ports.js';
+import type { ClientConnection } from '../node/node-host.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { ClientTcp, type Closing, type FindSocket, type TcpOwner } from './client-tcp.js';
-import { Lane } from './lane.js';
+import { ClientTcp, type CloseMethod, type FindSocket, type TcpOwner } from './client-tcp.js';
+import { FrameQueue } from './frame-queue.js';
 import type { Network } from './network.js';
-import { CLIENTS, type FrameInfo } from './network.js';
+import { CLIENTS_HOST, type FrameInfo } from './network.js';
 import { sendBufferBytes } from './socket-buffers.js';
 import type { Segment } from './tcp-end.js';
 import { keepAliveOfRedis } from './tcp-timeouts.js';
@@ -38,12 +38,12 @@ export interface ClientTransport {
 }
 
 /** How a new connection is treated. With `stall`, it stays open but is never answered. */
-export type Welcome = 'accept' | 'reset' | 'stall';
+export type AcceptDecision = 'accept' | 'reset' | 'stall';
 
 /** An interceptor that also decides whether a new connection is accepted. */
 export interface ClientInterceptor extends CommandInterceptor {
   /** Called when a client connects, before any TLS handshake. */
-  onConnect(address: string): Welcome;
+  onConnect(address: string): AcceptDecision;
   /**
    * Called when a client finds the port closed, except for refusals by the operating system, which are not reported.
    */
@@ -87,7 +87,7 @@ export interface ClientHost {
   readonly peerNames?: WeakMap<ClientSession, string>;
   acceptClient(connection: ClientConnection): ClientSession;
   /**
-   * Loads the code that a request needs. Call it before RealTimePump.input() reads the clock, so that the
+   * Loads the code that a request needs. Call it before ClockController.input() reads the clock, so that the
    * loading time does not count as part of the command.
    */
   warmUp?(request: Uint8Array): void;
@@ -107,14 +107,14 @@ export type ConnectionInterceptor = (
 
 /** Whether a partition drops the packets between a node and its clients, in either direction. */
 export function isBlackholed({ network, name }: Pick<ClientHost, 'network' | 'name'>): boolean {
-  return network.dropsClientPackets(CLIENTS, name) || network.dropsClientPackets(name, CLIENTS);
+  return network.dropsClientPackets(CLIENTS_HOST, name) || network.dropsClientPackets(name, CLIENTS_HOST);
 }
 
 /**
  * Decides whether the faults that a test has injected let a new connection in, reset it or leave it
- * unanswered. Call it once per connection, inside RealTimePump.input().
+ * unanswered. Call it once per connection, inside ClockController.input().
  */
-export function welcomeOf(process: ClientHost, address: string): Welcome {
+export function acceptDecisionFor(process: ClientHost, address: string): AcceptDecision {
   if (!process.isRunning) return 'reset';
   return process.isPeer(address) ? 'accept' : (process.interceptor?.onConnect(address) ?? 'accept');
 }
@@ -131,7 +131,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
   readonly #session: ClientSession | null;
   readonly #machine: number | undefined;
   readonly #tcp: ClientTcp;
-  #held: Lane | null = null;
+  #held: FrameQueue | null = null;
   #undeliveredBytes = 0;
   /** The size of the largest write that has reached the client. */
   #largestWrite = 0;
@@ -144,13 +144,13 @@ export class ClientLink implements ClientConnection, TcpOwner {
   #earlyReset: 'off' | 'armed' | 'done' = 'off';
 
   /**
-   * Accepts a client. Call it inside RealTimePump.input().
+   * Accepts a client. Call it inside ClockController.input().
    * @returns null if the client was refused, and its transport closed.
    */
   static accept(
     process: ClientHost,
     transport: ClientTransport,
-    welcome = welcomeOf(process, transport.remoteAddress),
+    welcome = acceptDecisionFor(process, transport.remoteAddress),
   ): ClientInput | null {
     if (welcome === 'reset' || !process.isRunning) {
       transport.reset();
@@ -302,7 +302,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     this.#transport.write(bytes);
   }
 
-  closeClient(how: Closing): void {
+  closeClient(how: CloseMethod): void {
     this.#isClientGone = true;
     this.#transport[how]();
   }
@@ -342,7 +342,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     else this.#process.deliver(run, this.#session, bytes);
   }
 
-  #close(how: Closing): void {
+  #close(how: CloseMethod): void {
     if (this.#earlyReset === 'done') return;
     const { network, name } = this.#process;
     if (this.isLost && !this.#isClosed) network.unansweredClients.add(this.#transport);
@@ -363,8 +363,8 @@ export class ClientLink implements ClientConnection, TcpOwner {
     // A held reply has not left the node, so no partition must apply to it. It is therefore addressed from
     // the node to itself.
     const frame: FrameInfo = { from: name, to: name, traffic: 'clients', step, payload, bytes, mark };
-    return !Lane.admits(network, this.#held, frame, (verdict) =>
-      this.#lane.push(frame, network.clock.nowMs(), verdict),
+    return !FrameQueue.admits(network, this.#held, frame, (verdict) =>
+      this.#queue.push(frame, network.clock.nowMs(), verdict),
     );
   }
 
@@ -372,20 +372,20 @@ export class ClientLink implements ClientConnection, TcpOwner {
    * Holds back the close while a partition separates two real servers, so that the peer still sees an open
    * connection.
    */
-  #holdsCloseForPeer(payload: Closing): boolean {
+  #holdsCloseForPeer(payload: CloseMethod): boolean {
     const { network, name: from, peerNames } = this.#process;
     const to = this.#session === null ? undefined : peerNames?.get(this.#session);
     if (to === undefined) return false;
     const frame: FrameInfo = { from, to, traffic: 'replication', step: 'close', payload, bytes: 0 };
     if (!network.isCut(frame)) return false;
-    this.#lane.push(frame, network.clock.nowMs(), 'hold');
+    this.#queue.push(frame, network.clock.nowMs(), 'hold');
     return true;
   }
 
-  get #lane(): Lane {
-    this.#held ??= new Lane(this.#process.network, ({ step, payload }) => {
+  get #queue(): FrameQueue {
+    this.#held ??= new FrameQueue(this.#process.network, ({ step, payload }) => {
       if (step === 'data') this.#tcp.fromNode(payload as ByteString | Uint8Array);
-      else this.#tcp.closeByNode(payload as Closing);
+      else this.#tcp.closeByNode(payload as CloseMethod);
     });
     return this.#held;
   }

@@ -4,8 +4,8 @@
  * stacks, and has no timer.
  */
 import type { Timer } from '../time/clock.js';
-import { CLIENTS, type HostId } from './frames.js';
-import { Lane } from './lane.js';
+import { FrameQueue } from './frame-queue.js';
+import { CLIENTS_HOST, type HostId } from './frames.js';
 import type { Network } from './network.js';
 import { receiveWindowBytes } from './socket-buffers.js';
 import { NEVER, type Segment, TcpEnd, type TcpError } from './tcp-end.js';
@@ -37,7 +37,7 @@ export interface ClientSocket {
  */
 export type FindSocket = (tcp: ClientTcp) => ClientSocket | undefined;
 
-export type Closing = 'end' | 'destroy' | 'reset';
+export type CloseMethod = 'end' | 'destroy' | 'reset';
 
 /** The client and the node, as the TCP model sees them. */
 export interface TcpOwner {
@@ -53,7 +53,7 @@ export interface TcpOwner {
   toClient(bytes: NonNullable<Segment>): void;
   /** The node's kernel has ended the connection. */
   breakNode(): void;
-  closeClient(how: Closing): void;
+  closeClient(how: CloseMethod): void;
 }
 
 interface TcpHost {
@@ -77,9 +77,9 @@ export class ClientTcp {
    * The first segment that each end has lost in a partition. It is counted as a hit of that fault. It also
    * fixes the order in which the ends retransmit when the partition heals.
    */
-  readonly #lost = new Map<TcpEnd, Lane>();
+  readonly #lost = new Map<TcpEnd, FrameQueue>();
   #socket: ClientSocket | undefined;
-  #closing: Closing = 'end';
+  #closing: CloseMethod = 'end';
   #hasClientEnded = false;
   #isCarrierClosed = false;
   /**
@@ -139,7 +139,7 @@ export class ClientTcp {
     if (this.#hasClientEnded && !this.#isCarrierClosed && this.socket?.closure)
       this.#owner.closeClient('destroy');
     const { network, name } = this.#host;
-    const [isClientCut, isNodeCut] = [this.#isCut(CLIENTS, name), this.#isCut(name, CLIENTS)];
+    const [isClientCut, isNodeCut] = [this.#isCut(CLIENTS_HOST, name), this.#isCut(name, CLIENTS_HOST)];
     if (!this.isDisturbed && !isClientCut && !isNodeCut) return;
     this.#act(() => {
       const { client, node } = this;
@@ -188,7 +188,7 @@ export class ClientTcp {
     if (!this.#hasClientEnded) this.fromClient(null);
   }
 
-  closeByNode(how: Closing): void {
+  closeByNode(how: CloseMethod): void {
     const { node } = this;
     const { isStopping } = this.#host.network;
     if (!this.isDisturbed || isStopping) {
@@ -298,14 +298,14 @@ export class ClientTcp {
   #onLost(end: TcpEnd, segment: Segment): void {
     if (this.#lost.has(end) || this.#owner.isLost) return;
     const { network, name } = this.#host;
-    const lane = new Lane(network, () => {
+    const queue = new FrameQueue(network, () => {
       this.#lost.delete(end);
       this.#onHealed(end);
     });
-    this.#lost.set(end, lane);
-    const [from, to] = end === this.client ? [CLIENTS, name] : [name, CLIENTS];
+    this.#lost.set(end, queue);
+    const [from, to] = end === this.client ? [CLIENTS_HOST, name] : [name, CLIENTS_HOST];
     const step = segment === null ? 'close' : 'data';
-    lane.push(
+    queue.push(
       { from, to, traffic: 'clients', step, payload: segment ?? undefined, bytes: segment?.length ?? 0 },
       network.clock.nowMs(),
     );
@@ -341,7 +341,7 @@ export class ClientTcp {
     this.client.discard();
     this.node.discard();
     this.#timer?.cancel();
-    for (const lane of this.#lost.values()) lane.clear();
+    for (const queue of this.#lost.values()) queue.clear();
     this.#host.network.lossWatchers.delete(this.update);
   }
 }

@@ -3,8 +3,8 @@
  * when an injected fault holds some back.
  */
 
-import { type FrameInfo, type HostId, hasFleetingNews, type Traffic } from './frames.js';
-import { Lane, type LaneNetwork } from './lane.js';
+import { FrameQueue, type FrameQueueNetwork } from './frame-queue.js';
+import { type FrameInfo, type HostId, hasOneTimeContent, type TrafficKind } from './frames.js';
 import { LOOPBACK_IP } from './own-host.js';
 import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
 
@@ -49,24 +49,24 @@ export interface ConnectionEnd {
 
 export interface Listener {
   readonly host: HostId;
-  readonly traffic: Traffic;
+  readonly traffic: TrafficKind;
   /** Whether the listening process is frozen or has paused its clients, and so answers no write. */
   isSilent?(): boolean;
   /** @returns the handlers of the accepted end, or null to refuse. */
   accept(end: ConnectionEnd): ConnectionHandlers | null;
 }
 
-export interface ConnectionNetwork extends LaneNetwork {
+export interface ConnectionNetwork extends FrameQueueNetwork {
   readonly hasOwnHosts: boolean;
   readonly latencyMs: number;
   readonly isWatched: boolean;
   readonly backlogs: ReadonlySet<(frame: FrameInfo) => boolean>;
-  readonly lost: ReadonlySet<Connection>;
-  dropsPackets(from: HostId, to: HostId, traffic: Traffic): boolean;
+  readonly lost: ReadonlySet<NetworkConnection>;
+  dropsPackets(from: HostId, to: HostId, traffic: TrafficKind): boolean;
   nextEphemeralPort(): number;
   hostAt(ip: string, port: number): HostId;
   listenerAt(ip: string, port: number): Listener | undefined;
-  forget(connection: Connection): void;
+  forget(connection: NetworkConnection): void;
 }
 
 interface Frame {
@@ -87,9 +87,9 @@ const CLOSE: Frame = { step: 'close', payload: undefined, bytes: 0 };
 
 // A thousand nodes have a million connections, so this class has few fields and creates its lists on first
 // use.
-export class Connection {
+export class NetworkConnection {
   readonly network: ConnectionNetwork;
-  readonly traffic: Traffic;
+  readonly traffic: TrafficKind;
   readonly clientHost: HostId;
   readonly clientIp: string;
   readonly clientPort: number;
@@ -110,7 +110,7 @@ export class Connection {
     localIp: string,
     ip: string,
     port: number,
-    traffic: Traffic,
+    traffic: TrafficKind,
     handlers: ConnectionHandlers,
   ) {
     this.network = network;
@@ -213,7 +213,7 @@ export class Connection {
 }
 
 class End implements ConnectionEnd {
-  readonly #connection: Connection;
+  readonly #connection: NetworkConnection;
   readonly #isClient: boolean;
   #handlers: ConnectionHandlers | null;
   isOpen = false;
@@ -221,7 +221,7 @@ class End implements ConnectionEnd {
   /** The frames that were sent before the connection was open. */
   #early: Frame[] | null = null;
   /** The queue of frames that injected faults hold or delay, and of the frames sent after those. */
-  #lane: Lane | null = null;
+  #queue: FrameQueue | null = null;
   /** The earliest arrival time of the latest frame, in monotonic time. */
   #lastDueMs = 0;
   /** The size of this end's largest write that has arrived. */
@@ -229,7 +229,7 @@ class End implements ConnectionEnd {
   /** The bytes sent to an address that drops all packets. They are never acknowledged. */
   #lostBytes = 0;
 
-  constructor(connection: Connection, isClient: boolean, handlers: ConnectionHandlers | null) {
+  constructor(connection: NetworkConnection, isClient: boolean, handlers: ConnectionHandlers | null) {
     this.#connection = connection;
     this.#isClient = isClient;
     this.#handlers = handlers;
@@ -260,7 +260,7 @@ class End implements ConnectionEnd {
   }
 
   get pendingBytes(): number {
-    let bytes = (this.#lane?.heldBytes ?? 0) + (this.#connection.opposite(this.#isClient)?.excessBytes ?? 0);
+    let bytes = (this.#queue?.heldBytes ?? 0) + (this.#connection.opposite(this.#isClient)?.excessBytes ?? 0);
     if (this.#early !== null) for (const frame of this.#early) bytes += frame.bytes;
     // Take the maximum, not the sum, because a rule may be holding the lost bytes too.
     return Math.max(bytes, this.#lostBytes - sendBufferBytes(this.largestWrite));
@@ -286,7 +286,7 @@ class End implements ConnectionEnd {
   close(): void {
     const { traffic, network } = this.#connection;
     if (traffic === 'bus' && !this.closed)
-      this.#lane?.dropData((frame) => hasFleetingNews(frame) && network.isCut(frame));
+      this.#queue?.dropData((frame) => hasOneTimeContent(frame) && network.isCut(frame));
     this.#close();
   }
 
@@ -297,7 +297,7 @@ class End implements ConnectionEnd {
     // the accept frame.
     this.#early = this.#isClient || this.isOpen ? null : [...(this.#early ?? []), CLOSE];
     this.#connection.opposite(this.#isClient)?.dropExcess?.();
-    if (this.#lane !== null) this.#leaveToKernel(this.#lane);
+    if (this.#queue !== null) this.#leaveToKernel(this.#queue);
     if (this.isOpen) this.push(CLOSE);
     this.#connection.onEndClosed();
   }
@@ -317,12 +317,12 @@ class End implements ConnectionEnd {
   abort(): void {
     const { traffic, network } = this.#connection;
     if (traffic !== 'bus')
-      this.#lane?.dropData((frame) => [...network.backlogs].some((applies) => applies(frame)));
+      this.#queue?.dropData((frame) => [...network.backlogs].some((applies) => applies(frame)));
     this.#close();
   }
 
   dropBlocked(): void {
-    this.#lane?.dropData((frame) => this.#connection.network.isCut(frame));
+    this.#queue?.dropData((frame) => this.#connection.network.isCut(frame));
   }
 
   /** Opens the server's end, after the listener has accepted the connection. */
@@ -367,33 +367,33 @@ class End implements ConnectionEnd {
   /** Sends a frame to the other end, after any earlier frames that are still waiting. */
   push(frame: Frame): void {
     const { network } = this.#connection;
-    if (!network.isWatched && this.#lane === null) {
+    if (!network.isWatched && this.#queue === null) {
       this.#send(frame, null);
       return;
     }
     const info = this.#infoOf(frame);
-    const passes = Lane.admits(network, this.#lane, info, (verdict) => {
-      this.#lane ??= new Lane(network, (sent) => this.#connection.deliver(this.#isClient, sent, sent));
-      this.#lane.push(info, this.#earliestOf(frame), verdict);
+    const passes = FrameQueue.admits(network, this.#queue, info, (verdict) => {
+      this.#queue ??= new FrameQueue(network, (sent) => this.#connection.deliver(this.#isClient, sent, sent));
+      this.#queue.push(info, this.#earliestOf(frame), verdict);
     });
     if (passes) this.#send(frame, info);
   }
 
-  #leaveToKernel(lane: Lane): void {
+  #leaveToKernel(queue: FrameQueue): void {
     const { from, to, traffic } = this.#infoOf(CLOSE);
     const isLost = this.#connection.network.dropsPackets(from, to, traffic);
-    lane.dropExcess(isLost ? sendBufferBytes(this.largestWrite) : BUFFER_BYTES);
+    queue.dropExcess(isLost ? sendBufferBytes(this.largestWrite) : BUFFER_BYTES);
     // Linux retransmits only the first request. The reply to it resets the closed socket, which discards the others.
     if (isLost && this.#isClient && traffic === 'replication' && this.#connection.network.hasOwnHosts) {
-      const [first] = lane.waiting;
-      lane.dropData((frame) => frame !== first?.frame);
+      const [first] = queue.waiting;
+      queue.dropData((frame) => frame !== first?.frame);
     }
     const hasPeerSent = (): boolean => this.#connection.hasFramesFor(this.#isClient);
-    if (isLost) lane.orphan(this.#connection.network.hasOwnHosts ? hasPeerSent : undefined);
+    if (isLost) queue.orphan(this.#connection.network.hasOwnHosts ? hasPeerSent : undefined);
   }
 
   get hasWaitingFrames(): boolean {
-    return this.#lane?.isEmpty === false;
+    return this.#queue?.isEmpty === false;
   }
 
   #flush(): void {

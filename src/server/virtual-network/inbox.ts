@@ -8,12 +8,12 @@
 import { Deque } from '../structures/deque.js';
 
 /** Identifies the connection on which queued data has arrived. */
-export type Source = object;
+export type InputSource = object;
 
-export interface Input {
+export interface QueuedInput {
   readonly run: () => void;
   readonly kind: 'data' | 'bus' | 'accept' | 'timer';
-  readonly source: Source | null;
+  readonly source: InputSource | null;
   readonly bytes: number;
 }
 
@@ -29,32 +29,32 @@ const READ_BYTES = 16_384;
 const SOCKET_BYTES = 3_900_000;
 
 export class Inbox {
-  #inputs = new Deque<Input>();
+  #inputs = new Deque<QueuedInput>();
   /** The connections that were opened during the pause. */
-  readonly #fresh = new Set<Source>();
-  readonly #bytes = new Map<Source, number>();
+  readonly #fresh = new Set<InputSource>();
+  readonly #bytes = new Map<InputSource, number>();
 
   get isEmpty(): boolean {
     return this.#inputs.length === 0;
   }
 
-  open(source: Source): void {
+  open(source: InputSource): void {
     this.#fresh.add(source);
   }
 
-  push(input: Input): void {
+  push(input: QueuedInput): void {
     this.#inputs.pushTail(input);
     this.#count(input, 1);
   }
 
-  putFirst(inputs: readonly Input[]): void {
+  putFirst(inputs: readonly QueuedInput[]): void {
     for (const input of inputs.toReversed()) {
       this.#inputs.pushHead(input);
       this.#count(input, 1);
     }
   }
 
-  shift(): Input | undefined {
+  shift(): QueuedInput | undefined {
     if (this.isEmpty) return undefined;
     const input = this.#inputs.popHead();
     this.#count(input, -1);
@@ -68,12 +68,12 @@ export class Inbox {
   }
 
   /** The bytes that do not fit in the socket buffers, and so stay with the sender. */
-  excessOf(source: Source): number {
+  excessOf(source: InputSource): number {
     return Math.max(0, (this.#bytes.get(source) ?? 0) - SOCKET_BYTES);
   }
 
   /** The sender closed the connection, so its unsent bytes are lost. */
-  dropExcess(source: Source): void {
+  dropExcess(source: InputSource): void {
     let bytes = 0;
     if (this.excessOf(source) === 0) return;
     const kept = this.#inputs.toArray().filter((input) => {
@@ -91,8 +91,8 @@ export class Inbox {
       this.#fresh.clear();
       return;
     }
-    const read = new Map<Source, number>();
-    const places = new Map<Source, number>();
+    const read = new Map<InputSource, number>();
+    const places = new Map<InputSource, number>();
     const ranked = this.#inputs.toArray().map((input, index) => {
       const { source, kind, bytes } = input;
       if (kind === 'timer') return { input, turn: 1, place: Number.POSITIVE_INFINITY };
@@ -112,7 +112,7 @@ export class Inbox {
     this.#fresh.clear();
   }
 
-  #count({ source, bytes }: Input, sign: 1 | -1): void {
+  #count({ source, bytes }: QueuedInput, sign: 1 | -1): void {
     if (source === null || bytes === 0) return;
     const sum = (this.#bytes.get(source) ?? 0) + sign * bytes;
     if (sum <= 0) this.#bytes.delete(source);

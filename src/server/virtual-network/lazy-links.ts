@@ -9,7 +9,7 @@ import type { Network } from './network.js';
 import type { NodeProcess } from './node-process.js';
 import type { ProcessBusLink } from './process-bus-link.js';
 
-export interface Member {
+export interface LinkedNode {
   readonly process: NodeProcess;
   readonly state: ClusterState;
 }
@@ -25,7 +25,7 @@ const FEW_NODES = 64;
 const BEFORE_ALL_TICKS = -1;
 
 /** Links all members with each other, in both directions. They must be running and know each other. */
-export function joinMembers(members: readonly Member[]): void {
+export function linkAllNodes(members: readonly LinkedNode[]): void {
   const byId = new Map(members.map((member) => [member.state.myself.id, member]));
   const network = members[0]?.process.network;
   const release = network !== undefined && members.length > FEW_NODES ? releaserFor(network) : null;
@@ -46,7 +46,12 @@ export function joinMembers(members: readonly Member[]): void {
  * Creates the link from `from` to `to`. `subject` is the entry for `to` in the node table of `from`. `caller`
  * is the entry for `from` in the node table of `to`.
  */
-function makeLink(from: Member, to: Member, subject: ClusterNode, caller: ClusterNode): LinkEnds | null {
+function makeLink(
+  from: LinkedNode,
+  to: LinkedNode,
+  subject: ClusterNode,
+  caller: ClusterNode,
+): LinkEnds | null {
   const ends = from.process.joinBus(to.process);
   if (ends === null) return null;
   subject.takeLazyLink(ends[0]);

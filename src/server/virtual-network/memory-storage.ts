@@ -1,5 +1,5 @@
 /** An in-memory disk that outlives its node's process. Written data survives a kill; fsynced data also survives a power loss. */
-import type { NodeStorage } from '../node/ports.js';
+import type { NodeStorage } from '../node/node-host.js';
 import type { FileContent } from '../persistence/storage.js';
 
 interface StoredFile {

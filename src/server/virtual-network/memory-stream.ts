@@ -4,12 +4,12 @@
  */
 
 import type { ClientSession } from '../node/clients/client-session.js';
-import type { ClientConnection } from '../node/ports.js';
-import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
+import type { ClientConnection } from '../node/node-host.js';
+import type { ByteStream, ByteStreamHandlers } from '../replication/replication-host.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ConnectionEnd, ConnectionHandlers } from './connection.js';
 import type { HostId } from './frames.js';
-import type { Source } from './inbox.js';
+import type { InputSource } from './inbox.js';
 import type { Network } from './network.js';
 
 interface StreamProcess {
@@ -18,9 +18,9 @@ interface StreamProcess {
   readonly ip: string;
   readonly isRunning: boolean;
   acceptClient(connection: ClientConnection): ClientSession;
-  deliver(run: () => void, source: Source, bytes?: number): void;
-  excessOf(source: Source): number;
-  dropExcess(source: Source): void;
+  deliver(run: () => void, source: InputSource, bytes?: number): void;
+  excessOf(source: InputSource): number;
+  dropExcess(source: InputSource): void;
 }
 
 /** Opens a stream to another node's client port, as a replica does. */

@@ -7,29 +7,36 @@
 import type { Strict } from '../../base/strict.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import type { Clock, Timer } from '../time/clock.js';
-import { CONNECT_TIMEOUT_MS, shakeHands } from './client-handshake.js';
+import { CONNECT_TIMEOUT_MS, simulateTcpHandshake } from './client-handshake.js';
 import {
-  Connection,
   type ConnectionEnd,
   type ConnectionHandlers,
   type ConnectionNetwork,
   type Listener,
+  NetworkConnection,
 } from './connection.js';
+import type { FrameQueue, WaitingFrame } from './frame-queue.js';
 import type {
   CombinedVerdict,
-  DelayingRule,
   FrameInfo,
   FrameListener,
+  FrameRule,
   HostId,
-  Rule,
-  Traffic,
+  RuleDelay,
+  TrafficKind,
 } from './frames.js';
-import type { Lane, WaitingFrame } from './lane.js';
+import type { RedirectHooks } from './redirect-hooks.js';
 import type { Resolver } from './resolver.js';
-import type { Surroundings } from './surroundings.js';
 import { RETRANSMISSION_LIMIT_MS } from './tcp-timeouts.js';
 
-export { CLIENTS, type FrameInfo, type HostId, type Rule, type Traffic, type Verdict } from './frames.js';
+export {
+  CLIENTS_HOST,
+  type FrameInfo,
+  type FrameRule,
+  type FrameVerdict,
+  type HostId,
+  type TrafficKind,
+} from './frames.js';
 
 const FIRST_EPHEMERAL_PORT = 32768;
 const LAST_EPHEMERAL_PORT = 60999;
@@ -70,14 +77,14 @@ export class Network implements ConnectionNetwork {
   /** The commands and replies that an injected fault delays in real time. */
   readonly heldInRealTime = new Set<object>();
   /** The connection queues in which frames are held or delayed. */
-  readonly waitingLanes = new Set<Lane>();
+  readonly waitingQueues = new Set<FrameQueue>();
   /**
    * For each injected fault that lags or holds traffic, a predicate that selects its frames. Those frames
    * count as not having left their sender.
    */
   readonly backlogs = new Set<(frame: FrameInfo) => boolean>();
   /** The queue in which each held reply waits, by its `FrameInfo.mark`. */
-  readonly lanesOfMarks = new WeakMap<object, Lane>();
+  readonly queuesOfMarks = new WeakMap<object, FrameQueue>();
   /**
    * The clients whose node has closed the connection behind a held reply, as after QUIT, with the name of that
    * node. For the client, the connection is still open.
@@ -100,9 +107,9 @@ export class Network implements ConnectionNetwork {
    * The hooks of `redis-test-cluster/setup` or `redis-test-cluster run`; null unless one of them redirects an
    * application's addresses to these nodes.
    */
-  surroundings: Surroundings | null = null;
+  redirectHooks: RedirectHooks | null = null;
   /** Open connections to or from an address that drops all packets. Nothing arrives on them, not even a close. */
-  readonly lost = new Set<Connection>();
+  readonly lost = new Set<NetworkConnection>();
   /**
    * For each partition, a predicate that tells whether a frame crosses it. Calling the predicate does not
    * raise the fault's hit count.
@@ -124,15 +131,15 @@ export class Network implements ConnectionNetwork {
    */
   hasOwnHosts = false;
   /** For each connection between nodes whose SYN is lost, a function that ends the attempt. */
-  readonly #handshakes = new Map<Connection, () => void>();
+  readonly #handshakes = new Map<NetworkConnection, () => void>();
   /** For each open connection to a node's simulated IP address, the address that was dialed. */
-  readonly #dialed = new Map<Connection, string>();
+  readonly #dialed = new Map<NetworkConnection, string>();
   /**
    * The rules of partitions, hold() and held replies. They are checked first, because other fault rules do
    * not apply to a frame that these hold.
    */
-  readonly #cuts = new Set<Rule>();
-  readonly #rules = new Set<Rule>();
+  readonly #cuts = new Set<FrameRule>();
+  readonly #rules = new Set<FrameRule>();
   readonly #frameListeners = new Set<FrameListener>();
   readonly #listeners = new AddressMap<Listener>();
   /** Addresses that belong to this network even while nothing listens there, with their hosts. */
@@ -196,12 +203,12 @@ export class Network implements ConnectionNetwork {
     this.wakeCrons();
   }
 
-  /** Whether a partition drops client traffic from `from` to `to`. One of them is CLIENTS. */
+  /** Whether a partition drops client traffic from `from` to `to`. One of them is CLIENTS_HOST. */
   dropsClientPackets(from: HostId, to: HostId): boolean {
     return this.dropsPackets(from, to, 'clients');
   }
 
-  dropsPackets(from: HostId, to: HostId, traffic: Traffic): boolean {
+  dropsPackets(from: HostId, to: HostId, traffic: TrafficKind): boolean {
     if (this.partitions.size === 0) return false;
     const frame: FrameInfo = { from, to, traffic, step: 'data', payload: undefined, bytes: 0 };
     return [...this.partitions].some((crosses) => crosses(frame));
@@ -242,9 +249,9 @@ export class Network implements ConnectionNetwork {
     for (const process of this.processes) process.wakeCron();
   }
 
-  /** Applies a clock shift to lanes, `heldUntil` and running processes. */
+  /** Applies a clock shift to frame queues, `heldUntil` and running processes. */
   shiftTime(byMs: number): void {
-    for (const lane of this.waitingLanes) lane.shiftTime(byMs);
+    for (const queue of this.waitingQueues) queue.shiftTime(byMs);
     for (const [held, untilMs] of this.heldUntil) this.heldUntil.set(held, untilMs + byMs);
     for (const process of this.processes) process.shiftTime(byMs);
   }
@@ -314,13 +321,13 @@ export class Network implements ConnectionNetwork {
     localIp: string,
     ip: string,
     port: number,
-    traffic: Traffic,
+    traffic: TrafficKind,
     handlers: ConnectionHandlers,
   ): ConnectionEnd {
     const route = this.resolver?.route(ip, port);
     const to = typeof route === 'object' ? route : { ip, port, busPort: port };
     const toPort = traffic === 'bus' ? to.busPort : to.port;
-    const connection = new Connection(this, from, localIp, to.ip, toPort, traffic, handlers);
+    const connection = new NetworkConnection(this, from, localIp, to.ip, toPort, traffic, handlers);
     this.#remember(connection);
     if (route === 'swallowed') this.lost.add(connection);
     else if (route !== undefined) this.#dialed.set(connection, ip);
@@ -338,10 +345,10 @@ export class Network implements ConnectionNetwork {
     localIp: string,
     ip: string,
     port: number,
-    traffic: Traffic,
+    traffic: TrafficKind,
     handlers: readonly [near: ConnectionHandlers, far: ConnectionHandlers],
   ): [ConnectionEnd, ConnectionEnd] {
-    const connection = new Connection(this, from, localIp, ip, port, traffic, handlers[0]);
+    const connection = new NetworkConnection(this, from, localIp, ip, port, traffic, handlers[0]);
     this.#remember(connection);
     return [connection.client, connection.join(handlers[1])];
   }
@@ -367,7 +374,7 @@ export class Network implements ConnectionNetwork {
    * retransmits the data.
    */
   dropBlockedOf(host: HostId): void {
-    if (this.waitingLanes.size === 0) return;
+    if (this.waitingQueues.size === 0) return;
     for (const connection of this.#connectionsOf(host)) connection.dropBlockedOf(host);
   }
 
@@ -399,7 +406,7 @@ export class Network implements ConnectionNetwork {
     return this.lost.size > 0 && [...this.lost].some(({ clientHost }) => clientHost === host);
   }
 
-  forget(connection: Connection): void {
+  forget(connection: NetworkConnection): void {
     this.#handshakes.get(connection)?.();
     this.#handshakes.delete(connection);
     this.#dialed.delete(connection);
@@ -422,7 +429,7 @@ export class Network implements ConnectionNetwork {
    * Adds the rule of an injected fault.
    * @returns a function that removes the rule, and releases the frames that no other rule holds or delays.
    */
-  addRule(rule: Rule): () => void {
+  addRule(rule: FrameRule): () => void {
     return this.#add(this.#rules, rule);
   }
 
@@ -430,7 +437,7 @@ export class Network implements ConnectionNetwork {
    * Adds a rule that only holds or passes frames, as for a partition. The rule is checked again when a
    * delayed frame arrives.
    */
-  addCut(rule: Rule): () => void {
+  addCut(rule: FrameRule): () => void {
     return this.#add(this.#cuts, rule);
   }
 
@@ -446,13 +453,13 @@ export class Network implements ConnectionNetwork {
   /** Applies the fault rules to the waiting frames again. Call it when a rule may now decide differently. */
   rulesChanged(): void {
     this.onChanged();
-    for (const lane of [...this.waitingLanes]) lane.release();
+    for (const queue of [...this.waitingQueues]) queue.release();
   }
 
   /** Like rulesChanged(), but checks only the queue of the held reply that `mark` identifies. */
   releaseMarked(mark: object): void {
     this.onChanged();
-    this.lanesOfMarks.get(mark)?.releaseHeld();
+    this.queuesOfMarks.get(mark)?.releaseHeld();
   }
 
   /** True if a fault rule or a listener needs to see frames. */
@@ -464,14 +471,14 @@ export class Network implements ConnectionNetwork {
     return this.#rules.size > 0 || this.#cuts.size > 0;
   }
 
-  isInForce(rule: Rule): boolean {
+  isInForce(rule: FrameRule): boolean {
     return this.#rules.has(rule);
   }
 
   /** Decides what the injected faults together do with a frame. Rules from addCut() come first. */
   judge(frame: FrameInfo): CombinedVerdict {
     if (this.isCut(frame)) return 'hold';
-    let delays: DelayingRule[] | null = null;
+    let delays: RuleDelay[] | null = null;
     for (const rule of this.#rules) {
       const verdict = rule(frame);
       if (verdict === 'drop' || verdict === 'hold') return verdict;
@@ -494,9 +501,9 @@ export class Network implements ConnectionNetwork {
       if (frameListener(frame, fate) !== false) this.notable++;
   }
 
-  /** The frames that wait in lanes, grouped by connection and direction. */
+  /** The frames that wait in frame queues, grouped by connection and direction. */
   get waiting(): WaitingFrame[] {
-    return [...this.waitingLanes].flatMap((lane) => [...lane.waiting]);
+    return [...this.waitingQueues].flatMap((queue) => [...queue.waiting]);
   }
 
   /** Closes a dead process's connections to other nodes, and notifies them as TCP would. */
@@ -517,7 +524,7 @@ export class Network implements ConnectionNetwork {
     return this.#connectionCount;
   }
 
-  #startWithRetries(connection: Connection): void {
+  #startWithRetries(connection: NetworkConnection): void {
     const { clientHost: from, serverHost: to, traffic } = connection;
     const isLost = (): boolean => this.lost.has(connection);
     const done = (outcome: 'reached' | 'timeout'): void => {
@@ -531,14 +538,14 @@ export class Network implements ConnectionNetwork {
     } else if (this.dropsPackets(from, to, traffic) || this.dropsPackets(to, from, traffic)) {
       this.#handshakes.set(
         connection,
-        shakeHands(this, to, done, isLost, this.retransmissions, { from, traffic }),
+        simulateTcpHandshake(this, to, done, isLost, this.retransmissions, { from, traffic }),
       );
     } else {
       connection.start();
     }
   }
 
-  #remember(connection: Connection): void {
+  #remember(connection: NetworkConnection): void {
     connection.number = this.#opened++;
     this.#ofHost(connection.clientHost).opened.add(connection);
     this.#ofHost(connection.serverHost).accepted.add(connection);
@@ -555,13 +562,13 @@ export class Network implements ConnectionNetwork {
   }
 
   /** A host's connections, in the order in which they were opened. */
-  #connectionsOf(host: HostId): Connection[] {
+  #connectionsOf(host: HostId): NetworkConnection[] {
     const { opened, accepted } = this.#ofHost(host);
     const all = new Set([...opened.all, ...accepted.all]);
     return [...all].sort((one, other) => one.number - other.number);
   }
 
-  #add(rules: Set<Rule>, rule: Rule): () => void {
+  #add(rules: Set<FrameRule>, rule: FrameRule): () => void {
     rules.add(rule);
     this.onChanged();
     return () => {
@@ -579,21 +586,21 @@ type Place = 'clientPlace' | 'serverPlace';
  */
 class ConnectionList {
   readonly #place: Place;
-  readonly #all: Connection[] = [];
+  readonly #all: NetworkConnection[] = [];
 
   constructor(place: Place) {
     this.#place = place;
   }
 
-  add(connection: Connection): void {
+  add(connection: NetworkConnection): void {
     connection[this.#place] = this.#all.push(connection) - 1;
   }
 
   /** Removes a connection by moving the last one to its index. @returns false if it was not listed. */
-  remove(connection: Connection): boolean {
+  remove(connection: NetworkConnection): boolean {
     const index = connection[this.#place];
     if (this.#all[index] !== connection) return false;
-    const last = this.#all.pop() as Connection;
+    const last = this.#all.pop() as NetworkConnection;
     if (last !== connection) {
       this.#all[index] = last;
       last[this.#place] = index;
@@ -602,7 +609,7 @@ class ConnectionList {
     return true;
   }
 
-  get all(): readonly Connection[] {
+  get all(): readonly NetworkConnection[] {
     return this.#all;
   }
 }

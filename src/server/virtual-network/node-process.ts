@@ -4,25 +4,25 @@ import { RedisTestClusterError } from '../../base/error.js';
 import type { BusLink } from '../cluster/bus/bus-link.js';
 import type { BusMessage } from '../cluster/bus/message.js';
 import type { AdvertisedAddresses } from '../cluster/describe/endpoint.js';
-import type { PreconfiguredState } from '../cluster/membership/formed-view.js';
-import { identityOf, type NodeIdentity } from '../cluster/membership/node-identity.js';
+import { type NodeIdentity, nodeIdentityOf } from '../cluster/membership/node-identity.js';
+import type { PreconfiguredState } from '../cluster/membership/preconfigured-view.js';
 import type { ConfigFile } from '../commands/context.js';
 import type {
   BlockingConnection,
   ConnectFailure,
   MigrationTarget,
-  TargetWait,
+  TargetWaitResult,
 } from '../commands/generic/migration-link.js';
-import type { Waiter } from '../node/clients/blocked-on-keys.js';
+import type { BlockedSession } from '../node/clients/blocked-on-keys.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import {
   attachClients,
   type DetachedClients,
   detachClients,
-  holdClients,
-  releaseClients,
+  resumeClients,
+  suspendClients,
 } from '../node/lifecycle/client-handover.js';
-import { renewContacts, restartTiming, shiftTime } from '../node/lifecycle/timestamps.js';
+import { resetIdleTimes, restartTiming, shiftNodeTime } from '../node/lifecycle/timestamps.js';
 import { Node } from '../node/node.js';
 import type {
   ClientConnection,
@@ -31,14 +31,14 @@ import type {
   NodeHost,
   NodeStorage,
   ScriptingHost,
-} from '../node/ports.js';
-import type { ChildProcess } from '../persistence/ports.js';
-import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
+} from '../node/node-host.js';
+import type { ChildProcess } from '../persistence/persistence-host.js';
+import type { ByteStream, ByteStreamHandlers } from '../replication/replication-host.js';
 import type { Clock, Timer } from '../time/clock.js';
 import { Random } from '../time/random.js';
 import { connectBlocking } from './blocking-connection.js';
 import type { ClientInterceptor, ConnectionInterceptor } from './client-link.js';
-import type { Source } from './inbox.js';
+import type { InputSource } from './inbox.js';
 import { acceptStream, connectStream } from './memory-stream.js';
 import type { HostId, Network } from './network.js';
 import { isBoundTo, isLoopback, LOOPBACK_IP } from './own-host.js';
@@ -47,7 +47,7 @@ import { ProcessClock } from './process-clock.js';
 import { ProcessInputs } from './process-inputs.js';
 import { configFileFor, type NodeProcessOptions, readConfig } from './process-options.js';
 import { LOOKUP_TIMEOUT_MS } from './resolver.js';
-import { silenceOf, waitOut } from './silent-target.js';
+import { migrateStallOf, waitForMigrateTarget } from './unresponsive-target.js';
 
 /** How a node reaches addresses outside its in-memory network. */
 export interface OutsideConnector {
@@ -158,7 +158,7 @@ export class NodeProcess implements NodeHost {
   /** The clients that stay connected between discard() and start(). */
   #keptClients: DetachedClients | null = null;
   /** The clients that were blocked at holdClients(), until releaseClients(). */
-  #heldWaiters: readonly Waiter[] | null = null;
+  #heldWaiters: readonly BlockedSession[] | null = null;
   /** The node's cluster identity when it last stopped; null until then. */
   lastIdentity: NodeIdentity | null = null;
 
@@ -238,18 +238,18 @@ export class NodeProcess implements NodeHost {
     }
     // Renew the times of the last contact with other nodes. Some are from before the clock skew and some from
     // during it, so no single shift fits all.
-    if (this.#node !== null) renewContacts(this.#node);
+    if (this.#node !== null) resetIdleTimes(this.#node);
   }
 
   /** Follows a shift of the cluster's clock. Unlike jumpClock(), this also moves timestamps, such as those of heartbeats. */
   shiftTime(byMs: number): void {
     this.#clock.onShifted(byMs);
     this.#inputs?.shiftTime(byMs);
-    if (this.#node !== null) shiftTime(this.#node, byMs);
+    if (this.#node !== null) shiftNodeTime(this.#node, byMs);
   }
 
   onErrorReply(command: string, error: string): void {
-    this.network.surroundings?.onErrorReply(command, error);
+    this.network.redirectHooks?.onErrorReply(command, error);
   }
 
   onUnpaused(): void {
@@ -374,7 +374,7 @@ export class NodeProcess implements NodeHost {
     this.#sendWaitingMigration?.();
     this.network.makeLazyConnections(this.name);
     const myself = node.cluster?.state.myself;
-    if (myself !== undefined) this.lastIdentity = identityOf(myself);
+    if (myself !== undefined) this.lastIdentity = nodeIdentityOf(myself);
     this.#node = null;
     this.#ended = node;
     this.network.processes.delete(this);
@@ -410,13 +410,13 @@ export class NodeProcess implements NodeHost {
 
   /** Stops serving clients until releaseClients(), even across a restart of the node. */
   holdClients(): void {
-    this.#heldWaiters ??= this.#node === null ? [] : holdClients(this.#node);
+    this.#heldWaiters ??= this.#node === null ? [] : suspendClients(this.#node);
   }
 
   releaseClients(): void {
     const waiters = this.#heldWaiters;
     this.#heldWaiters = null;
-    if (waiters !== null) this.deliver(() => releaseClients(this.node, waiters));
+    if (waiters !== null) this.deliver(() => resumeClients(this.node, waiters));
   }
 
   /**
@@ -477,17 +477,17 @@ export class NodeProcess implements NodeHost {
    * @param source the event's connection, for ordering on resume.
    * @param bytes the room that the event takes in socket buffers while it waits.
    */
-  deliver(run: () => void, source: Source | null = null, bytes = 0): void {
+  deliver(run: () => void, source: InputSource | null = null, bytes = 0): void {
     this.#inputs?.take({ run, kind: 'data', source, bytes });
   }
 
   /** Bytes on this connection that do not fit the paused process's socket buffer, and so stay with the sender. */
-  excessOf(source: Source): number {
+  excessOf(source: InputSource): number {
     return this.#inputs?.excessOf(source) ?? 0;
   }
 
   /** Drops the bytes that did not fit in the socket buffer, because their sender has closed the connection. */
-  dropExcess(source: Source): void {
+  dropExcess(source: InputSource): void {
     this.#inputs?.dropExcess(source);
   }
 
@@ -541,7 +541,7 @@ export class NodeProcess implements NodeHost {
   }
 
   connectBus(givenHost: string, givenPort: number): BusLink | null {
-    const { ip: host, busPort } = this.network.surroundings?.redirectBus(givenHost, givenPort) ?? {
+    const { ip: host, busPort } = this.network.redirectHooks?.redirectBus(givenHost, givenPort) ?? {
       ip: givenHost,
       busPort: givenPort,
     };
@@ -580,7 +580,7 @@ export class NodeProcess implements NodeHost {
     if (listed === null) return null;
     const ip = listed ?? this.#ipOf(host);
     if (this.outside === null || this.network.isOwn(ip, port)) return connectStream(this, ip, port, handlers);
-    const to = this.network.surroundings?.redirect(listed ?? host, port) ?? { host, port };
+    const to = this.network.redirectHooks?.redirect(listed ?? host, port) ?? { host, port };
     if (to.port !== port) this.redirectedPorts.set(`${host}:${port}`, to.port);
     if (this.network.isOwn(to.host, to.port)) return connectStream(this, to.host, to.port, handlers);
     return this.outside.connectStream(this, to.host, to.port, handlers);
@@ -598,7 +598,7 @@ export class NodeProcess implements NodeHost {
     if (typeof answer === 'string') return 'unresolved';
     let to = { host: answer?.address ?? this.#ipOf(host), port };
     if (this.outside !== null && !network.isOwn(to.host, port)) {
-      to = network.surroundings?.redirect(answer?.address ?? host, port) ?? { host, port };
+      to = network.redirectHooks?.redirect(answer?.address ?? host, port) ?? { host, port };
       if (!network.isOwn(to.host, to.port))
         return this.outside.connectBlocking(this, to.host, to.port, timeoutMs, spend);
     }
@@ -615,13 +615,13 @@ export class NodeProcess implements NodeHost {
     );
   }
 
-  awaitTarget(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean {
+  awaitTarget(target: MigrationTarget, onEnd: (wait: TargetWaitResult) => void): boolean {
     const { network, node } = this;
     const listed = this.lookUp(target.host, false);
     const silence =
-      listed === null ? null : silenceOf(network, this.name, listed ?? this.#ipOf(target.host), target);
+      listed === null ? null : migrateStallOf(network, this.name, listed ?? this.#ipOf(target.host), target);
     if (silence === null || this.#inputs === null) return false;
-    const stopWaiting = waitOut(silence, network.clock, this.#inputs, (wait) => {
+    const stopWaiting = waitForMigrateTarget(silence, network.clock, this.#inputs, (wait) => {
       this.#sendWaitingMigration = null;
       onEnd(wait);
     });

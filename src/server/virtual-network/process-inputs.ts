@@ -6,9 +6,9 @@
 import type { BusMessage } from '../cluster/bus/message.js';
 import type { ClusterStateMachine } from '../cluster/state-machine.js';
 import type { Node } from '../node/node.js';
-import type { ScriptingHost } from '../node/ports.js';
+import type { ScriptingHost } from '../node/node-host.js';
 import type { Clock } from '../time/clock.js';
-import { Inbox, type Input, type Source } from './inbox.js';
+import { Inbox, type InputSource, type QueuedInput } from './inbox.js';
 import { type LinkOwner, messageBytes, type ProcessBusLink } from './process-bus-link.js';
 
 interface InputProcess {
@@ -34,14 +34,14 @@ export class ProcessInputs implements LinkOwner {
    * The bus connections that arrive while the node loads its data at the start, with the data received on
    * them. They wait as in a listen backlog.
    */
-  readonly #backlog = new Map<Source, Input[]>();
+  readonly #backlog = new Map<InputSource, QueuedInput[]>();
   /**
    * The long Lua script that has yielded to the event loop. `step` resumes it. At first, both received data
    * and timers wait for the script. Once it is `busy`, the node handles data again, and only timers wait.
    */
   #script: { readonly busy: boolean; readonly step: () => void } | null = null;
   /** Timers that wait for the script's end. */
-  #afterScript: Input[] = [];
+  #afterScript: QueuedInput[] = [];
   /**
    * Clients that have connected while the process is paused or blocked. Their age and idle time begin when it
    * continues.
@@ -108,7 +108,7 @@ export class ProcessInputs implements LinkOwner {
     this.#drainInbox();
   }
 
-  onConnection(session: Source & ClientTimes): void {
+  onConnection(session: InputSource & ClientTimes): void {
     if (!this.#sleeps) return;
     this.#inbox.open(session);
     this.#unaccepted.push(session);
@@ -125,11 +125,11 @@ export class ProcessInputs implements LinkOwner {
     return busFilter === null ? message : busFilter(message);
   }
 
-  excessOf(source: Source): number {
+  excessOf(source: InputSource): number {
     return this.#inbox.excessOf(source);
   }
 
-  dropExcess(source: Source): void {
+  dropExcess(source: InputSource): void {
     this.#inbox.dropExcess(source);
   }
 
@@ -140,14 +140,14 @@ export class ProcessInputs implements LinkOwner {
       return;
     }
     const bytes = message === null ? 0 : messageBytes(message);
-    const input: Input = { run, kind: 'bus', source: link, bytes };
+    const input: QueuedInput = { run, kind: 'bus', source: link, bytes };
     const waiting = this.#backlog.get(link);
     if (waiting === undefined) this.take(input);
     else waiting.push(input);
   }
 
   acceptLink(link: ProcessBusLink): void {
-    const accept: Input = {
+    const accept: QueuedInput = {
       run: () => this.#node?.cluster?.onInboundLink(link),
       kind: 'accept',
       source: link,
@@ -205,7 +205,7 @@ export class ProcessInputs implements LinkOwner {
     }
   }
 
-  take(input: Input): void {
+  take(input: QueuedInput): void {
     const node = this.#node;
     if (node === null) return;
     if (this.#isOpenTo(input.kind)) {
@@ -218,7 +218,7 @@ export class ProcessInputs implements LinkOwner {
   }
 
   /** Whether an event of this kind is handled at once instead of being queued. */
-  #isOpenTo(kind: Input['kind']): boolean {
+  #isOpenTo(kind: QueuedInput['kind']): boolean {
     if (this.#sleeps || (!this.#inbox.isEmpty && !this.#draining)) return false;
     return kind !== 'timer' || this.#script === null;
   }

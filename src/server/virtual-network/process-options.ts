@@ -1,15 +1,15 @@
 /** What a process is started with, and the configuration that follows from it. */
 
-import type { PreconfiguredState } from '../cluster/membership/formed-view.js';
+import type { PreconfiguredState } from '../cluster/membership/preconfigured-view.js';
 import type { ConfigFile } from '../commands/context.js';
 import { Config, type ConfigLine, type ConfigValue } from '../config/config.js';
-import { linesOf, parseConfigFile } from '../config/config-file.js';
+import { configLinesOf, parseConfigFile } from '../config/config-file.js';
 import { directiveEntries } from '../config/directives.js';
 import { type ModuleName, modulesOf } from '../modules/index.js';
 import type { Node, SentinelMode } from '../node/node.js';
-import type { NodeStorage, ScriptingHost } from '../node/ports.js';
-import { configFileOf, isOwnRewrite } from '../node/settings/config-file.js';
-import type { ChildProcess } from '../persistence/ports.js';
+import type { NodeStorage, ScriptingHost } from '../node/node-host.js';
+import { configFileOf, isFromConfigRewrite } from '../node/settings/config-file.js';
+import type { ChildProcess } from '../persistence/persistence-host.js';
 import type { RedisVersion } from '../releases/releases.js';
 import type { HostId } from './frames.js';
 
@@ -64,9 +64,9 @@ export function readConfig(options: NodeProcessOptions): Config {
   if (rewritten === null) return new Config(config, version, isSentinel, modules);
   // CONFIG REWRITE omits default values, but a Sentinel has other defaults. So a directive that is missing in
   // a Sentinel's file does not count as reset.
-  const isComplete = !isSentinel && isOwnRewrite(options.storage, rewritten);
+  const isComplete = !isSentinel && isFromConfigRewrite(options.storage, rewritten);
   const entries = directiveEntries(version, modules);
-  const given = linesOf(config).filter(({ name }) => {
+  const given = configLinesOf(config).filter(({ name }) => {
     // CONFIG REWRITE wrote all users to the file, so an initial user that is missing there was deleted.
     // The same holds for the state of a Sentinel.
     if (name === 'user' || name === 'sentinel') return false;

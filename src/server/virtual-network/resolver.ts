@@ -10,7 +10,7 @@ export const CLOSED_PORT = -1;
  * An address that drops all packets. It stands in for addresses such as one that a node of another cluster
  * has left. No node listens there.
  */
-export const SILENT_ADDRESS = { host: '127.255.255.254', port: 1 } as const;
+export const BLACKHOLE_ADDRESS = { host: '127.255.255.254', port: 1 } as const;
 
 export interface Resolver {
   /** Whether the lookups of some name fail, hang or still give a former address. */

@@ -10,7 +10,7 @@
 import type { ByteString } from '../resp/byte-string.js';
 import { Deque } from '../structures/deque.js';
 import type { Clock } from '../time/clock.js';
-import { type KeepAlive, ORPHAN_RETRIES, RETRIES, retransmissionAtMs } from './tcp-timeouts.js';
+import { type KeepAlive, ORPHAN_RETRIES, retransmissionAtMs, TCP_RETRIES } from './tcp-timeouts.js';
 
 const SEGMENT_BYTES = 1448;
 export const NEVER = Number.POSITIVE_INFINITY;
@@ -22,7 +22,7 @@ export type Segment = ByteString | Uint8Array | null;
 export type TcpError = 'ETIMEDOUT' | 'ECONNRESET';
 
 /** The program that has the socket. */
-export interface TcpProgram {
+export interface TcpApplication {
   /** The receive window in bytes. */
   room(): number;
   onSegment(segment: Segment): void;
@@ -48,7 +48,7 @@ export class TcpEnd {
   /** The unacknowledged bytes, including delivered ones whose acknowledgement was lost. */
   unacknowledgedBytes = 0;
   readonly #clock: Clock;
-  readonly #program: TcpProgram;
+  readonly #program: TcpApplication;
   #queue = new Deque<Segment>();
   /** The segments being delivered to the peer's program. Any that this end sends meanwhile must follow them. */
   readonly #arriving = new Deque<Segment>();
@@ -67,7 +67,7 @@ export class TcpEnd {
   /** The earliest time of the next keep-alive probe. */
   #probeAfterMs = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Clock, program: TcpProgram) {
+  constructor(clock: Clock, program: TcpApplication) {
     this.#clock = clock;
     this.#program = program;
     this.#heardAtMs = clock.steadyMs();
@@ -195,7 +195,7 @@ export class TcpEnd {
 
   get #lastRetry(): number {
     return this.givesUp
-      ? this.#answeredRetries + (this.state === 'orphan' ? ORPHAN_RETRIES : RETRIES)
+      ? this.#answeredRetries + (this.state === 'orphan' ? ORPHAN_RETRIES : TCP_RETRIES)
       : NEVER;
   }
 

@@ -1,7 +1,7 @@
 /** The default timers of TCP on Linux. */
 
 /** The retransmissions before Linux gives up a connection (tcp_retries2). */
-export const RETRIES = 15;
+export const TCP_RETRIES = 15;
 /** The retransmissions for a socket that its program has closed (tcp_orphan_retries). */
 export const ORPHAN_RETRIES = 8;
 
@@ -12,7 +12,7 @@ export function retransmissionAtMs(number: number): number {
 }
 
 /** When Linux gives up unacknowledged data: after 924.6 s. */
-export const RETRANSMISSION_LIMIT_MS = retransmissionAtMs(RETRIES + 1);
+export const RETRANSMISSION_LIMIT_MS = retransmissionAtMs(TCP_RETRIES + 1);
 /** The last retransmission of a closed socket: after 51 s. */
 export const ORPHAN_LIMIT_MS = retransmissionAtMs(ORPHAN_RETRIES);
 

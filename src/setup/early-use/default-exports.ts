@@ -2,7 +2,7 @@
 import { jestAdapter } from '../../runners/jest.js';
 import { jestTestPath } from '../../runners/jest-state.js';
 import { setupFilesOf } from './global-setups.js';
-import { codeOf, mentions } from './project-files.js';
+import { readCodeWithoutComments, sourcesMention } from './project-files.js';
 
 const DEFAULT_EXPORT =
   /\bexport\s+default\s+[\w$(]|\bexport\s*\{[^}]*\bdefault\s*[,}]|\bexports\.default\s*=/;
@@ -21,7 +21,7 @@ export function fileWithUncalledExport(loaded: NodeJS.Module): string | undefine
     .slice(-1)
     .map(({ filename }) => filename);
   return [...outermost, ...(typeof runner === 'object' ? setupFilesOf(runner) : [])].find((file) => {
-    const code = file === jestTestPath() ? '' : codeOf(file);
-    return DEFAULT_EXPORT.test(code) && !WORKING_FORM.test(code) && mentions(file, /\bsetUpTests\b/);
+    const code = file === jestTestPath() ? '' : readCodeWithoutComments(file);
+    return DEFAULT_EXPORT.test(code) && !WORKING_FORM.test(code) && sourcesMention(file, /\bsetUpTests\b/);
   });
 }

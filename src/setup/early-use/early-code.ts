@@ -1,14 +1,14 @@
 /** Judges by its text whether code that runs before the entry uses a real Redis. */
 import type { AddressBook } from '../../kit/addresses/address-book.js';
-import { addressesIn } from '../../kit/addresses/environment.js';
+import { addressesInEnvironment } from '../../kit/addresses/environment.js';
 import { addressesOfUrls, REDIS_PORT } from '../../kit/addresses/urls.js';
 import { type Address, canonicalHost } from '../../kit/routing/hosts.js';
-import { packagesWith } from '../../runtime/libraries.js';
-import { codeOf, codesFrom } from './project-files.js';
+import { packagesWithRole } from '../../runtime/libraries.js';
+import { reachableSourcesOf, readCodeWithoutComments } from './project-files.js';
 
 /** Many setup files only set variables or mocks. */
 const CLIENT_IMPORT = new RegExp(
-  `(\\bfrom|\\b(require|import)\\s*\\(?)\\s*["'\`](${packagesWith('client').join('|')}|bull(mq)?)["'\`]`,
+  `(\\bfrom|\\b(require|import)\\s*\\(?)\\s*["'\`](${packagesWithRole('client').join('|')}|bull(mq)?)["'\`]`,
 );
 /** Not in a shell's comment, or among the scripts of a package.json. */
 const CLI_CALL = /\b(redis|valkey)-(cli|benchmark)\b(?<!^\s*(#|"[^"\n]+":).*)/m;
@@ -22,14 +22,14 @@ const PORT = /(?:\bport["']?\s*[:=]\s*|[ "']-p["', ]+|(?:Redis|createClient)\()[
 const WITHOUT_ADDRESS = /(new \w*Redis|createClient)\(\)|-cli +\w/;
 
 /** @returns what the file does with a real Redis, as the predicate of a sentence. */
-export function useOfRedisIn(file: string, book: AddressBook): string | undefined {
-  const codes = [...codesFrom(file)];
+export function describeRedisUse(file: string, book: AddressBook): string | undefined {
+  const codes = [...reachableSourcesOf(file)];
   return useIn(codes, codes, book);
 }
 
 /** The same for what runs before the entry in the file that loads it. That file may import a client for its hooks. */
-export function useBeforeEntryIn(file: string, book: AddressBook): string | undefined {
-  const code = codeOf(file);
+export function describeRedisUseBeforeEntry(file: string, book: AddressBook): string | undefined {
+  const code = readCodeWithoutComments(file);
   const use = ENTRY_USE.exec(code);
   if (use === null) return undefined;
   const [before, after] = [code.slice(0, use.index), code.slice(use.index)];
@@ -37,7 +37,7 @@ export function useBeforeEntryIn(file: string, book: AddressBook): string | unde
   const hoisted = use[0].endsWith('(')
     ? [after.match(STATIC_IMPORT), before.includes('module.exports') ? after.match(TOP_LEVEL_REQUIRE) : null]
     : [];
-  const codes = [...codesFrom(file, [before, ...hoisted.flat()].join('\n'))];
+  const codes = [...reachableSourcesOf(file, [before, ...hoisted.flat()].join('\n'))];
   return useIn(codes, CLIENT_CREATION.test(before) ? codes : codes.slice(1), book);
 }
 
@@ -62,7 +62,7 @@ export function isPassedThrough(codes: readonly string[], book: AddressBook): bo
   const usual = { host: 'localhost', port: REDIS_PORT };
   const shown: Address[] = [
     ...all(/\b((?:redis|valkey)s?:\/\/[^\s"'`]+)/g).flatMap(addressesOfUrls),
-    ...addressesIn(process.env).filter(({ variable }) => words.has(variable)),
+    ...addressesInEnvironment(process.env).filter(({ variable }) => words.has(variable)),
     ...hosts.map((host, index) => ({ host, port: ports[index] ?? usual.port })),
     ...ports.slice(hosts.length).map((port) => ({ ...usual, port })),
     ...(WITHOUT_ADDRESS.test(code) ? [usual] : []),

@@ -1,7 +1,7 @@
 /** Searches the text of a project's configuration and source files, without running them. */
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { namesIn } from '../../server/io/files-like.js';
+import { fileNamesIn } from '../../server/io/glob-files.js';
 
 const VALUE = String.raw`["']?\s*(?::\s*|(?=[,}]))(\[[^\]]*\]|(?:\([^)]*\)|[^\n,}])*)`;
 const RELATIVE_PATH = /["'`](?:<rootDir>\/)?(\.[^"'`]*|[\w/-]+\.[cm]?[jt]s)["'`]/g;
@@ -14,50 +14,53 @@ const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '/index.ts', 
 /** The files to read for one global setup. Beyond them, only a real server that is running causes the warning. */
 const MAX_FILES = 50;
 
-export function valuesOf(setting: string, config: string): string[] {
-  const code = codeOf(config);
+export function settingValuesIn(setting: string, config: string): string[] {
+  const code = readCodeWithoutComments(config);
   if (!code.includes(setting)) return [];
   return [...code.matchAll(new RegExp(`\\b${setting}${VALUE}`, 'g'))].map(([, value = '']) => value);
 }
 
-export function textsIn(value: string): string[] {
+export function stringLiteralsIn(value: string): string[] {
   return [...value.matchAll(/["'`]([^"'`]+)["'`]/g)].map(([, text = '']) => text);
 }
 
 /** Jest starts from its rootDir or from the folder of its configuration, and vitest from the working directory. */
-export function pathOf(text: string, config: string): string {
+export function resolveConfigPath(text: string, config: string): string {
   const from = (root: string): string =>
     resolve(dirname(config), root, text.replace(/^(<rootDir>|\$\{.*\})/, '.'));
-  const roots = [...valuesOf('rootDir', config).flatMap(textsIn), '.', process.cwd()];
-  return roots.map(from).find((path) => fileAt(path) !== undefined) ?? from('.');
+  const roots = [...settingValuesIn('rootDir', config).flatMap(stringLiteralsIn), '.', process.cwd()];
+  return roots.map(from).find((path) => resolveSourceFile(path) !== undefined) ?? from('.');
 }
 
 /** TypeScript imports a .ts file by the name of its .js file. */
-export function fileAt(path: string): string | undefined {
+export function resolveSourceFile(path: string): string | undefined {
   return [...ENDINGS.map((ending) => path + ending), path.replace(/\.([cm]?)js$/, '.$1ts')].find(
-    (one) => codeOf(one) !== '',
+    (one) => readCodeWithoutComments(one) !== '',
   );
 }
 
 /** The folder, and those above it up to the first that has a package.json. */
-export function upToPackage(folder: string): string[] {
-  const isLast = dirname(folder) === folder || namesIn(folder).includes('package.json');
-  return [folder, ...(isLast ? [] : upToPackage(dirname(folder)))];
+export function foldersUpToPackage(folder: string): string[] {
+  const isLast = dirname(folder) === folder || fileNamesIn(folder).includes('package.json');
+  return [folder, ...(isLast ? [] : foldersUpToPackage(dirname(folder)))];
 }
 
 /** Also in the files of the project that it names. */
-export function mentions(start: string, pattern: RegExp): boolean {
-  for (const code of codesFrom(start)) if (pattern.test(code)) return true;
+export function sourcesMention(start: string, pattern: RegExp): boolean {
+  for (const code of reachableSourcesOf(start)) if (pattern.test(code)) return true;
   return false;
 }
 
 /** The code of a file, and of the files of the project that it names. @param part stands for the code of the first. */
-export function* codesFrom(start: string, part?: string): Generator<string> {
+export function* reachableSourcesOf(start: string, part?: string): Generator<string> {
   const files = new Set([start]);
   for (const file of files) {
-    const path = fileAt(file);
+    const path = resolveSourceFile(file);
     if (path === undefined) continue;
-    const code = ((path === start ? part : undefined) ?? codeOf(path)).replace(NOT_LOADED, '');
+    const code = ((path === start ? part : undefined) ?? readCodeWithoutComments(path)).replace(
+      NOT_LOADED,
+      '',
+    );
     yield code;
     for (const [script] of code.matchAll(SHELL_SCRIPT))
       if (files.size < MAX_FILES) files.add(resolve(process.cwd(), script));
@@ -65,14 +68,15 @@ export function* codesFrom(start: string, part?: string): Generator<string> {
       if (files.size < MAX_FILES) files.add(resolve(dirname(path), imported));
     for (const [, imported = ''] of code.matchAll(ALIASED_PATH))
       for (const base of ['.', 'src']) {
-        const found = files.size < MAX_FILES ? fileAt(join(process.cwd(), base, imported)) : undefined;
+        const found =
+          files.size < MAX_FILES ? resolveSourceFile(join(process.cwd(), base, imported)) : undefined;
         if (found !== undefined) files.add(found);
       }
   }
 }
 
 /** Without the lines that are comments; '' if it cannot be read. */
-export function codeOf(file: string): string {
+export function readCodeWithoutComments(file: string): string {
   try {
     return readFileSync(file, 'utf8').replace(/^\s*(\/\/|\/?\*).*/gm, '');
   } catch {
@@ -80,7 +84,7 @@ export function codeOf(file: string): string {
   }
 }
 
-export function wordsIn(text: string): string[] {
+export function splitCommandLine(text: string): string[] {
   return (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) => word.replace(/["']/g, ''));
 }
 

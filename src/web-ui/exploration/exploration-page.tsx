@@ -1,10 +1,10 @@
 /** The HTML report of explore(): each finding with its error, its remedy and a sequence diagram. */
 import type { JSX } from 'preact';
-import type { ExplorationReport, Section } from '../../kit/explore/report/reporter.js';
+import type { ExplorationReport, FindingSection } from '../../kit/explore/report/reporter.js';
 import { ThemeButton } from '../parts/theme-button.js';
 import { SequenceDiagram } from './sequence-diagram.js';
 
-export function explorationIn(document: Document): ExplorationReport | null {
+export function readEmbeddedExploration(document: Document): ExplorationReport | null {
   return JSON.parse(
     document.getElementById('exploration')?.textContent ?? 'null',
   ) as ExplorationReport | null;
@@ -27,7 +27,16 @@ export function ExplorationPage({ headline, summary, sections }: ExplorationRepo
   );
 }
 
-function Finding({ title, faults, steps, error, source, remedy, replay, accept }: Section): JSX.Element {
+function Finding({
+  title,
+  faults,
+  steps,
+  error,
+  source,
+  remedy,
+  replay,
+  accept,
+}: FindingSection): JSX.Element {
   return (
     <section class="card finding" aria-label={title}>
       <h2>{title}</h2>

@@ -1,10 +1,10 @@
 /** Commands and replies between client connections and nodes, from top to bottom. It is HTML so that long commands wrap. */
 import type { JSX } from 'preact';
-import type { CommandStep, Step } from '../../kit/explore/report/story.js';
+import type { CommandStep, ReportStep } from '../../kit/explore/report/steps.js';
 
 const PHASES = { before: 'setup', during: 'with faults', after: 'afterwards' };
 
-export function SequenceDiagram({ steps }: { readonly steps: readonly Step[] }): JSX.Element {
+export function SequenceDiagram({ steps }: { readonly steps: readonly ReportStep[] }): JSX.Element {
   const commands = steps.filter((step) => 'text' in step);
   const lanes = [...new Set([...commands.map(clientOf), ...commands.map(({ node }) => node)])];
   const phases = steps.map((step) =>

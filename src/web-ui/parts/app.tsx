@@ -1,7 +1,15 @@
 /** The whole page. */
 import type { ComponentChildren, JSX } from 'preact';
-import { isAlive, isDisconnected, isStandalone, notice, picture, source, withShortNames } from '../store.js';
-import { Clients } from './clients.js';
+import {
+  dataSource,
+  isDisconnected,
+  isSourceLive,
+  isStandalone,
+  notice,
+  uiState,
+  withNodeLabels,
+} from '../store.js';
+import { ClientsTab } from './clients.js';
 import { Header } from './header.js';
 import { Keys } from './keys.js';
 import { Faults, Messages } from './messages.js';
@@ -9,8 +17,8 @@ import { NodeCard } from './node-card.js';
 import { NodesTable } from './nodes-table.js';
 import { Ring } from './ring.js';
 import { SentinelsTable } from './sentinels.js';
-import { Shell } from './shell.js';
-import { PausedMove } from './slots.js';
+import { ShellTab } from './shell.js';
+import { PausedMigration } from './slots.js';
 import { Tabs } from './tabs.js';
 import { Timeline } from './timeline.js';
 import { ViewsTable } from './views-table.js';
@@ -27,15 +35,15 @@ export function App({
   readonly failure?: ComponentChildren;
   readonly initialTab?: 'Timeline' | 'Clients';
 }): JSX.Element {
-  const now = picture.value;
+  const now = uiState.value;
   const tabs = [
     { name: 'Timeline', Content: Timeline },
     { name: 'Nodes', Content: NodesTable },
     ...(isStandalone.value ? [] : [{ name: 'Views', Content: ViewsTable }]),
     { name: 'Messages', Content: Messages, count: now?.messageCount ?? 0 },
-    { name: 'Clients', Content: Clients, count: now?.clientCount ?? 0 },
-    ...(isStandalone.value && source.value?.hasKeys !== true ? [] : [{ name: 'Keys', Content: Keys }]),
-    ...(isAlive.value ? [{ name: 'Shell', Content: Shell }] : []),
+    { name: 'Clients', Content: ClientsTab, count: now?.clientCount ?? 0 },
+    ...(isStandalone.value && dataSource.value?.hasKeys !== true ? [] : [{ name: 'Keys', Content: Keys }]),
+    ...(isSourceLive.value ? [{ name: 'Shell', Content: ShellTab }] : []),
   ];
   return (
     <>
@@ -46,7 +54,7 @@ export function App({
         <div class="left">
           <Ring />
           <Faults />
-          <PausedMove />
+          <PausedMigration />
           <Problem />
         </div>
         <div class="right">
@@ -62,9 +70,9 @@ export function App({
 
 /** Why the cluster is not ok, in full. The header has room only for the beginning. */
 function Problem(): JSX.Element | null {
-  const problem = picture.value?.problem ?? null;
-  if (problem === null || !isAlive.value || isDisconnected.value) return null;
-  return <p class="problem">{`Not ok: ${withShortNames(problem)}`}</p>;
+  const problem = uiState.value?.problem ?? null;
+  if (problem === null || !isSourceLive.value || isDisconnected.value) return null;
+  return <p class="problem">{`Not ok: ${withNodeLabels(problem)}`}</p>;
 }
 
 function Notice(): JSX.Element {

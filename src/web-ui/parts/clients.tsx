@@ -2,12 +2,12 @@
 
 import type { JSX } from 'preact';
 import type { UiCommand } from '../../kit/report/ui-state.js';
-import { picture, shortName } from '../store.js';
+import { nodeLabel, uiState } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { Scroll } from './scroll.js';
 
-export function Clients(): JSX.Element {
-  const now = picture.value;
+export function ClientsTab(): JSX.Element {
+  const now = uiState.value;
   const clients = now?.clients ?? [];
   return (
     <div>
@@ -20,7 +20,7 @@ export function Clients(): JSX.Element {
               <b>{client.name || client.address}</b>
               <small>
                 {client.name !== '' && ` ${client.address}`}
-                {` at ${shortName(client.node)}, `}
+                {` at ${nodeLabel(client.node)}, `}
                 {client.isBlocked ? 'blocked' : 'idle'} {(client.idleMs / 1000).toFixed(1)} s
               </small>
               {client.lastCommand !== '' && <code>{client.lastCommand}</code>}
@@ -38,7 +38,7 @@ export function Clients(): JSX.Element {
 
 /** Newest first, including those of disconnected clients. */
 function Commands(): JSX.Element | null {
-  const now = picture.value;
+  const now = uiState.value;
   if (now === null || now.commands.length === 0) return null;
   return (
     <section>
@@ -48,9 +48,9 @@ function Commands(): JSX.Element | null {
           {now.commands.map((command, index) => (
             <li key={index}>
               <time title={clockTime(command.atMs)}>{sinceStart(command.atMs, now.startMs)}</time>
-              <b>{shortName(command.node)}</b>
+              <b>{nodeLabel(command.node)}</b>
               <span>
-                <Exchange {...command} /> <small>{`from ${command.client}`}</small>
+                <CommandWithReply {...command} /> <small>{`from ${command.client}`}</small>
               </span>
             </li>
           ))}
@@ -61,7 +61,7 @@ function Commands(): JSX.Element | null {
 }
 
 /** A command and its reply. */
-export function Exchange({ text, reply, error }: UiCommand): JSX.Element {
+export function CommandWithReply({ text, reply, error }: UiCommand): JSX.Element {
   return (
     <>
       <code>{text}</code>

@@ -1,9 +1,9 @@
 /** The top of a report: the failure, what was wrong with the nodes at that time, and how to reproduce it. */
 import type { JSX } from 'preact';
-import { counted, listed } from '../../base/words.js';
+import { abbreviateList, countWithNoun } from '../../base/words.js';
 import type { UiState } from '../../kit/report/ui-state.js';
-import type { Recorded } from '../../kit/report/write-page.js';
-import { Exchange } from './clients.js';
+import type { ReportData } from '../../kit/report/write-report.js';
+import { CommandWithReply } from './clients.js';
 import { Scroll } from './scroll.js';
 
 const MAX_LINES = 6;
@@ -19,7 +19,7 @@ export function Failure({
   playground,
   whyNoPlayground,
   lostWrites,
-}: Recorded): JSX.Element {
+}: ReportData): JSX.Element {
   const [first = '', ...rest] = failure.split('\n');
   return (
     <section class="card failure" aria-label="Failure">
@@ -64,10 +64,10 @@ export function FullMessage({ lines }: { readonly lines: readonly string[] }): J
   );
 }
 
-function LostWrites({ count, first }: NonNullable<Recorded['lostWrites']>): JSX.Element {
+function LostWrites({ count, first }: NonNullable<ReportData['lostWrites']>): JSX.Element {
   return (
     <details open={count <= MAX_LINES}>
-      <summary>{`${counted(count, 'acknowledged write')} lost`}</summary>
+      <summary>{`${countWithNoun(count, 'acknowledged write')} lost`}</summary>
       <ul class="circumstances" aria-label="Lost writes">
         {first.map(({ text, why }, index) => (
           <li key={index}>
@@ -99,7 +99,8 @@ function Circumstances({
     <ul class="circumstances" aria-label="Possible causes">
       {down.length > 0 && (
         <li>
-          <b>Not running:</b> {listed(down.map(({ role, name, state }) => `${role} ${name} (${state})`))}
+          <b>Not running:</b>{' '}
+          {abbreviateList(down.map(({ role, name, state }) => `${role} ${name} (${state})`))}
         </li>
       )}
       {faults.slice(0, MAX_OF_A_KIND).map(({ handle, description }) => (
@@ -109,7 +110,7 @@ function Circumstances({
       ))}
       {distinct.slice(0, MAX_OF_A_KIND).map((command, index) => (
         <li key={index}>
-          <b>Error reply:</b> <Exchange {...command} />
+          <b>Error reply:</b> <CommandWithReply {...command} />
         </li>
       ))}
       {(problem === null || !headline.includes(problem)) && (

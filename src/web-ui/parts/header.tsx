@@ -1,7 +1,7 @@
 /** The header: the cluster's health, the virtual time and its controls. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { act, isAlive, isBusy, isDisconnected, picture, withShortNames } from '../store.js';
+import { callAndNotify, isBusy, isDisconnected, isSourceLive, uiState, withNodeLabels } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { ThemeButton } from './theme-button.js';
 
@@ -12,7 +12,7 @@ export function Header({
   readonly hasFailed: boolean;
   readonly children?: preact.ComponentChildren;
 }): JSX.Element {
-  const now = picture.value;
+  const now = uiState.value;
   const problem = hasFailed ? 'Failed' : isDisconnected.value ? 'disconnected' : (now?.problem ?? null);
   return (
     <header>
@@ -32,14 +32,14 @@ export function Header({
       {now !== null && (
         <div class="state">
           <output class={problem === null ? 'badge good' : 'badge bad'} title={problem ?? undefined}>
-            {problem === null ? '✓ ok' : `✕ ${withShortNames(problem)}`}
+            {problem === null ? '✓ ok' : `✕ ${withNodeLabels(problem)}`}
           </output>
           <span class="clock" title={clockTime(now.nowMs)}>
             {sinceStart(now.nowMs, now.startMs)}
           </span>
         </div>
       )}
-      {isAlive.value && <TimeControls />}
+      {isSourceLive.value && <TimeControls />}
       {children}
     </header>
   );
@@ -48,20 +48,20 @@ export function Header({
 function TimeControls(): JSX.Element {
   // One press gets past a failover with the default node timeout.
   const duration = useSignal('30s');
-  const isFlowing = picture.value?.isFlowing === true;
+  const isFlowing = uiState.value?.isFlowing === true;
   return (
     <form
       class="controls"
       aria-label="Virtual time"
       onSubmit={(event) => {
         event.preventDefault();
-        void act('advance', { duration: duration.value });
+        void callAndNotify('advance', { duration: duration.value });
       }}
     >
-      <button type="button" onClick={() => void act(isFlowing ? 'pause' : 'resume')}>
+      <button type="button" onClick={() => void callAndNotify(isFlowing ? 'pause' : 'resume')}>
         {isFlowing ? '❚❚ Pause time' : '▶ Resume time'}
       </button>
-      <button type="button" disabled={isBusy.value} onClick={() => void act('next')}>
+      <button type="button" disabled={isBusy.value} onClick={() => void callAndNotify('next')}>
         Next event
       </button>
       <span class="joined">

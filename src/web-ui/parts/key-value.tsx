@@ -1,13 +1,13 @@
 /** The value of a key, one page at a time. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { escaped } from '../../base/arguments.js';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import type { UiKey, UiRow, UiValue } from '../../kit/report/keys/browse-keys.js';
-import type { UiText } from '../../kit/report/keys/shown-text.js';
+import type { UiText } from '../../kit/report/keys/ui-text.js';
 import { JSON_TYPE } from '../../server/modules/json/type-name.js';
 import { indentJson } from '../indent-json.js';
 import { useLive } from '../use-live.js';
-import { amount, Pager } from './pager.js';
+import { formatCount, Pager } from './pager.js';
 import { Scroll } from './scroll.js';
 
 /** For each type of collection: what its elements are called, and the headings of its table. */
@@ -42,9 +42,9 @@ function Content({ value, go }: { readonly value: UiValue; go(offset: number): v
   if (text !== undefined)
     return (
       <>
-        <p class="pager">{amount(size, 'byte')}</p>
+        <p class="pager">{formatCount(size, 'byte')}</p>
         <Scroll label="Text of the value">
-          <Text of={type === JSON_TYPE ? { ...text, text: indentJson(text.text) } : text} keepsLines />
+          <EscapedText of={type === JSON_TYPE ? { ...text, text: indentJson(text.text) } : text} keepsLines />
         </Scroll>
       </>
     );
@@ -53,7 +53,7 @@ function Content({ value, go }: { readonly value: UiValue; go(offset: number): v
   const { one, many, columns } = collection;
   return (
     <>
-      <Pager label="the value" summary={amount(size, one, many)} offset={offset} total={size} go={go} />
+      <Pager label="the value" summary={formatCount(size, one, many)} offset={offset} total={size} go={go} />
       <Scroll label="Elements of the value" key={offset}>
         <table class={`type-${type}`}>
           <thead>
@@ -69,7 +69,7 @@ function Content({ value, go }: { readonly value: UiValue; go(offset: number): v
                 {type === 'list' && <td>{offset + index}</td>}
                 {(type === 'stream' ? row.cells.slice(0, 1) : row.cells).map((cell, column) => (
                   <td key={column}>
-                    <Text of={cell} keepsLines />
+                    <EscapedText of={cell} keepsLines />
                   </td>
                 ))}
                 {type === 'stream' && <StreamFields row={row} />}
@@ -90,24 +90,34 @@ function StreamFields({ row: { cells, omitted } }: { readonly row: UiRow }): JSX
           const Cell = index % 2 === 0 ? 'dt' : 'dd';
           return (
             <Cell key={index}>
-              <Text of={cell} keepsLines />
+              <EscapedText of={cell} keepsLines />
             </Cell>
           );
         })}
       </dl>
-      {omitted !== undefined && <small>{`… and ${amount(omitted, 'more field')}`}</small>}
+      {omitted !== undefined && <small>{`… and ${formatCount(omitted, 'more field')}`}</small>}
     </td>
   );
 }
 
 /** A name or value. Control characters are written out, so that they cannot hide or reorder text. */
-export function Text({ of, keepsLines }: { readonly of: UiText; readonly keepsLines?: true }): JSX.Element {
+export function EscapedText({
+  of,
+  keepsLines,
+}: {
+  readonly of: UiText;
+  readonly keepsLines?: true;
+}): JSX.Element {
   const { text, isBinary, omitted } = of;
   return (
     <>
-      <code>{keepsLines ? text.split('\n').map(escaped).join('\n') : escaped(text)}</code>
+      <code>
+        {keepsLines
+          ? text.split('\n').map(escapeControlCharacters).join('\n')
+          : escapeControlCharacters(text)}
+      </code>
       {text === '' && <small>(empty)</small>}
-      {omitted !== undefined && <small>{` … and ${amount(omitted, 'more byte')}`}</small>}
+      {omitted !== undefined && <small>{` … and ${formatCount(omitted, 'more byte')}`}</small>}
       {isBinary && <small> (binary)</small>}
     </>
   );

@@ -1,14 +1,14 @@
 /** The Keys tab: searches the keys of all masters by pattern or by slot. */
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { UiKey, UiKeyPage, UiMissing } from '../../kit/report/keys/browse-keys.js';
-import { isStandalone, shortName, source, withShortNames } from '../store.js';
+import type { UiKey, UiKeyPage, UiUnansweredMaster } from '../../kit/report/keys/browse-keys.js';
+import { dataSource, isStandalone, nodeLabel, withNodeLabels } from '../store.js';
 import { ttlText } from '../time.js';
 import { useLive } from '../use-live.js';
-import { KeyValue, Text } from './key-value.js';
+import { EscapedText, KeyValue } from './key-value.js';
 import { slotsText } from './node-card.js';
-import { amount, Pager } from './pager.js';
-import { FindSlot, Fullest, Slot } from './slots.js';
+import { formatCount, Pager } from './pager.js';
+import { FindSlot, FullestSlots, Slot } from './slots.js';
 
 interface Search {
   readonly pattern?: string;
@@ -32,7 +32,7 @@ const findSlot = (slot: number): void => find({ slot });
 
 export function Keys(): JSX.Element {
   const { slot } = search.value;
-  const hasKeys = source.value?.hasKeys === true;
+  const hasKeys = dataSource.value?.hasKeys === true;
   return (
     <div class="key-browser">
       <div class="controls">
@@ -41,7 +41,7 @@ export function Keys(): JSX.Element {
       </div>
       {slot !== undefined && <Slot slot={slot} />}
       {hasKeys ? <KeyList /> : <p class="hint">A report has the number of keys, but not their names.</p>}
-      {!isStandalone.value && <Fullest open={findSlot} />}
+      {!isStandalone.value && <FullestSlots open={findSlot} />}
     </div>
   );
 }
@@ -92,7 +92,7 @@ function KeyList(): JSX.Element {
         <p class="empty">{isLoading ? 'Loading…' : emptyText(missing.length > 0)}</p>
       ) : (
         <>
-          <Pager label="keys" summary={amount(total, 'key')} offset={offset} total={total} go={go} />
+          <Pager label="keys" summary={formatCount(total, 'key')} offset={offset} total={total} go={go} />
           <table class="keys-found stacked" aria-label="Keys">
             <thead>
               <tr>
@@ -151,7 +151,7 @@ function KeyRow({ of }: { readonly of: UiKey }): JSX.Element {
               opened.value = isOpen ? null : rowId(of);
             }}
           >
-            <Text of={name} />
+            <EscapedText of={name} />
           </button>
         </td>
         <td>{type ?? '?'}</td>
@@ -164,7 +164,7 @@ function KeyRow({ of }: { readonly of: UiKey }): JSX.Element {
           </td>
         )}
         <td data-label="Master">
-          {shortName(master)}
+          {nodeLabel(master)}
           {isStale && <small title="Another master has taken over. This copy will be lost."> (stale)</small>}
         </td>
       </tr>
@@ -184,10 +184,10 @@ function rowId({ master, id }: UiKey): string {
   return `${master} ${id}`;
 }
 
-function missingText({ master, what, reason, slots }: UiMissing): string {
+function missingText({ master, what, reason, slots }: UiUnansweredMaster): string {
   const subject = what === 'keys' ? 'The keys' : 'The types, TTLs and values';
   const where = slots.length === 0 ? '' : ` (slots ${slotsText({ slots })})`;
-  return `${subject} of ${shortName(master)}${where} are missing: ${withShortNames(reason).replace(/\.?$/, '.')}`;
+  return `${subject} of ${nodeLabel(master)}${where} are missing: ${withNodeLabels(reason).replace(/\.?$/, '.')}`;
 }
 
 function emptyText(isIncomplete: boolean): string {

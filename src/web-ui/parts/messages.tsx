@@ -2,10 +2,10 @@
 
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { act, isAlive, isStandalone, picture, shortName } from '../store.js';
+import { callAndNotify, isSourceLive, isStandalone, nodeLabel, uiState } from '../store.js';
 import { sinceStart } from '../time.js';
 import { Scroll } from './scroll.js';
-import { Choice } from './timeline.js';
+import { FilterSelect } from './timeline.js';
 
 const TYPES = [
   'PING',
@@ -19,11 +19,11 @@ const TYPES = [
 ];
 
 export function Messages(): JSX.Element {
-  const now = picture.value;
+  const now = uiState.value;
   const messages = now?.messages ?? [];
   return (
     <div>
-      {isAlive.value && <HoldForm />}
+      {isSourceLive.value && <HoldForm />}
       {messages.length === 0 ? (
         <p class="empty">
           No messages are in flight. They arrive immediately unless a fault holds or delays them.
@@ -37,24 +37,30 @@ export function Messages(): JSX.Element {
                 <th>From</th>
                 <th>To</th>
                 <th>Arrives</th>
-                {isAlive.value && <th>Actions</th>}
+                {isSourceLive.value && <th>Actions</th>}
               </tr>
             </thead>
             <tbody>
               {messages.map((message) => (
                 <tr key={message.number} title={message.summary}>
                   <td>{message.type}</td>
-                  <td data-label="From">{shortName(message.from)}</td>
-                  <td data-label="To">{shortName(message.to)}</td>
+                  <td data-label="From">{nodeLabel(message.from)}</td>
+                  <td data-label="To">{nodeLabel(message.to)}</td>
                   <td data-label="Arrives">
                     {message.dueAtMs === null ? 'held' : sinceStart(message.dueAtMs, now?.startMs ?? 0)}
                   </td>
-                  {isAlive.value && (
+                  {isSourceLive.value && (
                     <td class="actions">
-                      <button type="button" onClick={() => void act('deliver', { number: message.number })}>
+                      <button
+                        type="button"
+                        onClick={() => void callAndNotify('deliver', { number: message.number })}
+                      >
                         Deliver
                       </button>
-                      <button type="button" onClick={() => void act('drop', { number: message.number })}>
+                      <button
+                        type="button"
+                        onClick={() => void callAndNotify('drop', { number: message.number })}
+                      >
                         Drop
                       </button>
                     </td>
@@ -77,7 +83,7 @@ function HoldForm(): JSX.Element {
   const from = useSignal('');
   const to = useSignal('');
   const by = useSignal('500ms');
-  const names = (picture.value?.nodes ?? []).map(({ name }) => name);
+  const names = (uiState.value?.nodes ?? []).map(({ name }) => name);
   const filter = (): object => ({
     ...(type.value === '' ? {} : { type: type.value }),
     ...(from.value === '' ? {} : { from: from.value }),
@@ -85,10 +91,12 @@ function HoldForm(): JSX.Element {
   });
   return (
     <div class="controls filters">
-      {!isStandalone.value && <Choice label="Message type" all="All messages" value={type} options={TYPES} />}
-      <Choice label="From" all="from any node" value={from} options={names} />
-      <Choice label="To" all="to any node" value={to} options={names} />
-      <button type="button" onClick={() => void act('holdMessages', filter())}>
+      {!isStandalone.value && (
+        <FilterSelect label="Message type" all="All messages" value={type} options={TYPES} />
+      )}
+      <FilterSelect label="From" all="from any node" value={from} options={names} />
+      <FilterSelect label="To" all="to any node" value={to} options={names} />
+      <button type="button" onClick={() => void callAndNotify('holdMessages', filter())}>
         Hold
       </button>
       <span class="joined">
@@ -100,7 +108,10 @@ function HoldForm(): JSX.Element {
             by.value = event.currentTarget.value;
           }}
         />
-        <button type="button" onClick={() => void act('delayMessages', { by: by.value, ...filter() })}>
+        <button
+          type="button"
+          onClick={() => void callAndNotify('delayMessages', { by: by.value, ...filter() })}
+        >
           Delay
         </button>
       </span>
@@ -110,7 +121,7 @@ function HoldForm(): JSX.Element {
 
 /** The active faults, each with a button that ends it. */
 export function Faults(): JSX.Element | null {
-  const faults = picture.value?.faults ?? [];
+  const faults = uiState.value?.faults ?? [];
   if (faults.length === 0) return null;
   return (
     <section class="faults" aria-label="Active faults">
@@ -121,16 +132,16 @@ export function Faults(): JSX.Element | null {
               {fault.description}
               <small> triggered {fault.hits} times</small>
             </span>
-            {isAlive.value && (
-              <button type="button" onClick={() => void act('dispose', { handle: fault.handle })}>
+            {isSourceLive.value && (
+              <button type="button" onClick={() => void callAndNotify('dispose', { handle: fault.handle })}>
                 End
               </button>
             )}
           </li>
         ))}
       </ul>
-      {isAlive.value && faults.length > 1 && (
-        <button type="button" onClick={() => void act('heal')}>
+      {isSourceLive.value && faults.length > 1 && (
+        <button type="button" onClick={() => void callAndNotify('heal')}>
           Heal all
         </button>
       )}

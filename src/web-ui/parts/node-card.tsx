@@ -3,23 +3,23 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import type { SeenNode, UiNode } from '../../kit/report/ui-state.js';
+import type { UiNode, UiViewEntry } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
 import {
-  act,
-  isAlive,
+  callAndNotify,
+  dataSource,
+  isSourceLive,
   isStandalone,
+  nodeLabel,
   nodeNames,
-  picture,
-  selected,
   selectedNode,
-  shortName,
-  source,
+  selectedNodeName,
   topology,
+  uiState,
 } from '../store.js';
 import { Scroll } from './scroll.js';
-import { opinionOf } from './sentinels.js';
-import { Choice } from './timeline.js';
+import { sentinelOpinionText } from './sentinels.js';
+import { FilterSelect } from './timeline.js';
 
 const UNKNOWN = 'unknown';
 
@@ -38,7 +38,7 @@ export function NodeCard(): JSX.Element | null {
           class="quiet"
           aria-label="Close"
           onClick={() => {
-            selected.value = null;
+            selectedNodeName.value = null;
           }}
         >
           ✕
@@ -53,8 +53,8 @@ export function NodeCard(): JSX.Element | null {
         </Fact>
         {!isStandalone.value && (
           <>
-            {node.replacedBy !== null && <Fact name="Replaced by">{shortName(node.replacedBy)}</Fact>}
-            <Fact name="Slots">{claimText(node)}</Fact>
+            {node.replacedBy !== null && <Fact name="Replaced by">{nodeLabel(node.replacedBy)}</Fact>}
+            <Fact name="Slots">{claimedSlotsText(node)}</Fact>
             <Fact name="Epoch">
               {isStopped ? UNKNOWN : `${node.configEpoch} (current ${node.currentEpoch})`}
             </Fact>
@@ -70,14 +70,14 @@ export function NodeCard(): JSX.Element | null {
         )}
         {node.sentinel !== undefined && (
           <>
-            <Fact name="Primary">{`${shortName(node.sentinel.primary)}, ${opinionOf(node.sentinel)}`}</Fact>
+            <Fact name="Primary">{`${nodeLabel(node.sentinel.primary)}, ${sentinelOpinionText(node.sentinel)}`}</Fact>
             <Fact name="Epoch">{node.sentinel.configEpoch}</Fact>
           </>
         )}
         {node.moving.length > 0 && <Fact name="Migrating slots">{node.moving.join(', ')}</Fact>}
       </dl>
-      {isAlive.value && <Controls node={node} />}
-      {isAlive.value && !isStopped && !isStandalone.value && <View key={node.name} node={node} />}
+      {isSourceLive.value && <Controls node={node} />}
+      {isSourceLive.value && !isStopped && !isStandalone.value && <View key={node.name} node={node} />}
     </section>
   );
 }
@@ -98,7 +98,7 @@ function Fact({
 }
 
 export function roleText({ role, master }: UiNode): string {
-  return { master: 'master', sentinel: 'Sentinel', replica: `replica of ${shortName(master)}` }[role];
+  return { master: 'master', sentinel: 'Sentinel', replica: `replica of ${nodeLabel(master)}` }[role];
 }
 
 export function slotsText({ slots }: Pick<UiNode, 'slots'>): string {
@@ -108,7 +108,7 @@ export function slotsText({ slots }: Pick<UiNode, 'slots'>): string {
 }
 
 /** The slots of a node. A paused or partitioned master still claims those that its successor has taken. */
-export function claimText(node: UiNode): string {
+export function claimedSlotsText(node: UiNode): string {
   return `${slotsText(node)}${node.replacedBy !== null && node.slots.length > 0 ? ' (stale)' : ''}`;
 }
 
@@ -124,7 +124,7 @@ function Controls({ node }: { readonly node: UiNode }): JSX.Element {
   const call =
     (method: string, params: object = {}) =>
     (): void =>
-      void act(method, { node: node.name, ...params });
+      void callAndNotify(method, { node: node.name, ...params });
   return (
     <div class="controls">
       {node.state === 'stopped' ? (
@@ -143,7 +143,7 @@ function Controls({ node }: { readonly node: UiNode }): JSX.Element {
             <button
               type="button"
               onClick={() =>
-                void act('partition', {
+                void callAndNotify('partition', {
                   group: [node.name],
                   ...(from.value === '' ? {} : { others: [from.value] }),
                 })
@@ -151,7 +151,7 @@ function Controls({ node }: { readonly node: UiNode }): JSX.Element {
             >
               Partition
             </button>
-            <Choice
+            <FilterSelect
               label="Partition from"
               all="from all"
               value={from}
@@ -176,7 +176,7 @@ function Controls({ node }: { readonly node: UiNode }): JSX.Element {
           <button
             type="button"
             onClick={() =>
-              void act('failover', { ...failoverTarget(node), mode: mode.value }, 'Failed over.')
+              void callAndNotify('failover', { ...failoverTarget(node), mode: mode.value }, 'Failed over.')
             }
           >
             Fail over
@@ -189,13 +189,13 @@ function Controls({ node }: { readonly node: UiNode }): JSX.Element {
 
 /** This node's view of the others. */
 function View({ node }: { readonly node: UiNode }): JSX.Element {
-  const seen = useSignal<readonly SeenNode[]>([]);
+  const seen = useSignal<readonly UiViewEntry[]>([]);
   const isOpen = useSignal(false);
-  const moment = isOpen.value ? picture.value : null;
+  const moment = isOpen.value ? uiState.value : null;
   useEffect(() => {
     // The view is fetched again with each new state.
     if (moment === null) return;
-    source.value?.call<readonly SeenNode[]>('view', { of: node.name }).then(
+    dataSource.value?.call<readonly UiViewEntry[]>('view', { of: node.name }).then(
       (view) => {
         seen.value = view;
       },
@@ -223,9 +223,9 @@ function View({ node }: { readonly node: UiNode }): JSX.Element {
           <tbody>
             {seen.value.map((one) => (
               <tr key={one.id} class={one.flags.some((flag) => flag.endsWith('fail')) ? 'bad' : ''}>
-                <td>{shortName(one.name)}</td>
+                <td>{nodeLabel(one.name)}</td>
                 <td>{one.flags.join(', ')}</td>
-                <td data-label="Master">{one.master === null ? '–' : shortName(one.master)}</td>
+                <td data-label="Master">{one.master === null ? '–' : nodeLabel(one.master)}</td>
                 <td data-label="Epoch">{one.configEpoch}</td>
                 <td data-label="Link">{one.isLinked ? 'up' : 'down'}</td>
               </tr>

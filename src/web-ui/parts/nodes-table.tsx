@@ -3,8 +3,8 @@
 import type { JSX } from 'preact';
 import type { UiNode } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
-import { isStandalone, picture, selected, shortName } from '../store.js';
-import { claimText, roleText } from './node-card.js';
+import { isStandalone, nodeLabel, selectedNodeName, uiState } from '../store.js';
+import { claimedSlotsText, roleText } from './node-card.js';
 import { Scroll } from './scroll.js';
 
 export function NodesTable(): JSX.Element {
@@ -28,7 +28,7 @@ export function NodesTable(): JSX.Element {
           </tr>
         </thead>
         <tbody>
-          {(picture.value?.nodes ?? []).map((node) => (
+          {(uiState.value?.nodes ?? []).map((node) => (
             <Row key={node.name} node={node} />
           ))}
         </tbody>
@@ -44,24 +44,24 @@ function Row({ node }: { readonly node: UiNode }): JSX.Element {
     <tr
       class={node.state === 'running' ? '' : 'bad'}
       style={`--hue: ${hueOf(node)}`}
-      aria-selected={selected.value === node.name}
+      aria-selected={selectedNodeName.value === node.name}
     >
       <td>
         <button
           type="button"
           class="link-button"
           onClick={() => {
-            selected.value = node.name;
+            selectedNodeName.value = node.name;
           }}
         >
-          <span class={`dot ${node.role}`} /> {shortName(node.name)}
+          <span class={`dot ${node.role}`} /> {nodeLabel(node.name)}
         </button>
       </td>
       <td>{roleText(node)}</td>
       <td>{node.state}</td>
       {!isStandalone.value && (
         <>
-          <td data-label="Slots">{node.role === 'master' ? claimText(node) : '–'}</td>
+          <td data-label="Slots">{node.role === 'master' ? claimedSlotsText(node) : '–'}</td>
           <td class="number" data-label="Epoch">
             {isStopped ? '–' : node.configEpoch}
           </td>

@@ -36,7 +36,7 @@ export function Pager({ label, summary, offset, total, go }: PagerProps): JSX.El
 }
 
 /** `1 key`, `200,000 keys` */
-export function amount(count: number, one: string, many = `${one}s`): string {
+export function formatCount(count: number, one: string, many = `${one}s`): string {
   return `${grouped(count)} ${count === 1 ? one : many}`;
 }
 

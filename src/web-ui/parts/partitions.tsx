@@ -2,10 +2,17 @@
 import type { JSX } from 'preact';
 import type { UiState } from '../../kit/report/ui-state.js';
 import type { PartitionSides } from '../../kit/testkit/faults/link-faults.js';
-import { arc, at, CENTRE, MAX_IN_A_ROW, type PlacedNode, RING } from '../layout.js';
+import {
+  CENTRE,
+  MAX_NODES_PER_ROW,
+  type PlacedNode,
+  polarPoint,
+  RING_RADII,
+  ringSegmentPath,
+} from '../layout.js';
 
 const MAX_LINKS = 12;
-const WALL = { inner: RING.outer + 8, outer: 304, widestMargin: 0.2 };
+const WALL = { inner: RING_RADII.outer + 8, outer: 304, widestMargin: 0.2 };
 
 export function partitionsOf({ faults }: UiState): PartitionSides[] {
   return faults.flatMap(({ partition }) => partition ?? []);
@@ -15,7 +22,11 @@ export function smallerSide({ group, others }: PartitionSides): readonly string[
   return others.length === 0 || group.length <= others.length ? group : others;
 }
 
-export function blocks({ group, others, oneWay }: PartitionSides, from: string, to: string): boolean {
+export function partitionBlocks(
+  { group, others, oneWay }: PartitionSides,
+  from: string,
+  to: string,
+): boolean {
   return (
     (group.includes(from) && others.includes(to)) || (!oneWay && others.includes(from) && group.includes(to))
   );
@@ -58,8 +69,10 @@ function Wall({ partition, placed }: Props): JSX.Element | null {
         const radius = Math.hypot(x - CENTRE, y - CENTRE);
         // In two rows, a wall of the full depth would also enclose the node in the other row.
         const [inner, outer] =
-          placed.length > MAX_IN_A_ROW ? [radius - size - 12, radius + size + 6] : [WALL.inner, WALL.outer];
-        return <path key={node.name} d={arc(angle - margin, angle + margin, inner, outer)} />;
+          placed.length > MAX_NODES_PER_ROW
+            ? [radius - size - 12, radius + size + 6]
+            : [WALL.inner, WALL.outer];
+        return <path key={node.name} d={ringSegmentPath(angle - margin, angle + margin, inner, outer)} />;
       })}
       <text class="label" transform={alongRing(inside[0].angle)} text-anchor="middle" dy="0.36em">
         {nameOf(partition)}
@@ -79,7 +92,8 @@ function Island({ partition, placed }: Props): JSX.Element | null {
   const outline = `M${inside.map(({ x, y }) => `${x} ${y}`).join('L')}Z`;
   const mean = (axis: 'x' | 'y'): number =>
     inside.reduce((sum, place) => sum + place[axis], 0) / inside.length;
-  const label = inside.length > 1 ? { x: mean('x'), y: mean('y') } : at(first.angle, RING.inner);
+  const label =
+    inside.length > 1 ? { x: mean('x'), y: mean('y') } : polarPoint(first.angle, RING_RADII.inner);
   const width = 2 * first.size + 16;
   return (
     <g class="partition">
@@ -94,7 +108,7 @@ function Island({ partition, placed }: Props): JSX.Element | null {
 
 /** Places a label between the key bars and the text in the centre, the right way up. */
 function alongRing(angle: number): string {
-  const { x, y } = at(angle, RING.inner - 46);
+  const { x, y } = polarPoint(angle, RING_RADII.inner - 46);
   return `translate(${x} ${y}) rotate(${(angle * 180) / Math.PI + (Math.cos(angle) < 0 ? 180 : 0)})`;
 }
 

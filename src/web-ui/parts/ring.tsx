@@ -2,14 +2,14 @@
 
 import { useSignal } from '@preact/signals';
 import type { JSX, TargetedPointerEvent } from 'preact';
-import { counted } from '../../base/words.js';
+import { countWithNoun } from '../../base/words.js';
 import type { UiNode, UiState } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
-import { CENTRE, type PlacedNode, type Point, partedBy, placeNodes } from '../layout.js';
-import { act, isAlive, isStandalone, picture, selected, shortName } from '../store.js';
+import { CENTRE, nodesCutOffByLine, type PlacedNode, type Point, placeNodes } from '../layout.js';
+import { callAndNotify, isSourceLive, isStandalone, nodeLabel, selectedNodeName, uiState } from '../store.js';
 import { roleText } from './node-card.js';
-import { blocks, Partitions, partitionsOf, smallerSide } from './partitions.js';
-import { Arrows, captionOf, OLD_PRIMARY } from './sentinels.js';
+import { Partitions, partitionBlocks, partitionsOf, smallerSide } from './partitions.js';
+import { captionOf, OLD_PRIMARY, SentinelArrows } from './sentinels.js';
 import { hasUnservedSlots, Slots } from './slot-ring.js';
 
 interface Drawn {
@@ -31,20 +31,20 @@ const NAME_ANGLE = 0.06;
 
 export function Ring(): JSX.Element | null {
   const drawn = useSignal<Drawn | null>(null);
-  const now = picture.value;
+  const now = uiState.value;
   if (now === null) return null;
   const placed = placeNodes(now.nodes);
   const partitions = partitionsOf(now);
   const partitioned = new Set(partitions.flatMap(smallerSide));
   const labelled = withRoomForName(
     placed,
-    ({ name, state }) => state !== 'running' || partitioned.has(name) || name === selected.value,
+    ({ name, state }) => state !== 'running' || partitioned.has(name) || name === selectedNodeName.value,
   );
   const line = drawn.value;
   const cut = line === null ? null : partitionOf(line, placed);
 
   const begin = (event: TargetedPointerEvent<SVGSVGElement>): void => {
-    if (!isAlive.value || event.button !== 0) return;
+    if (!isSourceLive.value || event.button !== 0) return;
     const from = pointOf(event);
     drawn.value = { from, to: from, start: nodeAt(from, placed)?.node.name ?? null };
   };
@@ -57,12 +57,13 @@ export function Ring(): JSX.Element | null {
     drawn.value = null;
     if (line === null) return;
     if (length(line) < SHORTEST_LINE) {
-      if (line.start !== null) selected.value = selected.value === line.start ? null : line.start;
+      if (line.start !== null)
+        selectedNodeName.value = selectedNodeName.value === line.start ? null : line.start;
       return;
     }
     if (cut === null) return;
-    const words = `${cut.group.map(shortName).join(', ')} ${cut.group.length === 1 ? 'is' : 'are'} partitioned${cut.others === undefined ? '' : ` from ${cut.others.map(shortName).join(', ')}`}.`;
-    void act('partition', cut, words);
+    const words = `${cut.group.map(nodeLabel).join(', ')} ${cut.group.length === 1 ? 'is' : 'are'} partitioned${cut.others === undefined ? '' : ` from ${cut.others.map(nodeLabel).join(', ')}`}.`;
+    void callAndNotify('partition', cut, words);
   };
 
   return (
@@ -71,7 +72,7 @@ export function Ring(): JSX.Element | null {
       <svg
         viewBox={now.nodes.length <= MAX_NAMES ? VIEW_BOX : LARGE_VIEW_BOX}
         role="group"
-        aria-label={`Diagram of ${counted(now.nodes.length, 'node')}. The Nodes tab lists them.`}
+        aria-label={`Diagram of ${countWithNoun(now.nodes.length, 'node')}. The Nodes tab lists them.`}
         onPointerDown={begin}
         onPointerMove={draw}
         onPointerUp={end}
@@ -81,7 +82,7 @@ export function Ring(): JSX.Element | null {
       >
         {!isStandalone.value && <Slots now={now} />}
         <Partitions partitions={partitions} placed={placed} />
-        {now.group !== undefined && <Arrows placed={placed} />}
+        {now.group !== undefined && <SentinelArrows placed={placed} />}
         <Links placed={placed} />
         <Messages now={now} placed={placed} />
         {placed.map((place) => (
@@ -109,7 +110,7 @@ export function Ring(): JSX.Element | null {
           (node) =>
             now.group !== undefined && node.state === 'running' && captionOf(node, now) === OLD_PRIMARY,
         ) && 'An old primary still accepts writes, and loses them when a Sentinel makes it a replica. '}
-        {isAlive.value &&
+        {isSourceLive.value &&
           'A click on a node offers Kill and Pause. To create a network partition, drag a line across the diagram or between two nodes.'}
       </figcaption>
     </figure>
@@ -136,7 +137,7 @@ function partitionOf(
   const end = nodeAt(line.to, placed)?.node.name;
   if (line.start !== null && end !== undefined)
     return line.start === end ? null : { group: [line.start], others: [end] };
-  const group = partedBy(line.from, line.to, placed);
+  const group = nodesCutOffByLine(line.from, line.to, placed);
   return group.length === 0 ? null : { group };
 }
 
@@ -194,7 +195,8 @@ function Messages({
         const [from, to] = [byName.get(message.from ?? ''), byName.get(message.to ?? '')];
         if (from === undefined || to === undefined) return null;
         // Lines for the messages that a partition holds back would look like working links.
-        if (partitions.some((partition) => blocks(partition, from.node.name, to.node.name))) return null;
+        if (partitions.some((partition) => partitionBlocks(partition, from.node.name, to.node.name)))
+          return null;
         const way = `${message.from} ${message.to}`;
         const place = places.get(way) ?? 0;
         places.set(way, place + 1);
@@ -225,7 +227,7 @@ interface MarkProps extends PlacedNode {
  * again only when the node has changed.
  */
 function NodeMark({ node, x, y, size, angle, label, caption, isPartitioned, isCut }: MarkProps): JSX.Element {
-  const isChosen = selected.value === node.name;
+  const isChosen = selectedNodeName.value === node.name;
   const radius = node.role === 'master' ? size : size * 0.75;
   const classes = [
     'node',
@@ -239,7 +241,7 @@ function NodeMark({ node, x, y, size, angle, label, caption, isPartitioned, isCu
   const labelY = y + 5 + (caption === null ? outwards.y * (radius + 12) : outwards.y * (size + 27) - 10);
   const anchor = outwards.x > 0.35 ? 'start' : outwards.x < -0.35 ? 'end' : 'middle';
   const choose = (): void => {
-    selected.value = isChosen ? null : node.name;
+    selectedNodeName.value = isChosen ? null : node.name;
   };
   const button = (
     // biome-ignore lint/a11y/useSemanticElements: there are no buttons in SVG.
@@ -249,14 +251,14 @@ function NodeMark({ node, x, y, size, angle, label, caption, isPartitioned, isCu
       role="button"
       tabindex={0}
       aria-pressed={isChosen}
-      aria-label={`${describe(node)}${isPartitioned ? ', partitioned' : ''}`}
+      aria-label={`${nodeLabelText(node)}${isPartitioned ? ', partitioned' : ''}`}
       onKeyDown={(event) => {
         if (event.key !== 'Enter' && event.key !== ' ') return;
         event.preventDefault();
         choose();
       }}
     >
-      <title>{describe(node)}</title>
+      <title>{nodeLabelText(node)}</title>
       <circle class="hit" cx={x} cy={y} r={Math.max((node.role === 'sentinel' ? size : radius) + 4, 9)} />
       {node.role === 'sentinel' ? (
         <rect class="mark" x={x - radius} y={y - radius} width={2 * radius} height={2 * radius} rx="3" />
@@ -282,12 +284,12 @@ function NodeMark({ node, x, y, size, angle, label, caption, isPartitioned, isCu
           text-anchor={outwards.x < 0 ? 'end' : 'start'}
           dy="0.36em"
         >
-          {shortName(node.name)}
+          {nodeLabel(node.name)}
         </text>
       )}
       {label === 'beside' && (
         <text x={labelX} y={labelY} text-anchor={anchor}>
-          {shortName(node.name)}
+          {nodeLabel(node.name)}
         </text>
       )}
     </g>
@@ -304,7 +306,7 @@ function NodeMark({ node, x, y, size, angle, label, caption, isPartitioned, isCu
   );
 }
 
-export function describe(node: UiNode): string {
+export function nodeLabelText(node: UiNode): string {
   return `${node.name}, ${roleText(node)}, ${node.state}`;
 }
 
@@ -316,7 +318,7 @@ function Middle({ now }: { readonly now: UiState }): JSX.Element {
     return length === 0 ? [] : `${length} ${state}`;
   });
   const lines = [
-    `${counted(masters, 'master')}, ${counted(running.length - masters, 'replica')}`,
+    `${countWithNoun(masters, 'master')}, ${countWithNoun(running.length - masters, 'replica')}`,
     ...(down.length === 0 ? [] : [down.join(', ')]),
     keysText(now.nodes),
   ];
@@ -335,6 +337,7 @@ function Middle({ now }: { readonly now: UiState }): JSX.Element {
 function keysText(nodes: readonly UiNode[]): string {
   const masters = nodes.filter(({ role, replacedBy }) => role === 'master' && replacedBy === null);
   const total = masters.reduce((sum, { keys }) => sum + keys, 0);
-  if (masters.length > 0 && masters.every(({ hasKeyCount }) => hasKeyCount)) return counted(total, 'key');
-  return total === 0 ? 'keys unknown' : `at least ${counted(total, 'key')}`;
+  if (masters.length > 0 && masters.every(({ hasKeyCount }) => hasKeyCount))
+    return countWithNoun(total, 'key');
+  return total === 0 ? 'keys unknown' : `at least ${countWithNoun(total, 'key')}`;
 }

@@ -1,10 +1,10 @@
 /** What each Sentinel believes: as lines in the diagram, and as a table. */
 import type { JSX } from 'preact';
-import { counted, listed } from '../../base/words.js';
+import { abbreviateList, countWithNoun } from '../../base/words.js';
 import type { UiSentinel } from '../../kit/report/ui-sentinels.js';
 import type { UiNode, UiState } from '../../kit/report/ui-state.js';
 import type { PlacedNode } from '../layout.js';
-import { picture, selected, shortName } from '../store.js';
+import { nodeLabel, selectedNodeName, uiState } from '../store.js';
 import { Scroll } from './scroll.js';
 
 export const OLD_PRIMARY = 'old primary';
@@ -36,7 +36,7 @@ function activityOf({ state, sentinel }: UiNode): string {
   return failoverState === null ? 'monitors' : (FAILOVER_STATES[failoverState] ?? failoverState);
 }
 
-export function opinionOf({ opinion }: UiSentinel): string {
+export function sentinelOpinionText({ opinion }: UiSentinel): string {
   return OPINIONS[opinion];
 }
 
@@ -55,7 +55,7 @@ export function captionOf({ name, role, state, sentinel }: UiNode, { group, node
 }
 
 /** An arrow from each Sentinel to the node that it gives to clients. */
-export function Arrows({ placed }: { readonly placed: readonly PlacedNode[] }): JSX.Element {
+export function SentinelArrows({ placed }: { readonly placed: readonly PlacedNode[] }): JSX.Element {
   const byName = new Map(placed.map((place) => [place.node.name, place]));
   return (
     <g>
@@ -91,7 +91,7 @@ export function Arrows({ placed }: { readonly placed: readonly PlacedNode[] }): 
 }
 
 export function SentinelsTable(): JSX.Element | null {
-  const now = picture.value;
+  const now = uiState.value;
   if (now?.group === undefined) return null;
   const { name, quorum, downAfterMs } = now.group;
   const sentinels = now.nodes.filter(({ role }) => role === 'sentinel');
@@ -118,7 +118,7 @@ export function SentinelsTable(): JSX.Element | null {
         </table>
       </Scroll>
       <p class="hint">
-        {`A Sentinel marks a node as sdown after ${downAfterMs / 1000} s without a reply. A failover needs ${counted(quorum, 'Sentinel')} that agree on that (the quorum), and ${counted(votes, 'vote')} for a leader. The highest epoch wins.`}
+        {`A Sentinel marks a node as sdown after ${downAfterMs / 1000} s without a reply. A failover needs ${countWithNoun(quorum, 'Sentinel')} that agree on that (the quorum), and ${countWithNoun(votes, 'vote')} for a leader. The highest epoch wins.`}
       </p>
     </section>
   );
@@ -133,21 +133,21 @@ function Row({ node }: { readonly node: UiNode }): JSX.Element {
           type="button"
           class="link-button"
           onClick={() => {
-            selected.value = name;
+            selectedNodeName.value = name;
           }}
         >
-          {shortName(name)}
+          {nodeLabel(name)}
         </button>
       </td>
       <td>{activityOf(node)}</td>
       <td data-label="Primary" class={sentinel === undefined || sentinel.opinion === 'up' ? '' : 'broken'}>
-        {sentinel === undefined ? '–' : `${shortName(sentinel.primary)}, ${opinionOf(sentinel)}`}
+        {sentinel === undefined ? '–' : `${nodeLabel(sentinel.primary)}, ${sentinelOpinionText(sentinel)}`}
       </td>
       <td class="number" data-label="Epoch">
         {sentinel?.configEpoch ?? '–'}
       </td>
       <td data-label="Others that are sdown">
-        {listed(sentinel?.down.map(shortName) ?? [], MAX_LISTED) || '–'}
+        {abbreviateList(sentinel?.down.map(nodeLabel) ?? [], MAX_LISTED) || '–'}
       </td>
     </tr>
   );

@@ -3,29 +3,29 @@
 import { signal, useSignal } from '@preact/signals';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { enter, type Line, lines } from '../shell-lines.js';
-import { isStandalone, picture, selected, shortName } from '../store.js';
+import { type ShellLine, shellLines, submitShellLine } from '../shell-lines.js';
+import { isStandalone, nodeLabel, selectedNodeName, uiState } from '../store.js';
 import { Scroll } from './scroll.js';
 
 const followsRedirects = signal(false);
 
-export function Shell(): JSX.Element {
+export function ShellTab(): JSX.Element {
   const input = useSignal('');
   const place = useSignal(0);
   const bottom = useRef<HTMLDivElement>(null);
-  const nodes = picture.value?.nodes ?? [];
-  const node = selected.value ?? nodes[0]?.name ?? '';
-  const count = lines.value.length;
+  const nodes = uiState.value?.nodes ?? [];
+  const node = selectedNodeName.value ?? nodes[0]?.name ?? '';
+  const count = shellLines.value.length;
   useEffect(() => {
     if (count > 0) bottom.current?.scrollIntoView({ block: 'nearest' });
-  }, [lines.value]);
+  }, [shellLines.value]);
 
   const run = (): void => {
     const text = input.value.trim();
     if (text === '') return;
     input.value = '';
     place.value = 0;
-    enter(node, text, followsRedirects.value);
+    submitShellLine(node, text, followsRedirects.value);
   };
   /** The arrow keys step through the history. */
   const recall = (event: TargetedKeyboardEvent<HTMLInputElement>): void => {
@@ -33,16 +33,16 @@ export function Shell(): JSX.Element {
     if (step === 0) return;
     event.preventDefault();
     place.value = Math.max(0, Math.min(count, place.value + step));
-    input.value = place.value === 0 ? '' : (lines.value[count - place.value]?.input ?? '');
+    input.value = place.value === 0 ? '' : (shellLines.value[count - place.value]?.input ?? '');
   };
 
   return (
     <div class="shell">
       <Scroll label="Replies">
         <div class="shell-lines" role="log">
-          {lines.value.map((line) => (
+          {shellLines.value.map((line) => (
             <div key={line.id}>
-              <div class="prompt">{`${shortName(line.node)}> ${line.input}`}</div>
+              <div class="prompt">{`${nodeLabel(line.node)}> ${line.input}`}</div>
               {line.reply === null ? (
                 <Waiting line={line} />
               ) : (
@@ -64,12 +64,12 @@ export function Shell(): JSX.Element {
           aria-label="Node"
           value={node}
           onChange={(event) => {
-            selected.value = event.currentTarget.value;
+            selectedNodeName.value = event.currentTarget.value;
           }}
         >
           {nodes.map(({ name }) => (
             <option key={name} value={name}>
-              {shortName(name)}
+              {nodeLabel(name)}
             </option>
           ))}
         </select>
@@ -111,9 +111,9 @@ export function Shell(): JSX.Element {
 }
 
 /** Stands in for a reply that has not come yet, and says why if the page knows. */
-function Waiting({ line }: { readonly line: Line }): JSX.Element {
-  const isFirst = lines.value.find(({ node, reply }) => node === line.node && reply === null) === line;
-  const isPaused = picture.value?.nodes.find(({ name }) => name === line.node)?.state === 'paused';
+function Waiting({ line }: { readonly line: ShellLine }): JSX.Element {
+  const isFirst = shellLines.value.find(({ node, reply }) => node === line.node && reply === null) === line;
+  const isPaused = uiState.value?.nodes.find(({ name }) => name === line.node)?.state === 'paused';
   const awaited = !isFirst ? 'the earlier command' : isPaused ? 'the paused node' : 'the reply';
   return (
     <p class="waiting">

@@ -2,8 +2,8 @@
 import type { JSX } from 'preact';
 import type { UiNode, UiState } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
-import { angleOf, arc, at, CENTRE, RING } from '../layout.js';
-import { selected, shortName } from '../store.js';
+import { angleOf, CENTRE, polarPoint, RING_RADII, ringSegmentPath } from '../layout.js';
+import { nodeLabel, selectedNodeName } from '../store.js';
 
 /** The smallest arc that has room for a name, in radians. */
 const SHORTEST_NAMED = 0.35;
@@ -16,7 +16,7 @@ export function Slots({ now }: { readonly now: UiState }): JSX.Element {
   const claims = claimsOf(now.nodes);
   return (
     <g>
-      <circle class="unowned" cx={CENTRE} cy={CENTRE} r={(RING.inner + RING.outer) / 2} />
+      <circle class="unowned" cx={CENTRE} cy={CENTRE} r={(RING_RADII.inner + RING_RADII.outer) / 2} />
       {claims.map((claim) => (
         <Claimed key={`${claim.node.name} ${claim.first}`} {...claim} />
       ))}
@@ -25,11 +25,11 @@ export function Slots({ now }: { readonly now: UiState }): JSX.Element {
           <path
             key={index}
             class="keys"
-            d={arc(
+            d={ringSegmentPath(
               index * part + 0.005,
               (index + 1) * part - 0.005,
-              RING.inner - 5 - 26 * (keys / most),
-              RING.inner - 4,
+              RING_RADII.inner - 5 - 26 * (keys / most),
+              RING_RADII.inner - 4,
             )}
           >
             <title>{`${keys} keys in slots ${index * 128} to ${index * 128 + 127}`}</title>
@@ -76,11 +76,11 @@ function claimsOf(nodes: readonly UiNode[]): readonly Claim[] {
 /** A piece of the ring in the colour of its owner, who is also written on it. Several owners share its width. */
 function Claimed({ node, first, last, rivals, rank }: Claim): JSX.Element {
   const [from, to] = [angleOf(first), angleOf(last + 1)];
-  const width = (RING.outer - RING.inner) / rivals;
-  const inner = RING.inner + rank * width;
+  const width = (RING_RADII.outer - RING_RADII.inner) / rivals;
+  const inner = RING_RADII.inner + rank * width;
   // Beside each other, not above each other.
   const middle = from + ((to - from) * (rank + 1)) / (rivals + 1);
-  const { x, y } = at(middle, inner + width / 2);
+  const { x, y } = polarPoint(middle, inner + width / 2);
   const isBelow = Math.cos(middle) < 0;
   const degrees = (middle * 180) / Math.PI + (isBelow ? 180 : 0);
   const isUnserved = hasUnservedSlots(node);
@@ -91,8 +91,8 @@ function Claimed({ node, first, last, rivals, rank }: Claim): JSX.Element {
       style={`--hue: ${hueOf(node)}`}
     >
       <path
-        class={`slots${selected.value === node.name ? ' chosen' : ''}${to - from < SHORTEST_OUTLINED ? ' thin' : ''}`}
-        d={arc(from, to, inner, inner + width)}
+        class={`slots${selectedNodeName.value === node.name ? ' chosen' : ''}${to - from < SHORTEST_OUTLINED ? ' thin' : ''}`}
+        d={ringSegmentPath(from, to, inner, inner + width)}
       >
         <title>{`slots ${first} to ${last}: ${owner}${rivals > 1 ? ', also claimed by other masters' : ''}`}</title>
       </path>
@@ -103,7 +103,7 @@ function Claimed({ node, first, last, rivals, rank }: Claim): JSX.Element {
           text-anchor="middle"
           dy="0.36em"
         >
-          {shortName(node.name)}
+          {nodeLabel(node.name)}
         </text>
       )}
     </g>

@@ -3,8 +3,15 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { slotForKey } from '../../../fixtures/keys.js';
 import type { UiNode } from '../../kit/report/ui-state.js';
-import { act, isAlive, move, picture, type SlotMove, shortName } from '../store.js';
-import { Choice } from './timeline.js';
+import {
+  callAndNotify,
+  isSourceLive,
+  nodeLabel,
+  slotMigration,
+  type UiSlotMigration,
+  uiState,
+} from '../store.js';
+import { FilterSelect } from './timeline.js';
 
 export function FindSlot({ open }: { readonly open: (slot: number) => void }): JSX.Element {
   const asked = useSignal('');
@@ -32,18 +39,18 @@ export function FindSlot({ open }: { readonly open: (slot: number) => void }): J
 }
 
 function ownerOf(slot: number): UiNode | undefined {
-  return picture.value?.nodes.find(
+  return uiState.value?.nodes.find(
     ({ slots, replacedBy }) =>
       replacedBy === null && slots.some(([first, last]) => slot >= first && slot <= last),
   );
 }
 
 function ownerText({ name, state }: UiNode): string {
-  return state === 'running' ? shortName(name) : `${shortName(name)}, which is ${state}`;
+  return state === 'running' ? nodeLabel(name) : `${nodeLabel(name)}, which is ${state}`;
 }
 
-export function Fullest({ open }: { readonly open: (slot: number) => void }): JSX.Element | null {
-  const fullest = picture.value?.keys.fullest ?? [];
+export function FullestSlots({ open }: { readonly open: (slot: number) => void }): JSX.Element | null {
+  const fullest = uiState.value?.keys.fullest ?? [];
   if (fullest.length === 0) return null;
   const most = fullest[0]?.[1] ?? 1;
   return (
@@ -64,7 +71,7 @@ export function Fullest({ open }: { readonly open: (slot: number) => void }): JS
                 {slot}
               </button>
             </td>
-            <td>{shortName(ownerOf(slot)?.name ?? null)}</td>
+            <td>{nodeLabel(ownerOf(slot)?.name ?? null)}</td>
             <td>
               <span class="bar" style={`--share: ${keys / most}`}>
                 {keys}
@@ -81,7 +88,7 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
   const target = useSignal('');
   const pauseAt = useSignal('');
   const owner = ownerOf(slot);
-  const others = (picture.value?.nodes ?? []).filter(
+  const others = (uiState.value?.nodes ?? []).filter(
     (node) =>
       node.role === 'master' && node.state === 'running' && node.replacedBy === null && node !== owner,
   );
@@ -91,21 +98,25 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
       to: target.value === '' ? others[0]?.name : target.value,
       ...(pauseAt.value === '' ? {} : { pauseAt: pauseAt.value }),
     };
-    const made = await act<SlotMove>('migrateSlot', params, `Started the migration of slot ${slot}.`);
-    move.value = made === undefined || pauseAt.value === '' ? null : made;
+    const made = await callAndNotify<UiSlotMigration>(
+      'migrateSlot',
+      params,
+      `Started the migration of slot ${slot}.`,
+    );
+    slotMigration.value = made === undefined || pauseAt.value === '' ? null : made;
   };
   return (
     <section class="card">
       <h2>{`Slot ${slot}: ${owner === undefined ? 'not served' : ownerText(owner)}`}</h2>
-      {isAlive.value && others.length > 0 && (
+      {isSourceLive.value && others.length > 0 && (
         <div class="controls">
-          <Choice
+          <FilterSelect
             label="New master"
-            all={`to ${shortName(others[0]?.name ?? null)}`}
+            all={`to ${nodeLabel(others[0]?.name ?? null)}`}
             value={target}
             options={others.slice(1).map(({ name }) => name)}
           />
-          <Choice
+          <FilterSelect
             label="Pause at"
             all="without a pause"
             value={pauseAt}
@@ -121,20 +132,20 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
 }
 
 /** A paused slot migration, with its controls. */
-export function PausedMove(): JSX.Element | null {
-  const paused = move.value;
+export function PausedMigration(): JSX.Element | null {
+  const paused = slotMigration.value;
   if (paused === null) return null;
   const go = async (method: string): Promise<void> => {
-    const progress = await act<Partial<SlotMove>>(method, { handle: paused.handle });
+    const progress = await callAndNotify<Partial<UiSlotMigration>>(method, { handle: paused.handle });
     const isOver = method !== 'step' || progress === undefined;
-    move.value = isOver ? null : { ...paused, ...progress };
+    slotMigration.value = isOver ? null : { ...paused, ...progress };
   };
   return (
     <section class="faults" aria-label="Paused slot migration">
       <ul>
         <li>
           <span>
-            {`Slot ${paused.slot} is migrating from ${shortName(paused.source)} to ${shortName(paused.target)}: ${paused.state}, ${paused.left} keys left`}
+            {`Slot ${paused.slot} is migrating from ${nodeLabel(paused.source)} to ${nodeLabel(paused.target)}: ${paused.state}, ${paused.left} keys left`}
           </span>
           <span class="actions">
             <button type="button" onClick={() => void go('step')}>

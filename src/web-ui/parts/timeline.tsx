@@ -2,21 +2,21 @@
 
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { listed } from '../../base/words.js';
+import { abbreviateList } from '../../base/words.js';
 import type { ApiEvent } from '../../kit/report/api-event.js';
 import { type EventRow, foldEvents } from '../fold-events.js';
 import { withPluralVerb } from '../plural.js';
-import { explained, SENTINEL_GROUPS, topicOf } from '../sentinel-events.js';
+import { explainSentinelEvent, filterTopicOf, SENTINEL_GROUPS } from '../sentinel-events.js';
 import {
-  act,
+  callAndNotify,
   events,
-  isAlive,
+  isSourceLive,
   isStandalone,
+  nodeLabel,
   nodeNames,
-  picture,
-  shortName,
   startMs,
   topology,
+  uiState,
 } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { Scroll } from './scroll.js';
@@ -95,7 +95,7 @@ export function Timeline(): JSX.Element {
   const rows = foldEvents(
     events.value.filter((event) => {
       if (event.atMs < startMs.value) return false;
-      if (group.value !== '' && groups[group.value]?.includes(topicOf(event)) !== true) return false;
+      if (group.value !== '' && groups[group.value]?.includes(filterTopicOf(event)) !== true) return false;
       if (node.value !== '' && event.node !== node.value) return false;
       const text = `${event.node} ${event.kind} ${event.text} ${explanationOf(event) ?? ''}`.toLowerCase();
       return words.every((word) => text.includes(word));
@@ -113,9 +113,9 @@ export function Timeline(): JSX.Element {
             search.value = event.currentTarget.value;
           }}
         />
-        <Choice label="Kind" all="All kinds" value={group} options={Object.keys(groups)} />
-        <Choice label="Node" all="All nodes" value={node} options={nodeNames.value} />
-        {isAlive.value && <RecordButton />}
+        <FilterSelect label="Kind" all="All kinds" value={group} options={Object.keys(groups)} />
+        <FilterSelect label="Node" all="All nodes" value={node} options={nodeNames.value} />
+        {isSourceLive.value && <RecordButton />}
       </div>
       {rows.length === 0 ? (
         <p class="empty">
@@ -150,8 +150,8 @@ function explanationOf({ event }: ApiEvent): string | null {
   if (event.kind !== 'sentinel') return null;
   // Names and IDs never change, so the row need not render again with each new state.
   const labelOf = (word: string): string =>
-    shortName(picture.peek()?.nodes.find(({ id }) => id === word)?.name ?? word);
-  return explained(event.event, event.text, labelOf);
+    nodeLabel(uiState.peek()?.nodes.find(({ id }) => id === word)?.name ?? word);
+  return explainSentinelEvent(event.event, event.text, labelOf);
 }
 
 function Row({ first, nodes, times, untilMs }: EventRow): JSX.Element {
@@ -161,13 +161,13 @@ function Row({ first, nodes, times, untilMs }: EventRow): JSX.Element {
   return (
     <li class={`kind-${first.kind}`}>
       <time title={clockTime(first.atMs)}>{sinceStart(first.atMs, startMs.value)}</time>
-      <b title={listed([...nodes], 20)}>{nodes.size > 1 ? several : shortName(first.node)}</b>
+      <b title={abbreviateList([...nodes], 20)}>{nodes.size > 1 ? several : nodeLabel(first.node)}</b>
       <span>
         {explanation === null ? (
           worded(first.text)
         ) : (
           <>
-            <code title={first.text}>{topicOf(first)}</code> {worded(explanation)}
+            <code title={first.text}>{filterTopicOf(first)}</code> {worded(explanation)}
           </>
         )}
         {times > nodes.size && <small> {times} times</small>}
@@ -184,7 +184,7 @@ interface ChoiceProps {
   readonly options: readonly string[];
 }
 
-export function Choice({ label, all, value, options }: ChoiceProps): JSX.Element {
+export function FilterSelect({ label, all, value, options }: ChoiceProps): JSX.Element {
   return (
     <select
       aria-label={label}
@@ -196,7 +196,7 @@ export function Choice({ label, all, value, options }: ChoiceProps): JSX.Element
       <option value="">{all}</option>
       {options.map((option) => (
         <option key={option} value={option}>
-          {shortName(option)}
+          {nodeLabel(option)}
         </option>
       ))}
     </select>
@@ -208,11 +208,14 @@ function RecordButton(): JSX.Element {
   const recording = useSignal<number | null>(null);
   const toggle = async (): Promise<void> => {
     if (recording.value !== null) {
-      await act('dispose', { handle: recording.value });
+      await callAndNotify('dispose', { handle: recording.value });
       recording.value = null;
       return;
     }
-    const made = await act<{ readonly handle: number }>('record', { commands: true, messages: true });
+    const made = await callAndNotify<{ readonly handle: number }>('record', {
+      commands: true,
+      messages: true,
+    });
     recording.value = made?.handle ?? null;
   };
   return (

@@ -1,7 +1,7 @@
 /** How the nodes see each other: a row for each distinct view, a column for each node. */
 import type { JSX } from 'preact';
-import { counted, listed } from '../../base/words.js';
-import { picture, selected, shortName } from '../store.js';
+import { abbreviateList, countWithNoun } from '../../base/words.js';
+import { nodeLabel, selectedNodeName, uiState } from '../store.js';
 import { Scroll } from './scroll.js';
 
 const MEANINGS: Readonly<Record<string, readonly [sign: string, words: string]>> = {
@@ -18,7 +18,7 @@ const SMALL_CLUSTER = 16;
 const MAX_SHOWN = 60;
 
 export function ViewsTable(): JSX.Element {
-  const nodes = picture.value?.nodes ?? [];
+  const nodes = uiState.value?.nodes ?? [];
   const viewers = new Map<string, string[]>();
   for (const { name, sees } of nodes)
     if (sees !== '') viewers.set(sees, [...(viewers.get(sees) ?? []), name]);
@@ -52,22 +52,24 @@ export function ViewsTable(): JSX.Element {
               <tr>
                 <th>Seen by</th>
                 {columns.map(({ name }) => (
-                  <th key={name}>{shortName(name)}</th>
+                  <th key={name}>{nodeLabel(name)}</th>
                 ))}
               </tr>
             </thead>
             <tbody>
               {views.slice(0, MAX_SHOWN).map(([sees, names]) => (
                 <tr key={sees}>
-                  <th title={listed(names, 20)}>
+                  <th title={abbreviateList(names, 20)}>
                     <button
                       type="button"
                       class="link-button"
                       onClick={() => {
-                        selected.value = names[0] ?? null;
+                        selectedNodeName.value = names[0] ?? null;
                       }}
                     >
-                      {names.length > 3 ? counted(names.length, 'node') : listed(names.map(shortName))}
+                      {names.length > 3
+                        ? countWithNoun(names.length, 'node')
+                        : abbreviateList(names.map(nodeLabel))}
                     </button>
                   </th>
                   {columns.map(({ name, index }) => {

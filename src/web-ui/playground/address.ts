@@ -1,9 +1,9 @@
 /** The URL holds the scene, so that it can be shared. */
 
-export const asked = new URLSearchParams(location.hash.slice(1));
+export const urlParams = new URLSearchParams(location.hash.slice(1));
 
 /** Reloads the page with another scene. */
-export function open(what: Readonly<Record<string, string>>): void {
+export function openScene(what: Readonly<Record<string, string>>): void {
   location.hash = new URLSearchParams(what).toString();
   location.reload();
 }

@@ -3,10 +3,10 @@
 import { ApiSession } from '../../kit/control/http/api-session.js';
 import type { ApiEvent } from '../../kit/report/api-event.js';
 import type { Cluster } from '../../kit/topologies/cluster/cluster.js';
-import type { Source } from '../source.js';
+import type { DataSource } from '../source.js';
 
 /** @param isAlive false makes the UI read-only. */
-export function localSource(cluster: Cluster, isAlive = true): Source {
+export function localSource(cluster: Cluster, isAlive = true): DataSource {
   const session = new ApiSession(cluster);
   return {
     isAlive,

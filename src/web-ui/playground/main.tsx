@@ -1,12 +1,12 @@
 /** The playground: the page with a cluster of real nodes inside of it, on virtual time, without a network. */
 import { render } from 'preact';
 import { App } from '../parts/app.js';
-import { notice, source } from '../store.js';
-import { asked } from './address.js';
-import { playRun, RunCard } from './run-card.js';
+import { dataSource, notice } from '../store.js';
+import { urlParams } from './address.js';
+import { replaySimulation, SimulationCard } from './run-card.js';
 import { playScene, SceneCard } from './scene-card.js';
 
-const run = asked.get('run');
+const run = urlParams.get('run');
 // Only the copy on the site has a page to go back to: see site/collect-pages.js.
 const site = document.querySelector<HTMLLinkElement>('link[rel=help]');
 const back = site && (
@@ -14,8 +14,8 @@ const back = site && (
     ← Back to the manual
   </a>
 );
-render(<App top={back} side={run === null ? <SceneCard /> : <RunCard />} />, document.body);
-(run === null ? playScene() : playRun(run)).catch((error: unknown) => {
+render(<App top={back} side={run === null ? <SceneCard /> : <SimulationCard />} />, document.body);
+(run === null ? playScene() : replaySimulation(run)).catch((error: unknown) => {
   notice.value = { text: String((error as Error).stack ?? error), isError: true };
-  source.value = null;
+  dataSource.value = null;
 });

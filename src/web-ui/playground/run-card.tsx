@@ -5,16 +5,16 @@ import type { JSX } from 'preact';
 import { Simulation } from '../../kit/simulation/simulation.js';
 import { SimulationFailure } from '../../kit/simulation/simulation-failure.js';
 import {
-  planRuns,
-  type RunPlan,
-  repeatLine,
+  planSimulations,
+  replayCallOf,
   type SimulateOptions,
+  type SimulationPlan,
 } from '../../kit/simulation/simulation-options.js';
 import { FullMessage } from '../parts/failure.js';
-import { begin, refresh, source } from '../store.js';
+import { connectSource, dataSource, refresh } from '../store.js';
 import { localSource } from './local-source.js';
 
-const plan = signal<RunPlan | null>(null);
+const plan = signal<SimulationPlan | null>(null);
 /** The number of faults injected so far. */
 const faults = signal(0);
 const state = signal<'waits' | 'runs' | 'over'>('runs');
@@ -25,14 +25,14 @@ let goOn: () => void = () => undefined;
 const isInHurry = signal(false);
 
 /** @param text the options of simulate(), as JSON. */
-export async function playRun(text: string): Promise<void> {
-  const [planned] = planRuns(JSON.parse(text) as SimulateOptions) as [RunPlan];
+export async function replaySimulation(text: string): Promise<void> {
+  const [planned] = planSimulations(JSON.parse(text) as SimulateOptions) as [SimulationPlan];
   if (planned.cluster.bus === 'tcp')
     throw new Error('This run needs sockets, which a browser does not provide.');
   plan.value = planned;
   const simulation = await Simulation.start(planned);
   // Advancing the clock manually would change the run.
-  begin(localSource(simulation.cluster, false));
+  connectSource(localSource(simulation.cluster, false));
   try {
     await simulation.run(async (sim) => {
       for (; faults.value < planned.steps; faults.value++) {
@@ -46,7 +46,7 @@ export async function playRun(text: string): Promise<void> {
     failure.value = error.message;
   }
   state.value = 'over';
-  if (source.value !== null) source.value = { ...source.value, isAlive: true };
+  if (dataSource.value !== null) dataSource.value = { ...dataSource.value, isAlive: true };
   await refresh();
 }
 
@@ -60,19 +60,19 @@ async function pause(): Promise<void> {
   state.value = 'runs';
 }
 
-export function RunCard(): JSX.Element | null {
+export function SimulationCard(): JSX.Element | null {
   const planned = plan.value;
   if (planned === null) return null;
   return (
     <section class="card scene" aria-label="Run">
       <h2>{`Run of simulate() with seed ${planned.seed}`}</h2>
-      <code class="repeat">{repeatLine(planned)}</code>
+      <code class="repeat">{replayCallOf(planned)}</code>
       {state.value === 'over' ? <Outcome /> : <Steps planned={planned} />}
     </section>
   );
 }
 
-function Steps({ planned }: { readonly planned: RunPlan }): JSX.Element {
+function Steps({ planned }: { readonly planned: SimulationPlan }): JSX.Element {
   const isAtEnd = faults.value === planned.steps;
   return (
     <>

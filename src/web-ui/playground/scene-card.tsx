@@ -3,8 +3,8 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { startClusterInMemory } from '../../kit/start/start-cluster.js';
-import { act, begin, isBusy, picture } from '../store.js';
-import { asked, open } from './address.js';
+import { callAndNotify, connectSource, isBusy, uiState } from '../store.js';
+import { openScene, urlParams } from './address.js';
 import { localSource } from './local-source.js';
 import { SCENES, type Scene } from './scenes.js';
 
@@ -13,8 +13,8 @@ const START_TIME = Date.UTC(2030, 0, 1);
 const BEAT_MS = 100;
 const SPEEDS = [0, 1, 10, 100, 1000];
 
-const scene = SCENES.find(({ name }) => name === asked.get('scene')) ?? (SCENES[0] as Scene);
-const seed = Number(asked.get('seed') ?? 1) || 1;
+const scene = SCENES.find(({ name }) => name === urlParams.get('scene')) ?? (SCENES[0] as Scene);
+const seed = Number(urlParams.get('seed') ?? 1) || 1;
 
 export async function playScene(): Promise<void> {
   const { masters, replicas } = scene;
@@ -26,14 +26,15 @@ export async function playScene(): Promise<void> {
     startTime: START_TIME,
   });
   await scene.begin(cluster);
-  begin(localSource(cluster));
+  connectSource(localSource(cluster));
 }
 
 export function SceneCard(): JSX.Element {
   const speed = useSignal(0);
   useEffect(() => {
     const timer = setInterval(() => {
-      if (speed.value > 0 && !isBusy.value) void act('advance', { duration: speed.value * BEAT_MS });
+      if (speed.value > 0 && !isBusy.value)
+        void callAndNotify('advance', { duration: speed.value * BEAT_MS });
     }, BEAT_MS);
     return () => clearInterval(timer);
   }, [speed]);
@@ -43,7 +44,7 @@ export function SceneCard(): JSX.Element {
         <select
           aria-label="Scene"
           value={scene.name}
-          onChange={(event) => open({ scene: event.currentTarget.value, seed: String(seed) })}
+          onChange={(event) => openScene({ scene: event.currentTarget.value, seed: String(seed) })}
         >
           {SCENES.map(({ name, title }) => (
             <option key={name} value={name}>
@@ -57,7 +58,7 @@ export function SceneCard(): JSX.Element {
             size={5}
             inputmode="numeric"
             value={seed}
-            onChange={(event) => open({ scene: scene.name, seed: event.currentTarget.value })}
+            onChange={(event) => openScene({ scene: scene.name, seed: event.currentTarget.value })}
           />
         </label>
         <label>
@@ -79,7 +80,7 @@ export function SceneCard(): JSX.Element {
       <p>{scene.watch}</p>
       <p class="invitation">
         {speed.value === 0 &&
-          picture.value?.isFlowing !== true &&
+          uiState.value?.isFlowing !== true &&
           'The clock is paused: press Advance, or choose a speed. '}
         Click a node to inspect, kill or restart it.
       </p>

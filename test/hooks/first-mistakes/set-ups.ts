@@ -1,6 +1,6 @@
 /** Test files that pass, each with what the warning about `beforeAll` must list. */
 
-export interface SetUp {
+export interface SetUpCase {
   /** The name of the file. One that begins with `entry-MODE` runs under the setup entry. */
   readonly file: string;
   readonly what: string;
@@ -29,7 +29,7 @@ function faultInBeforeAll(isKept: boolean): string {
 }
 
 /** Only the last block's beforeAll deserves a warning. It kills the node that the test before it has left down. */
-export const LATER_BLOCK = `
+export const LATER_BLOCK_SOURCE = `
   describe('an afterAll leaves a fault', () => {
     afterAll(() => { ${INJECT_OTHER}; });
     test('first', () => {});
@@ -103,7 +103,7 @@ function withFixture(betweenTests: string): string {
   });`;
 }
 
-export const SET_UPS: readonly SetUp[] = [
+export const SET_UP_CASES: readonly SetUpCase[] = [
   ...Object.entries(RESETTING_HOOKS).map(([mode, options]) => ({
     file: `hook-${mode}`,
     what: 'warns once of a fault of beforeAll, and of nothing harmless',
@@ -154,7 +154,7 @@ export const SET_UPS: readonly SetUp[] = [
   {
     file: 'later-block',
     what: 'warns of an outage directly after a test that has left the same one',
-    code: hook() + LATER_BLOCK,
+    code: hook() + LATER_BLOCK_SOURCE,
     undone: ['NODE was stopped'],
   },
   {

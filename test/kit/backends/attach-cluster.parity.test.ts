@@ -9,7 +9,7 @@ import {
   keyForSlot,
 } from '../../../src/index.js';
 import { needs, program } from '../../support/needs.js';
-import { failure, isListening } from '../testkit/testkit.js';
+import { errorMatching, isListening } from '../testkit/testkit.js';
 import { startSixServers } from './six-servers.js';
 
 const key = keyForSlot(0);
@@ -66,10 +66,12 @@ describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000
       () => master.command('FLUSHALL'),
       () => master.command('CLUSTER', 'RESET'),
     ])
-      await expect(refused()).rejects.toMatchObject(failure('NOT_ALLOWED', 'allow: ['));
+      await expect(refused()).rejects.toMatchObject(errorMatching('NOT_ALLOWED', 'allow: ['));
     await expect(redis.flushall()).rejects.toThrow('NOTALLOWED');
-    await expect(master.restart()).rejects.toMatchObject(failure('UNSUPPORTED', 'discovered automatically'));
-    expect(() => cluster.partition([master])).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
+    await expect(master.restart()).rejects.toMatchObject(
+      errorMatching('UNSUPPORTED', 'discovered automatically'),
+    );
+    expect(() => cluster.partition([master])).toThrow(expect.objectContaining(errorMatching('UNSUPPORTED')));
     expect(await redis.get(key)).toBe('value');
 
     // The cluster keeps running after the handle has stopped.
@@ -131,12 +133,12 @@ describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000
     expect(await redis.get(key)).toBe('value');
     const byAddress = await attach(`rediss://tester:secret@localhost:${port}`, { tls: { ca } });
     expect(await byAddress.nodeForKey(key).command('GET', key)).toBe('value');
-    await expect(byAddress.flush()).rejects.toMatchObject(failure('NOT_ALLOWED'));
+    await expect(byAddress.flush()).rejects.toMatchObject(errorMatching('NOT_ALLOWED'));
     await expect(attachCluster(`localhost:${port}`, { tls: { ca } })).rejects.toMatchObject(
-      failure('START_FAILED', 'password'),
+      errorMatching('START_FAILED', 'password'),
     );
     await expect(attachCluster(`localhost:${port}`, { ...login, tls: true })).rejects.toMatchObject(
-      failure('START_FAILED', 'certificate'),
+      errorMatching('START_FAILED', 'certificate'),
     );
   });
 
@@ -157,9 +159,11 @@ describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000
 });
 
 it('explains invalid arguments', async () => {
-  await expect(attachCluster('127.0.0.1:1')).rejects.toMatchObject(failure('START_FAILED', 'ECONNREFUSED'));
-  await expect(attachCluster([])).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'localhost:7000'));
+  await expect(attachCluster('127.0.0.1:1')).rejects.toMatchObject(
+    errorMatching('START_FAILED', 'ECONNREFUSED'),
+  );
+  await expect(attachCluster([])).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', 'localhost:7000'));
   await expect(attachCluster('localhost:7000', { allow: ['flsh' as never] })).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', 'did you mean flush'),
+    errorMatching('INVALID_ARGUMENT', 'did you mean flush'),
   );
 });

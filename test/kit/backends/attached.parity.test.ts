@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
-import { needs, redisServer, server } from '../../support/needs.js';
-import { failure, openSocket, read, startFor } from '../testkit/testkit.js';
-import { attach, exchange } from './relay.js';
+import { downloadedServer, needs, redisServer } from '../../support/needs.js';
+import { errorMatching, openSocket, readFromSocket, startTestCluster } from '../testkit/testkit.js';
+import { attach, sendPipeline } from './relay.js';
 import { startSixServers } from './six-servers.js';
 
 const library = (name: string) =>
@@ -32,12 +32,12 @@ const ARGUMENTS = [
   '? -1',
 ];
 
-for (const release of [server('redis-server-8.6'), server('valkey-server-9.1')])
+for (const release of [downloadedServer('redis-server-8.6'), downloadedServer('valkey-server-9.1')])
   it(`no command of ${release.name} changes more than the keys it names`, {
     ...needs(release),
     timeout: 120_000,
   }, async () => {
-    const theirs = await startFor({ engine: release.path, masters: 2, replicas: 0 });
+    const theirs = await startTestCluster({ engine: release.path, masters: 2, replicas: 0 });
     const [real, other] = [theirs.nodeForKey('b'), theirs.nodeForKey('a')];
     await real.command('SET', 'b', 'precious');
     await real.command('ACL', 'SETUSER', 'kept');
@@ -45,7 +45,7 @@ for (const release of [server('redis-server-8.6'), server('valkey-server-9.1')])
     const sha = await real.command('SCRIPT', 'LOAD', 'return 1');
     const bystander = await openSocket(real.port);
     bystander.write('SUBSCRIBE news\r\n');
-    await read(bystander, 33);
+    await readFromSocket(bystander, 33);
     const state = async () => [
       ...(await Promise.all(
         [
@@ -82,9 +82,10 @@ for (const release of [server('redis-server-8.6'), server('valkey-server-9.1')])
     for (const name of names) {
       const calls = tails.map((tail) => [...name.split('|'), ...tail]);
       const transactions = calls.flatMap((call) => [['MULTI'], call, ['EXEC']]);
-      expect(await exchange(node, [...transactions, ...calls].map(encodeRequest).join('')), name).not.toBe(
-        '',
-      );
+      expect(
+        await sendPipeline(node, [...transactions, ...calls].map(encodeRequest).join('')),
+        name,
+      ).not.toBe('');
     }
     expect(await state()).toEqual(before);
   });
@@ -96,14 +97,14 @@ describe('a managed cluster', needs(redisServer()), () => {
     const cluster = await attach(`localhost:${ports[0]}`, { tls });
     expect(cluster.nodes.filter(({ isRunning }) => isRunning)).toHaveLength(6);
     await expect(attach(`127.0.0.1:${ports[0]}`, { tls })).rejects.toMatchObject(
-      failure('START_FAILED', 'certificate'),
+      errorMatching('START_FAILED', 'certificate'),
     );
   });
 
   it("keeps scripts from FLUSHALL and from other keys with the manual's ACL user", async () => {
     const manual = readFileSync('docs/real-servers.md', 'utf8');
     const rules = /ACL SETUSER (tester [^`]*)/.exec(manual)?.[1]?.trim().split(/\s+/) ?? [];
-    const theirs = await startFor({ engine: redisServer().path, masters: 1, replicas: 0 });
+    const theirs = await startTestCluster({ engine: redisServer().path, masters: 1, replicas: 0 });
     await theirs.nodeForSlot(0).command('ACL', 'SETUSER', ...rules);
     const node = (await attach(theirs.seeds, { username: 'tester', password: 'secret' })).nodeForSlot(0);
     expect(await node.command('EVAL', "return redis.call('INCR', 'test:a')", 0)).toBe(1);
@@ -112,13 +113,13 @@ describe('a managed cluster', needs(redisServer()), () => {
   });
 
   it('is attached while a replica is frozen, but not when no node can be reached', async () => {
-    const theirs = await startFor({ engine: redisServer().path, masters: 1, replicas: 1 });
+    const theirs = await startTestCluster({ engine: redisServer().path, masters: 1, replicas: 1 });
     const [master, replica] = theirs.nodes;
     replica!.pause();
     const [cluster] = await Promise.all([
       attach(master!.address),
       expect(attach(master!.address, { natMap: () => replica!.address })).rejects.toMatchObject(
-        failure('START_FAILED', 'natMap'),
+        errorMatching('START_FAILED', 'natMap'),
       ),
     ]);
     expect(cluster.nodes.map(({ state }) => state)).toEqual(['running', 'stopped']);

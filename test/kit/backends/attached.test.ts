@@ -2,8 +2,8 @@
 import { Cluster } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
-import { failure, startFor } from '../testkit/testkit.js';
-import { attach, exchange, inline } from './relay.js';
+import { errorMatching, startTestCluster } from '../testkit/testkit.js';
+import { attach, inlineCommands, sendPipeline } from './relay.js';
 
 it('works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASCII password', async () => {
   const config = {
@@ -12,7 +12,7 @@ it('works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASC
     'rename-command': ['CONFIG ""', 'DEBUG ""', 'COMMAND ""'],
     requirepass: 'grün',
   };
-  const theirs = await startFor({ masters: 3, replicas: 0, config });
+  const theirs = await startTestCluster({ masters: 3, replicas: 0, config });
   const cluster = await attach(theirs.seeds, { password: 'grün', allow: ['flush', 'expire'] });
   const redis = new Cluster(cluster.seeds, { redisOptions: { password: 'grün' } });
   onTestFinished(() => redis.disconnect());
@@ -28,7 +28,7 @@ it('works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASC
 });
 
 it('gives the web UI its state, without messages between nodes', async () => {
-  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds);
+  const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds);
   expect(await new ApiSession(cluster).call('picture', {})).toMatchObject({
     nodes: [{ name: cluster.nodes[0]?.name }],
     messages: [],
@@ -36,44 +36,52 @@ it('gives the web UI its state, without messages between nodes', async () => {
 });
 
 it('refuses a drill, whatever is allowed', async () => {
-  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds, { allow: ['kill'] });
+  const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds, {
+    allow: ['kill'],
+  });
   await expect(cluster.drill('disconnect', () => expect.unreachable())).rejects.toMatchObject(
-    failure('UNSUPPORTED', 'Start real servers for it with the option engine.'),
+    errorMatching('UNSUPPORTED', 'Start real servers for it with the option engine.'),
   );
 });
 
 it('aborts a transaction with a refused command', async () => {
-  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds);
-  const replies = await exchange(
+  const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds);
+  const replies = await sendPipeline(
     cluster.nodeForKey('b'),
-    inline('SET b 1; MULTI; INCR b; FLUSHALL; EXEC; GET b'),
+    inlineCommands('SET b 1; MULTI; INCR b; FLUSHALL; EXEC; GET b'),
   );
   expect(replies).toMatch(/QUEUED\r\n-NOTALLOWED .*\r\n-EXECABORT .*\r\n\$1\r\n1\r\n$/);
 });
 
 it('refuses an unsupported or forbidden failover before it stops any node', async () => {
-  const theirs = await startFor();
+  const theirs = await startTestCluster();
   const cluster = await attach(theirs.seeds, { allow: ['failover', 'kill'] });
   const master = cluster.nodeForKey('b');
   await expect(cluster.failover(master, { mode: 'crash', oldMaster: 'replica' })).rejects.toMatchObject(
-    failure('UNSUPPORTED'),
+    errorMatching('UNSUPPORTED'),
   );
   await expect(cluster.failover(master.replicas[0]!, { mode: 'crash' })).rejects.toMatchObject(
-    failure('NOT_ALLOWED'),
+    errorMatching('NOT_ALLOWED'),
   );
   expect(theirs.nodes.every(({ isRunning }) => isRunning)).toBe(true);
 });
 
 it('redirects to the relay of a node that has only just joined', async () => {
-  const theirs = await startFor({ masters: 1, replicas: 0 });
+  const theirs = await startTestCluster({ masters: 1, replicas: 0 });
   const cluster = await attach(theirs.seeds);
   const first = cluster.nodeForKey('b');
   await theirs.migrateSlot({ key: 'b', to: await theirs.addNode() });
-  expect(await exchange(first, inline('GET b'))).toBe(`-MOVED 3300 ${cluster.nodes[1]?.name}\r\n`);
+  expect(await sendPipeline(first, inlineCommands('GET b'))).toBe(
+    `-MOVED 3300 ${cluster.nodes[1]?.name}\r\n`,
+  );
 });
 
 it('advances the TTLs of only those keys that its ACL user may write', async () => {
-  const theirs = await startFor({ masters: 1, replicas: 0, config: { user: 'app on >secret ~app:* +@all' } });
+  const theirs = await startTestCluster({
+    masters: 1,
+    replicas: 0,
+    config: { user: 'app on >secret ~app:* +@all' },
+  });
   const real = theirs.nodeForSlot(0);
   for (const key of ['other', 'app:key']) await real.command('SET', key, 1, 'EX', 600);
   const cluster = await attach(theirs.seeds, { username: 'app', password: 'secret', allow: ['expire'] });
@@ -82,7 +90,9 @@ it('advances the TTLs of only those keys that its ACL user may write', async () 
 });
 
 it('reports hazards', async () => {
-  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds, { hazards: true });
-  await exchange(cluster.nodeForSlot(0), inline('MGET a b'));
+  const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds, {
+    hazards: true,
+  });
+  await sendPipeline(cluster.nodeForSlot(0), inlineCommands('MGET a b'));
   expect(cluster.clusterHazards()).toMatchObject([{ kind: 'cross-slot', command: 'MGET' }]);
 });

@@ -1,13 +1,13 @@
 /** The proxy on the cluster bus of real servers. */
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
-import { needs, server } from '../../support/needs.js';
-import { startFor } from '../testkit/testkit.js';
+import { downloadedServer, needs } from '../../support/needs.js';
+import { startTestCluster } from '../testkit/testkit.js';
 
-const valkey = server('valkey-server-9.1');
+const valkey = downloadedServer('valkey-server-9.1');
 
 it("passes on a short PUBLISH, which has Valkey's light header", needs(valkey), async () => {
-  const cluster = await startFor({ engine: valkey.path, masters: 2, replicas: 0 });
+  const cluster = await startTestCluster({ engine: valkey.path, masters: 2, replicas: 0 });
   const [publisher, other] = cluster.masters;
   const subscriber = new Redis(other!.port, other!.host);
   onTestFinished(() => subscriber.disconnect());

@@ -2,7 +2,7 @@
 import { register } from 'node:module';
 import { expect, it } from 'vitest';
 import { startCluster } from '../../../src/index.js';
-import { failure } from '../testkit/testkit.js';
+import { errorMatching } from '../testkit/testkit.js';
 
 interface Mapping {
   readonly container: number;
@@ -51,21 +51,21 @@ function standIn(module = 'export const { GenericContainer, Wait } = globalThis.
 
 it('an image needs the package testcontainers', async () => {
   await expect(startCluster({ engine: { image: 'valkey/valkey:9.1' } })).rejects.toMatchObject(
-    failure('START_FAILED', 'npm install --save-dev testcontainers'),
+    errorMatching('START_FAILED', 'npm install --save-dev testcontainers'),
   );
 });
 
 it('reports why an installed testcontainers does not load', async () => {
   standIn('throw new Error("needs a newer Node.js")');
   await expect(startCluster({ engine: 'docker:redis:8' })).rejects.toMatchObject(
-    failure('START_FAILED', 'failed to load: needs a newer Node.js'),
+    errorMatching('START_FAILED', 'failed to load: needs a newer Node.js'),
   );
 });
 
 it('binds the ports of a container to loopback, and reports why it does not start', async () => {
   standIn();
   await expect(startCluster({ engine: { image: 'valkey/valkey:9.1' } })).rejects.toMatchObject(
-    failure('START_FAILED', 'the container of valkey/valkey:9.1 did not start: no such image'),
+    errorMatching('START_FAILED', 'the container of valkey/valkey:9.1 did not start: no such image'),
   );
   const { ports, hostConfig } = GenericContainer.last;
   // These are the ports of six nodes and of four that can be added. The cluster bus stays inside.

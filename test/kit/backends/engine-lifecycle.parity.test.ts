@@ -5,9 +5,9 @@ import { join, relative } from 'node:path';
 import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { keyForSlot, startServer } from '../../../src/index.js';
-import { needs, program, redisServer, server } from '../../support/needs.js';
-import { failure, isListening, startFor } from '../testkit/testkit.js';
-import { exchange, inline } from './relay.js';
+import { downloadedServer, needs, program, redisServer } from '../../support/needs.js';
+import { errorMatching, isListening, startTestCluster } from '../testkit/testkit.js';
+import { inlineCommands, sendPipeline } from './relay.js';
 
 const engine = redisServer().path;
 
@@ -40,8 +40,10 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
   );
 
   it('reports a server that exits at a start or a restart, with its output', async () => {
-    const died = failure('START_FAILED', /code 3\n[\s\S]*out of luck/);
-    await expect(startFor({ engine: wrapper('echo out of luck; exit 3') })).rejects.toMatchObject(died);
+    const died = errorMatching('START_FAILED', /code 3\n[\s\S]*out of luck/);
+    await expect(startTestCluster({ engine: wrapper('echo out of luck; exit 3') })).rejects.toMatchObject(
+      died,
+    );
     await using handle = await startServer({
       engine: wrapper('mkdir once && exec SERVER; echo out of luck; exit 3'),
     });
@@ -76,28 +78,28 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     'starts "%s" with the options %j with cluster-bus-port-protected-mode set to %j',
     async (version, options, values) => {
       const script = `echo "modes: [$(grep -i ^cluster-bus-port-protected-mode "$1" | cut -d' ' -f2 | xargs)]"; exit 3`;
-      await expect(startFor({ ...options, engine: wrapper(script, `echo ${version}`) })).rejects.toThrow(
-        `modes: [${values}]`,
-      );
+      await expect(
+        startTestCluster({ ...options, engine: wrapper(script, `echo ${version}`) }),
+      ).rejects.toThrow(`modes: [${values}]`);
     },
   );
 
   it('refuses a release that is too old, and names it', async () => {
-    await expect(startFor({ engine: wrapper('', 'echo Redis server v=6.2.14') })).rejects.toMatchObject(
-      failure('START_FAILED', /Redis 6.2.14 .* Redis 7.0/),
-    );
+    await expect(
+      startTestCluster({ engine: wrapper('', 'echo Redis server v=6.2.14') }),
+    ).rejects.toMatchObject(errorMatching('START_FAILED', /Redis 6.2.14 .* Redis 7.0/));
   });
 
   it('still controls the server after CLIENT KILL and a change of the password', async () => {
     await using handle = await startServer({ engine });
-    await exchange(
+    await sendPipeline(
       handle.primary,
-      inline('SET key 1 EX 100; CONFIG SET requirepass new; CLIENT KILL TYPE normal'),
+      inlineCommands('SET key 1 EX 100; CONFIG SET requirepass new; CLIENT KILL TYPE normal'),
     );
     await handle.advance('1h');
     expect(await handle.primary.command('EXISTS', 'key')).toBe(0);
     await handle.reset();
-    expect((await exchange(handle.primary, inline('CLIENT LIST'))).match(/user=\S+/g)).toEqual([
+    expect((await sendPipeline(handle.primary, inlineCommands('CLIENT LIST'))).match(/user=\S+/g)).toEqual([
       'user=default',
     ]);
   });
@@ -113,9 +115,9 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     const { primary } = handle;
     const users = await primary.command('ACL', 'LIST');
     expect(users).toHaveLength(2);
-    const replies = await exchange(
+    const replies = await sendPipeline(
       primary,
-      inline('PING; AUTH app secret; ACL SETUSER guest on; ACL SETUSER app ~* >more (+get ~x) -set'),
+      inlineCommands('PING; AUTH app secret; ACL SETUSER guest on; ACL SETUSER app ~* >more (+get ~x) -set'),
     );
     expect(replies).toMatch(/^-NOAUTH.*\r\n(\+OK\r\n){3}$/);
     await handle.reset();
@@ -127,7 +129,7 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     const script = `[ "$3" = --version ] && exec ${engine} --version\nexec ${engine} "$3" "$1" "$2"`;
     const command = [wrapper(script), '--aclfile', 'users.acl'];
     const files = { 'users.acl': 'user default on nopass ~* &* +@all' };
-    const cluster = await startFor({ engine: { command }, files, masters: 2, replicas: 0 });
+    const cluster = await startTestCluster({ engine: { command }, files, masters: 2, replicas: 0 });
     const to = cluster.nodeForSlot(16_383);
     await cluster.nodeForSlot(0).command('SET', keyForSlot(0), 'value');
     await cluster.migrateSlot({ slot: 0, to });
@@ -135,7 +137,7 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
   });
 
   it('resets a slot that is being migrated', async () => {
-    const cluster = await startFor({ engine, masters: 2, replicas: 0 });
+    const cluster = await startTestCluster({ engine, masters: 2, replicas: 0 });
     await cluster
       .nodeForSlot(0)
       .command('CLUSTER', 'SETSLOT', 0, 'MIGRATING', cluster.nodeForSlot(16_383).id);
@@ -144,23 +146,23 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
   });
 });
 
-for (const release of [server('redis-server-8.6'), server('valkey-server-9.1')])
+for (const release of [downloadedServer('redis-server-8.6'), downloadedServer('valkey-server-9.1')])
   it(`migrates a slot atomically on ${release.name}, there and back`, needs(release), async () => {
-    const cluster = await startFor({ engine: release.path, masters: 2, replicas: 0 });
+    const cluster = await startTestCluster({ engine: release.path, masters: 2, replicas: 0 });
     const [from, other] = [cluster.nodeForKey('b'), cluster.nodeForKey('a')];
     await from.command('SET', 'b', 'value');
     await expect(
       cluster.migrateSlot({ how: 'atomic', key: 'b', to: other, pauseAt: 'connecting' }),
-    ).rejects.toMatchObject(failure('UNSUPPORTED'));
+    ).rejects.toMatchObject(errorMatching('UNSUPPORTED'));
     for (const to of [other, from]) {
       await cluster.migrateSlot({ how: 'atomic', key: 'b', to });
       expect(await to.command('GET', 'b')).toBe('value');
     }
   });
 
-for (const release of [redisServer(), server('valkey-server-9.1')])
+for (const release of [redisServer(), downloadedServer('valkey-server-9.1')])
   it(`loses no write to an empty slot during a reshard on ${release.name}`, needs(release), async () => {
-    const cluster = await startFor({ engine: release.path, masters: 2, replicas: 0 });
+    const cluster = await startTestCluster({ engine: release.path, masters: 2, replicas: 0 });
     const redis = new Cluster(cluster.seeds);
     onTestFinished(() => redis.disconnect());
     await redis.ping();
@@ -184,13 +186,13 @@ it(
   },
 );
 
-const valkey = server('valkey-server-9.1');
+const valkey = downloadedServer('valkey-server-9.1');
 
 it(
   'adds a replica in a zone, and replicates to it while clients are partitioned',
   needs(valkey),
   async () => {
-    const cluster = await startFor({ engine: valkey.path, masters: 1, replicas: 0 });
+    const cluster = await startTestCluster({ engine: valkey.path, masters: 1, replicas: 0 });
     const master = cluster.nodeForKey('b');
     const replica = await cluster.addNode({ replicaOf: master, zone: 'east' });
     expect(replica.zone).toBe('east');

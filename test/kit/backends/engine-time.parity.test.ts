@@ -2,8 +2,8 @@
 import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectServer, shareCluster, startServer } from '../../../src/index.js';
-import { needs, redisServer, server } from '../../support/needs.js';
-import { failure, startFor } from '../testkit/testkit.js';
+import { downloadedServer, needs, redisServer } from '../../support/needs.js';
+import { errorMatching, startTestCluster } from '../testkit/testkit.js';
 
 const MINUTE = 60_000;
 const minutes = (ms: unknown) => Math.round(Number(ms) / MINUTE);
@@ -21,12 +21,12 @@ it('a wait that times out on a shared engine reports real time', needs(redisServ
   // A function is checked in the caller's process, and data in the server's.
   for (const condition of [() => false, { event: 'promoted' } as const])
     await expect(remote.waitFor(condition, { timeout: 50 })).rejects.toMatchObject(
-      failure('TIMEOUT', 'waited 50 ms of real time'),
+      errorMatching('TIMEOUT', 'waited 50 ms of real time'),
     );
 });
 
 it("passes README's first test", needs(redisServer()), async () => {
-  const cluster = await startFor({ engine: redisServer().path });
+  const cluster = await startTestCluster({ engine: redisServer().path });
   const redis = new Cluster(cluster.seeds).on('error', () => undefined);
   onTestFinished(() => redis.disconnect());
   await redis.set('session', 'token', 'EX', 1800);
@@ -38,10 +38,14 @@ it("passes README's first test", needs(redisServer()), async () => {
   expect(await redis.get('session')).toBeNull();
 
   await cluster.nodeForKey('session').kill();
-  await expect(cluster.advance('30m')).rejects.toMatchObject(failure('UNSUPPORTED', 'is stopped'));
+  await expect(cluster.advance('30m')).rejects.toMatchObject(errorMatching('UNSUPPORTED', 'is stopped'));
 });
 
-for (const program of [redisServer(), server('redis-server-8.6'), server('valkey-server-9.1')])
+for (const program of [
+  redisServer(),
+  downloadedServer('redis-server-8.6'),
+  downloadedServer('valkey-server-9.1'),
+])
   describe(program.name, needs(program), () => {
     const engine = program.path;
 
@@ -94,11 +98,11 @@ for (const program of [redisServer(), server('redis-server-8.6'), server('valkey
       const redis = connect(handle);
       await redis.set('key', 1, 'EX', 3600);
       await redis.watch('key');
-      await expect(handle.advance('10m')).rejects.toMatchObject(failure('UNSUPPORTED', 'WATCH'));
+      await expect(handle.advance('10m')).rejects.toMatchObject(errorMatching('UNSUPPORTED', 'WATCH'));
       await handle.advance(10);
       expect(await redis.multi().incr('key').exec()).toEqual([[null, 2]]);
       await redis.eval("return redis.call('TIME')", 0);
-      await expect(handle.advance('10m')).rejects.toMatchObject(failure('UNSUPPORTED', 'TIME'));
+      await expect(handle.advance('10m')).rejects.toMatchObject(errorMatching('UNSUPPORTED', 'TIME'));
       expect(minutes(await redis.pttl('key'))).toBe(60);
       await handle.reset();
       await handle.advance('10m');

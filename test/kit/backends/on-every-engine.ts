@@ -14,11 +14,18 @@ import {
 import type { ServerDisk } from '../../../src/kit/backends/process/server-disk.js';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import type { UiState } from '../../../src/kit/report/ui-state.js';
-import { Time } from '../../../src/kit/testkit/time/time.js';
+import { DeploymentTime } from '../../../src/kit/testkit/time/time.js';
 import { nextLoopTurn } from '../../../src/runtime/natives.js';
 import { Random } from '../../../src/server/time/random.js';
-import { closed, failure, isListening, openSocket, read, startFor } from '../testkit/testkit.js';
-import { clientOf, serverFor } from '../topologies/standalone/standalone.js';
+import {
+  errorMatching,
+  isListening,
+  openSocket,
+  readFromSocket,
+  socketClosed,
+  startTestCluster,
+} from '../testkit/testkit.js';
+import { clientOf, startTestServer } from '../topologies/standalone/standalone.js';
 
 type Engine = NonNullable<ClusterOptions['engine']>;
 
@@ -34,8 +41,8 @@ function ioredis(cluster: Cluster): IoRedis {
 const slotCountOf = ({ slots }: TestNode): number =>
   slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 
-export function behavesAsCluster(engine: Engine): void {
-  const start = (options: ClusterOptions = {}) => startFor({ engine, ...options });
+export function defineClusterTests(engine: Engine): void {
+  const start = (options: ClusterOptions = {}) => startTestCluster({ engine, ...options });
 
   it("counts keys for the web UI without using the connection of a node's command()", async () => {
     await using cluster = await startCluster(1, 0, { engine });
@@ -100,7 +107,7 @@ export function behavesAsCluster(engine: Engine): void {
 
   it('reaches no internal timeout in a crash failover to a replica that is in sync', async () => {
     const cluster = await start();
-    using waits = vi.spyOn(Time.prototype, 'runUntil');
+    using waits = vi.spyOn(DeploymentTime.prototype, 'runUntil');
     const { promoted } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
     expect(cluster.nodeForSlot(0)).toBe(promoted);
     expect(waits.mock.settledResults.map(({ value }) => value)).not.toContain(false);
@@ -130,10 +137,10 @@ export function behavesAsCluster(engine: Engine): void {
     expect(await master.command('TTL', key)).toSatisfy((left: number) => left > 50 && left <= 60);
     expect(await master.command('DBSIZE')).toBe(1);
     expect(cluster.hasVirtualTime).toBe(false);
-    expect(() => cluster.pause()).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
-    expect(() => cluster.lostWrites()).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
+    expect(() => cluster.pause()).toThrow(expect.objectContaining(errorMatching('UNSUPPORTED')));
+    expect(() => cluster.lostWrites()).toThrow(expect.objectContaining(errorMatching('UNSUPPORTED')));
     replica.pause();
-    await expect(cluster.advance('1d')).rejects.toMatchObject(failure('UNSUPPORTED', 'waitFor()'));
+    await expect(cluster.advance('1d')).rejects.toMatchObject(errorMatching('UNSUPPORTED', 'waitFor()'));
     await replica.kill();
     await master.restart({ data: 'kept', loadingFor: '1s' });
     await expect(master.command('PING')).rejects.toThrow('LOADING');
@@ -229,7 +236,7 @@ export function behavesAsCluster(engine: Engine): void {
   it('leaves no process, port or directory behind when it stops', async () => {
     const cluster = await start({ masters: 1, replicas: 1 });
     const [first] = cluster.nodes as [TestNode];
-    const { path } = first.instance.disk as ServerDisk;
+    const { path } = first.backendNode.disk as ServerDisk;
     const ports = cluster.nodes.map(({ port }) => port);
     await cluster.stop();
     expect(existsSync(path)).toBe(false);
@@ -238,8 +245,8 @@ export function behavesAsCluster(engine: Engine): void {
 }
 
 /** These tests need no cluster mode, and a server without it starts at once. */
-export function controlsServer(engine: Engine): void {
-  const start = (replicas = 0) => serverFor({ engine, replicas, clock: 'flowing' });
+export function defineServerControlTests(engine: Engine): void {
+  const start = (replicas = 0) => startTestServer({ engine, replicas, clock: 'flowing' });
 
   it('answers nothing between pause() and resume()', async () => {
     const server = await start();
@@ -332,7 +339,7 @@ export function controlsServer(engine: Engine): void {
     const socket = await openSocket(primary.port);
     socket.write('HELLO 3\r\n');
     await once(socket, 'data');
-    const expectNext = async (text: string) => expect(await read(socket, text.length)).toBe(text);
+    const expectNext = async (text: string) => expect(await readFromSocket(socket, text.length)).toBe(text);
     server.offerMaintenanceNotices();
     const fault = primary.inject({ error: 'ERR no' }, { command: 'GET' });
     socket.write('CLIENT MAINT_NOTIFICATIONS ON\r\nGET a\r\n');
@@ -341,7 +348,7 @@ export function controlsServer(engine: Engine): void {
     server.heal();
     expect(primary.push(['news'])).toBe(1);
     await expectNext('>1\r\n$4\r\nnews\r\n');
-    const ended = closed(socket);
+    const ended = socketClosed(socket);
     expect(primary.resetConnections()).toBe(1);
     await ended;
   });

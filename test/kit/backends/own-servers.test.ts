@@ -4,14 +4,14 @@ import { attachCluster } from '../../../src/index.js';
 import { COMMAND_LINE } from '../../server/redis-server/server-process.js';
 import { needs, program } from '../../support/needs.js';
 import { SLOW } from '../../support/slow.js';
-import { startFor } from '../testkit/testkit.js';
+import { startTestCluster } from '../testkit/testkit.js';
 
 it('an engine runs a node as a process, restarts it and resets it', {
   ...needs(program('sh')),
   ...SLOW,
 }, async () => {
   const engine = { command: [process.execPath, COMMAND_LINE, 'server'] };
-  const cluster = await startFor({ masters: 1, replicas: 0, engine });
+  const cluster = await startTestCluster({ masters: 1, replicas: 0, engine });
   const node = cluster.nodeForSlot(0);
   expect(cluster.hasVirtualTime).toBe(false);
   await expect(cluster.inVirtualTime(() => expect.unreachable())).rejects.toMatchObject({
@@ -27,7 +27,7 @@ it('an engine runs a node as a process, restarts it and resets it', {
 });
 
 it('attachCluster() discovers a running cluster and leaves it running', async () => {
-  const running = await startFor();
+  const running = await startTestCluster();
   await running.nodeForKey('key').command('SET', 'key', 'value');
   await using attached = await attachCluster(running.seeds.slice(0, 1));
   expect(attached.nodes.map(({ id }) => id).sort()).toEqual(running.nodes.map(({ id }) => id).sort());

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { AttachPermission } from '../../../src/api/capabilities.js';
-import { catalogOfTable, refusalOf } from '../../../src/kit/backends/attached/command-guard.js';
+import { catalogOfTable, commandRefusalOf } from '../../../src/kit/backends/attached/command-guard.js';
 import { commandTableOf } from '../../../src/server/modules/command-table.js';
 
 const COMMANDS: readonly (readonly [string, AttachPermission])[] = [
@@ -37,8 +37,8 @@ const nothing = new Set<never>();
 describe('a command to an attached cluster', () => {
   it.each(COMMANDS)('%s needs the permission %s', (text, permission) => {
     const argv = text.split(' ');
-    expect(refusalOf(argv, catalog, nothing)?.text).toMatch(`allow: ['${permission}']`);
-    expect(refusalOf(argv, catalog, new Set([permission]))).toBeNull();
+    expect(commandRefusalOf(argv, catalog, nothing)?.text).toMatch(`allow: ['${permission}']`);
+    expect(commandRefusalOf(argv, catalog, new Set([permission]))).toBeNull();
   });
 
   it.each([
@@ -54,6 +54,6 @@ describe('a command to an attached cluster', () => {
     'CLIENT SETNAME me',
     'FUNCTION LIST',
   ])('%s needs no permission', (text) => {
-    expect(refusalOf(text.split(' '), catalog, nothing)).toBeNull();
+    expect(commandRefusalOf(text.split(' '), catalog, nothing)).toBeNull();
   });
 });

@@ -6,18 +6,18 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startCluster } from '../../../src/index.js';
-import { ServerGuard } from '../../../src/kit/backends/process/server-guard.js';
+import { ServerReaper } from '../../../src/kit/backends/process/server-reaper.js';
 import { firstLine, startProgram } from '../../cli/program.js';
 import { needs, program } from '../../support/needs.js';
 import { freePorts } from '../../support/ports.js';
-import { failure, isListening } from '../testkit/testkit.js';
-import { behavesAsCluster, controlsServer } from './on-every-engine.js';
+import { errorMatching, isListening } from '../testkit/testkit.js';
+import { defineClusterTests, defineServerControlTests } from './on-every-engine.js';
 
 describe('a cluster of redis-server', { ...needs(program('redis-server')), timeout: 60_000 }, () =>
-  behavesAsCluster('redis-server'),
+  defineClusterTests('redis-server'),
 );
 
-describe('one redis-server', needs(program('redis-server')), () => controlsServer('redis-server'));
+describe('one redis-server', needs(program('redis-server')), () => defineServerControlTests('redis-server'));
 
 it('the option port can take a port that another cluster keeps open only for a removed node', {
   ...needs(program('redis-server')),
@@ -38,11 +38,11 @@ it('the option port can take a port that another cluster keeps open only for a r
 describe('the option engine', () => {
   it('must name an existing server', async () => {
     await expect(startCluster({ engine: '/nowhere/redis-server' })).rejects.toMatchObject(
-      failure('START_FAILED', '/nowhere/redis-server'),
+      errorMatching('START_FAILED', '/nowhere/redis-server'),
     );
-    await expect(startCluster({ engine: 'sh' })).rejects.toMatchObject(failure('START_FAILED'));
+    await expect(startCluster({ engine: 'sh' })).rejects.toMatchObject(errorMatching('START_FAILED'));
     await expect(startCluster({ engine: { command: [] } })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT'),
+      errorMatching('INVALID_ARGUMENT'),
     );
   });
 });
@@ -51,7 +51,7 @@ it(
   'the guard stops the servers and deletes their directory when its parent dies',
   needs(program('sleep'), program('rm')),
   async () => {
-    const guard = new ServerGuard();
+    const guard = new ServerReaper();
     const server = spawn('sleep', ['1000']);
     const ended = new Promise((resolve) => server.once('exit', (_code, signal) => resolve(signal)));
     guard.watch(server);

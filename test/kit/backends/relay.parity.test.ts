@@ -5,9 +5,9 @@ import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
 import { Random } from '../../../src/server/time/random.js';
 import { Dice } from '../../parity/random/dice.js';
 import { RandomSteps } from '../../parity/random/steps.js';
-import { needs, redisServer, server } from '../../support/needs.js';
-import { startRealRedis, untilAnswer } from '../../support/real-redis.js';
-import { closed, openSocket } from '../testkit/testkit.js';
+import { downloadedServer, needs, redisServer } from '../../support/needs.js';
+import { startRealRedis, untilReplyContains } from '../../support/real-redis.js';
+import { openSocket, socketClosed } from '../testkit/testkit.js';
 import { attach, withoutIds } from './relay.js';
 
 const ROUNDS = Number(process.env['RELAY_ROUNDS'] ?? 10);
@@ -59,11 +59,15 @@ async function repliesOf({ port }: { port: number }, pipeline: string) {
   const decoder = new ReplyDecoder((frame) => replies.push(withoutIds(frame.join(''))));
   socket.on('data', (chunk) => decoder.push(chunk.toString('latin1')));
   socket.write(pipeline, 'latin1');
-  await closed(socket);
+  await socketClosed(socket);
   return replies;
 }
 
-for (const program of [redisServer(), server('redis-server-8.6'), server('valkey-server-9.1')])
+for (const program of [
+  redisServer(),
+  downloadedServer('redis-server-8.6'),
+  downloadedServer('valkey-server-9.1'),
+])
   it(`relays random pipelines to ${program.name}`, { ...needs(program), timeout: 300_000 }, async () => {
     const real = await startRealRedis({
       path: program.path,
@@ -71,7 +75,7 @@ for (const program of [redisServer(), server('redis-server-8.6'), server('valkey
     });
     onTestFinished(() => real.stop());
     await real.command('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
-    await untilAnswer(real, 'cluster_state:ok', 'CLUSTER', 'INFO');
+    await untilReplyContains(real, 'cluster_state:ok', 'CLUSTER', 'INFO');
     const cluster = await attach(`127.0.0.1:${real.port}`, {
       allow: ['flush', 'config', 'kill', 'unclassified'],
     });

@@ -1,11 +1,11 @@
 /** The relay in front of built-in nodes, which show what a client would get without it. */
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../support/ports.js';
-import { openSocket, read, startFor } from '../testkit/testkit.js';
-import { attach, exchange, inline, withoutIds } from './relay.js';
+import { openSocket, readFromSocket, startTestCluster } from '../testkit/testkit.js';
+import { attach, inlineCommands, sendPipeline, withoutIds } from './relay.js';
 
 async function start(options = {}, attachOptions = {}) {
-  const theirs = await startFor({ masters: 1, replicas: 0, ...options });
+  const theirs = await startTestCluster({ masters: 1, replicas: 0, ...options });
   const cluster = await attach(theirs.seeds, attachOptions);
   return { theirs, cluster, real: theirs.nodeForKey('b'), node: cluster.nodeForKey('b') };
 }
@@ -38,7 +38,10 @@ it.each([
     const run = async (target: typeof node, pipeline: string) => {
       await real.command('FLUSHALL');
       using _fault = target.inject(fault, { command });
-      return [withoutIds(await exchange(target, inline(pipeline))), await real.command('GET', 'b')];
+      return [
+        withoutIds(await sendPipeline(target, inlineCommands(pipeline))),
+        await real.command('GET', 'b'),
+      ];
     };
     for (const pipeline of PIPELINES)
       expect(await run(node, pipeline), pipeline).toEqual(await run(real, pipeline));
@@ -59,13 +62,13 @@ it('keeps the order when a reply and a later command are held', async () => {
   const reply = node.inject({ hold: 'reply' }, { command: 'INCR' });
   const command = node.inject({ hold: 'command' }, { command: 'DECR' });
   const socket = await openSocket(node.port);
-  socket.write(inline('PING; INCR b; DECR b; GET b'));
-  expect(await read(socket, 7)).toBe('+PONG\r\n');
+  socket.write(inlineCommands('PING; INCR b; DECR b; GET b'));
+  expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
   await cluster.when(() => real.counters.commands('INCR') === 1);
   reply.dispose();
-  expect(await read(socket, 4)).toBe(':1\r\n');
+  expect(await readFromSocket(socket, 4)).toBe(':1\r\n');
   command.dispose();
-  expect(await read(socket, 11)).toBe(':0\r\n$1\r\n0\r\n');
+  expect(await readFromSocket(socket, 11)).toBe(':0\r\n$1\r\n0\r\n');
 });
 
 describe('the addresses in replies through the relay', () => {
@@ -82,9 +85,11 @@ describe('the addresses in replies through the relay', () => {
       port: await freePorts(6),
     });
     const views = `CLUSTER SLOTS; CLUSTER SHARDS; CLUSTER NODES; CLUSTER REPLICAS ${node.id}`;
-    const replies = await exchange(
+    const replies = await sendPipeline(
       node,
-      inline(`HELLO ${protocol}; SUBSCRIBE x; SSUBSCRIBE a; UNSUBSCRIBE; ${views}; MULTI; ${views}; EXEC`),
+      inlineCommands(
+        `HELLO ${protocol}; SUBSCRIBE x; SSUBSCRIBE a; UNSUBSCRIBE; ${views}; MULTI; ${views}; EXEC`,
+      ),
     );
     expect(replies).toContain(`-MOVED 15495 ${cluster.nodeForKey('a').name}`);
     expect(replies).not.toContain('localhost');
@@ -94,14 +99,14 @@ describe('the addresses in replies through the relay', () => {
   it("are the client's own address in CLIENT INFO, CLIENT LIST and CLIENT KILL", async () => {
     const { node } = await start({}, { allow: ['kill'] });
     let own = '';
-    const replies = await exchange(node, ({ localPort }) => {
+    const replies = await sendPipeline(node, ({ localPort }) => {
       own = `127.0.0.1:${localPort}`;
-      return inline('CLIENT INFO; CLIENT LIST');
+      return inlineCommands('CLIENT INFO; CLIENT LIST');
     });
     expect(replies.split(` addr=${own} laddr=${node.name} `)).toHaveLength(3);
     const victim = await openSocket(node.port);
     victim.write('PING\r\n');
-    await read(victim, 7);
+    await readFromSocket(victim, 7);
     expect(await node.command('CLIENT', 'KILL', 'ADDR', `127.0.0.1:${victim.localPort}`)).toBe(1);
   });
 });

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 import { attachCluster } from '../../../src/index.js';
-import { closed, openSocket } from '../testkit/testkit.js';
+import { openSocket, socketClosed } from '../testkit/testkit.js';
 
 export async function attach(...args: Parameters<typeof attachCluster>) {
   const cluster = await attachCluster(...args);
@@ -11,7 +11,7 @@ export async function attach(...args: Parameters<typeof attachCluster>) {
 }
 
 /** Sends a pipeline, closes the sending side, and returns everything that comes back. */
-export async function exchange(
+export async function sendPipeline(
   { host, port }: { host?: string; port: number },
   pipeline: string | ((socket: Socket) => string),
 ) {
@@ -21,12 +21,12 @@ export async function exchange(
     replies += chunk.toString('latin1');
   });
   socket.end(typeof pipeline === 'function' ? pipeline(socket) : pipeline, 'latin1');
-  await closed(socket);
+  await socketClosed(socket);
   return replies;
 }
 
 /** Inline commands, separated by semicolons. */
-export function inline(commands: string) {
+export function inlineCommands(commands: string) {
   return `${commands.replaceAll('; ', '\r\n')}\r\n`;
 }
 

@@ -4,16 +4,16 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { ServerGuard } from '../../../src/kit/backends/process/server-guard.js';
-import { nodesConfsOf, planCluster } from '../../../src/kit/topologies/cluster/formation.js';
-import { createCertificate, type Identity } from '../../../src/server/io/certificate.js';
+import { ServerReaper } from '../../../src/kit/backends/process/server-reaper.js';
+import { planCluster, renderNodesConfs } from '../../../src/kit/topologies/cluster/formation.js';
+import { createCertificate, type TlsIdentity } from '../../../src/server/io/certificate.js';
 import { choosePort, giveBackPort } from '../../../src/server/io/port-range.js';
 import { Random } from '../../../src/server/time/random.js';
 import { isListening } from '../testkit/testkit.js';
 
 export interface SixServers {
   readonly ports: readonly number[];
-  readonly identity: Identity | null;
+  readonly identity: TlsIdentity | null;
   /** Starts one more server, which knows no other node. @returns its port. */
   add(): Promise<number>;
   /** Ends a server at once. */
@@ -39,7 +39,7 @@ export async function startSixServers({
   names = [host, 'localhost'],
   lines = [],
 }: SixServersOptions = {}): Promise<SixServers> {
-  const guard = new ServerGuard();
+  const guard = new ServerReaper();
   const identity = tls ? createCertificate(names, Date.now()) : null;
   const ports: number[] = [];
   const pids = new Map<number, number>();
@@ -100,7 +100,7 @@ export async function startSixServers({
 
   for (let index = 0; index < 6; index++) await take();
   const places = ports.map((port) => ({ ip: host, port, busPort: port + 10_000 }));
-  const confs = nodesConfsOf(planCluster(places, Array(3).fill({ replicas: 1 }), new Random(1)), {
+  const confs = renderNodesConfs(planCluster(places, Array(3).fill({ replicas: 1 }), new Random(1)), {
     version: '7.0',
     tls,
   });

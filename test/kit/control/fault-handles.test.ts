@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Method } from '../../../src/api/method.js';
-import { argumentsOf } from '../../../src/api/method.js';
+import { toPositionalArguments } from '../../../src/api/method.js';
 import { METHODS } from '../../../src/api/methods/index.js';
-import { fault as faultResult } from '../../../src/api/methods/results.js';
+import { faultSchema as faultResult } from '../../../src/api/methods/results.js';
 import { ShownNode } from '../../../src/api/shown.js';
 import { type Cluster, connectCluster, type Fault, keyForSlot, shareCluster } from '../../../src/index.js';
-import { openStill } from './http/control-client.js';
+import { openControlWithManualClock } from './http/control-client.js';
 
 const KEY = keyForSlot(0);
 const DECLARED = METHODS as Readonly<Record<string, Method>>;
@@ -95,11 +95,14 @@ describe.each(Object.entries(CASES))('the handle of %s', (name, [method, paramsO
   const short = method.replace('node.', '');
 
   it('has the same properties on a shared cluster as in process', async () => {
-    const { cluster } = await openStill();
+    const { cluster } = await openControlWithManualClock();
     await using shared = await connectCluster((await shareCluster(cluster)).address);
     const params = paramsOf((index) => shared.nodes[index]);
     const receiver = (short === method ? shared : params['node']) as object;
-    const handle = await Reflect.get(receiver, short).apply(receiver, argumentsOf(DECLARED[method]!, params));
+    const handle = await Reflect.get(receiver, short).apply(
+      receiver,
+      toPositionalArguments(DECLARED[method]!, params),
+    );
     const fault = await trigger(cluster, name);
     for (const property of propertiesOf(fault))
       expect(plain(await handle[property], 'method'), property).toEqual(
@@ -113,7 +116,7 @@ describe.each(Object.entries(CASES))('the handle of %s', (name, [method, paramsO
   });
 
   it('has the same properties over HTTP as in process', async () => {
-    const { cluster, call } = await openStill();
+    const { cluster, call } = await openControlWithManualClock();
     const params = paramsOf((index) => cluster.nodes[index]?.port);
     const { handle, description } = await call<{ handle: number; description: string }>(short, params);
     const fault = await trigger(cluster, name);

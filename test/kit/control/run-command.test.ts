@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
-import { startStill } from '../testkit/testkit.js';
+import { startWithManualClock } from '../testkit/testkit.js';
 
 const key = keyForSlot(0);
 
 async function start() {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const [owner, other] = [cluster.nodeForSlot(0), cluster.nodeForSlot(16_383)];
   const session = new ApiSession(cluster);
   const on =

@@ -4,14 +4,14 @@ import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import type { Server } from '../../../src/index.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
-import { failure } from '../testkit/testkit.js';
+import { errorMatching } from '../testkit/testkit.js';
 import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, RECOVERING } from './helpers.js';
 
 async function expectNothingLeft(handle: Server, redis: Redis, callsSoFar: () => number) {
   const calls = callsSoFar();
   expect(handle.faults).toEqual([]);
-  expect(handle.parts.time.clientTimers?.msToNext).toBe(Number.POSITIVE_INFINITY);
+  expect(handle.kit.time.clientTimers?.msToNext).toBe(Number.POSITIVE_INFINITY);
   await sleep(60_000);
   expect(callsSoFar()).toBe(calls);
   expect(await redis.ping()).toBe('PONG');
@@ -36,7 +36,9 @@ it('ignores calls that fail after it has rejected', async () => {
     let calls = 0;
     const request = () =>
       ++calls <= 4 ? redis.incr('visits') : new Promise((_, reject) => rejections.push(reject));
-    await expect(handle.drill(() => undefined, request)).rejects.toMatchObject(failure('NOT_RECOVERED'));
+    await expect(handle.drill(() => undefined, request)).rejects.toMatchObject(
+      errorMatching('NOT_RECOVERED'),
+    );
     for (const reject of rejections) reject(new Error('too late'));
     await expectNothingLeft(handle, redis, () => calls);
   });
@@ -59,7 +61,7 @@ it.each([
     const outcome = drilling.catch((error) => error);
     await sleep(afterMs);
     await test.end();
-    expect(await outcome).toMatchObject(failure('CANCELLED'));
+    expect(await outcome).toMatchObject(errorMatching('CANCELLED'));
     await expectNothingLeft(handle, redis, () => calls);
     expect(node.state).toBe(state);
   });
@@ -71,8 +73,8 @@ it('is not advised to shorten the node timeout if its test times out', async () 
     const redis = clusterClient(handle, RECOVERING);
     const drilling = handle.drill('freeze', () => redis.incr('visits'));
     await sleep(5000);
-    expect(handle.parts.calls.describe()).toContain('drill()');
-    expect(handle.parts.calls.describe()).not.toContain('nodeTimeout');
+    expect(handle.kit.calls.describe()).toContain('drill()');
+    expect(handle.kit.calls.describe()).not.toContain('nodeTimeout');
     await drilling;
   });
 });
@@ -88,5 +90,5 @@ it('rejects when the nodes are stopped', async () => {
       )
       .catch((error) => error);
   });
-  expect(await outcome.catch((error) => error)).toMatchObject(failure('STOPPED'));
+  expect(await outcome.catch((error) => error)).toMatchObject(errorMatching('STOPPED'));
 });

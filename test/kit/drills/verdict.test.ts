@@ -1,7 +1,7 @@
 /** Whether a drill finds that the code has recovered, and what it reports. */
 import type { Cluster, Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { failure } from '../testkit/testkit.js';
+import { errorMatching } from '../testkit/testkit.js';
 import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, RECOVERING, RETRIES, withoutHint } from './helpers.js';
 
@@ -50,7 +50,9 @@ describe('code has recovered', () => {
 
   it('if the first of them starts within the limit, although the others start later', async () => {
     expect(await drillWith(failsUntil(9), { within: 9500 })).toMatchObject({ recoveryMs: 9500 });
-    await expect(drillWith(failsUntil(9), { within: 9499 })).rejects.toMatchObject(failure('NOT_RECOVERED'));
+    await expect(drillWith(failsUntil(9), { within: 9499 })).rejects.toMatchObject(
+      errorMatching('NOT_RECOVERED'),
+    );
   });
 
   it('if its calls were always slow, and the drill awaits those under way', async () => {
@@ -136,14 +138,14 @@ describe('code has not recovered', () => {
     ['calls send nothing', () => 'cached', 'Calls succeed without Redis'],
     ['calls send only other commands', (redis) => redis.get('visits'), 'Calls succeed without Redis'],
   ])('if %s', async (_, request, words) => {
-    await expect(drillWith(request)).rejects.toMatchObject(failure('NOT_RECOVERED', words));
+    await expect(drillWith(request)).rejects.toMatchObject(errorMatching('NOT_RECOVERED', words));
   });
 
   it('if a call hangs that was under way after the five good ones', async () => {
     const slow = (redis: Redis) => sleep(3000).then(() => redis.incr('visits'));
     const request: Request = (redis, number) => (number === 7 ? never() : slow(redis));
     await expect(drillWith(request, {}, slow)).rejects.toMatchObject(
-      failure('NOT_RECOVERED', 'Calls hang again: 1 call'),
+      errorMatching('NOT_RECOVERED', 'Calls hang again: 1 call'),
     );
   });
 
@@ -197,6 +199,6 @@ describe('code has not recovered', () => {
       const redis = client(handle);
       return handle.drill('failover', () => write(redis).catch(ignore)).catch((error) => error);
     });
-    expect(await drilling).toMatchObject(failure('NOT_RECOVERED', 'Calls succeed without Redis'));
+    expect(await drilling).toMatchObject(errorMatching('NOT_RECOVERED', 'Calls succeed without Redis'));
   });
 });

@@ -8,7 +8,7 @@ import { failureIdOf } from '../../../src/kit/explore/failure-id.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { captureSummaries, failureOf, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, scenarioOf, virtualTimeOptions } from './support.js';
 
 captureSummaries();
 
@@ -19,7 +19,7 @@ describe('a newly printed accept entry', () => {
         (redis) => redis.multi().incr('views').incr(key).set(`seen:${Math.random()}`, 1).exec(),
         (_, replies) => assert.equal(replies?.[1]?.[1], 1),
       );
-    const options = virtual('crash');
+    const options = virtualTimeOptions('crash');
     const accept = (await failureOf(explore(options, counts('clicks')))).findings.flatMap(
       (one) => one.accept,
     );
@@ -38,7 +38,7 @@ describe('a newly printed accept entry', () => {
         undefined,
         { maxRetriesPerRequest: 0 },
       );
-    const options = virtual('lost-request');
+    const options = virtualTimeOptions('lost-request');
     const accept = (await failureOf(explore(options, forgets('log')))).findings.flatMap((one) => one.accept);
     await explore({ ...options, accept }, forgets('log'));
     await failureOf(explore({ ...options, accept }, forgets('paid')));
@@ -54,7 +54,7 @@ describe('a newly printed accept entry', () => {
       await redis.ping();
       assert.equal(await redis.evalsha(sha, 1, 'a').catch(() => 'failed'), 'OK');
     };
-    const options = virtual('script-flush', 'crash');
+    const options = virtualTimeOptions('script-flush', 'crash');
     const accept = (await failureOf(explore(options, scenario(true)))).findings.flatMap((one) => one.accept);
     expect(accept).toMatchObject([{ cause: 'missing-script', faults: ['script-flush'] }]);
     await explore({ ...options, accept }, scenario(true));
@@ -67,7 +67,7 @@ describe('a newly printed accept entry', () => {
       (redis) => redis.set('a', 1).then(() => redis.incr('n')),
       (_, n) => assert.equal(n, 1),
     );
-    const options = { ...virtual('lost-request', 'lost-reply'), depth: 2 };
+    const options = { ...virtualTimeOptions('lost-request', 'lost-reply'), depth: 2 };
     const [{ accept, replay } = assert.fail()] = (await failureOf(explore(options, scenario))).findings;
     expect(accept).toMatchObject([{ faults: ['lost-reply'] }]);
     expect((await explore({ ...options, accept }, scenario)).accepted).toHaveLength(1);
@@ -136,7 +136,7 @@ describe('an accept entry of release 0.3', SLOW, () => {
       { cause: 'ran-twice', command: 'INCR', key: 'stats', failure: 'ljgy0y' },
       { cause: 'connection-error', command: 'SET', key: 'lock', failure: 'qi687i' },
     ] as const;
-    const { accepted } = await explore({ ...virtual('lost-reply'), accept }, scenario);
+    const { accepted } = await explore({ ...virtualTimeOptions('lost-reply'), accept }, scenario);
     expect(accepted).toMatchObject([{ cause: 'retry-saw-own-write' }, { cause: 'connection-error' }]);
   });
 
@@ -151,7 +151,7 @@ describe('an accept entry of release 0.3', SLOW, () => {
       { retryStrategy: () => 2000 },
     );
     const accept = [{ cause: 'timeout', command: 'GET', key: 'price', failure: 'm8aa1l' }] as const;
-    const { accepted } = await explore({ ...virtual('late-reply', 'outage'), accept }, scenario);
+    const { accepted } = await explore({ ...virtualTimeOptions('late-reply', 'outage'), accept }, scenario);
     expect(accepted).toMatchObject([{ cause: 'unknown', schedules: 2 }]);
   });
 });
@@ -169,6 +169,6 @@ it('tells two callers of an async helper apart when an await is delayed', SLOW, 
     await expectTwo('credit');
     await expectTwo('views');
   };
-  const { findings } = await failureOf(explore(virtual('slow-task'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('slow-task'), scenario));
   expect(new Set(findings.map(({ accept }) => accept[0]?.failure)).size).toBe(2);
 });

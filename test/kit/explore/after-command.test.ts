@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { connect } from './programs/program.js';
-import { failureOf, scenarioOf, virtual } from './support.js';
+import { failureOf, scenarioOf, virtualTimeOptions } from './support.js';
 
 /** The mail must have been sent, or still be due. */
 const mails =
@@ -32,15 +32,15 @@ it.each<[string, string, Parameters<typeof mails>[0]]>([
         .then(() => redis.get('a')),
   ],
 ])('app-crash hits between %s and the work that follows it', async (_, cause, work) => {
-  const { findings } = await failureOf(explore(virtual('app-crash'), mails(work)));
+  const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), mails(work)));
   expect(findings).toMatchObject([{ cause, proof: expect.any(String) }]);
   expect(findings[0]?.story.join()).not.toContain('never sent');
-  await failureOf(explore({ ...virtual('app-crash'), replay: findings[0]?.replay }, mails(work)));
+  await failureOf(explore({ ...virtualTimeOptions('app-crash'), replay: findings[0]?.replay }, mails(work)));
 });
 
 it('app-crash does not blame code that removes an item only after it has done the work', async () => {
   await explore(
-    { ...virtual('app-crash'), requireComplete: true },
+    { ...virtualTimeOptions('app-crash'), requireComplete: true },
     mails((redis, send) =>
       redis
         .lindex('due', 0)
@@ -55,7 +55,7 @@ it('empty-restart also hits after the last command', async () => {
     (redis) => redis.set('order', 'paid'),
     async (redis) => assert.ok(await redis.get('order')),
   );
-  const { findings } = await failureOf(explore(virtual('empty-restart'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('empty-restart'), scenario));
   expect(findings).toMatchObject([{ cause: 'lost-data', proof: expect.any(String) }]);
-  await failureOf(explore({ ...virtual('empty-restart'), replay: findings[0]?.replay }, scenario));
+  await failureOf(explore({ ...virtualTimeOptions('empty-restart'), replay: findings[0]?.replay }, scenario));
 });

@@ -6,7 +6,7 @@ import type { Cluster } from 'ioredis';
 import { RateLimiterRedis } from 'rate-limiter-flexible';
 import { createCluster } from 'redis';
 import type { ExploreContext, ExploreFaultKind, ExploreOptions } from '../../../src/index.js';
-import { ioredis, retrying } from './support.js';
+import { ioredis, withRetries } from './support.js';
 
 const ONCE = `if redis.call('SADD', KEYS[2], ARGV[1]) == 1 then redis.call('INCRBY', KEYS[1], ARGV[2]) end`;
 const DEFAULT_FAULTS: ExploreFaultKind[] = [
@@ -173,7 +173,7 @@ export const APPLICATIONS: Application[] = [
         if (!isCorrected) await redis.watch('seat');
         const seen = await redis.get('seat');
         await context.cluster.nodeForKey('seat').command('SET', 'seat', 'grace');
-        await retrying(() =>
+        await withRetries(() =>
           isCorrected
             ? redis.eval(swap, 1, 'seat', String(seen), 'ada')
             : redis.multi().set('seat', 'ada').exec(),
@@ -214,7 +214,7 @@ export const APPLICATIONS: Application[] = [
       defer(() => redis.destroy());
       const key = `session:${randomUUID()}`;
       const save = () => redis.set(key, 'ada', { EX: 1800 });
-      await withFaults(() => (isCorrected ? retrying(save) : save()));
+      await withFaults(() => (isCorrected ? withRetries(save) : save()));
       assert.equal(await redis.get(key), 'ada');
     },
   },
@@ -230,7 +230,7 @@ export const APPLICATIONS: Application[] = [
       defer(() => glide.close());
       await glide.rpush('jobs', ['resize']);
       const job = await withFaults(() =>
-        retrying(async () => {
+        withRetries(async () => {
           if (!isCorrected) return glide.lpop('jobs');
           await glide.lmove('jobs', '{jobs}:active', ListDirection.LEFT, ListDirection.RIGHT);
           return glide.lindex('{jobs}:active', 0);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { expect, it } from 'vitest';
 import { explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { captureSummaries, failureOf, ioredis, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, ioredis, scenarioOf, virtualTimeOptions } from './support.js';
 
 captureSummaries();
 
@@ -19,16 +19,16 @@ it('closes the connection inside a transaction that is sent step by step', SLOW,
       assert.equal(a, b);
     },
   );
-  const { findings } = await failureOf(explore(virtual('lost-request'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('lost-request'), scenario));
   // Redis 7.0 behind a proxy is left with the same values.
   const expected = [
     { title: 'SET b 1 was sent again without its MULTI', error: { actual: null, expected: '1' } },
   ];
   expect(findings).toMatchObject(expected);
   const replay = findings[0]?.replay as string;
-  expect((await failureOf(explore({ ...virtual('lost-request'), replay }, scenario))).findings).toMatchObject(
-    expected,
-  );
+  expect(
+    (await failureOf(explore({ ...virtualTimeOptions('lost-request'), replay }, scenario))).findings,
+  ).toMatchObject(expected);
 });
 
 it(
@@ -40,10 +40,10 @@ it(
       (_, [count]) => assert.equal(count, 1),
       { retryStrategy: () => 5000 },
     );
-    const { findings } = await failureOf(explore(virtual('rolling-restart'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('rolling-restart'), scenario));
     expect(findings).toMatchObject([{ title: 'INCR a ran twice', proof: expect.any(String) }]);
     // Release 0.3 named no cause.
-    await explore({ ...virtual('rolling-restart'), accept: ['unknown'] }, scenario);
+    await explore({ ...virtualTimeOptions('rolling-restart'), accept: ['unknown'] }, scenario);
   },
 );
 

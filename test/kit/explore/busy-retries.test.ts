@@ -1,14 +1,16 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { explore } from '../../../src/index.js';
-import { Runner } from '../../../src/kit/explore/runner.js';
+import { ScheduleRunner } from '../../../src/kit/explore/runner.js';
 import { SLOW } from '../../support/slow.js';
-import { failureOf, scenarioOf, virtual } from './support.js';
+import { failureOf, scenarioOf, virtualTimeOptions } from './support.js';
 
 /** No option shortens the real minute after which a run in virtual time is given up. */
-function limitRealTime(limitOf: (schedule: Parameters<Runner['run']>[0]) => number | undefined): void {
-  const { run } = Runner.prototype;
-  const spy = vi.spyOn(Runner.prototype, 'run').mockImplementation(function (
-    this: Runner,
+function limitRealTime(
+  limitOf: (schedule: Parameters<ScheduleRunner['run']>[0]) => number | undefined,
+): void {
+  const { run } = ScheduleRunner.prototype;
+  const spy = vi.spyOn(ScheduleRunner.prototype, 'run').mockImplementation(function (
+    this: ScheduleRunner,
     schedule,
     options,
   ) {
@@ -44,7 +46,7 @@ it('names the error that a loop retries without a pause, and asks for a sleep', 
     let attempt = 0;
     while (await redis.set('a', attempt).then(() => false, isRefused)) attempt++;
   });
-  const { findings } = await failureOf(explore({ ...virtual('failover'), replicas: 1 }, scenario));
+  const { findings } = await failureOf(explore({ ...virtualTimeOptions('failover'), replicas: 1 }, scenario));
   expect(findings).toMatchObject([
     { cause: 'error-reply', remedy: expect.stringMatching(/READONLY.*sleep/) },
   ]);

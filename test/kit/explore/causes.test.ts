@@ -4,7 +4,7 @@ import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { type ExploreServerContext, explore, type FindingPattern } from '../../../src/index.js';
 import { connect } from './programs/program.js';
-import { captureSummaries, failureOf, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, scenarioOf, virtualTimeOptions } from './support.js';
 
 captureSummaries();
 
@@ -53,7 +53,7 @@ it.each<[string, string, FindingPattern, (context: ExploreServerContext) => Prom
 ])(
   '%s has the cause %s, and an entry with its former cause still matches',
   async (_, cause, entry, scenario) => {
-    const { accepted } = await explore({ ...virtual('lost-reply'), accept: [entry] }, scenario);
+    const { accepted } = await explore({ ...virtualTimeOptions('lost-reply'), accept: [entry] }, scenario);
     expect(accepted).toMatchObject([{ cause, proof: expect.any(String) }]);
   },
 );
@@ -63,6 +63,6 @@ it('names an OOM error that redis.pcall() has caught', async () => {
     (redis) => redis.eval("redis.pcall('SET', KEYS[1], 1) return 1", 1, 'a'),
     async (redis) => assert.ok(await redis.get('a')),
   );
-  const { findings } = await failureOf(explore(virtual('out-of-memory'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('out-of-memory'), scenario));
   expect(findings).toMatchObject([{ cause: 'error-reply', remedy: expect.stringContaining('redis.pcall') }]);
 });

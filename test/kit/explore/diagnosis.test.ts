@@ -13,7 +13,7 @@ import {
 import { scriptName } from '../../../src/kit/explore/run/script-name.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { captureSummaries, failureOf, ON_SERVER, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, ON_SERVER, scenarioOf, virtualTimeOptions } from './support.js';
 
 const printed = captureSummaries();
 
@@ -103,7 +103,7 @@ it('names a NOSCRIPT among the replies to EXEC', async () => {
       async (redis) => assert.equal(await redis.get('k'), '1'),
     )(context);
   };
-  const { findings } = await failureOf(explore(virtual('script-flush'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('script-flush'), scenario));
   expect(findings).toMatchObject([
     {
       cause: 'missing-script',
@@ -115,7 +115,7 @@ it('names a NOSCRIPT among the replies to EXEC', async () => {
 
 it('reports the missing reply to a command from before withFaults() as the first difference', async () => {
   const { message } = await failureOf(
-    explore(virtual('lost-reply'), async ({ server, withFaults, defer }) => {
+    explore(virtualTimeOptions('lost-reply'), async ({ server, withFaults, defer }) => {
       const reader = new Redis(server.url).on('error', () => undefined);
       defer(() => reader.disconnect());
       let entries: unknown;

@@ -6,14 +6,21 @@ import { type ExploreFaultKind, type ExploreServerContext, explore } from '../..
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { captureSummaries, failureOf, ioredis, retrying, scenarioOf, virtual } from './support.js';
+import {
+  captureSummaries,
+  failureOf,
+  ioredis,
+  scenarioOf,
+  virtualTimeOptions,
+  withRetries,
+} from './support.js';
 
 captureSummaries();
 
 type Scenario = (context: ExploreServerContext) => Promise<unknown>;
 
 async function findingsOf(faults: ExploreFaultKind[], scenario: Scenario) {
-  return (await failureOf(explore(virtual(...faults), scenario))).findings;
+  return (await failureOf(explore(virtualTimeOptions(...faults), scenario))).findings;
 }
 
 /** The counter is harmless, and the lock is the bug. */
@@ -69,7 +76,9 @@ describe('a repeated command', () => {
 
   it('is not blamed if the scenario also fails without it, and its accept entry hides no other finding', async () => {
     const accept = [{ cause: 'ran-twice', command: 'INCR' }] as const;
-    const { findings } = await failureOf(explore({ ...virtual('lost-reply'), accept }, countsAndLocks));
+    const { findings } = await failureOf(
+      explore({ ...virtualTimeOptions('lost-reply'), accept }, countsAndLocks),
+    );
     expect(findings).toMatchObject([
       {
         cause: 'retry-saw-own-write',
@@ -87,7 +96,7 @@ describe('a repeated command', () => {
         (redis) => Promise.all([redis.incr('a'), redis.incr('b')]).then(() => redis.mget('a', 'b')),
         (_, counts) => assert.ok(counts.join() === '1,1'),
       );
-      const first = await failureOf(explore({ ...virtual('lost-reply') }, both));
+      const first = await failureOf(explore({ ...virtualTimeOptions('lost-reply') }, both));
       expect(first.findings).toMatchObject([
         { title: 'INCR a ran twice', proof: expect.stringContaining('once the other differences') },
         { title: 'INCR b ran twice' },
@@ -98,7 +107,7 @@ describe('a repeated command', () => {
   it('is not blamed inside a transaction either, if the scenario also fails without it', SLOW, async () => {
     const findings = await findingsOf(
       ['lost-reply'],
-      sweeps((redis) => retrying(() => redis.multi().incr('n').exec())),
+      sweeps((redis) => withRetries(() => redis.multi().incr('n').exec())),
     );
     expect(findings).toMatchObject([{ cause: 'unknown', proof: null, remedy: '' }]);
   });
@@ -119,7 +128,7 @@ describe('a failure that no difference from the fault-free run explains', () => 
   });
 
   it('is not blamed on a write that was lost as well', SLOW, async () => {
-    const options = { ...virtual('lost-write'), replicas: 1 };
+    const options = { ...virtualTimeOptions('lost-write'), replicas: 1 };
     const { findings } = await failureOf(
       explore(
         options,
@@ -353,7 +362,9 @@ describe('the number of runs', () => {
   );
 
   it('does not count the experiments that prove a cause towards maxRuns', SLOW, async () => {
-    const { coverage, findings } = await failureOf(explore({ ...virtual('lost-reply'), maxRuns: 4 }, counts));
+    const { coverage, findings } = await failureOf(
+      explore({ ...virtualTimeOptions('lost-reply'), maxRuns: 4 }, counts),
+    );
     expect(coverage).toMatchObject({ covered: 2, complete: true });
     expect(findings).toMatchObject([{ proof: expect.any(String) }, { proof: expect.any(String) }]);
   });
@@ -361,7 +372,7 @@ describe('the number of runs', () => {
   it('is one for a replay, which gives no proof of the cause', async () => {
     const failure = await failureOf(
       explore(
-        { ...virtual('lost-reply'), replay: 'lost-reply@INCR.j12f1t.1:1' },
+        { ...virtualTimeOptions('lost-reply'), replay: 'lost-reply@INCR.j12f1t.1:1' },
         scenarioOf(
           (redis) => redis.incr('n'),
           (_, n) => assert.equal(n, 1),

@@ -5,10 +5,10 @@ import { inspect } from 'node:util';
 import type { Redis } from 'ioredis';
 import { describe, expect, it, vi } from 'vitest';
 import { explore, type Server } from '../../../src/index.js';
-import { planOf } from '../../../src/kit/explore/plan.js';
-import { Progress } from '../../../src/kit/explore/report/progress.js';
-import { runSchedule, type Subject } from '../../../src/kit/explore/run/scenario-run.js';
-import { fromReplay, type Schedule, toReplay } from '../../../src/kit/explore/schedule.js';
+import { resolveExploreOptions } from '../../../src/kit/explore/explore-options.js';
+import { ProgressLine } from '../../../src/kit/explore/report/progress.js';
+import { type CodeUnderTest, runSchedule } from '../../../src/kit/explore/run/scenario-run.js';
+import { type FaultSchedule, parseReplayString, toReplayString } from '../../../src/kit/explore/schedule.js';
 import { shrink } from '../../../src/kit/explore/shrink.js';
 import { SLOW } from '../../support/slow.js';
 import { captureSummaries, failureOf, ON_SERVER, scenarioOf } from './support.js';
@@ -65,14 +65,15 @@ describe('findings', () => {
       (redis) => redis.incr('n'),
       (_, n) => assert.equal(n, 1),
     );
-    const subject: Subject = {
+    const subject: CodeUnderTest = {
       isProgram: false,
       run: (server, tools) => scenario({ server: server as Server, ...tools }),
     };
-    const run = (schedule: Schedule) => runSchedule(planOf(ON_SERVER), subject, schedule, 20_000);
-    const failed = await run(fromReplay('lost-request@INCR.j12f1t.1+lost-reply@INCR.j12f1t.2:1'));
+    const run = (schedule: FaultSchedule) =>
+      runSchedule(resolveExploreOptions(ON_SERVER), subject, schedule, 20_000);
+    const failed = await run(parseReplayString('lost-request@INCR.j12f1t.1+lost-reply@INCR.j12f1t.2:1'));
     expect(failed.triggered).toHaveLength(2);
-    expect(toReplay((await shrink(failed, run)).schedule)).toBe('lost-reply@INCR.j12f1t.1:1');
+    expect(toReplayString((await shrink(failed, run)).schedule)).toBe('lost-reply@INCR.j12f1t.1:1');
   });
 
   it(
@@ -267,7 +268,7 @@ describe('options', () => {
     const written: unknown[] = [];
     for (const isTTY of [true, false]) {
       let now = 0;
-      const progress = new Progress(undefined, { isTTY, write: (text) => written.push(text) }, () => now);
+      const progress = new ProgressLine(undefined, { isTTY, write: (text) => written.push(text) }, () => now);
       for (now of [500, 1000, 1001]) progress.update(7, { schedules: 20, notRun: 16 }, 1);
       progress.clear();
     }

@@ -5,7 +5,7 @@ import { type ExploreFaultKind, type ExploreServerContext, explore } from '../..
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { captureSummaries, failureOf, retrying, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 const printed = captureSummaries();
 
@@ -29,7 +29,7 @@ describe('no false pass', () => {
         assert.equal(second, 1);
       },
     );
-    const { findings } = await failureOf(explore(virtual('lost-reply'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
     expect(findings).toMatchObject([{ title: 'INCR n:1 ran twice' }, { title: 'INCR n:2 ran twice' }]);
     const accept = findings[0]?.accept ?? [];
     expect(accept).toEqual([
@@ -41,7 +41,7 @@ describe('no false pass', () => {
         faults: ['lost-reply'],
       },
     ]);
-    const rest = await failureOf(explore({ ...virtual('lost-reply'), accept }, scenario));
+    const rest = await failureOf(explore({ ...virtualTimeOptions('lost-reply'), accept }, scenario));
     expect(rest).toMatchObject({ findings: [{ title: 'INCR n:2 ran twice' }], accepted: [{ schedules: 1 }] });
   });
 
@@ -51,18 +51,18 @@ describe('no false pass', () => {
         (await redis.incr('n:1')) > 1 ? 'too early' : (await redis.incr('n:2')) > 1 ? 'too late' : '',
       (_, problem) => assert.ok(problem === '', problem),
     );
-    const { findings } = await failureOf(explore(virtual('lost-reply'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
     expect(findings).toMatchObject([{ error: { message: 'too early' } }, { error: { message: 'too late' } }]);
   });
 
   it('delays a command until the competing client has finished, however long that takes', SLOW, async () => {
-    const { findings } = await failureOf(explore(virtual('reorder'), twoLikes(5000)));
+    const { findings } = await failureOf(explore(virtualTimeOptions('reorder'), twoLikes(5000)));
     expect(findings).toMatchObject([{ cause: 'race' }]);
   });
 
   it('does not count an order as impossible if the client gives up waiting for it', SLOW, async () => {
     const { coverage, summary } = await explore(
-      { ...virtual('reorder'), requireComplete: false },
+      { ...virtualTimeOptions('reorder'), requireComplete: false },
       async (context) => {
         const [one, other] = [await connect(context, { commandTimeout: 1000 }), await connect(context)];
         await context.withFaults(() => Promise.all([one.incr('n'), sleep(5000).then(() => other.incr('n'))]));
@@ -74,7 +74,7 @@ describe('no false pass', () => {
 
   it('tries every number of competing commands that can overtake a command', SLOW, async () => {
     const { findings } = await failureOf(
-      explore(virtual('reorder'), async (context) => {
+      explore(virtualTimeOptions('reorder'), async (context) => {
         const [reader, writer] = [await connect(context), await connect(context)];
         const count = async () => {
           for (let round = 0; round < 7; round++) await sleep(1).then(() => writer.incr('n'));
@@ -90,18 +90,24 @@ describe('no false pass', () => {
     'reports incomplete coverage if a command has more competing commands than are tried',
     SLOW,
     async () => {
-      const { coverage } = await explore({ ...virtual('reorder'), maxRuns: 3 }, async (context) => {
-        const [reader, writer] = [await connect(context), await connect(context)];
-        const count = () => Promise.all(Array.from({ length: 70 }, () => writer.incr('n')));
-        await context.withFaults(() => Promise.all([reader.get('n'), sleep(1).then(count)]));
-      });
+      const { coverage } = await explore(
+        { ...virtualTimeOptions('reorder'), maxRuns: 3 },
+        async (context) => {
+          const [reader, writer] = [await connect(context), await connect(context)];
+          const count = () => Promise.all(Array.from({ length: 70 }, () => writer.incr('n')));
+          await context.withFaults(() => Promise.all([reader.get('n'), sleep(1).then(count)]));
+        },
+      );
       expect(coverage).toMatchObject({ schedules: 65, complete: false });
       expect(printed).toEqual([expect.stringContaining('some orders were left out')]);
     },
   );
 
   it('says when it could try no race', SLOW, async () => {
-    const { summary } = await explore({ ...virtual('reorder'), requireComplete: false }, twoLikes(20, true));
+    const { summary } = await explore(
+      { ...virtualTimeOptions('reorder'), requireComplete: false },
+      twoLikes(20, true),
+    );
     expect(summary).toContain('No race was tried: reorder needs concurrent commands on two connections');
   });
 });
@@ -110,7 +116,7 @@ describe('evidence', () => {
   it('calls a lost update a race under every fault, and invents no retry', SLOW, async () => {
     const faults: ExploreFaultKind[] = ['stall', 'late-reply', 'silent-connection', 'lost-request'];
     for (const fault of faults) {
-      const { findings } = await failureOf(explore(virtual(fault), twoLikes(1)));
+      const { findings } = await failureOf(explore(virtualTimeOptions(fault), twoLikes(1)));
       expect(findings, fault).toMatchObject([{ cause: 'race' }]);
       const retries = findings[0]?.story.filter((line) => line.includes('again'));
       expect(retries, fault).toHaveLength(/stall|late/.test(fault) ? 0 : 1);
@@ -126,7 +132,7 @@ describe('evidence', () => {
       },
       async (redis) => assert.equal(await redis.get('served'), '1'),
     );
-    const { findings, message } = await failureOf(explore(virtual('late-reply'), scenario));
+    const { findings, message } = await failureOf(explore(virtualTimeOptions('late-reply'), scenario));
     expect(findings).toMatchObject([{ cause: 'unknown', remedy: '' }]);
     expect(findings[0]?.story.at(-1)).toBe('! first difference: SET served 1 never ran');
     expect(message).not.toContain('Remedy');
@@ -137,13 +143,15 @@ describe('evidence', () => {
       (redis) => Promise.all(Array.from({ length: 40 }, () => redis.incr('n'))),
       async (redis) => assert.equal(await redis.get('n'), '40'),
     );
-    const { findings } = await failureOf(explore({ ...virtual('lost-reply'), maxRuns: 4 }, scenario));
+    const { findings } = await failureOf(
+      explore({ ...virtualTimeOptions('lost-reply'), maxRuns: 4 }, scenario),
+    );
     expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
   });
 
   it('blames no key that merely expires while the scenario hangs', SLOW, async () => {
     const { findings } = await failureOf(
-      explore(virtual('reorder'), async (context) => {
+      explore(virtualTimeOptions('reorder'), async (context) => {
         const [waiter, worker] = [await connect(context), await connect(context)];
         const beat = setInterval(() => void worker.set('beat', 1, 'EX', 20).catch(() => undefined), 60_000);
         context.defer(() => clearInterval(beat));
@@ -159,13 +167,13 @@ describe('evidence', () => {
       async (redis) => [Number((await redis.time())[0]), Number((await redis.time())[0])],
       (_, [first = 0, second = 0]) => assert.ok(second - first < 5),
     );
-    const { findings } = await failureOf(explore(virtual('stall'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('stall'), scenario));
     expect(findings).toMatchObject([{ cause: 'unknown', remedy: '' }]);
   });
 
   it('finds that two transactions on one client end each other’s WATCH', SLOW, async () => {
     const { findings } = await failureOf(
-      explore(virtual('slow-task'), async (context) => {
+      explore(virtualTimeOptions('slow-task'), async (context) => {
         const redis = await connect(context);
         const add = async () => {
           await redis.watch('n');
@@ -196,7 +204,7 @@ describe('the remedy for an item that a crash loses', () => {
     [['RPOPLPUSH jobs active', 'LREM active 1 a'], 'only after the work'],
   ])('after the commands %j contains "%s"', SLOW, async (commands, advice) => {
     const { findings } = await failureOf(
-      explore(virtual('app-crash'), async (context) => {
+      explore(virtualTimeOptions('app-crash'), async (context) => {
         const redis = await connect(context);
         await redis
           .pipeline()
@@ -224,7 +232,7 @@ describe('the remedy for an item that a crash loses', () => {
 describe('no false blame', () => {
   it('names the transaction that has lost its WATCH, and not that of another client', SLOW, async () => {
     const { findings } = await failureOf(
-      explore(virtual('lost-request'), async (context) => {
+      explore(virtualTimeOptions('lost-request'), async (context) => {
         const one = await connect(context);
         const other = await connect(context);
         const add = async () => {
@@ -234,7 +242,7 @@ describe('no false blame', () => {
         };
         const increment = () => other.multi().incr('n').exec();
         await context.withFaults(() =>
-          Promise.all([retrying(add), sleep(10).then(() => retrying(increment))]),
+          Promise.all([withRetries(add), sleep(10).then(() => withRetries(increment))]),
         );
         assert.equal(await one.get('n'), '2');
       }),
@@ -250,7 +258,7 @@ describe('no false blame', () => {
     async (virtualTime) => {
       const seen: number[] = [];
       await explore(
-        { ...virtual('stall'), virtualTime, maxRuns: 2, version: '7.4' },
+        { ...virtualTimeOptions('stall'), virtualTime, maxRuns: 2, version: '7.4' },
         scenarioOf(
           async (redis) =>
             redis
@@ -273,7 +281,7 @@ describe('no false blame', () => {
   it('names a cleanup that never ends, and drops its timers', async () => {
     let timer: NodeJS.Timeout | undefined;
     const { message } = await failureOf(
-      explore(virtual('lost-reply'), async (context) => {
+      explore(virtualTimeOptions('lost-reply'), async (context) => {
         const redis = await connect(context, { maxRetriesPerRequest: 0 });
         let isBusy = true;
         context.defer(async () => {

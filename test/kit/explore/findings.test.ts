@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { captureSummaries, failureOf, retrying, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 type Task = (redis: Redis) => Promise<unknown>;
 
@@ -19,7 +19,7 @@ it('reports a second repeated write in a pipeline after the first one has been a
       assert.equal(await redis.get('money'), '1');
     },
   );
-  const options = virtual('lost-reply');
+  const options = virtualTimeOptions('lost-reply');
   const { findings: first } = await failureOf(explore(options, scenario));
   const accept = first[0]?.accept ?? [];
   const { findings: second } = await failureOf(explore({ ...options, accept }, scenario));
@@ -32,7 +32,9 @@ it.each<[string, Task]>([
   ['EXECABORT Transaction discarded', (redis) => redis.multi().del('k').exec()],
   ['OOM command not allowed', (redis) => redis.eval(`#!lua\nreturn redis.call('DEL', KEYS[1])`, 1, 'k')],
 ])('finds a deletion that a full node refuses with %s', async (error, task) => {
-  const { findings, message } = await failureOf(explore(virtual('out-of-memory'), scenarioOf(task)));
+  const { findings, message } = await failureOf(
+    explore(virtualTimeOptions('out-of-memory'), scenarioOf(task)),
+  );
   expect(findings).toMatchObject([{ cause: 'error-reply', remedy: expect.stringContaining('maxmemory') }]);
   expect(message).toContain(error);
 });
@@ -49,7 +51,7 @@ it.each<[string, string, string, Task]>([
     await redis.set('k', 7);
     assert.equal(Number(await task(redis)), 7);
   });
-  const { findings } = await failureOf(explore(virtual('lost-reply'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
   expect(findings).toMatchObject([{ cause, remedy: expect.stringContaining(remedy) }]);
 });
 
@@ -63,7 +65,7 @@ it('gives one finding for several unanswered commands that break the same assert
     async (redis) => assert.notEqual(await redis.ttl('k'), -1),
     { maxRetriesPerRequest: 0 },
   );
-  const options = virtual('lost-request', 'lost-reply');
+  const options = virtualTimeOptions('lost-request', 'lost-reply');
   const { findings } = await failureOf(explore(options, scenario));
   expect(findings).toMatchObject([{ cause: 'connection-error', schedules: 2 }]);
   await explore({ ...options, accept: findings[0]?.accept ?? [] }, scenario);
@@ -76,10 +78,10 @@ it('says that a retry ran in another database', SLOW, async () => {
     await redis.connect();
     // The client does not repeat a raw SELECT when it reconnects.
     await redis.sendCommand(['SELECT', '2']);
-    await withFaults(() => retrying(() => redis.set('k', 1)));
+    await withFaults(() => withRetries(() => redis.set('k', 1)));
     assert.ok((await redis.info('keyspace')).includes('db2'));
   };
-  const { message } = await failureOf(explore(virtual('lost-request'), scenario));
+  const { message } = await failureOf(explore(virtualTimeOptions('lost-request'), scenario));
   expect(message).toContain('SET k 1 ran in database 0, and without faults in database 2');
 });
 
@@ -101,7 +103,7 @@ it('does not blame a read of no pending entries for a lost entry', SLOW, async (
     const restarted = await clientOf(context);
     assert.equal((await restarted.xpending('s', 'g'))[0], 0);
   };
-  const { findings } = await failureOf(explore(virtual('app-crash'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), scenario));
   expect(findings).toMatchObject([{ title: expect.stringContaining('STREAMS s > took data') }]);
 });
 
@@ -118,7 +120,9 @@ it.each(['__keyspace@0__:k*', '__keyevent@0__:set'])(
       await sleep(100);
       assert.equal(heard, 1);
     };
-    const { findings } = await failureOf(explore({ ...virtual('outage'), outageFor: 200 }, scenario));
+    const { findings } = await failureOf(
+      explore({ ...virtualTimeOptions('outage'), outageFor: 200 }, scenario),
+    );
     expect(findings).toMatchObject([{ cause: 'lost-message', proof: expect.any(String) }]);
   },
 );
@@ -140,7 +144,7 @@ it('accepts all runs of a race that spans two keys', SLOW, async () => {
     await context.withFaults(() => Promise.all([clean(), produce()]));
     assert.ok((await cleaner.exists('jobs', 'queues')) === 2, 'The job is lost.');
   };
-  const options = virtual('reorder', 'slow-task', 'lost-request');
+  const options = virtualTimeOptions('reorder', 'slow-task', 'lost-request');
   const { findings } = await failureOf(explore(options, scenario));
   await explore({ ...options, accept: findings.flatMap((one) => one.accept) }, scenario);
 });

@@ -3,14 +3,14 @@ import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { failureOf, ioredis, scenarioOf, virtual } from './support.js';
+import { failureOf, ioredis, scenarioOf, virtualTimeOptions } from './support.js';
 
 /** The key `a` expires before `b`, and `c` never does. */
 const fill = (redis: Redis) => redis.multi().set('a', 1, 'EX', 60).set('b', 1, 'EX', 1e6).set('c', 1).exec();
 
 async function repliesOf(script: string, replay?: string) {
   const seen: string[] = [];
-  await explore({ ...virtual('key-expiry'), replay }, async (context) => {
+  await explore({ ...virtualTimeOptions('key-expiry'), replay }, async (context) => {
     const read = scenarioOf(
       (redis) => redis.eval(script, 0),
       (_, reply) => seen.push(String(reply)),
@@ -36,7 +36,7 @@ describe('which keys expire', () => {
     ['stall', 'get'],
   ] as const)('lets %s hit %s on a replica', SLOW, async (fault, read) => {
     const { findings } = await failureOf(
-      explore({ ...virtual(fault), replicas: 1 }, async ({ server, withFaults, defer }) => {
+      explore({ ...virtualTimeOptions(fault), replicas: 1 }, async ({ server, withFaults, defer }) => {
         const redis = new Redis(server.replicas[0]!.port);
         defer(() => redis.disconnect());
         await server.primary.command('SET', 'a', 'a', 'EX', 60);
@@ -52,7 +52,9 @@ describe('which keys expire', () => {
       (redis) => redis.call('HSETEX', 'h', 'EX', 300, 'FIELDS', 1, 'f', 1).then(() => redis.hget('h', 'f')),
       (_, value) => assert.equal(value, '1'),
     );
-    const { findings } = await failureOf(explore({ ...virtual('stall'), version: '8.6' }, scenario));
+    const { findings } = await failureOf(
+      explore({ ...virtualTimeOptions('stall'), version: '8.6' }, scenario),
+    );
     expect(findings).toMatchObject([{ error: { actual: null } }]);
   });
 
@@ -71,9 +73,9 @@ describe('which keys expire', () => {
         (_, found) => assert.equal((found as number[])[1], 1),
       )(context);
     };
-    const [finding] = (await failureOf(explore(virtual('key-expiry'), scenario))).findings;
+    const [finding] = (await failureOf(explore(virtualTimeOptions('key-expiry'), scenario))).findings;
     expect(finding?.replay).toMatch(/^key-expiry\.first2@/);
-    await failureOf(explore({ ...virtual('key-expiry'), replay: finding?.replay }, scenario));
+    await failureOf(explore({ ...virtualTimeOptions('key-expiry'), replay: finding?.replay }, scenario));
   });
 
   it(
@@ -101,7 +103,7 @@ describe('which keys expire', () => {
   it('lets no key expire between a command and its retry', SLOW, async () => {
     const once = `if redis.call('SET', KEYS[2], 1, 'NX', 'EX', 86400) then redis.call('INCR', KEYS[1]) end`;
     const { coverage } = await explore(
-      { ...virtual('lost-reply', 'key-expiry'), depth: 2 },
+      { ...virtualTimeOptions('lost-reply', 'key-expiry'), depth: 2 },
       scenarioOf(
         (redis) => redis.eval(once, 2, 'charged', 'seen'),
         async (redis) => assert.equal(await redis.get('charged'), '1'),
@@ -116,7 +118,7 @@ it('names the key that matters, whichever key of the command the fault hit', SLO
     (redis) => fill(redis).then(() => redis.mget('a', 'b')),
     (_, [a]) => assert.ok(a),
   );
-  const { findings } = await failureOf(explore(virtual('key-expiry'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('key-expiry'), scenario));
   expect(findings).toMatchObject([{ title: 'a expired before MGET a b', schedules: 2 }]);
 });
 
@@ -128,7 +130,7 @@ describe('remedies', () => {
       (redis) => charge(redis).then(() => charge(redis)),
       async (redis) => assert.equal(await redis.get('charged'), '1'),
     );
-    const { findings } = await failureOf(explore(virtual('key-expiry'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('key-expiry'), scenario));
     expect(findings).toMatchObject([
       { cause: 'stalled', remedy: expect.stringMatching(/^The key remembers the first call/) },
     ]);
@@ -139,7 +141,7 @@ describe('remedies', () => {
       (redis) => fill(redis).then(() => redis.multi().get('a').get('c').exec()),
       (_, replies) => assert.equal(replies?.[0]?.[1], '1'),
     );
-    const { findings } = await failureOf(explore(virtual('key-expiry'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('key-expiry'), scenario));
     expect(findings).toMatchObject([{ cause: 'stalled', remedy: expect.stringContaining('already atomic') }]);
   });
 });
@@ -163,7 +165,7 @@ describe('a scenario that reads TIME', () => {
           async (redis, until) => (await redis.get('lease')) ?? Number((await redis.time())[0]) >= until,
         ),
       ])
-        await explore({ ...virtual('key-expiry'), virtualTime, requireComplete: true }, scenario);
+        await explore({ ...virtualTimeOptions('key-expiry'), virtualTime, requireComplete: true }, scenario);
     },
   );
 
@@ -171,8 +173,8 @@ describe('a scenario that reads TIME', () => {
     const scenario = leased(
       async (redis, until) => Number((await redis.time())[0]) >= until || redis.get('lease'),
     );
-    const { findings } = await failureOf(explore(virtual('key-expiry'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('key-expiry'), scenario));
     expect(findings).toMatchObject([{ cause: 'stalled', proof: expect.any(String) }]);
-    await failureOf(explore({ ...virtual('key-expiry'), replay: findings[0]?.replay }, scenario));
+    await failureOf(explore({ ...virtualTimeOptions('key-expiry'), replay: findings[0]?.replay }, scenario));
   });
 });

@@ -3,16 +3,17 @@ import type { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
-import { planOf } from '../../../src/kit/explore/plan.js';
-import { planRuns } from '../../../src/kit/simulation/simulation-options.js';
+import { resolveExploreOptions } from '../../../src/kit/explore/explore-options.js';
+import { planSimulations } from '../../../src/kit/simulation/simulation-options.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { ioredisOf, ON_SENTINEL } from './sentinel-support.js';
-import { failureOf, ioredis, retrying, scenarioOf, virtual } from './support.js';
+import { failureOf, ioredis, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 describe('sets of faults', () => {
-  const kindsOf = (faults?: unknown) => planOf({ sentinel: true, virtualTime: true, faults }).kinds;
+  const kindsOf = (faults?: unknown) =>
+    resolveExploreOptions({ sentinel: true, virtualTime: true, faults }).kinds;
 
   it("keeps the released faults in 'all', and adds five more in 'latest'", () => {
     expect(kindsOf('all').join(' ')).toBe(
@@ -28,8 +29,10 @@ describe('sets of faults', () => {
   });
 
   it('takes both names of a migration, as simulate() does', () => {
-    expect(planOf({ faults: ['migrate'], accept: [{ fault: 'migrate' }] }).kinds).toEqual(['migration']);
-    expect(planRuns({ faults: ['migration'] })).toEqual(planRuns({ faults: ['migrate'] }));
+    expect(resolveExploreOptions({ faults: ['migrate'], accept: [{ fault: 'migrate' }] }).kinds).toEqual([
+      'migration',
+    ]);
+    expect(planSimulations({ faults: ['migration'] })).toEqual(planSimulations({ faults: ['migrate'] }));
   });
 
   it.each([
@@ -39,7 +42,7 @@ describe('sets of faults', () => {
     [{ replay: 'key-expiry@GET.jps4y6.1:1' }, 'complete replay string'],
     [{ replay: 'rolling-restart.sentinels@GET.jps4y6.1:1' }, 'Pass sentinel: true'],
   ])('refuses %j', (options, message) => {
-    expect(() => planOf(options)).toThrow(message);
+    expect(() => resolveExploreOptions(options)).toThrow(message);
   });
 });
 
@@ -67,7 +70,7 @@ describe('slow-task', () => {
       return (key) => redis.get(key);
     });
     const { findings } = await failureOf(
-      explore({ ...virtual('slow-task'), replay: 'slow-task.500x100@GET.jps4y6.1:1' }, scenario),
+      explore({ ...virtualTimeOptions('slow-task'), replay: 'slow-task.500x100@GET.jps4y6.1:1' }, scenario),
     );
     expect(findings[0]?.story.slice(0, 5)).toEqual([
       'GET a -> nil',
@@ -86,7 +89,7 @@ describe('slow-task', () => {
       defer(() => redis.destroy());
       return (key) => redis.get(key);
     });
-    const { findings } = await failureOf(explore(virtual('slow-task'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('slow-task'), scenario));
     expect(findings).toMatchObject([{ faults: [{ command: 'GET', keys: ['a'] }] }]);
   });
 
@@ -97,7 +100,7 @@ describe('slow-task', () => {
         .then(() => sleep(5))
         .then(() => redis.set('a', 1)),
     );
-    const { message } = await failureOf(explore(virtual('slow-task'), scenario));
+    const { message } = await failureOf(explore(virtualTimeOptions('slow-task'), scenario));
     expect(message).toMatch(/0 of 0 fault schedules for 2 commands.*no two tasks were under way/);
   });
 });
@@ -109,7 +112,7 @@ describe('app-crash', () => {
   it('finds two commands that belong together', async () => {
     const inTwoSteps = (redis: Redis) =>
       redis.hset('seat', 'by', 'ada').then(() => redis.expire('seat', 300));
-    const { findings } = await failureOf(explore(virtual('app-crash'), reserves(inTwoSteps)));
+    const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), reserves(inTwoSteps)));
     expect(findings).toMatchObject([
       {
         cause: 'partial-update',
@@ -128,26 +131,29 @@ describe('app-crash', () => {
     SLOW,
     async (virtualTime) => {
       const left: unknown[] = [];
-      await explore({ ...virtual('app-crash'), virtualTime, requireComplete: true }, async (context) => {
-        const [redis, blocked] = [await connect(context), await connect(context)];
-        const work = async () => {
-          try {
-            await redis.watch('other');
-            await retrying(() => redis.multi().set('work', 1).exec());
-          } finally {
-            await redis.set('finally', 1);
-          }
-        };
-        const timer = () => sleep(100).then(() => redis.set('timer', 1));
-        const waits = () => blocked.blpop('never', 0.15).finally(() => blocked.set('woken', 1));
-        const result = await context.withFaults(() => Promise.all([waits(), work(), timer()]));
-        const written = await redis.keys('*');
-        await sleep(200);
-        assert.deepEqual(await redis.keys('*'), written);
-        await blocked.set('other', 1);
-        assert.notEqual(await redis.multi().ping().exec(), null);
-        left.push(result === undefined ? written.sort().join() : 'all');
-      });
+      await explore(
+        { ...virtualTimeOptions('app-crash'), virtualTime, requireComplete: true },
+        async (context) => {
+          const [redis, blocked] = [await connect(context), await connect(context)];
+          const work = async () => {
+            try {
+              await redis.watch('other');
+              await withRetries(() => redis.multi().set('work', 1).exec());
+            } finally {
+              await redis.set('finally', 1);
+            }
+          };
+          const timer = () => sleep(100).then(() => redis.set('timer', 1));
+          const waits = () => blocked.blpop('never', 0.15).finally(() => blocked.set('woken', 1));
+          const result = await context.withFaults(() => Promise.all([waits(), work(), timer()]));
+          const written = await redis.keys('*');
+          await sleep(200);
+          assert.deepEqual(await redis.keys('*'), written);
+          await blocked.set('other', 1);
+          assert.notEqual(await redis.multi().ping().exec(), null);
+          left.push(result === undefined ? written.sort().join() : 'all');
+        },
+      );
       expect(new Set(left)).toEqual(
         new Set(['all', '', 'work', 'finally,work', 'finally,timer,work', 'finally,timer,woken,work']),
       );
@@ -159,7 +165,7 @@ describe('out-of-memory', () => {
   it('refuses each write that needs memory, and nothing else', SLOW, async () => {
     const { findings, coverage } = await failureOf(
       explore(
-        virtual('out-of-memory'),
+        virtualTimeOptions('out-of-memory'),
         scenarioOf(
           async (redis) => {
             await redis.get('a');
@@ -188,7 +194,7 @@ describe('out-of-memory', () => {
 describe('empty-restart', SLOW, () => {
   it('loses a consumer group', async () => {
     const { findings } = await failureOf(
-      explore(virtual('empty-restart'), async (context) => {
+      explore(virtualTimeOptions('empty-restart'), async (context) => {
         const redis = await connect(context);
         await redis.xgroup('CREATE', 'orders', 'billing', '$', 'MKSTREAM');
         await context.withFaults(() =>
@@ -206,7 +212,7 @@ describe('empty-restart', SLOW, () => {
       explore({ virtualTime: true, faults: ['empty-restart'] }, async (context) => {
         const redis = ioredis(context);
         await redis.set('k', 'v');
-        const value = await context.withFaults(() => retrying(() => redis.get('k')));
+        const value = await context.withFaults(() => withRetries(() => redis.get('k')));
         assert.equal(
           await context.cluster.nodeForKey('k').replicas[0]?.command('DBSIZE'),
           await context.cluster.nodeForKey('k').command('DBSIZE'),
@@ -234,7 +240,7 @@ describe('faults of nodes', SLOW, () => {
 
   it('false-recovery accepts connections and closes them again', async () => {
     const connects: number[] = [];
-    await explore(virtual('false-recovery'), async (context) => {
+    await explore(virtualTimeOptions('false-recovery'), async (context) => {
       const redis = await connect(context, { retryStrategy: () => 6000 });
       let count = 0;
       redis.on('connect', () => count++);
@@ -246,7 +252,7 @@ describe('faults of nodes', SLOW, () => {
 
   it("finds code that takes 'connect' for the end of an outage", async () => {
     const { findings } = await failureOf(
-      explore(virtual('outage', 'false-recovery'), async (context) => {
+      explore(virtualTimeOptions('outage', 'false-recovery'), async (context) => {
         const redis = await connect(context, { maxRetriesPerRequest: 0 });
         const backlog: string[] = [];
         redis.on(
@@ -277,7 +283,7 @@ describe('faults of nodes', SLOW, () => {
         context.defer(() => clearInterval(watch));
         await context.withFaults(() => redis.get('a').catch(() => undefined));
         assert.equal(cluster.problem('ok'), null);
-        for (const key of 'abc') assert.equal(await retrying(() => redis.get(key)), key);
+        for (const key of 'abc') assert.equal(await withRetries(() => redis.get(key)), key);
         fewest.push(running);
       });
       expect(fewest).toEqual([6, 6, kind === 'node-frozen' ? 5 : 0]);

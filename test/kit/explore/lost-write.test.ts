@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type Cluster, Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { type ExploreContext, explore } from '../../../src/index.js';
-import { planOf } from '../../../src/kit/explore/plan.js';
+import { resolveExploreOptions } from '../../../src/kit/explore/explore-options.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { failureOf, ioredis } from './support.js';
@@ -57,7 +57,10 @@ it('reports only the write that matters, so its accept entry covers the later cr
 });
 
 it("has the later crash in 'latest', and leaves the set 'all' as it was", () => {
-  expect(['latest', 'all'].map((faults) => planOf({ faults }).crashesLater)).toEqual([true, false]);
+  expect(['latest', 'all'].map((faults) => resolveExploreOptions({ faults }).crashesLater)).toEqual([
+    true,
+    false,
+  ]);
 });
 
 it('passes code that reads its write back from the replica', SLOW, async () => {

@@ -5,7 +5,7 @@ import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { failureOf, virtual } from './support.js';
+import { failureOf, virtualTimeOptions } from './support.js';
 
 /** A client listens for the end of a job only after it has read that the job is still running. */
 async function listensTooLate(context: ExploreServerContext): Promise<void> {
@@ -30,8 +30,10 @@ it.each(['reorder', 'stall'] as const)(
   'still finds what late-reply finds alone when the fault %s is added',
   SLOW,
   async (added) => {
-    const alone = await failureOf(explore({ ...virtual('late-reply'), seed: 1 }, listensTooLate));
-    const both = await failureOf(explore({ ...virtual('late-reply', added), seed: 1 }, listensTooLate));
+    const alone = await failureOf(explore({ ...virtualTimeOptions('late-reply'), seed: 1 }, listensTooLate));
+    const both = await failureOf(
+      explore({ ...virtualTimeOptions('late-reply', added), seed: 1 }, listensTooLate),
+    );
     expect(both.findings.map(({ replay }) => replay)).toEqual(alone.findings.map(({ replay }) => replay));
   },
 );
@@ -48,6 +50,8 @@ it('reports a failure that needs only the order of arrival, if no fault exposes 
     });
     await context.withFaults(() => Promise.all(work.map((run) => run())));
   };
-  await expect(explore(virtual('script-flush'), scenario)).rejects.toThrow('the tasks overlapped');
-  await expect(explore(virtual('script-flush', 'reorder'), scenario)).rejects.toThrow('the tasks overlapped');
+  await expect(explore(virtualTimeOptions('script-flush'), scenario)).rejects.toThrow('the tasks overlapped');
+  await expect(explore(virtualTimeOptions('script-flush', 'reorder'), scenario)).rejects.toThrow(
+    'the tasks overlapped',
+  );
 });

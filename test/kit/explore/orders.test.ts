@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { connect } from './programs/program.js';
-import { failureOf, virtual } from './support.js';
+import { failureOf, virtualTimeOptions } from './support.js';
 
 /** Each client runs the task with its number. */
 function race<T>(
@@ -32,7 +32,7 @@ describe('reorder with three or more clients', () => {
   ])('lets each client win a lock that is taken with %s', SLOW, async (_, task) => {
     const winners = new Set();
     await explore(
-      { ...virtual('reorder'), requireComplete: true },
+      { ...virtualTimeOptions('reorder'), requireComplete: true },
       race(4, task, async (_, redis) => winners.add(await redis.get('lock'))),
     );
     expect(winners.size).toBe(4);
@@ -40,9 +40,9 @@ describe('reorder with three or more clients', () => {
 
   it('reports and replays a failure that needs the last client to win', async () => {
     const scenario = race(3, claim, (replies) => assert.equal(replies[2], null));
-    const { findings } = await failureOf(explore(virtual('reorder'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('reorder'), scenario));
     expect(findings).toMatchObject([{ cause: 'race', proof: expect.any(String) }]);
-    await failureOf(explore({ ...virtual('reorder'), replay: findings[0]?.replay }, scenario));
+    await failureOf(explore({ ...virtualTimeOptions('reorder'), replay: findings[0]?.replay }, scenario));
   });
 
   it.each([
@@ -54,7 +54,7 @@ describe('reorder with three or more clients', () => {
       for (let step = 0; step < (counts[index] as number); step++) await redis.append('log', index);
     };
     await explore(
-      { ...virtual('reorder'), depth, requireComplete: true },
+      { ...virtualTimeOptions('reorder'), depth, requireComplete: true },
       race(counts.length, append, async (_, redis) => orders.add(await redis.get('log'))),
     );
     expect(orders.size).toBe(total);
@@ -72,9 +72,9 @@ describe('reorder with a client that takes another branch', () => {
       },
       (holders) => assert.notDeepEqual(holders, [true, true]),
     );
-    const { findings } = await failureOf(explore(virtual('reorder'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('reorder'), scenario));
     expect(findings).toMatchObject([{ cause: 'race' }]);
-    await failureOf(explore({ ...virtual('reorder'), replay: findings[0]?.replay }, scenario));
+    await failureOf(explore({ ...virtualTimeOptions('reorder'), replay: findings[0]?.replay }, scenario));
   });
 
   it('does not follow a retry loop forever', SLOW, async () => {
@@ -83,7 +83,7 @@ describe('reorder with a client that takes another branch', () => {
       await redis.del('lock');
     };
     await explore(
-      { ...virtual('reorder'), maxRuns: 30, requireComplete: true },
+      { ...virtualTimeOptions('reorder'), maxRuns: 30, requireComplete: true },
       race(2, spin, () => undefined),
     );
   });
@@ -100,7 +100,7 @@ describe('a second fault', () => {
       },
       ([deleted]) => assert.notEqual(deleted, '1'),
     );
-    const options = { ...virtual('reorder', 'key-expiry'), depth: 2 };
+    const options = { ...virtualTimeOptions('reorder', 'key-expiry'), depth: 2 };
     const { findings } = await failureOf(explore(options, scenario));
     expect(findings).toMatchObject([
       { cause: 'stalled', faults: [{ kind: 'reorder' }, { kind: 'key-expiry' }] },
@@ -117,6 +117,6 @@ describe('a second fault', () => {
       (redis, index) => redis.append('log', 'ab'.charAt(index)),
       async (_, redis) => assert.notEqual(await redis.get('log'), log),
     );
-    await failureOf(explore({ ...virtual('reorder', 'lost-reply'), depth: 2 }, scenario));
+    await failureOf(explore({ ...virtualTimeOptions('reorder', 'lost-reply'), depth: 2 }, scenario));
   });
 });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { failureOf, retrying, scenarioOf, virtual } from './support.js';
+import { failureOf, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 const IMPATIENT = { maxRetriesPerRequest: 0 };
 const isRunning = async (redis: Redis) => (await redis.get('cancelled')) === null;
@@ -12,13 +12,13 @@ const isRunning = async (redis: Redis) => (await redis.get('cancelled')) === nul
 it('injects faults into each of several equal reads, if different code calls the function that sends them', async () => {
   const scenario = scenarioOf(
     async (redis) => {
-      for (let step = 0; step < 5; step++) await retrying(() => isRunning(redis));
+      for (let step = 0; step < 5; step++) await withRetries(() => isRunning(redis));
       return await isRunning(redis).catch(() => false);
     },
     (_, isDone) => assert.ok(isDone),
     IMPATIENT,
   );
-  const { findings } = await failureOf(explore(virtual('lost-reply'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
   expect(findings).toMatchObject([{ replay: expect.stringMatching(/^lost-reply@GET\.\w+\.6:/) }]);
 });
 
@@ -40,7 +40,7 @@ it('tells equal reads apart by their neighbours, if the client has no call sites
         }),
     );
   };
-  const { coverage } = await explore(virtual('lost-reply'), scenario);
+  const { coverage } = await explore(virtualTimeOptions('lost-reply'), scenario);
   expect(coverage).toMatchObject({ covered: 10, equivalent: 0 });
 });
 
@@ -54,7 +54,7 @@ it(
       if (rounds > 1) await poll(redis, rounds - 1);
     };
     const { coverage } = await explore(
-      virtual('lost-reply'),
+      virtualTimeOptions('lost-reply'),
       scenarioOf((redis) => poll(redis, 30)),
     );
     expect(coverage.complete).toBe(true);

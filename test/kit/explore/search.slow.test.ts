@@ -4,7 +4,14 @@ import { Redis } from 'ioredis';
 import { describe, expect, it, vi } from 'vitest';
 import { type ExploreContext, explore } from '../../../src/index.js';
 import { APPLICATIONS } from './applications.js';
-import { captureSummaries, failureOf, ioredis, ON_SERVER, scenarioOf, virtual } from './support.js';
+import {
+  captureSummaries,
+  failureOf,
+  ioredis,
+  ON_SERVER,
+  scenarioOf,
+  virtualTimeOptions,
+} from './support.js';
 
 const printed = captureSummaries();
 
@@ -47,7 +54,7 @@ describe('findings', () => {
     // The search waits five virtual minutes, and the runs that confirm a hang wait ten.
     const client = { socketTimeout: 400_000, retryStrategy: null };
     const scenario = scenarioOf((redis) => redis.incr('a'), undefined, client);
-    const options = virtual('silent-connection');
+    const options = virtualTimeOptions('silent-connection');
     const { findings, unconfirmed } = await failureOf(explore(options, scenario));
     expect(findings).toMatchObject([{ error: { message: 'Connection is closed.' } }]);
     expect(unconfirmed).toEqual([]);

@@ -31,7 +31,7 @@ export const CLIENTS = {
   },
 };
 
-export const pays =
+export const paymentScenario =
   (client: keyof typeof CLIENTS, how: 'plainly' | 'with WAIT') => async (context: ExploreSentinelContext) => {
     const { redis, setAndWait } = await CLIENTS[client](context);
     await context.withFaults(async () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { explore } from '../../../src/index.js';
 import { runProgram } from '../../cli/program.js';
 import { needs, python } from '../../support/needs.js';
-import { ioredisOf, ON_SENTINEL, pays } from './sentinel-support.js';
+import { ioredisOf, ON_SENTINEL, paymentScenario } from './sentinel-support.js';
 import { captureSummaries, failureOf } from './support.js';
 
 const printed = captureSummaries();
@@ -11,7 +11,7 @@ const redisPy = python('redis');
 
 describe('explore() on a Sentinel group', () => {
   it('finds the write that ioredis loses in a manual failover, and replays it', async () => {
-    const scenario = pays('ioredis', 'plainly');
+    const scenario = paymentScenario('ioredis', 'plainly');
     const { findings, coverage } = await failureOf(explore(ON_SENTINEL, scenario));
     expect(findings).toMatchObject([
       {
@@ -40,7 +40,7 @@ describe('explore() on a Sentinel group', () => {
 
   it('passes a write that waits for all replicas', async () => {
     const options = { ...ON_SENTINEL, faults: ['failover'], requireComplete: true } as const;
-    expect((await explore(options, pays('ioredis', 'with WAIT'))).coverage.covered).toBe(6);
+    expect((await explore(options, paymentScenario('ioredis', 'with WAIT'))).coverage.covered).toBe(6);
   });
 
   it('lets no TTL expire in an election that the client does not see', async () => {
@@ -54,7 +54,7 @@ describe('explore() on a Sentinel group', () => {
 
   it('finds the write that node-redis loses before the Sentinels announce a failover', async () => {
     const { findings } = await failureOf(
-      explore({ ...ON_SENTINEL, faults: ['failover'] }, pays('node-redis', 'plainly')),
+      explore({ ...ON_SENTINEL, faults: ['failover'] }, paymentScenario('node-redis', 'plainly')),
     );
     expect(findings).toMatchObject([
       { cause: 'lost-write', replay: expect.stringMatching(/^failover\.promoted@/) },
@@ -72,7 +72,7 @@ describe('explore() on a Sentinel group', () => {
       timeout: '10m',
       requireComplete: true,
     } as const;
-    expect((await explore(options, pays(client, 'with WAIT'))).unconfirmed).toEqual([]);
+    expect((await explore(options, paymentScenario(client, 'with WAIT'))).unconfirmed).toEqual([]);
   });
 
   it('carries out every fault, and only loses what was not replicated', async () => {

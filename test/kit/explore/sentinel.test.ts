@@ -2,7 +2,7 @@ import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { ioredisOf, ON_SENTINEL, pays } from './sentinel-support.js';
+import { ioredisOf, ON_SENTINEL, paymentScenario } from './sentinel-support.js';
 import { failureOf } from './support.js';
 
 describe('explore() on a Sentinel group', { timeout: 60_000 }, () => {
@@ -22,7 +22,7 @@ describe('explore() on a Sentinel group', { timeout: 60_000 }, () => {
 
   it('proves that the old primary has lost a write', SLOW, async () => {
     const options = { ...ON_SENTINEL, faults: ['failover', 'lost-write'] } as const;
-    const { findings } = await failureOf(explore(options, pays('ioredis', 'plainly')));
+    const { findings } = await failureOf(explore(options, paymentScenario('ioredis', 'plainly')));
     expect(findings).toMatchObject([{ proof: expect.stringContaining('the failover comes only after') }]);
   });
 

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
-import { failureOf, virtual } from './support.js';
+import { failureOf, virtualTimeOptions } from './support.js';
 
 /** It returns a truthy value if the application takes the write to be on the replica that it reads. */
 type Check = (master: Redis, otherReplica: Redis) => Promise<unknown>;
 
-const options = { ...virtual('stale-read'), replicas: 2 };
+const options = { ...virtualTimeOptions('stale-read'), replicas: 2 };
 const readsAfter =
   (check: Check) =>
   async ({ server, withFaults, defer }: ExploreServerContext) => {

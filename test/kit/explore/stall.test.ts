@@ -5,7 +5,7 @@ import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { captureSummaries, failureOf, virtual } from './support.js';
+import { captureSummaries, failureOf, virtualTimeOptions } from './support.js';
 
 captureSummaries();
 
@@ -32,13 +32,13 @@ it.each([500, 3000])(
     const scenario = locking(pollMs, async (redis, token) =>
       (await redis.get('lock')) === token ? redis.getdel('lock') : null,
     );
-    const { findings } = await failureOf(explore(virtual('stall'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('stall'), scenario));
     expect(findings).toMatchObject([{ cause: 'stalled', proof: expect.any(String) }]);
-    await failureOf(explore({ ...virtual('stall'), replay: findings[0]?.replay }, scenario));
+    await failureOf(explore({ ...virtualTimeOptions('stall'), replay: findings[0]?.replay }, scenario));
   },
 );
 
 it('passes a lock that is released in one step', async () => {
   const scenario = locking(500, (redis, token) => redis.eval(RELEASE, 1, 'lock', token));
-  await explore({ ...virtual('stall'), requireComplete: true }, scenario);
+  await explore({ ...virtualTimeOptions('stall'), requireComplete: true }, scenario);
 });

@@ -9,12 +9,12 @@ import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../../src/index.js';
 import { Secrets } from '../../../src/kit/explore/secrets.js';
-import { acceptedIn, entryFor, isAcceptedAt } from '../../../src/kit/explore/suite/accepted.js';
+import { acceptEntriesIn, acceptEntryFor, isAcceptedAt } from '../../../src/kit/explore/suite/accepted.js';
 import { failingLines } from '../../../src/kit/explore/suite/failing-output.js';
-import { Places } from '../../../src/kit/explore/suite/places.js';
-import { reportOf } from '../../../src/kit/explore/suite/report.js';
-import { type SuitePlan, SuiteSearch } from '../../../src/kit/explore/suite/search.js';
-import { isTestFile, Senders } from '../../../src/kit/explore/suite/senders.js';
+import { formatSuiteReport } from '../../../src/kit/explore/suite/report.js';
+import { SuiteSearch, type SuiteSearchOptions } from '../../../src/kit/explore/suite/search.js';
+import { CommandSenders, isTestFile } from '../../../src/kit/explore/suite/senders.js';
+import { WriteSites } from '../../../src/kit/explore/suite/write-sites.js';
 import { isCalledByRedisClient } from '../../../src/kit/guard/clients.js';
 import { isClientFile } from '../../../src/runtime/client-files.js';
 import { SLOW } from '../../support/slow.js';
@@ -23,7 +23,7 @@ type Suite = (redis: Redis, url: string) => Promise<unknown>;
 
 async function exploreSuite(
   suite: Suite,
-  { failsAfterMs = 0, ...given }: Partial<SuitePlan> & { failsAfterMs?: number } = {},
+  { failsAfterMs = 0, ...given }: Partial<SuiteSearchOptions> & { failsAfterMs?: number } = {},
   isCluster = false,
 ) {
   const secrets = new Secrets();
@@ -34,9 +34,9 @@ async function exploreSuite(
     secrets,
     signal: new AbortController().signal,
     progress: { show: () => undefined, clear: () => undefined },
-    run: async ({ wire, limitMs }) => {
+    run: async ({ proxy, limitMs }) => {
       await using nodes = isCluster ? await startCluster({ masters: 3, replicas: 0 }) : await startServer();
-      wire.attach(nodes, new Senders(devNull));
+      proxy.attach(nodes, new CommandSenders(devNull));
       const [{ host, port }] = nodes.nodes as [(typeof nodes.nodes)[number]];
       const redis = isCluster
         ? (new Cluster([{ host, port }], { retryDelayOnFailover: 1 }) as unknown as Redis)
@@ -60,7 +60,7 @@ async function exploreSuite(
   }).run();
   return {
     ...result,
-    text: reportOf(result, secrets, (id) => `--replay ${id}`),
+    text: formatSuiteReport(result, secrets, (id) => `--replay ${id}`),
     causes: result.findings.map((one) => (one.fault === 'app-crash' ? 'partial-update' : one.repeat.cause)),
     results: [...result.trials.values()].map((trial) => trial.result),
   };
@@ -97,7 +97,9 @@ it('gives the EVAL after NOSCRIPT the line of the call, and not that of its awai
   ];
   writeFileSync(join(folder, 'notes'), notes.map((note) => `${JSON.stringify(note)}\n`).join(''));
   const refused = { port: 1, nthOfPort: 0, requestAt: 0, replyAt: 0, batch: 0 };
-  expect(new Senders(join(folder, 'notes')).of({ ...refused, replyAt: 50, refused })?.frame.line).toBe(3);
+  expect(new CommandSenders(join(folder, 'notes')).of({ ...refused, replyAt: 50, refused })?.frame.line).toBe(
+    3,
+  );
 });
 
 it('does not attribute a write to a call that is waiting in another client library', () => {
@@ -117,7 +119,7 @@ it('does not attribute a write to a call that is waiting in another client libra
   ];
   writeFileSync(join(folder, 'notes'), notes.map((note) => `${JSON.stringify(note)}\n`).join(''));
   const position = { port: 1, nthOfPort: 0, requestAt: 0, replyAt: 0, batch: 0 };
-  const candidates = new Senders(join(folder, 'notes')).candidatesFor(position);
+  const candidates = new CommandSenders(join(folder, 'notes')).candidatesFor(position);
   expect(candidates.map(({ frame }) => frame.file)).toEqual([join(folder, 'other.js')]);
 });
 
@@ -130,9 +132,9 @@ it('tries a write that bluebird has deferred, and names no line of bluebird', as
     { kind: 'write', port, at: 0, read: 0, stack: file, pending: [] },
   ]);
   writeFileSync(join(folder, 'notes'), notes.map((note) => `${JSON.stringify(note)}\n`).join(''));
-  const [write] = (await exploreSuite((redis) => redis.set('a', 1))).places.all[0]!.writes;
+  const [write] = (await exploreSuite((redis) => redis.set('a', 1))).sites.all[0]!.writes;
   const writes = [0, 1].map((port) => ({ ...write, position: { ...write.position, port } }));
-  const { all } = new Places(writes, new Senders(join(folder, 'notes')));
+  const { all } = new WriteSites(writes, new CommandSenders(join(folder, 'notes')));
   expect(all.map(({ frame }) => frame?.file)).toEqual([join(folder, 'app.js'), undefined]);
 });
 
@@ -268,7 +270,7 @@ describe('a lost reply', SLOW, () => {
       await redis.pipeline().incr('statistics').rpush('mails', 'a').exec();
       assert.equal(await redis.llen('mails'), 1);
     });
-    expect(findings.map(({ place }) => place.writes[0].name)).toEqual(['RPUSH']);
+    expect(findings.map(({ site }) => site.writes[0].name)).toEqual(['RPUSH']);
     expect(results).toEqual(['unconfirmed', 'finding']);
   });
 
@@ -551,7 +553,8 @@ describe('the search', () => {
   it('replays a finding in two runs, and accepts it with the printed entry only', async () => {
     const { findings, text } = await exploreSuite(charge);
     const entry = JSON.parse(/Accept: (.*)/.exec(text)?.[1] as string) as object;
-    const withEntry = (given: object) => exploreSuite(charge, { accept: acceptedIn({ accept: [given] }) });
+    const withEntry = (given: object) =>
+      exploreSuite(charge, { accept: acceptEntriesIn({ accept: [given] }) });
     expect(await exploreSuite(charge, { replay: findings[0]?.replay })).toMatchObject({
       causes: ['ran-twice'],
       runs: 2,
@@ -570,7 +573,7 @@ describe('the search', () => {
       /Accept: (.*)/.exec((await exploreSuite(counts('clicks:1'))).text)?.[1] as string,
     );
     const causesOf = async (key: string, given: object) =>
-      (await exploreSuite(counts(key), { accept: acceptedIn({ accept: [given] }) })).causes;
+      (await exploreSuite(counts(key), { accept: acceptEntriesIn({ accept: [given] }) })).causes;
     expect(await causesOf('clicks:2', entry)).toEqual([]);
     expect(await causesOf('money:1', entry)).toEqual(['ran-twice']);
     expect(await causesOf('money:1', { ...entry, keys: undefined })).toEqual([]);
@@ -581,9 +584,9 @@ describe('the search', () => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const file = join(folder, 'app.js');
     const { findings } = await exploreSuite(charge);
-    const at = (line: number) => ({ ...findings[0]!.place, frame: { file, line, library: null } });
+    const at = (line: number) => ({ ...findings[0]!.site, frame: { file, line, library: null } });
     writeFileSync(file, 'incr(id);\nincr(id);\nincr(money);\n');
-    const accept = acceptedIn({ accept: [entryFor('ran-twice', at(2), new Secrets())] });
+    const accept = acceptEntriesIn({ accept: [acceptEntryFor('ran-twice', at(2), new Secrets())] });
     const accepted = () => [1, 2, 3, 4, 9].filter((line) => isAcceptedAt(accept, 'ran-twice', at(line)));
     expect(accepted()).toEqual([2]);
     writeFileSync(file, 'incr(added);\r\nincr(id);\r\n  incr(id);\r\nincr(money);\r\n');
@@ -592,7 +595,7 @@ describe('the search', () => {
 
   it('says in the headline that the time was up, if nothing was found', async () => {
     const result = await exploreSuite((redis) => redis.incr('n'));
-    expect(reportOf({ ...result, ending: 'timeout' }, new Secrets(), String)).toMatch(
+    expect(formatSuiteReport({ ...result, ending: 'timeout' }, new Secrets(), String)).toMatch(
       /^run --explore found no problems\. The time was up before/,
     );
   });
@@ -612,7 +615,7 @@ describe('the search', () => {
     await expect(exploreSuite((redis) => redis.get('a'))).rejects.toThrow('has written nothing');
     await expect(exploreSuite(charge, { replay: 'nonsense' })).rejects.toThrow('--replay must be copied');
     for (const options of [{ accept: [{}] }, { accept: ['race'] }, { acept: [] }])
-      expect(() => acceptedIn(options)).toThrow('redisTestCluster.explore');
+      expect(() => acceptEntriesIn(options)).toThrow('redisTestCluster.explore');
   });
 
   it('recognizes test files by their paths', () => {

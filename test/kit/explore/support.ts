@@ -10,7 +10,7 @@ import {
 
 export const ON_SERVER = { standalone: true, faults: ['lost-reply'] } as const;
 
-export const virtual = (...faults: ExploreFaultKind[]) =>
+export const virtualTimeOptions = (...faults: ExploreFaultKind[]) =>
   ({ standalone: true, virtualTime: true, faults }) as const;
 
 /** A scenario on a standalone server, with a client that reconnects at once. */
@@ -38,7 +38,7 @@ export async function failureOf(exploration: Promise<unknown>) {
   assert.fail(outcome instanceof Error ? outcome : `Nothing was found. ${JSON.stringify(outcome)}`);
 }
 
-export async function retrying(operation: () => Promise<unknown>) {
+export async function withRetries(operation: () => Promise<unknown>) {
   for (let attempt = 1; ; attempt++) {
     try {
       return await operation();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { failureOf, ioredis, ON_SERVER, retrying, scenarioOf, virtual } from './support.js';
+import { failureOf, ioredis, ON_SERVER, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 it.each(['outage', 'late-reply', 'node-down'] as const)(
   'a client with retries survives %s in real time',
@@ -11,7 +11,7 @@ it.each(['outage', 'late-reply', 'node-down'] as const)(
     const { coverage } = await explore(options, async (context) => {
       const redis = ioredis(context);
       await redis.set('k', 'before');
-      assert.equal(await context.withFaults(() => retrying(() => redis.get('k'))), 'before');
+      assert.equal(await context.withFaults(() => withRetries(() => redis.get('k'))), 'before');
     });
     expect(coverage.byFault).toEqual({ [kind]: 1 });
   },
@@ -36,7 +36,7 @@ describe('slow recovery', () => {
   });
 
   it('passes in virtual time', async () => {
-    expect((await explore(virtual('lost-reply'), claim)).coverage.complete).toBe(true);
+    expect((await explore(virtualTimeOptions('lost-reply'), claim)).coverage.complete).toBe(true);
   });
 
   it('is named as such when it exceeds runTimeout in real time', async () => {
@@ -49,7 +49,9 @@ describe('slow recovery', () => {
   });
 
   async function replayOfClaim() {
-    const { findings } = await failureOf(explore({ ...virtual('lost-reply'), runTimeout: '5s' }, claim));
+    const { findings } = await failureOf(
+      explore({ ...virtualTimeOptions('lost-reply'), runTimeout: '5s' }, claim),
+    );
     expect(findings).toMatchObject([{ cause: 'hang', remedy: expect.stringContaining('runTimeout') }]);
     return findings[0]?.replay;
   }

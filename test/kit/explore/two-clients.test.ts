@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { type ExploreFaultKind, type ExploreServerContext, explore } from '../../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { failureOf, virtual } from './support.js';
+import { failureOf, virtualTimeOptions } from './support.js';
 
 type Action = (one: Redis, other: Redis) => Promise<unknown>;
 
@@ -82,9 +82,9 @@ it.each<[ExploreFaultKind, string, string, unknown, Action]>([
   'the fault %s at %s gives a finding with the cause %s, which can be replayed',
   async (fault, _, cause, expected, action) => {
     const scenario = returns(expected, action);
-    const { findings } = await failureOf(explore(virtual(fault), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions(fault), scenario));
     expect(findings).toMatchObject([{ cause }]);
-    await failureOf(explore({ ...virtual(fault), replay: findings[0]?.replay }, scenario));
+    await failureOf(explore({ ...virtualTimeOptions(fault), replay: findings[0]?.replay }, scenario));
   },
 );
 
@@ -97,7 +97,7 @@ it('covers a read that waits for a whole pipeline', async () => {
       .exec()
       .then(() => other.get('b')),
   );
-  expect((await explore(virtual('reorder', 'late-reply'), scenario)).coverage.complete).toBe(true);
+  expect((await explore(virtualTimeOptions('reorder', 'late-reply'), scenario)).coverage.complete).toBe(true);
 });
 
 it("blames the command that lost the race for a lock, and not the winner's release of it", async () => {
@@ -110,6 +110,6 @@ it("blames the command that lost the race for a lock, and not the winner's relea
   const scenario = returns('1,1', async (one, other) =>
     String(await Promise.all([work(one), sleep(10).then(() => work(other))])),
   );
-  const { findings } = await failureOf(explore(virtual('reorder'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('reorder'), scenario));
   expect(findings).toMatchObject([{ title: 'Another connection got ahead of SET lock 1 EX 30 NX' }]);
 });

@@ -5,18 +5,18 @@ import { explore } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { failureOf, ioredis, scenarioOf, virtual } from './support.js';
+import { failureOf, ioredis, scenarioOf, virtualTimeOptions } from './support.js';
 
 it('does not call a lost reply late', SLOW, async () => {
   const options = { retryStrategy: () => 2000, commandTimeout: 1000 };
   const scenario = scenarioOf((redis) => redis.get('a'), undefined, options);
-  const { findings } = await failureOf(explore(virtual('lost-reply'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
   expect(findings).toMatchObject([{ title: 'GET a timed out, and the error reached the caller' }]);
 });
 
 it('does not blame a client for a retry that it had no time for', SLOW, async () => {
   const { findings } = await failureOf(
-    explore(virtual('lost-request'), async ({ server, withFaults, defer }) => {
+    explore(virtualTimeOptions('lost-request'), async ({ server, withFaults, defer }) => {
       const [writer, reader] = [new Redis(server.url), new Redis(server.url)];
       for (const redis of [writer, reader]) {
         defer(() => redis.disconnect());
@@ -39,7 +39,7 @@ it.each(['inside', 'after'])(
   SLOW,
   async (when) => {
     const { findings } = await failureOf(
-      explore(virtual('lost-reply'), async (context) => {
+      explore(virtualTimeOptions('lost-reply'), async (context) => {
         const [reader, writer] = [await connect(context), await connect(context)];
         const { read } = await context.withFaults(async () => {
           const read = reader.xread('BLOCK', 1000, 'STREAMS', 'events', '$');
@@ -69,7 +69,7 @@ it('does not blame an unanswered command for a write in the wrong database', SLO
     },
     { maxRetriesPerRequest: 0 },
   );
-  const { message } = await failureOf(explore(virtual('lost-request'), scenario));
+  const { message } = await failureOf(explore(virtualTimeOptions('lost-request'), scenario));
   expect(message).toContain('SET b 1 ran in database 0, and without faults in database 2');
 });
 
@@ -78,7 +78,7 @@ it('blames an empty restart for a missing function', SLOW, async () => {
     await redis.function('LOAD', "#!lua name=l\nredis.register_function('f', function() return 1 end)");
     await redis.fcall('f', 0);
   });
-  const { findings } = await failureOf(explore(virtual('empty-restart'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('empty-restart'), scenario));
   expect(findings).toMatchObject([{ cause: 'lost-data' }]);
 });
 
@@ -91,7 +91,7 @@ it('does not recommend socketTimeout for a write that runs after its timeout', S
     },
     { commandTimeout: 5000, socketTimeout: 15_000 },
   );
-  const { findings } = await failureOf(explore(virtual('silent-connection'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('silent-connection'), scenario));
   expect(findings).toMatchObject([
     {
       cause: 'silent-connection',

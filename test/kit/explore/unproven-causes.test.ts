@@ -5,14 +5,14 @@ import { type ExploreFaultKind, type ExploreServerContext, explore } from '../..
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
-import { captureSummaries, failureOf, virtual } from './support.js';
+import { captureSummaries, failureOf, virtualTimeOptions } from './support.js';
 
 captureSummaries();
 
 const ignore = () => undefined;
 
 async function causesOf(fault: ExploreFaultKind, scenario: (context: ExploreServerContext) => Promise<void>) {
-  const { findings } = await failureOf(explore(virtual(fault), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions(fault), scenario));
   return [
     ...new Set(findings.map(({ cause, proof }) => (proof === null ? cause : `proven ${cause}`))),
   ].sort();

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { explore, startServer } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { failureOf, retrying, scenarioOf, virtual } from './support.js';
+import { failureOf, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 const set = (redis: Redis) => redis.set('a', 1);
 const BACKOFF = { retryStrategy: () => 2000 };
@@ -14,30 +14,33 @@ describe('faults that take time', () => {
   it('finds a client that gives up during an outage, and passes one that keeps trying', SLOW, async () => {
     const scenario = (options: object) => scenarioOf((redis) => set(redis).catch(() => null), set, options);
     const threeTimes = { retryStrategy: (attempt: number) => (attempt > 3 ? null : 500) };
-    const { findings } = await failureOf(explore(virtual('outage'), scenario(threeTimes)));
+    const { findings } = await failureOf(explore(virtualTimeOptions('outage'), scenario(threeTimes)));
     expect(findings).toMatchObject([{ cause: 'no-reconnect' }]);
-    await explore({ ...virtual('outage'), outageFor: '1s' }, scenario(threeTimes));
-    await explore(virtual('outage'), scenario(BACKOFF));
+    await explore({ ...virtualTimeOptions('outage'), outageFor: '1s' }, scenario(threeTimes));
+    await explore(virtualTimeOptions('outage'), scenario(BACKOFF));
   });
 
   it('finds a retry after a timeout whose first attempt had run', SLOW, async () => {
     const scenario = scenarioOf(
-      (redis) => retrying(() => redis.incr('n')),
+      (redis) => withRetries(() => redis.incr('n')),
       (_, n) => assert.equal(n, 1),
       { commandTimeout: 5000 },
     );
-    const { findings } = await failureOf(explore(virtual('late-reply'), scenario));
+    const { findings } = await failureOf(explore(virtualTimeOptions('late-reply'), scenario));
     expect(findings).toMatchObject([
       { title: 'INCR n ran twice', source: expect.stringContaining('virtual-time.test.ts') },
     ]);
-    await explore({ ...virtual('late-reply'), delayFor: '4s' }, scenario);
+    await explore({ ...virtualTimeOptions('late-reply'), delayFor: '4s' }, scenario);
   });
 
   it('finds a client that waits forever on a silent connection, and passes one with a socket timeout', async () => {
-    const { findings } = await failureOf(explore(virtual('silent-connection'), scenarioOf(set)));
+    const { findings } = await failureOf(explore(virtualTimeOptions('silent-connection'), scenarioOf(set)));
     expect(findings).toMatchObject([{ cause: 'silent-connection', error: { code: 'TIMEOUT' } }]);
     expect(String(findings[0]?.error)).toContain('pending timers: none');
-    await explore(virtual('silent-connection'), scenarioOf(set, undefined, { socketTimeout: 3000 }));
+    await explore(
+      virtualTimeOptions('silent-connection'),
+      scenarioOf(set, undefined, { socketTimeout: 3000 }),
+    );
   });
 });
 
@@ -50,7 +53,7 @@ it('blames an unhandled rejection in a virtual timer on its run', SLOW, async ()
     undefined,
     { commandTimeout: 1000 },
   );
-  const { findings } = await failureOf(explore(virtual('late-reply'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('late-reply'), scenario));
   expect(findings).toMatchObject([{ accept: [{ cause: 'unhandled-error', error: 'Command timed out' }] }]);
 });
 
@@ -60,7 +63,7 @@ it('explores a module-level client that each run connects', SLOW, async () => {
   await first.stop();
   const shared = new Redis(url, { lazyConnect: true, ...BACKOFF }).on('error', () => undefined);
   const { findings } = await failureOf(
-    explore({ ...virtual('lost-reply'), port }, async ({ withFaults, defer }) => {
+    explore({ ...virtualTimeOptions('lost-reply'), port }, async ({ withFaults, defer }) => {
       await shared.connect();
       defer(() => shared.disconnect());
       assert.equal(await withFaults(() => shared.incr('n')), 1);
@@ -76,19 +79,22 @@ it('answers a blocking command at its timeout, although another command waits be
     // Redis 7.0 took 300 ms, because it notices the timeout at its next tick.
     assert.ok(Date.now() - startMs <= 300);
   });
-  await explore(virtual('lost-request'), scenario);
+  await explore(virtualTimeOptions('lost-request'), scenario);
 });
 
 it('ends a false recovery beside a client that reconnects without a pause', SLOW, async () => {
-  const { coverage } = await explore({ ...virtual('false-recovery'), outageFor: '1s' }, async (context) => {
-    const open = () => connect(context.server.port, context.server.host).on('close', reopen).resume();
-    const reopen = (): void => {
-      socket = open();
-    };
-    let socket = open();
-    context.defer(() => socket.off('close', reopen).destroy());
-    await scenarioOf(set, undefined, BACKOFF)(context);
-  });
+  const { coverage } = await explore(
+    { ...virtualTimeOptions('false-recovery'), outageFor: '1s' },
+    async (context) => {
+      const open = () => connect(context.server.port, context.server.host).on('close', reopen).resume();
+      const reopen = (): void => {
+        socket = open();
+      };
+      let socket = open();
+      context.defer(() => socket.off('close', reopen).destroy());
+      await scenarioOf(set, undefined, BACKOFF)(context);
+    },
+  );
   expect(coverage.complete).toBe(true);
 });
 
@@ -96,5 +102,5 @@ it('lets a lock expire beside a client that polls for it without sleeping', SLOW
   const scenario = scenarioOf(async (redis) => {
     while ((await redis.set('lock', 1, 'PX', 300, 'NX')) === null);
   });
-  expect((await explore(virtual('lost-reply'), scenario)).coverage.complete).toBe(true);
+  expect((await explore(virtualTimeOptions('lost-reply'), scenario)).coverage.complete).toBe(true);
 });

@@ -8,12 +8,12 @@ import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { ioredisOf, ON_SENTINEL } from './sentinel-support.js';
-import { captureSummaries, failureOf, retrying, scenarioOf, virtual } from './support.js';
+import { captureSummaries, failureOf, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 captureSummaries();
 
 const ignore = () => undefined;
-const LOSSES = virtual('lost-request', 'lost-reply');
+const LOSSES = virtualTimeOptions('lost-request', 'lost-reply');
 
 describe('a SELECT that the client does not repeat', SLOW, () => {
   it.each(['retried', 'dropped', 'in a transaction'])('is the cause if the read is %s', async (how) => {
@@ -23,7 +23,7 @@ describe('a SELECT that the client does not repeat', SLOW, () => {
       await redis.sendCommand(['SELECT', '2']);
       await redis.set('a', 1);
       const read = () => (how === 'in a transaction' ? redis.multi().get('b').exec() : redis.get('b'));
-      await withFaults(() => (how === 'dropped' ? read().catch(ignore) : retrying(read)));
+      await withFaults(() => (how === 'dropped' ? read().catch(ignore) : withRetries(read)));
       assert.equal(await redis.get('a'), '1');
     };
     const { findings } = await failureOf(explore(LOSSES, scenario));
@@ -60,7 +60,7 @@ describe('a failure that any reconnect brings', () => {
 
 it('blames a key that expired in an outage, and not the retries that ran out beside it', async () => {
   const { findings } = await failureOf(
-    explore(virtual('outage'), async (context) => {
+    explore(virtualTimeOptions('outage'), async (context) => {
       const redis = await connect(context, { maxRetriesPerRequest: 0, retryStrategy: () => 500 });
       await redis.set('session', 1, 'PX', 1500);
       await context.withFaults(() => redis.get('banner').catch(ignore));
@@ -122,7 +122,7 @@ it(
   SLOW,
   async () => {
     const { findings } = await failureOf(
-      explore(virtual('crash'), async ({ server, withFaults, defer }) => {
+      explore(virtualTimeOptions('crash'), async ({ server, withFaults, defer }) => {
         const redis = await createClient({ url: server.url }).on('error', ignore).connect();
         defer(() => redis.destroy());
         await withFaults(async () => {
@@ -152,14 +152,16 @@ function getWithOneBuffer({ server, defer }: ExploreServerContext, next: string)
 
 it.each(['a', 'b'])('blames a cut reply if its first half hangs the next GET %s', SLOW, async (next) => {
   const { findings } = await failureOf(
-    explore(virtual('cut-reply'), (context) => context.withFaults(() => getWithOneBuffer(context, next))),
+    explore(virtualTimeOptions('cut-reply'), (context) =>
+      context.withFaults(() => getWithOneBuffer(context, next)),
+    ),
   );
   expect(findings).toMatchObject([{ cause: 'partial-reply', proof: expect.stringContaining('whole reply') }]);
 });
 
 it('tells two hangs under a cut reply apart', SLOW, async () => {
   const { findings } = await failureOf(
-    explore(virtual('cut-reply'), async (context) => {
+    explore(virtualTimeOptions('cut-reply'), async (context) => {
       const redis = await connect(context);
       await context.withFaults(async () => {
         await getWithOneBuffer(context, 'a');
@@ -176,11 +178,11 @@ it('blames an outage for a write that runs after its timeout', SLOW, async () =>
     async (redis, reply) => assert.equal(await redis.get('lock'), reply === 'OK' ? 'me' : null),
     { commandTimeout: 5000, maxRetriesPerRequest: null, retryStrategy: () => 700 },
   );
-  const { findings } = await failureOf(explore(virtual('outage'), scenario));
+  const { findings } = await failureOf(explore(virtualTimeOptions('outage'), scenario));
   expect(findings).toMatchObject([{ cause: 'outage', remedy: expect.stringContaining('can still run') }]);
   const { message } = await failureOf(
     explore(
-      virtual('lost-request'),
+      virtualTimeOptions('lost-request'),
       scenarioOf(
         (redis) => redis.get('a').catch(ignore),
         async (_, reply) => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { withCliAddressReplaced } from '../../../src/kit/addresses/cli-arguments.js';
-import { beginsCommand } from '../../../src/kit/guard/clients.js';
+import { startsWithRedisCommand } from '../../../src/kit/guard/clients.js';
 
 function replaced(line: string, isSecure = false, program?: string): string {
   const args = line.split(' ');
@@ -42,7 +42,7 @@ describe('the arguments of redis-benchmark', () => {
 describe('the first bytes of a connection', () => {
   it.each(['*1\r\n$4\r\nPING\r\n', 'PING\r\n', 'flushall\n', 'SET a b\r\n', 'GET a\r\n', 'AUTH secret\r\n'])(
     'are those of Redis: %j',
-    (text) => expect(beginsCommand(Buffer.from(text))).toBe(true),
+    (text) => expect(startsWithRedisCommand(Buffer.from(text))).toBe(true),
   );
 
   it.each([
@@ -52,5 +52,5 @@ describe('the first bytes of a connection', () => {
     'AUTH TLS\r\n',
     'EHLO a\r\n',
     'ping',
-  ])('are not those of Redis: %j', (text) => expect(beginsCommand(Buffer.from(text))).toBe(false));
+  ])('are not those of Redis: %j', (text) => expect(startsWithRedisCommand(Buffer.from(text))).toBe(false));
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { splitCmd } from '../../../src/shell/parse.js';
-import { predictSteps } from '../../../src/shell/predict.js';
+import { splitWindowsCommand } from '../../../src/shell/parse.js';
+import { predictProgramCalls } from '../../../src/shell/predict.js';
 
 it.each([
   ['tsc&&jest || echo failed & exit', [['tsc'], ['jest'], ['echo', 'failed'], ['exit']]],
@@ -18,12 +18,12 @@ it.each([
   ],
   ['', []],
 ])('splits the cmd.exe command %j', (text, commands) => {
-  expect(splitCmd(text)).toEqual({ commands, hasPipe: false });
+  expect(splitWindowsCommand(text)).toEqual({ commands, hasPipe: false });
 });
 
 it('finds the pipelines and background programs in a command that Node.js gives to cmd.exe', () => {
   const stepsOf = (text: string) =>
-    predictSteps(['cmd.exe', '/d', '/s', '/c', `"${text}"`], {
+    predictProgramCalls(['cmd.exe', '/d', '/s', '/c', `"${text}"`], {
       variables: {},
       folder: '.',
       scriptsOf: () => [],

@@ -5,11 +5,11 @@ import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { AddressBook } from '../../../src/kit/addresses/address-book.js';
 import { addressEdits } from '../../../src/kit/processes/assignments.js';
-import { missesCliWrapper, stepThatDropsPreload } from '../../../src/kit/processes/scripts.js';
-import { planOf, type SpawnPlan } from '../../../src/kit/processes/spawn-plan.js';
-import { socketAt } from '../../../src/kit/routing/hosts.js';
+import { bypassesCliWrapper, stepThatDropsPreload } from '../../../src/kit/processes/preload-in-scripts.js';
+import { type SpawnPlan, spawnPlanOf } from '../../../src/kit/processes/spawn-plan.js';
+import { unixSocketAddress } from '../../../src/kit/routing/hosts.js';
 import { withEdits } from '../../../src/shell/edits.js';
-import { listening } from '../virtual-time/helpers.js';
+import { listenOnFreePort } from '../virtual-time/helpers.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'commands-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -46,7 +46,7 @@ writeFileSync(join(folder, 'unsets'), 'exec env -u NODE_OPTIONS node tool\n');
 const PATH = [join(folder, 'tools'), dirname(process.execPath)].join(delimiter);
 const envPairs = [`PATH=${PATH}`, 'PORT=32', 'CLI=/usr/bin/redis-cli'];
 const inShell = (...args: string[]) =>
-  planOf({ file: '/bin/sh', args: ['/bin/sh', '-c', ...args], envPairs, cwd: folder });
+  spawnPlanOf({ file: '/bin/sh', args: ['/bin/sh', '-c', ...args], envPairs, cwd: folder });
 /** Returns the addresses at which the command starts servers, and which are therefore no longer redirected. */
 const serversStartedBy = ({ servers }: SpawnPlan) =>
   servers.flatMap(({ addresses, how }) =>
@@ -139,7 +139,9 @@ describe('the shell command of a child process', () => {
     ['--dir nested --unixsocket own.sock', 'nested/own.sock'],
     ['--unixsocket own.sock --dir "my data"', 'my data/own.sock'],
   ])('starts a server with %s at %s', (flags, path) => {
-    expect(serversStartedBy(inShell(`redis-server --port 0 ${flags}`))).toEqual([socketAt(path, folder)]);
+    expect(serversStartedBy(inShell(`redis-server --port 0 ${flags}`))).toEqual([
+      unixSocketAddress(path, folder),
+    ]);
   });
 
   it.each(['redis-server --port "$2"', 'exec redis-server "$@"'])(
@@ -184,7 +186,7 @@ describe('the shell command of a child process', () => {
 
   it('starts no server at a port that another server has', async () => {
     let connections = 0;
-    const port = await listening(createServer(() => connections++));
+    const port = await listenOnFreePort(createServer(() => connections++));
     expect(serversStartedBy(inShell(`redis-server --port ${port}`))).toEqual([]);
     expect(connections).toBe(0);
   });
@@ -211,5 +213,5 @@ it.each([
   [false, 'sh given-url'],
   [false, 'PATH=/usr/bin ls'],
 ])('is recognized as bypassing the wrapper for redis-cli (%s): %s', (expected, script) => {
-  expect(missesCliWrapper(inShell(script).steps, PATH)).toBe(expected);
+  expect(bypassesCliWrapper(inShell(script).steps, PATH)).toBe(expected);
 });

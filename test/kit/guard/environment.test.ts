@@ -4,14 +4,15 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
-  addressesIn,
-  separateLoginsIn,
+  addressesInEnvironment,
+  loginsInOwnVariables,
   type Variables,
   withAddressesReplaced,
 } from '../../../src/kit/addresses/environment.js';
-import { canonicalHost, textOf } from '../../../src/kit/routing/hosts.js';
+import { canonicalHost, formatAddress } from '../../../src/kit/routing/hosts.js';
 
-const found = (variables: Variables): string[] => [...new Set(addressesIn(variables).map(textOf))].sort();
+const found = (variables: Variables): string[] =>
+  [...new Set(addressesInEnvironment(variables).map(formatAddress))].sort();
 
 describe('addresses in the environment', () => {
   it.each<[Variables, ...string[]]>([
@@ -124,7 +125,7 @@ describe('addresses in the environment', () => {
           // Without a scheme, ioredis takes the database for the path of a socket. Port 6379 needs no variable.
           fc.pre(!path && (port !== 6379 || /^redis(?!.*port=)/i.test(url)));
           const login = password ? { login: { username: username || 'default', password } } : {};
-          expect(addressesIn({ REDIS_URL: url })).toContainEqual(
+          expect(addressesInEnvironment({ REDIS_URL: url })).toContainEqual(
             expect.objectContaining({ host: canonicalHost(String(host)), port, ...login }),
           );
         }),
@@ -136,9 +137,9 @@ describe('addresses in the environment', () => {
   it.each(['REDIS_URL', 'REDIS_HOST'])(
     'keeps the login of %s at a separate port, only for its host',
     (name) => {
-      const addresses = addressesIn({ [name]: 'redis://:secret@cache', REDIS_PORT: '6380' });
+      const addresses = addressesInEnvironment({ [name]: 'redis://:secret@cache', REDIS_PORT: '6380' });
       const required = addresses.filter(({ login, isCertain }) => isCertain && login?.password === 'secret');
-      expect(required.map(textOf)).toEqual(['cache:6379', 'cache:6380']);
+      expect(required.map(formatAddress)).toEqual(['cache:6379', 'cache:6380']);
     },
   );
 
@@ -148,19 +149,21 @@ describe('addresses in the environment', () => {
       URL: 'redis+sentinel://b',
       REDIS_SENTINEL_MASTER_URL: 'redis://c:3',
     };
-    const ofSentinels = addressesIn(variables).filter(({ isOfSentinel }) => isOfSentinel);
-    expect(new Set(ofSentinels.map(textOf))).toEqual(new Set(['b:26379', 'a:1']));
+    const ofSentinels = addressesInEnvironment(variables).filter(({ isOfSentinel }) => isOfSentinel);
+    expect(new Set(ofSentinels.map(formatAddress))).toEqual(new Set(['b:26379', 'a:1']));
   });
 
   it('finds a password in a variable of its own, with its user', () => {
     expect(
-      separateLoginsIn({ REDIS_USER: 'app', REDIS_PASS: 'one', REDISCLI_AUTH: 'two', PASSWORD: 'no' }),
+      loginsInOwnVariables({ REDIS_USER: 'app', REDIS_PASS: 'one', REDISCLI_AUTH: 'two', PASSWORD: 'no' }),
     ).toEqual([
       { username: 'app', password: 'one' },
       { username: 'default', password: 'two' },
       { username: 'app', password: 'two' },
     ]);
-    expect(separateLoginsIn({ REDIS_ACCESS_KEY: 'one', VALKEY_AUTH_TOKEN: 'two', API_KEY: 'no' })).toEqual([
+    expect(
+      loginsInOwnVariables({ REDIS_ACCESS_KEY: 'one', VALKEY_AUTH_TOKEN: 'two', API_KEY: 'no' }),
+    ).toEqual([
       { username: 'default', password: 'one' },
       { username: 'default', password: 'two' },
     ]);
@@ -174,8 +177,8 @@ describe('addresses in the environment', () => {
     { sentinels: [{ port: 5000 }], sentinelUsername: 'app', sentinelPassword: 'one' },
   ])('finds the login in a variable that holds the client options %j', (options) => {
     const text = JSON.stringify(options);
-    expect(separateLoginsIn({ REDIS_CONFIG: text })).toEqual([{ username: 'app', password: 'one' }]);
-    expect(separateLoginsIn({ DATABASE: text })).toEqual([]);
+    expect(loginsInOwnVariables({ REDIS_CONFIG: text })).toEqual([{ username: 'app', password: 'one' }]);
+    expect(loginsInOwnVariables({ DATABASE: text })).toEqual([]);
   });
 });
 
@@ -230,23 +233,25 @@ describe('the environment of a child that is not Node.js', () => {
 
 it('decodes the escapes of a URL only inside JSON', () => {
   const url = 'redis://:p\\u0026q@cache';
-  expect(addressesIn({ CONFIG: `{"u":"${url}"}` })[0]?.login?.password).toBe('p&q');
-  expect(addressesIn({ CONFIG: url })[0]?.login?.password).toBe('p\\u0026q');
+  expect(addressesInEnvironment({ CONFIG: `{"u":"${url}"}` })[0]?.login?.password).toBe('p&q');
+  expect(addressesInEnvironment({ CONFIG: url })[0]?.login?.password).toBe('p\\u0026q');
 });
 
 it('takes neither the path of a password file nor a switch for a password', () => {
-  expect(separateLoginsIn({ REDIS_PASSWORD_FILE: '/run/secret', redisAuthEnabled: 'true' })).toEqual([]);
+  expect(loginsInOwnVariables({ REDIS_PASSWORD_FILE: '/run/secret', redisAuthEnabled: 'true' })).toEqual([]);
 });
 
 it.each(['REDIS_REQUIREPASS', 'REDIS_PASSPHRASE', 'VALKEY_MASTERAUTH'])(
   'accepts the password in %s',
   (name) => {
-    expect(separateLoginsIn({ [name]: 'one' })).toEqual([{ username: 'default', password: 'one' }]);
+    expect(loginsInOwnVariables({ [name]: 'one' })).toEqual([{ username: 'default', password: 'one' }]);
   },
 );
 
 it('accepts the password in a connection string of Azure', () => {
-  expect(separateLoginsIn({ REDIS_CONNECTION_STRING: 'cache:6380,password=c=,ssl=False' })).toContainEqual({
+  expect(
+    loginsInOwnVariables({ REDIS_CONNECTION_STRING: 'cache:6380,password=c=,ssl=False' }),
+  ).toContainEqual({
     username: 'default',
     password: 'c=',
   });

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { IN_NAMESPACE } from '../../../scripts/long-runs/comparison/namespace.js';
-import { JEST, type Runner, VITEST } from '../../package/runners.js';
+import { JEST, type RunnerProject, VITEST } from '../../package/runners.js';
 import { SEED } from '../../support/seed.js';
 
 /** All hosts are loopback addresses, at which a real server that listens on all addresses can be reached. */
@@ -29,7 +29,13 @@ const sources = Object.fromEntries(
   readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
 );
 
-function inNamespace(name: string, command: string[], server: string, seed: number, success: RegExp): Runner {
+function inNamespace(
+  name: string,
+  command: string[],
+  server: string,
+  seed: number,
+  success: RegExp,
+): RunnerProject {
   const files = {
     ...sources,
     'again-suite.cjs': sources['suite.cjs'] as string,
@@ -67,7 +73,7 @@ function inNamespace(name: string, command: string[], server: string, seed: numb
 }
 
 /** @param server the path of redis-server. */
-export function leakSearches(server: string): Runner[] {
+export function leakSearches(server: string): RunnerProject[] {
   const commands = {
     vitest: VITEST,
     Jest: [...JEST, '--runInBand'],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { restVariableIn } from '../../../src/kit/addresses/rest-services.js';
+import { findRestUrlVariable } from '../../../src/kit/addresses/rest-services.js';
 
 it.each([
   ['https://Cache.invalid', 'cache.invalid', 443, true],
@@ -12,6 +12,6 @@ it.each([
   ['cache.invalid', 'cache.invalid', 443, false],
   ['', 'localhost', 80, false],
 ])('the REST URL %j matches the address %s:%i: %s', (url, host, port, isMatch) => {
-  const found = restVariableIn([{}, { KV_REST_API_URL: url }], { host, port });
+  const found = findRestUrlVariable([{}, { KV_REST_API_URL: url }], { host, port });
   expect(found).toBe(isMatch ? 'KV_REST_API_URL' : undefined);
 });

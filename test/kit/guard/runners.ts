@@ -2,8 +2,8 @@
  * These projects show how the guard of the setup entry treats child processes, other servers, and code that runs
  * before it.
  */
-import { JEST, type Runner, VITEST } from '../../package/runners.js';
-import { failing } from '../../setup/runners.js';
+import { JEST, type RunnerProject, VITEST } from '../../package/runners.js';
+import { expectedToFail } from '../../setup/runners.js';
 import { freePort } from '../../support/ports.js';
 
 const ENTRY = 'redis-test-cluster/setup';
@@ -31,7 +31,13 @@ const OUTSIDE = `
     spawn(process.execPath, process.argv.slice(2), { env, stdio: 'inherit' }).on('exit', process.exit);
   });`;
 
-function project(name: string, files: Runner['files'], command: string[], success: RegExp, env = {}): Runner {
+function project(
+  name: string,
+  files: RunnerProject['files'],
+  command: string[],
+  success: RegExp,
+  env = {},
+): RunnerProject {
   const all = { ...files, 'outside.cjs': OUTSIDE };
   return {
     name,
@@ -43,7 +49,7 @@ function project(name: string, files: Runner['files'], command: string[], succes
   };
 }
 
-function nodeTest(name: string, code: string, success: RegExp, files = {}, env = {}): Runner {
+function nodeTest(name: string, code: string, success: RegExp, files = {}, env = {}): RunnerProject {
   const command = ['--import', ENTRY, '--test-reporter=tap', 'a.cjs'];
   return project(name, { 'a.cjs': `${HEAD}\n${code}`, ...files }, command, success, env);
 }
@@ -51,10 +57,10 @@ function nodeTest(name: string, code: string, success: RegExp, files = {}, env =
 function jest(
   name: string,
   config: object,
-  files: Runner['files'],
+  files: RunnerProject['files'],
   success: RegExp,
   flags: string[] = [],
-): Runner {
+): RunnerProject {
   const all = {
     ...files,
     'jest.config.json': JSON.stringify({ transform: {}, testTimeout: 30_000, ...config }),
@@ -70,7 +76,7 @@ const PERMISSION = process.allowedNodeEnvironmentFlags.has('--permission')
   : '--experimental-permission';
 
 /** These projects need redis-cli and redis-benchmark on the PATH. */
-export const cliProjects: readonly Runner[] = [
+export const cliProjects: readonly RunnerProject[] = [
   nodeTest(
     'redis-cli in the children of a test',
     `const { PORT } = process.env;
@@ -116,7 +122,7 @@ export const cliProjects: readonly Runner[] = [
   ),
 ];
 
-export const guardedProjects: readonly Runner[] = [
+export const guardedProjects: readonly RunnerProject[] = [
   project(
     'worker threads whose class was saved before the entry',
     {
@@ -261,7 +267,7 @@ export const guardedProjects: readonly Runner[] = [
     });`,
     /^(?!(.*reached a real server){2})(?!(.*could not connect){2})(?=.*reached a real server at localhost:\d+.*passThrough)(?=.*another server listens)(?=.*could not connect to localhost:1 .*"addresses").*# pass 3/s,
   ),
-  failing(
+  expectedToFail(
     nodeTest(
       'a failed test that used a redirected hostname',
       `it('expects a wrong host to fail', async () => assert.equal(await ask('wrong.test:6379', 'PING'), 'down'));
@@ -464,7 +470,7 @@ export const guardedProjects: readonly Runner[] = [
     },
     /Tests: +1 passed/,
   ),
-  failing(
+  expectedToFail(
     jest(
       'a bare require of the Jest entry',
       { setupFilesAfterEnv: ['./setup.js'] },

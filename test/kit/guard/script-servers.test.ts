@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { planOf } from '../../../src/kit/processes/spawn-plan.js';
+import { spawnPlanOf } from '../../../src/kit/processes/spawn-plan.js';
 
 function portsOf(script: string, line = 'sh -e bin/start.sh 35', starts = 'likely'): number[] {
   const folder = mkdtempSync(join(tmpdir(), 'rtc-'));
@@ -11,7 +11,7 @@ function portsOf(script: string, line = 'sh -e bin/start.sh 35', starts = 'likel
   mkdirSync(join(folder, 'bin'));
   const files = { 'start.sh': script, 'inner.sh': 'redis-server --port $1', 'redis.conf': 'port 34\n' };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, 'bin', name), text);
-  return planOf({ file: 'sh', args: ['sh', '-c', line], envPairs: ['PORT=32'], cwd: folder })
+  return spawnPlanOf({ file: 'sh', args: ['sh', '-c', line], envPairs: ['PORT=32'], cwd: folder })
     .servers.flatMap(({ addresses, how }) => (how === starts ? addresses : []))
     .map(({ port }) => port);
 }

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { preloadEdits } from '../../../src/kit/processes/scripts.js';
-import { planOf } from '../../../src/kit/processes/spawn-plan.js';
+import { preloadEdits } from '../../../src/kit/processes/preload-in-scripts.js';
+import { spawnPlanOf } from '../../../src/kit/processes/spawn-plan.js';
 import { withEdits } from '../../../src/shell/edits.js';
 import { needs, program } from '../../support/needs.js';
 
@@ -10,7 +10,7 @@ const withTools = needs(program('sh'), program('env'), program('printenv'), prog
 
 function guarded(...args: string[]): string {
   const [file = ''] = args;
-  const { steps } = planOf({ file, args, envPairs: [`PATH=${process.env['PATH']}`] });
+  const { steps } = spawnPlanOf({ file, args, envPairs: [`PATH=${process.env['PATH']}`] });
   return execFileSync(file, withEdits(args, preloadEdits(steps, FLAG, '{}')).slice(1), {
     encoding: 'utf8',
   }).trim();
@@ -57,7 +57,7 @@ it.each([
   '$('.repeat(300),
   'echo $constructor $((toString))',
 ])('plans a malformed or endless script without an error (%#)', (script) => {
-  expect(planOf({ file: 'sh', args: ['sh', '-c', script], envPairs: [] })).toMatchObject({
+  expect(spawnPlanOf({ file: 'sh', args: ['sh', '-c', script], envPairs: [] })).toMatchObject({
     runsOnlyNode: false,
     servers: [],
   });

@@ -1,17 +1,17 @@
 /** The routes behind the web UI's Keys tab, on built-in nodes. */
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../../src/index.js';
-import { openStill } from '../control/http/control-client.js';
-import { startStill } from '../testkit/testkit.js';
-import { browse, browsesKeys } from './key-browsing.js';
+import { openControlWithManualClock } from '../control/http/control-client.js';
+import { startWithManualClock } from '../testkit/testkit.js';
+import { defineKeyBrowsingTests, openKeyBrowser } from './key-browsing.js';
 
 const DEBUG = { 'enable-debug-command': 'yes' };
 
 describe('browsing keys', () => {
-  browsesKeys({ clock: 'manual' });
+  defineKeyBrowsingTests({ clock: 'manual' });
 
   it('changes no statistic, idle time, event or clock', async () => {
-    const cluster = await startStill({ config: DEBUG });
+    const cluster = await startWithManualClock({ config: DEBUG });
     const node = cluster.nodeForKey('a');
     await node.command('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
     await node.command('SET', '{a}string', 'x');
@@ -25,7 +25,7 @@ describe('browsing keys', () => {
         /^(keyspace_\w+|expired_keys|total_connections_received|db0|cmdstat_(?!info)\w+):.*/gm,
       );
     const before = [await statistics(), cluster.now(), cluster.events.length];
-    const { search, view } = browse(cluster);
+    const { search, view } = openKeyBrowser(cluster);
     const { keys } = await search();
     expect(keys.map(({ type }) => type)).toEqual(['hash', 'list', 'string']);
     for (const key of keys) await view(key);
@@ -36,10 +36,10 @@ describe('browsing keys', () => {
   });
 
   it('reads values while the cluster is down, and misses nothing after a failover', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     for (const key of ['a', 'b']) await cluster.nodeForKey(key).command('SET', key, 'x');
     await cluster.failover(cluster.nodeForKey('b'), { mode: 'crash' });
-    const { search, open } = browse(cluster);
+    const { search, open } = openKeyBrowser(cluster);
     expect(await search()).toMatchObject({ total: 2, missing: [] });
     const down = cluster.nodeForKey('c');
     await down.kill();
@@ -53,14 +53,14 @@ describe('browsing keys', () => {
   });
 
   it('marks the copy on a master that has been replaced as stale', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const old = cluster.nodeForKey('a');
     const [replica] = old.replicas;
     await old.command('SET', 'a', 'x');
     await cluster.advance('1s');
     cluster.partition([old]);
     await cluster.advance('30s');
-    expect((await browse(cluster).search()).keys).toMatchObject([
+    expect((await openKeyBrowser(cluster).search()).keys).toMatchObject([
       { master: old.name, isStale: true },
       { master: replica?.name, isStale: false },
     ]);
@@ -74,15 +74,15 @@ describe('browsing keys', () => {
     await server.primary.command('HSET', 'emptied', 'gone', 1);
     await server.primary.command('HEXPIRE', 'emptied', 1, 'FIELDS', 1, 'gone');
     await server.advance('2s');
-    expect(await browse(server).names()).toEqual(['hash']);
-    expect(await browse(server).open('hash')).toMatchObject({
+    expect(await openKeyBrowser(server).names()).toEqual(['hash']);
+    expect(await openKeyBrowser(server).open('hash')).toMatchObject({
       size: 1,
       rows: [{ cells: [{ text: 'kept' }, { text: '2' }] }],
     });
   });
 
   it('needs the token, and refuses bad parameters', async () => {
-    const { cluster, url, get, post } = await openStill();
+    const { cluster, url, get, post } = await openControlWithManualClock();
     const on = cluster.nodeForKey('a').port;
     for (const path of ['/v1/searchKeys', `/v1/viewKey?on=${on}&id=YQ`]) {
       expect((await get(path)).status).toBe(200);

@@ -12,7 +12,7 @@ import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import type { UiKeyPage, UiValue } from '../../../src/kit/report/keys/browse-keys.js';
 import type { Deployment } from '../../../src/kit/topologies/deployment.js';
 
-export function browse(cluster: Deployment) {
+export function openKeyBrowser(cluster: Deployment) {
   const session = new ApiSession(cluster);
   const search = (params: object = {}) => session.call('searchKeys', params) as Promise<UiKeyPage>;
   const view = ({ master, id }: UiKeyPage['keys'][0], params: object = {}) =>
@@ -26,19 +26,19 @@ export function browse(cluster: Deployment) {
   };
 }
 
-export const numbered = (prefix: string, count: number) =>
+export const numberedNames = (prefix: string, count: number) =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(3, '0')}`);
 
 const cellsOf = ({ rows }: UiValue) => rows!.map(({ cells }) => cells.map(({ text }) => text));
 
-export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): void {
+export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 'clock'>): void {
   it('lists the matching keys of all masters in order, by page and by slot', async () => {
     await using cluster = await startCluster({ ...backend, masters: 3, replicas: 0 });
-    const users = numbered('user:', 120);
+    const users = numberedNames('user:', 120);
     for (const key of [...users.toReversed(), 'other'])
       await cluster.nodeForKey(key).command('SET', key, 'x');
     await cluster.nodeForKey('user:000').command('PEXPIRE', 'user:000', 600_000);
-    const { search, names } = browse(cluster);
+    const { search, names } = openKeyBrowser(cluster);
     const { total, keys, missing } = await search({ pattern: 'user:*' });
     expect({ total, missing }).toEqual({ total: 120, missing: [] });
     expect(keys[0]?.ttlMs).toBeGreaterThan(500_000);
@@ -63,7 +63,7 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     await cluster.migrateSlot({ slot: slotForKey('a'), to, pauseAt: 'migrating' });
     await to.command('ASKING');
     await to.command('SET', '{a}new', 'arrived');
-    const { search, open } = browse(cluster);
+    const { search, open } = openKeyBrowser(cluster);
     expect((await search()).keys).toMatchObject([
       { master: to.name, type: 'string', isStale: false },
       { master: from.name, type: 'string', isStale: false },
@@ -80,7 +80,7 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     for (const key of ['a', 'b', 'c']) await cluster.nodeForKey(key).command('SET', key, 'x');
     const down = cluster.nodeForKey('b');
     await down[action]();
-    const { search, names } = browse(cluster);
+    const { search, names } = openKeyBrowser(cluster);
     expect(await names()).toEqual(['a', 'c']);
     expect((await search()).missing).toEqual([
       { master: down.name, what: 'keys', reason: `${down.name} is ${state}`, slots: [[0, 5460]] },
@@ -92,7 +92,7 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     await using server = await startServer(backend);
     const node = server.primary;
     // This is more than Redis keeps in a listpack, so a real server needs several steps to scan it.
-    const items = numbered('item', 620);
+    const items = numberedNames('item', 620);
     await node.command('RPUSH', 'list', ...items);
     await node.command('SADD', 'set', ...items);
     await node.command('HSET', 'hash', ...items.flatMap((item) => [item, 'v']));
@@ -100,7 +100,7 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     await Promise.all(
       items.map((item, index) => node.command('XADD', 'stream', `${index + 1}-0`, 'f', item)),
     );
-    const { open } = browse(server);
+    const { open } = openKeyBrowser(server);
     const all = async (key: string) => {
       const rows: string[][] = [];
       for (let offset = 0; offset < items.length; offset += 50) {
@@ -123,8 +123,8 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     await server.primary.command('SET', 'text', '€'.repeat(30_000));
     await server.primary.command('SETBIT', 'bits', 800_000 - 1, 1);
     await server.primary.command('RPUSH', 'list', 'x'.repeat(5000));
-    await server.primary.command('XADD', 'stream', '1-1', ...numbered('f', 120));
-    const { open } = browse(server);
+    await server.primary.command('XADD', 'stream', '1-1', ...numberedNames('f', 120));
+    const { open } = openKeyBrowser(server);
     expect(await open('text')).toMatchObject({
       size: 90_000,
       text: { text: '€'.repeat(21_845), omitted: 24_465 },
@@ -139,7 +139,7 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     const long = '[*'.repeat(100_000);
     const keys = ['', `${long}1`, `${long}2`, '\\xff', 'é', Buffer.of(0xfe), Buffer.of(0xff)];
     for (const [index, key] of keys.entries()) await server.primary.command('SET', key, index);
-    const { search, view, names } = browse(server);
+    const { search, view, names } = openKeyBrowser(server);
     const found = (await search()).keys;
     const cut = { text: long.slice(0, 1024), omitted: 198_977 };
     expect(found.map(({ name }) => name)).toEqual([
@@ -161,7 +161,7 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     await using server = await startServer({ ...backend, password: 'secret' });
     await server.primary.command('SELECT', 3);
     await server.primary.command('SET', 'third', 'x');
-    const { search, view, names } = browse(server);
+    const { search, view, names } = openKeyBrowser(server);
     expect(await names()).toEqual([]);
     const { keys } = await search({ db: 3 });
     expect(keys).toMatchObject([{ name: { text: 'third' }, slot: null }]);
@@ -175,7 +175,7 @@ export function browsesKeys(backend: Pick<ClusterOptions, 'engine' | 'clock'>): 
     const old: TestNode = group.primary;
     await old.command('SET', 'kept', 'x');
     await group.waitFor('ok');
-    const { search } = browse(group);
+    const { search } = openKeyBrowser(group);
     expect((await search()).keys).toMatchObject([{ master: old.name, slot: null }]);
     await old.kill();
     expect(await search()).toMatchObject({ total: 0, missing: [{ master: old.name, slots: [] }] });

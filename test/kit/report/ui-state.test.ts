@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import { type Cluster, keyForSlot, type TestNode } from '../../../src/index.js';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import type { UiState } from '../../../src/kit/report/ui-state.js';
-import { startStill } from '../testkit/testkit.js';
+import { startWithManualClock } from '../testkit/testkit.js';
 
 const stateOf = async (cluster: Cluster) => (await new ApiSession(cluster).call('picture', {})) as UiState;
 const shardsOf = async (cluster: Cluster) => (await stateOf(cluster)).nodes.map(({ shard }) => shard);
 
 it('counts the keys of a frozen master once after it has been replaced', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const old = cluster.nodeForSlot(0);
   await old.command('SET', keyForSlot(0), 'value');
   await cluster.waitFor('in-sync');
@@ -21,7 +21,7 @@ it('counts the keys of a frozen master once after it has been replaced', async (
 });
 
 it('keeps a replaced master in its shard when all nodes stop, and when it starts again alone', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const before = await shardsOf(cluster);
   const { demoted } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
   for (const node of cluster.nodes) await node.kill();
@@ -31,7 +31,7 @@ it('keeps a replaced master in its shard when all nodes stop, and when it starts
 });
 
 it('gives a new master a shard of its own, and moves a replica to the shard of its new master', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const [first, second] = cluster.masters as [TestNode, TestNode];
   const [replica] = first.replicas as [TestNode];
   const added = await cluster.addNode();

@@ -23,7 +23,7 @@ import { Database } from '../../../src/server/keyspace/database.js';
 import { KeyspaceSlotKeys } from '../../../src/server/keyspace/slot-keys.js';
 import { ClientSession } from '../../../src/server/node/clients/client-session.js';
 import { WaitingClients } from '../../../src/server/node/clients/waiting-clients.js';
-import { Dispatcher } from '../../../src/server/node/execution/dispatch.js';
+import { CommandDispatcher } from '../../../src/server/node/execution/dispatch.js';
 import { Node } from '../../../src/server/node/node.js';
 import { PubSub } from '../../../src/server/node/notifications/pub-sub.js';
 import { PrimarySide } from '../../../src/server/replication/primary-side.js';
@@ -430,9 +430,9 @@ const MUTANTS: readonly Mutant[] = [
     caughtBy: ['S19'],
     seeds: 5,
     apply: () => {
-      const right = Dispatcher.prototype.dispatch;
-      vi.spyOn(Dispatcher.prototype, 'dispatch').mockImplementation(function (
-        this: Dispatcher,
+      const right = CommandDispatcher.prototype.dispatch;
+      vi.spyOn(CommandDispatcher.prototype, 'dispatch').mockImplementation(function (
+        this: CommandDispatcher,
         session,
         argv,
       ) {

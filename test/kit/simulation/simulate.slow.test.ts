@@ -1,9 +1,9 @@
 /** Long simulations that reach rare states. Each asserts its state, because any change of timing can move a seed elsewhere. */
 import { describe, expect, it } from 'vitest';
 import { type Simulation, simulate, type TestNode } from '../../../src/index.js';
-import { FAULT_KINDS } from '../../../src/kit/simulation/simulation-options.js';
+import { SIMULATION_FAULT_KINDS } from '../../../src/kit/simulation/simulation-options.js';
 
-const EVERYTHING = { masters: [3, 7], replicas: [0, 2], faults: FAULT_KINDS } as const;
+const EVERYTHING = { masters: [3, 7], replicas: [0, 2], faults: SIMULATION_FAULT_KINDS } as const;
 const VALKEY = { version: 'valkey-9.1' } as const;
 
 /** Takes the 14 steps of the default workload. @returns whether the state was reached in one of their rounds. */

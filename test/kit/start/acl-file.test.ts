@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startSentinel, startServer, type TestNode } from '../../../src/index.js';
 import { needs, posix, redisServer } from '../../support/needs.js';
-import { failure, startStill } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
 
 const real = redisServer();
 const usersFile = (user: string): string =>
@@ -22,7 +22,7 @@ function savedAclFile(): string {
 
 it('gives its users to every node, also to one that is added later', async () => {
   const aclfile = savedAclFile();
-  const cluster = await startStill({ config: { aclfile } });
+  const cluster = await startWithManualClock({ config: { aclfile } });
   rmSync(aclfile);
   await cluster.addNode();
   for (const node of cluster.nodes) expect(await usersOf(node)).toEqual(['default', 'reports']);
@@ -66,6 +66,6 @@ it('is refused if it is missing, unreadable, or named by a relative path', async
   for (const aclfile of [join(folder, 'other.acl'), 'package.json'])
     await expect(startServer({ config: { aclfile } })).rejects.toThrow('No such file or directory');
   await expect(startServer({ config: { aclfile: folder } })).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', 'Is a directory. Name a readable file'),
+    errorMatching('INVALID_ARGUMENT', 'Is a directory. Name a readable file'),
   );
 });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { startStill } from '../testkit/testkit.js';
+import { startWithManualClock } from '../testkit/testkit.js';
 
 describe('restart()', () => {
   it('says why a node does not start with a broken nodes.conf, and leaves it stopped', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.kill();
     node!.process.storage.write('nodes.conf', Buffer.from('this is no node\n'), false);

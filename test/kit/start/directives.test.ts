@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../../src/index.js';
-import { closed, failure, read, startStill } from '../testkit/testkit.js';
+import { errorMatching, readFromSocket, socketClosed, startWithManualClock } from '../testkit/testkit.js';
 
 it.each([startServer, startCluster])('refuses loadmodule and names the module (%#)', async (start) => {
   await expect(start({ config: { loadmodule: ['./json.so', 'argument'] } })).rejects.toMatchObject(
-    failure('START_FAILED', /\.\/json\.so.*cannot load modules/),
+    errorMatching('START_FAILED', /\.\/json\.so.*cannot load modules/),
   );
 });
 
@@ -18,7 +18,7 @@ it.each([[null], [{ app: 'secret' }], [[null]], [[['secret']]], [() => 'secret']
   'refuses a value of the wrong type, and names only the directive (%#)',
   async (value) => {
     const error = await startServer({ config: { requirepass: value as never } }).catch((thrown) => thrown);
-    expect(error).toMatchObject(failure('INVALID_ARGUMENT', /requirepass.* must be a string/));
+    expect(error).toMatchObject(errorMatching('INVALID_ARGUMENT', /requirepass.* must be a string/));
     expect(error.message).not.toContain('secret');
   },
 );
@@ -67,7 +67,7 @@ describe.skipIf(process.platform === 'win32')('unixsocket', () => {
     onTestFinished(() => void socket.destroy());
     await once(socket, 'connect');
     socket.write('PING\r\n');
-    expect(await read(socket, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
     return socket;
   }
 
@@ -78,7 +78,7 @@ describe.skipIf(process.platform === 'win32')('unixsocket', () => {
     const socket = await pinged(unixsocket);
     await server.reset();
     socket.write('SET key value\r\n');
-    expect(await read(socket, 5)).toBe('+OK\r\n');
+    expect(await readFromSocket(socket, 5)).toBe('+OK\r\n');
     expect(await server.primary.command('GET', 'key')).toBe('value');
     await server.stop();
     expect(existsSync(unixsocket)).toBe(false);
@@ -86,9 +86,9 @@ describe.skipIf(process.platform === 'win32')('unixsocket', () => {
 
   it('follows its node through a kill, refused connections, a new address and reset()', async () => {
     const unixsocket = newPath();
-    const cluster = await startStill({ replicas: 0, config: { unixsocket } });
+    const cluster = await startWithManualClock({ replicas: 0, config: { unixsocket } });
     const node = cluster.nodes[0]!;
-    const ended = closed(await pinged(unixsocket));
+    const ended = socketClosed(await pinged(unixsocket));
     await node.kill();
     await ended;
     await expect(pinged(unixsocket)).rejects.toThrow('ENOENT');
@@ -101,7 +101,7 @@ describe.skipIf(process.platform === 'win32')('unixsocket', () => {
     await pinged(unixsocket);
     expect(await node.command('CLIENT', 'LIST')).toContain(`addr=${unixsocket}:0`);
     await cluster.reset();
-    const reset = closed(await pinged(unixsocket));
+    const reset = socketClosed(await pinged(unixsocket));
     cluster.resetConnections();
     await reset;
   });
@@ -113,7 +113,7 @@ describe.skipIf(process.platform === 'win32')('unixsocket', () => {
     writeFileSync(file, 'data');
     for (const unixsocket of [used, file])
       await expect(startServer({ config: { unixsocket } })).rejects.toMatchObject(
-        failure('PORT_IN_USE', unixsocket),
+        errorMatching('PORT_IN_USE', unixsocket),
       );
     expect(readFileSync(file, 'utf8')).toBe('data');
     linkSync(used, stale);
@@ -126,7 +126,7 @@ describe.skipIf(process.platform === 'win32')('unixsocket', () => {
     'fails the start on an unusable path (%#)',
     async (end) => {
       await expect(startServer({ config: { unixsocket: newPath() + end } })).rejects.toMatchObject(
-        failure('START_FAILED', 'cannot listen on the unixsocket'),
+        errorMatching('START_FAILED', 'cannot listen on the unixsocket'),
       );
     },
   );

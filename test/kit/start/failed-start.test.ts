@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../../src/index.js';
 import type { MemoryStorage } from '../../../src/server/virtual-network/memory-storage.js';
-import { dumpAfter, moduleId, rdb, stringKey } from '../testkit/dump-files.js';
-import { failure } from '../testkit/testkit.js';
+import { dumpAfter, rdbFile, rdbModuleId, rdbStringKey } from '../testkit/dump-files.js';
+import { errorMatching } from '../testkit/testkit.js';
 
 const withDump = (dump: Buffer) => ({ files: { 'dump.rdb': dump } });
 const withAof = (content: string | Buffer) => ({
@@ -23,8 +23,8 @@ describe('a start that fails', () => {
   it.each([startServer, startCluster, startSentinel])(
     'appends the log and the release in %o',
     async (start) => {
-      await expect(start({ seed: 1, ...withDump(rdb('', 'REDIS0012')) })).rejects.toMatchObject(
-        failure(
+      await expect(start({ seed: 1, ...withDump(rdbFile('', 'REDIS0012')) })).rejects.toMatchObject(
+        errorMatching(
           'START_FAILED',
           "(seed 1): Fatal error loading the DB, check server logs. Exiting.\nThe node logged:\n  Can't handle RDB format version 12\nThe node starts with { version: '7.4' }.",
         ),
@@ -33,9 +33,9 @@ describe('a start that fails', () => {
   );
 
   it.each([
-    ['format version 13', "version: '8.6'", withDump(rdb('', 'REDIS0013'))],
-    ['format version 80', "version: 'valkey-9.0'", withDump(rdb('', 'VALKEY080'))],
-    ['format version 14', "version: '8.8'", { version: 'valkey-9.1', ...withAof(rdb('', 'REDIS0014')) }],
+    ['format version 13', "version: '8.6'", withDump(rdbFile('', 'REDIS0013'))],
+    ['format version 80', "version: 'valkey-9.0'", withDump(rdbFile('', 'VALKEY080'))],
+    ['format version 14', "version: '8.8'", { version: 'valkey-9.1', ...withAof(rdbFile('', 'REDIS0014')) }],
     ["command 'HPERSIST'", "version: '7.4'", withAof(request('HPERSIST', 'h', 'FIELDS', '1', 'f'))],
     [
       "command 'BF.ADD'",
@@ -63,11 +63,11 @@ describe('a start that fails', () => {
   });
 
   it.each([
-    ['Unexpected EOF', withDump(rdb(stringKey('a')).subarray(0, 12))],
+    ['Unexpected EOF', withDump(rdbFile(rdbStringKey('a')).subarray(0, 12))],
     ['Wrong signature', withDump(Buffer.from('this is no dump'))],
-    ['format version 12', withDump(rdb('', 'REDIS0012').subarray(0, 12))],
-    ['format version 79', withDump(rdb('', 'REDIS0079'))],
-    ["no matching module 'graphdata'", withDump(rdb(`\xf7${moduleId('graphdata')}\0`))],
+    ['format version 12', withDump(rdbFile('', 'REDIS0012').subarray(0, 12))],
+    ['format version 79', withDump(rdbFile('', 'REDIS0079'))],
+    ["no matching module 'graphdata'", withDump(rdbFile(`\xf7${rdbModuleId('graphdata')}\0`))],
     ['Bad file format', withAof('SET a b\r\n')],
     ['at line 1', { files: { 'appendonlydir/appendonly.aof.manifest': 'file\n' } }],
     ["(in 'no-such-directive 1')", withConfig('no-such-directive 1')],
@@ -79,7 +79,7 @@ describe('a start that fails', () => {
 
   it.each([
     withAof(request('AUTH hunter2')),
-    withDump(rdb(stringKey('redis://:hunter2@host').repeat(2))),
+    withDump(rdbFile(rdbStringKey('redis://:hunter2@host').repeat(2))),
     withConfig('primaryauth hunter2'),
     { files: { 'appendonlydir/appendonly.aof.manifest': 'requirepass hunter2\n' } },
   ])('redacts the password in file %#', async (options) => {
@@ -89,15 +89,17 @@ describe('a start that fails', () => {
   });
 
   it.each([
-    ['dump.rdb', rdb('', 'REDIS0012')],
+    ['dump.rdb', rdbFile('', 'REDIS0012')],
     ['/redis.conf', Buffer.from('hide-user-data-from-log yes')],
   ])('explains %s in restart() too, and leaves the disk as it was', async (name, content) => {
     await using server = await startServer();
     await server.primary.kill();
-    const disk = server.primary.instance.disk as MemoryStorage;
+    const disk = server.primary.backendNode.disk as MemoryStorage;
     disk.write(name, content, true);
     const before = disk.snapshot();
-    await expect(server.primary.restart()).rejects.toMatchObject(failure('START_FAILED', "version: '7.4'"));
+    await expect(server.primary.restart()).rejects.toMatchObject(
+      errorMatching('START_FAILED', "version: '7.4'"),
+    );
     expect(disk.snapshot()).toEqual(before);
   });
 });

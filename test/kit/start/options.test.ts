@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { type Cluster, startCluster, writeReport } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { failure, START_TIME, startFor, startStill } from '../testkit/testkit.js';
+import { errorMatching, START_TIME, startTestCluster, startWithManualClock } from '../testkit/testkit.js';
 
 const ids = (cluster: Cluster): string[] => cluster.nodes.map(({ id }) => id);
 
@@ -16,7 +16,7 @@ async function realTime(ms: number): Promise<void> {
 
 describe('formed: false', () => {
   it('starts nodes without peers or slots', async () => {
-    const cluster = await startStill({ masters: 2, replicas: 1, formed: false });
+    const cluster = await startWithManualClock({ masters: 2, replicas: 1, formed: false });
     expect(cluster.nodes).toHaveLength(4);
     expect(cluster.masters).toHaveLength(4);
     for (const node of cluster.nodes) {
@@ -33,7 +33,7 @@ describe('formed: false', () => {
   });
 
   it('lets CLUSTER MEET and CLUSTER ADDSLOTSRANGE form the cluster', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0, formed: false });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0, formed: false });
     const [first, second, third] = cluster.nodes;
     for (const node of [second!, third!])
       await first!.command('CLUSTER', 'MEET', node.host, node.port, node.busPort);
@@ -50,7 +50,7 @@ describe('version', () => {
     ['7.0', '7.0.15'],
     ['7.2', '7.2.4'],
   ] as const)('%s makes the nodes behave as that release', async (version, release) => {
-    const cluster = await startStill({ masters: 1, replicas: 0, version });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0, version });
     const [node] = cluster.nodes;
     expect(await node!.command('INFO', 'server')).toContain(`redis_version:${release}`);
     const answer = node!.command('CLIENT', 'SETINFO', 'LIB-NAME', 'x').then(String, String);
@@ -60,14 +60,14 @@ describe('version', () => {
   });
 
   it('defaults to 7.2', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     expect(await cluster.nodes[0]!.command('INFO', 'server')).toContain('redis_version:7.2.4');
   });
 });
 
 describe('config', () => {
   it('sets directives on all nodes', async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       masters: 1,
       replicas: 1,
       config: { 'maxmemory-policy': 'allkeys-lru', hz: 20 },
@@ -82,7 +82,7 @@ describe('config', () => {
   });
 
   it('outlives a restart, unlike CONFIG SET', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0, config: { hz: 20 } });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0, config: { hz: 20 } });
     const [node] = cluster.nodes;
     await node!.command('CONFIG', 'SET', 'hz', 30);
     await node!.restart();
@@ -90,14 +90,14 @@ describe('config', () => {
   });
 
   it('can set cluster-config-file', async () => {
-    const cluster = await startStill({ config: { 'cluster-config-file': 'other.conf' } });
+    const cluster = await startWithManualClock({ config: { 'cluster-config-file': 'other.conf' } });
     const before = ids(cluster);
     await cluster.nodes[0]!.restart();
     expect(ids(cluster)).toEqual(before);
   });
 
   it('takes a password, which the nodes use among themselves', async () => {
-    const cluster = await startStill({ config: { requirepass: 'secret', masterauth: 'secret' } });
+    const cluster = await startWithManualClock({ config: { requirepass: 'secret', masterauth: 'secret' } });
     const [master] = cluster.masters;
     await master!.kill();
     await cluster.waitFor('ok');
@@ -107,10 +107,10 @@ describe('config', () => {
   it('says what is missing when the replicas may not log in', async () => {
     for (const config of [{ requirepass: 'secret' }, { RequirePass: 'secret', masterauth: 'other' }]) {
       await expect(startCluster({ config })).rejects.toMatchObject(
-        failure('INVALID_ARGUMENT', 'config must set masterauth to the value of requirepass'),
+        errorMatching('INVALID_ARGUMENT', 'config must set masterauth to the value of requirepass'),
       );
     }
-    await startStill({ masters: 1, replicas: 0, config: { requirepass: 'secret' } });
+    await startWithManualClock({ masters: 1, replicas: 0, config: { requirepass: 'secret' } });
   });
 
   it('says why a cluster does not become ready', async () => {
@@ -124,7 +124,7 @@ describe('config', () => {
       },
     });
     await expect(start).rejects.toMatchObject(
-      failure(
+      errorMatching(
         'START_FAILED',
         /^startCluster\(\): the replica \S+ is refused by its master \S+: .*; the directives masteruser and masterauth must name a user/,
       ),
@@ -136,7 +136,7 @@ describe('config', () => {
       ['5s', '5000'],
       [2500, '2500'],
     ] as const) {
-      const cluster = await startStill({ masters: 1, replicas: 0, nodeTimeout });
+      const cluster = await startWithManualClock({ masters: 1, replicas: 0, nodeTimeout });
       expect(await cluster.nodes[0]!.command('CONFIG', 'GET', 'cluster-node-timeout')).toEqual([
         'cluster-node-timeout',
         ms,
@@ -146,7 +146,7 @@ describe('config', () => {
 
   it('a shorter nodeTimeout makes failovers faster', async () => {
     const took = async (nodeTimeout: string): Promise<number> => {
-      const cluster = await startStill({ nodeTimeout });
+      const cluster = await startWithManualClock({ nodeTimeout });
       await cluster.masters[0]!.kill();
       return await cluster.waitFor('ok');
     };
@@ -158,7 +158,7 @@ describe('config', () => {
 describe('seed', () => {
   it('repeats every id and everything that happens', async () => {
     const run = async (seed: number): Promise<{ ids: string[]; timeline: string[] }> => {
-      const cluster = await startStill({ seed });
+      const cluster = await startWithManualClock({ seed });
       await cluster.masters[0]!.kill();
       await cluster.waitFor('ok');
       const names = new Map(cluster.nodes.map(({ name }, index) => [name, `node ${index}`]));
@@ -175,10 +175,10 @@ describe('seed', () => {
   });
 
   it('is random by default, and can be read', async () => {
-    const one = await startFor({ masters: 1, replicas: 0 });
-    const other = await startFor({ masters: 1, replicas: 0 });
+    const one = await startTestCluster({ masters: 1, replicas: 0 });
+    const other = await startTestCluster({ masters: 1, replicas: 0 });
     expect(one.seed).not.toBe(other.seed);
-    const again = await startFor({ masters: 1, replicas: 0, seed: one.seed });
+    const again = await startTestCluster({ masters: 1, replicas: 0, seed: one.seed });
     expect(ids(again)).toEqual(ids(one));
   });
 });
@@ -187,7 +187,7 @@ describe('startTime', () => {
   it.each([START_TIME, new Date(START_TIME)])(
     '%s is the virtual time at which the cluster is ready',
     async (startTime) => {
-      const cluster = await startStill({ startTime });
+      const cluster = await startWithManualClock({ startTime });
       expect(cluster.now()).toBe(START_TIME);
       const [seconds] = (await cluster.nodes[0]!.command('TIME')) as string[];
       expect(Number(seconds)).toBe(START_TIME / 1000);
@@ -195,20 +195,20 @@ describe('startTime', () => {
   );
 
   it('defaults to the current time', async () => {
-    const cluster = await startFor({ masters: 1, replicas: 0 });
+    const cluster = await startTestCluster({ masters: 1, replicas: 0 });
     // The system may set its clock at any time, by some milliseconds.
     expect(Math.abs(cluster.now() - Date.now())).toBeLessThan(1000);
   });
 
   it('does not depend on how long the cluster takes to form', async () => {
-    const cluster = await startStill({ nodeTimeout: '20s', formed: true });
+    const cluster = await startWithManualClock({ nodeTimeout: '20s', formed: true });
     expect(cluster.now()).toBe(START_TIME);
   });
 });
 
 describe('clock', () => {
   it("'manual' stands still while real time passes", async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('SET', 'key', 'value', 'PX', 5);
     await realTime(30);
@@ -222,7 +222,7 @@ describe('clock', () => {
   });
 
   it("'flowing' follows real time", async () => {
-    const cluster = await startFor({ masters: 1, replicas: 0 });
+    const cluster = await startTestCluster({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('SET', 'key', 'value', 'PX', 20);
     const real = performance.now();
@@ -236,14 +236,14 @@ describe('clock', () => {
   });
 
   it("'flowing' fires timers by itself", async () => {
-    const cluster = await startFor({ masters: 1, replicas: 0 });
+    const cluster = await startTestCluster({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     // WAIT for more replicas than exist ends at its timeout, and only real time can reach that timeout here.
     expect(await node!.command('WAIT', 1, 20)).toBe(0);
   });
 
   it("'flowing' goes on from where advance() left it", async () => {
-    const cluster = await startFor({ masters: 1, replicas: 0 });
+    const cluster = await startTestCluster({ masters: 1, replicas: 0 });
     const before = cluster.now();
     await cluster.advance('1h');
     expect(cluster.now() - before).toBeGreaterThanOrEqual(3_600_000);
@@ -256,7 +256,7 @@ describe('clock', () => {
 
 describe('bus: tcp', () => {
   it('fails over like the in-memory bus', SLOW, async () => {
-    const cluster = await startStill({ bus: 'tcp' });
+    const cluster = await startWithManualClock({ bus: 'tcp' });
     const victim = cluster.nodeForSlot(0);
     await victim.kill();
     await cluster.waitFor('ok');
@@ -266,7 +266,7 @@ describe('bus: tcp', () => {
 
 describe('sizes', () => {
   it('five masters with two replicas each', async () => {
-    const cluster = await startStill({ masters: 5, replicas: 2 });
+    const cluster = await startWithManualClock({ masters: 5, replicas: 2 });
     for (const [index, master] of cluster.masters.entries()) {
       expect(master.replicas).toEqual([cluster.nodes[5 + index], cluster.nodes[10 + index]]);
     }
@@ -278,7 +278,7 @@ describe('sizes', () => {
   });
 
   it('one master with a replica, which cannot take over alone', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 1 });
     const [master] = cluster.masters;
     await master!.kill();
     await expect(cluster.waitFor('ok')).rejects.toMatchObject({ code: 'TIMEOUT' });
@@ -289,12 +289,12 @@ describe('sizes', () => {
 });
 
 it('writeReport() names the option report when its folder cannot be created', async () => {
-  const cluster = await startStill({
+  const cluster = await startWithManualClock({
     masters: 1,
     replicas: 0,
     report: `${fileURLToPath(import.meta.url)}/reports`,
   });
   await expect(writeReport(cluster, 'failed')).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', /^writeReport\(\): cannot write.*option report/),
+    errorMatching('INVALID_ARGUMENT', /^writeReport\(\): cannot write.*option report/),
   );
 });

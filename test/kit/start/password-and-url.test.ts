@@ -25,7 +25,7 @@ describe('the option password', () => {
     expect(await redis.set('cart', 'book')).toBe('OK');
     await redis.reset();
     await expect(redis.get('cart')).rejects.toThrow('NOAUTH');
-    expect(deployment.parts.events.repeatLine).not.toContain('sesame');
+    expect(deployment.kit.events.repeatLine).not.toContain('sesame');
   });
 
   it('cannot be combined with requirepass', async () => {

@@ -5,13 +5,13 @@ import { startCluster, startSentinel, startServer } from '../../../src/index.js'
 import { loopbackAddress, needs } from '../../support/needs.js';
 import { freePorts } from '../../support/ports.js';
 import {
-  failure,
+  errorMatching,
   isListening,
+  occupyPort,
   openSocket,
-  read,
-  startFor,
-  startStill,
-  takePort,
+  readFromSocket,
+  startTestCluster,
+  startWithManualClock,
 } from '../testkit/testkit.js';
 
 const secondAddress = await loopbackAddress('127.0.0.2');
@@ -27,7 +27,7 @@ function addressesOf(nodes: unknown): string[] {
 
 describe('the ports of a cluster', () => {
   it('are free ports, each with the bus port at port + 10000 if that is free', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
     const ports = cluster.nodes.flatMap(({ port, busPort }) => [port, busPort]);
     expect(new Set(ports).size).toBe(12);
     expect(await Promise.all(ports.map((port) => isListening(port)))).not.toContain(false);
@@ -38,7 +38,7 @@ describe('the ports of a cluster', () => {
 
   it('begin where `port` says, in the order of the nodes', async () => {
     const first = await freePorts(4);
-    const cluster = await startStill({ masters: 2, replicas: 1, port: first });
+    const cluster = await startWithManualClock({ masters: 2, replicas: 1, port: first });
     expect(cluster.nodes.map(({ port, busPort }) => [port, busPort])).toEqual(
       [0, 1, 2, 3].map((index) => [first + index, first + index + 10_000]),
     );
@@ -46,7 +46,7 @@ describe('the ports of a cluster', () => {
   });
 
   it('are announced to clients and to other nodes', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
     const announced = cluster.nodes.map(({ host, port, busPort }) => `${host}:${port}@${busPort}`).sort();
     for (const node of cluster.nodes) {
       expect(addressesOf(await node.command('CLUSTER', 'NODES'))).toEqual(announced);
@@ -59,27 +59,29 @@ describe('the ports of a cluster', () => {
   });
 
   it('answer on a TCP connection', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const socket = await openSocket(cluster.nodes[0]!.port);
     socket.write('PING\r\n');
-    expect(await read(socket, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
   });
 
   it('cannot be changed by CONFIG SET, which replies with an error', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await expect(
       node!.command('CONFIG', 'SET', 'maxmemory', 1, 'port', node!.port + 1),
-    ).rejects.toMatchObject(failure('COMMAND_FAILED', 'Unable to listen on this port. Check server logs.'));
+    ).rejects.toMatchObject(
+      errorMatching('COMMAND_FAILED', 'Unable to listen on this port. Check server logs.'),
+    );
     expect(await node!.command('CONFIG', 'SET', 'port', node!.port)).toBe('OK');
     expect(await node!.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '0']);
   });
 
   it('are refused if one is taken, and those that were already opened are closed again', async () => {
     const first = await freePorts(6);
-    await takePort(first + 4);
+    await occupyPort(first + 4);
     await expect(startCluster({ port: first })).rejects.toMatchObject(
-      failure('PORT_IN_USE', `127.0.0.1:${first + 4} (or its bus port) is already in use`),
+      errorMatching('PORT_IN_USE', `127.0.0.1:${first + 4} (or its bus port) is already in use`),
     );
     const ports = [0, 1, 2, 3, 5].flatMap((index) => [first + index, first + index + 10_000]);
     expect(await Promise.all(ports.map((port) => isListening(port)))).not.toContain(true);
@@ -87,19 +89,19 @@ describe('the ports of a cluster', () => {
 
   it('are refused while another cluster has them, and free once it is stopped', async () => {
     const port = await freePorts(1);
-    const cluster = await startFor({ masters: 1, replicas: 0, port });
+    const cluster = await startTestCluster({ masters: 1, replicas: 0, port });
     await expect(startCluster({ masters: 1, replicas: 0, port })).rejects.toMatchObject(
-      failure('PORT_IN_USE'),
+      errorMatching('PORT_IN_USE'),
     );
     await cluster.stop();
-    const next = await startFor({ masters: 1, replicas: 0, port });
+    const next = await startTestCluster({ masters: 1, replicas: 0, port });
     expect(next.nodes[0]!.port).toBe(port);
   });
 
   it('are refused where the system does not let us listen', async () => {
     // 192.0.2.0/24 is reserved for documentation: no machine has such an address.
     await expect(startCluster({ masters: 1, replicas: 0, host: '192.0.2.1' })).rejects.toMatchObject(
-      failure('START_FAILED', 'cannot listen on 192.0.2.1:'),
+      errorMatching('START_FAILED', 'cannot listen on 192.0.2.1:'),
     );
   });
 });
@@ -107,8 +109,8 @@ describe('the ports of a cluster', () => {
 describe('the bus port', () => {
   it('is another free port if port + 10000 is taken, and that port is announced', async () => {
     const first = await freePorts(3);
-    await takePort(first + 1 + 10_000);
-    const cluster = await startStill({ masters: 3, replicas: 0, port: first });
+    await occupyPort(first + 1 + 10_000);
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0, port: first });
     const [, node] = cluster.nodes;
     expect(node!.port).toBe(first + 1);
     expect(node!.busPort).not.toBe(first + 1 + 10_000);
@@ -122,15 +124,15 @@ describe('the bus port', () => {
 
   it('is another free port if port + 10000 is above 65535', async () => {
     const port = 65_000 + Math.floor(Math.random() * 500);
-    const cluster = await startStill({ masters: 1, replicas: 0, port });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0, port });
     expect(cluster.nodes[0]!.busPort).toBeGreaterThan(0);
     expect(await isListening(cluster.nodes[0]!.busPort)).toBe(true);
   });
 
   it('carries a failover even if it is not port + 10000', async () => {
     const first = await freePorts(6);
-    for (const index of [0, 2, 4]) await takePort(first + index + 10_000);
-    const cluster = await startStill({ port: first });
+    for (const index of [0, 2, 4]) await occupyPort(first + index + 10_000);
+    const cluster = await startWithManualClock({ port: first });
     const [victim] = cluster.masters;
     await victim!.kill();
     await cluster.waitFor('ok');
@@ -144,7 +146,7 @@ describe('the host of a cluster', () => {
     .some((address) => address?.address === '::1');
 
   it('can be another address of this machine', needs(secondAddress), async () => {
-    const cluster = await startStill({ masters: 3, replicas: 1, host: '127.0.0.2' });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1, host: '127.0.0.2' });
     expect(cluster.seeds.every(({ host }) => host === '127.0.0.2')).toBe(true);
     const [node] = cluster.nodes;
     expect(await isListening(node!.port, '127.0.0.2')).toBe(true);
@@ -162,27 +164,29 @@ describe('the host of a cluster', () => {
     ['a Sentinel', 1, (port: number) => startSentinel({ sentinelPort: port })],
   ])('does not share localhost with a server at ::1, for %s', async (_, offset, start) => {
     const first = await freePorts(3);
-    await takePort(first + offset, '::1');
+    await occupyPort(first + offset, '::1');
     await expect(start(first)).rejects.toMatchObject(
-      failure('PORT_IN_USE', `[::1]:${first + offset} is already in use`),
+      errorMatching('PORT_IN_USE', `[::1]:${first + offset} is already in use`),
     );
     expect(await isListening(first)).toBe(false);
   });
 
   it.runIf(ipv6)('can be 127.0.0.1 beside a server at ::1, if it is given', async () => {
-    const port = await takePort(await freePorts(1), '::1');
+    const port = await occupyPort(await freePorts(1), '::1');
     await using server = await startServer({ port, host: '127.0.0.1' });
     expect(server.port).toBe(port);
   });
 
   it.runIf(ipv6)('can be an IPv6 address', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 1, host: '::1' });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1, host: '::1' });
     const [node] = cluster.nodes;
     expect(node!.uri).toBe(`redis://[::1]:${node!.port}`);
     expect(cluster.rootNodes[0]).toEqual({ url: node!.uri });
     const socket = await openSocket(node!.port, '::1');
     socket.write('CLIENT INFO\r\n');
-    expect(await read(socket, 50)).toContain(` addr=[::1]:${socket.localPort} laddr=[::1]:${node!.port} `);
+    expect(await readFromSocket(socket, 50)).toContain(
+      ` addr=[::1]:${socket.localPort} laddr=[::1]:${node!.port} `,
+    );
     await node!.kill();
     await cluster.waitFor('ok');
   });

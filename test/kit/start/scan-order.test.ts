@@ -4,10 +4,10 @@ import { explore, type TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { captureSummaries } from '../explore/support.js';
 import { client, cluster, server } from '../virtual-time/helpers.js';
-import { checkScans, DEPLOYMENTS, names } from './scans-across-nodes.js';
+import { checkScans, DEPLOYMENTS, numberedKeys } from './scans-across-nodes.js';
 
 const LATEST = { strict: 'latest', clock: 'manual' } as const;
-const ITEMS = names(600, '{key}');
+const ITEMS = numberedKeys(600, '{key}');
 
 async function page(node: TestNode, line: string, cursor = '0') {
   return (await node.command(...line.split(' '), cursor, 'COUNT', 20)) as [string, string[]];
@@ -76,7 +76,7 @@ describe.each([
       const [next, items] = await page(primary, line, cursor);
       seen.push(...items.filter((item) => item.startsWith('{key}')));
       await primary.command(...remove.split(' '), 'absent', ...items);
-      await store(primary, names(10, `new${cursor}:`));
+      await store(primary, numberedKeys(10, `new${cursor}:`));
       cursor = next;
     } while (cursor !== '0');
     expect(seen.sort()).toEqual(ITEMS.slice(1).sort());

@@ -4,22 +4,23 @@ import { expect } from 'vitest';
 import { keyForSlot, type ServerOptions } from '../../../src/index.js';
 import { client, cluster, server } from '../virtual-time/helpers.js';
 
-export const names = (length: number, prefix = 'n') => Array.from({ length }, (_, index) => prefix + index);
+export const numberedKeys = (length: number, prefix = 'n') =>
+  Array.from({ length }, (_, index) => prefix + index);
 
-const SMALL_SLOTS = names(600).map((name, index) => `{${index % 200}}${name}`);
-const ONE_SLOT = names(600, '{tag}');
+const SMALL_SLOTS = numberedKeys(600).map((name, index) => `{${index % 200}}${name}`);
+const ONE_SLOT = numberedKeys(600, '{tag}');
 
 const SCANS = {
-  'keys in their own slots': ['SCAN', 'SET % 1', names(600).map((_, slot) => keyForSlot(slot))],
+  'keys in their own slots': ['SCAN', 'SET % 1', numberedKeys(600).map((_, slot) => keyForSlot(slot))],
   'keys in small slots': ['SCAN', 'SET % 1', SMALL_SLOTS],
   'keys in one slot': ['SCAN', 'SET % 1', ONE_SLOT],
   CLUSTERSCAN: ['CLUSTERSCAN', 'SET % 1', ONE_SLOT],
-  set: ['SSCAN key', 'SADD key %', names(600)],
-  hash: ['HSCAN key', 'HSET key % 1', names(600)],
-  'sorted set': ['ZSCAN key', 'ZADD key 1 %', names(600)],
-  intset: ['SSCAN key', 'SADD key %', names(100, '')],
-  'compact hash': ['HSCAN key', 'HSET key % 1', names(100)],
-  'compact sorted set': ['ZSCAN key', 'ZADD key 1 %', names(100)],
+  set: ['SSCAN key', 'SADD key %', numberedKeys(600)],
+  hash: ['HSCAN key', 'HSET key % 1', numberedKeys(600)],
+  'sorted set': ['ZSCAN key', 'ZADD key 1 %', numberedKeys(600)],
+  intset: ['SSCAN key', 'SADD key %', numberedKeys(100, '')],
+  'compact hash': ['HSCAN key', 'HSET key % 1', numberedKeys(100)],
+  'compact sorted set': ['ZSCAN key', 'ZADD key 1 %', numberedKeys(100)],
 } as const;
 
 const COMPACT = ['intset', 'compact hash', 'compact sorted set'];

@@ -1,7 +1,7 @@
 /** What `strict: 'latest'` adds to `strict: true`. */
 import { describe, expect, it } from 'vitest';
 import type { ServerOptions, TestNode } from '../../../src/index.js';
-import { client, cluster, server, sleep, timed } from '../virtual-time/helpers.js';
+import { client, cluster, measureMs, server, sleep } from '../virtual-time/helpers.js';
 
 const LATEST = { strict: 'latest', clock: 'manual' } as const;
 const range = (length: number) => Array.from({ length }, (_, index) => index);
@@ -14,7 +14,7 @@ describe('round trips', () => {
       const clients = [client(nodes), client(nodes)];
       await Promise.all(clients.map((redis) => redis.set('n', -1)));
       const [arrived, ran]: [number[], number[]] = [[], []];
-      const tookMs = await timed(async () => {
+      const tookMs = await measureMs(async () => {
         for (const _ of range(40)) {
           const replies = clients.map((redis) => redis.incr('n'));
           for (const reply of replies) void reply.then((value) => arrived.push(value));

@@ -11,7 +11,7 @@ afterEach(() => void vi.unstubAllEnvs());
 describe('the option strict', () => {
   it.each([startServer, startCluster, startSentinel])('is taken by $name', async (start) => {
     await using handle = await start({ strict: true, replicas: 0 });
-    expect(handle.parts.foundation.strict).toBe(true);
+    expect(handle.kit.startContext.strict).toBe(true);
   });
 
   it.each([
@@ -24,8 +24,8 @@ describe('the option strict', () => {
     async (text, options, isOn) => {
       vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
       await using server = await startServer(options);
-      expect(server.parts.foundation.strict).toBe(isOn);
-      expect(server.parts.events.repeatLine.includes('strict: true')).toBe(isOn);
+      expect(server.kit.startContext.strict).toBe(isOn);
+      expect(server.kit.events.repeatLine.includes('strict: true')).toBe(isOn);
     },
   );
 
@@ -38,8 +38,8 @@ describe('the option strict', () => {
     async (text, options, value) => {
       vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
       await using server = await startServer(options);
-      expect(server.parts.foundation.strict).toBe(value);
-      expect(server.parts.events.repeatLine.includes("strict: 'latest'")).toBe(value === 'latest');
+      expect(server.kit.startContext.strict).toBe(value);
+      expect(server.kit.events.repeatLine.includes("strict: 'latest'")).toBe(value === 'latest');
     },
   );
 

@@ -1,16 +1,16 @@
 /** The types accept an option that is undefined, so it must mean the same as leaving it out. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { fileTimeOptions } from '../../../src/api/file-time-options.js';
-import { attachOptions, startOptions, testOptions } from '../../../src/api/start-options.js';
+import { attachOptions, startOptions, virtualTimeStartOptions } from '../../../src/api/start-options.js';
 import { useSentinel, useServer } from '../../../src/hooks/hooks.js';
 import { explore, startCluster } from '../../../src/index.js';
 import { resolveAttachOptions } from '../../../src/kit/start/attach-options.js';
 import { resolveClusterOptions } from '../../../src/kit/start/cluster-options.js';
-import { HandDrivenHooks, jestLike } from '../../hooks/hand-driven-hooks.js';
+import { asJestHooks, ManualHooks } from '../../hooks/manual-hooks.js';
 
 const allUndefined = (schemas: object): object =>
   Object.fromEntries(Object.keys(schemas).map((name) => [name, undefined]));
-const OF_CLUSTER = allUndefined({ ...startOptions(), ...testOptions() });
+const OF_CLUSTER = allUndefined({ ...startOptions(), ...virtualTimeStartOptions() });
 
 it('gives every option of a cluster its default', () => {
   expect(resolveClusterOptions(OF_CLUSTER, () => 1)).toEqual(resolveClusterOptions({}, () => 1));
@@ -30,19 +30,19 @@ it('takes the numbers of masters and replicas from the arguments', async () => {
 });
 
 it('gives the options of the hooks their defaults', async () => {
-  const hooks = new HandDrivenHooks();
+  const hooks = new ManualHooks();
   const common = { replicas: undefined, port: undefined, config: undefined, betweenTests: undefined };
-  const server = useServer({ ...common, virtualTime: undefined }, jestLike(hooks));
+  const server = useServer({ ...common, virtualTime: undefined }, asJestHooks(hooks));
   const group = useSentinel(
     { ...common, name: undefined, sentinels: undefined, quorum: undefined },
-    jestLike(hooks),
+    asJestHooks(hooks),
   );
   onTestFinished(() => hooks.run('afterAll'));
   await hooks.run('beforeAll');
   expect([server.nodes.length, group.nodes.length, group.sentinels.length]).toEqual([1, 3, 3]);
   expect(group.name).toBe('mymaster');
   expect(() =>
-    useServer({ virtualTime: allUndefined(fileTimeOptions()) }, jestLike(new HandDrivenHooks())),
+    useServer({ virtualTime: allUndefined(fileTimeOptions()) }, asJestHooks(new ManualHooks())),
   ).not.toThrow();
 });
 

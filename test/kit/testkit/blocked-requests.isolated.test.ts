@@ -16,7 +16,7 @@ import {
 } from '../../../src/index.js';
 import { repairerOf } from '../../../src/session/repair.js';
 import { ioredis } from '../../scenarios/cookbook/cookbook.js';
-import { openSocket, startFor } from './testkit.js';
+import { openSocket, startTestCluster } from './testkit.js';
 
 const OUTAGE = [expect.stringMatching(/^A request was waiting while [\d.]+ s of an outage.*inVirtualTime/)];
 const HOUR_MS = 3_600_000;
@@ -63,7 +63,7 @@ describe('a client that is blocked without a timeout causes the warning', () => 
     'xread BLOCK 0 STREAMS jobs $',
     'xreadgroup GROUP mailers one BLOCK 0 STREAMS {jobs}:stream >',
   ])('in %s', async (line) => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     await cluster.nodeForKey('jobs').command('XGROUP', 'CREATE', '{jobs}:stream', 'mailers', '$', 'MKSTREAM');
     const [command = '', ...args] = line.split(' ');
     ioredis(cluster, LATE_RETRY).call(command, args).catch(ignore);
@@ -94,7 +94,7 @@ describe('a client that is blocked without a timeout causes the warning', () => 
   });
 
   it('once, also if failover() crashes the master', async () => {
-    const cluster = await startFor({ replicas: 2 });
+    const cluster = await startTestCluster({ replicas: 2 });
     await cluster.failover(await block(cluster), { mode: 'crash' });
     expect(warnings).toEqual(OUTAGE);
     await crash(cluster, await block(cluster));
@@ -102,14 +102,14 @@ describe('a client that is blocked without a timeout causes the warning', () => 
   });
 
   it('although another client has failed at once', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const direct = await blockWithoutRetries(cluster);
     await crash(cluster, await block(cluster));
     expect([direct.status, warnings]).toEqual(['end', OUTAGE]);
   });
 
   it('although another client has failed in an earlier outage', async () => {
-    const cluster = await startFor({ replicas: 2 });
+    const cluster = await startTestCluster({ replicas: 2 });
     await blockWithoutRetries(cluster);
     await crash(cluster);
     await crash(cluster, await block(cluster));
@@ -117,7 +117,7 @@ describe('a client that is blocked without a timeout causes the warning', () => 
   });
 
   it('after a short advance, and after a request that has failed since the crash', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const impatient = ioredis(cluster, { maxRedirections: 0 });
     await impatient.get('jobs');
     await (await block(cluster)).kill();
@@ -134,7 +134,7 @@ describe('the warning names', () => {
     ['advance', (cluster) => cluster.advance('30s')],
     ['failover', (cluster) => cluster.failover(cluster.nodeForKey('jobs'), { mode: 'crash' })],
   ])('the line that has called %s()', async (method, skip) => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const master = await block(cluster);
     if (method !== 'failover') await master.kill();
     await skip(cluster);
@@ -147,7 +147,7 @@ describe('the warning names', () => {
   });
 
   it('no line if the call has come from a shared handle', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     await using shared = await connectCluster((await shareCluster(cluster)).address);
     await (await block(cluster)).kill();
     await shared.waitFor('ok');
@@ -157,7 +157,7 @@ describe('the warning names', () => {
 
 describe('a blocked client causes no warning', () => {
   it('if its command has a timeout', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     ioredis(cluster, LATE_RETRY).blpop('jobs', 300).catch(ignore);
     await cluster.whenBlocked('jobs');
     await crash(cluster);
@@ -165,7 +165,7 @@ describe('a blocked client causes no warning', () => {
   });
 
   it('if it is a BullMQ worker with default options', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const options = { connection: ioredis(cluster, LATE_RETRY), prefix: '{jobs}' };
     const worker = new Worker('mail', async () => 'sent', options).on('error', ignore);
     onTestFinished(() => worker.close(true));
@@ -177,7 +177,7 @@ describe('a blocked client causes no warning', () => {
   });
 
   it('if it has given up before the wait', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const worker = ioredis(cluster, { retryDelayOnFailover: 1 }).blpop('jobs', 0);
     await cluster.whenBlocked('jobs');
     await Promise.all([expect(worker).rejects.toThrow(), cluster.nodeForKey('jobs').kill()]);
@@ -186,7 +186,7 @@ describe('a blocked client causes no warning', () => {
   });
 
   it('if it is node-redis, which rejects the command at once, also in another process', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const socket = await openSocket(cluster.nodeForKey('jobs').port);
     socket.on('error', ignore).write('CLIENT SETINFO LIB-NAME node-redis\r\nBLPOP jobs 0\r\n');
     await cluster.whenBlocked('jobs');
@@ -211,7 +211,7 @@ describe('a blocked client causes no warning', () => {
   });
 
   it('if another master crashes', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const master = await block(cluster, 'a');
     await cluster.nodeForKey('b').kill();
     // A longer wait would mark the cluster as down, which unblocks the client with an error.
@@ -220,7 +220,7 @@ describe('a blocked client causes no warning', () => {
   });
 
   it('if the replica of its master crashes, or the replica on which it reads', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const replica = (await block(cluster)).replicas[0] as TestNode;
     const reader = closed(new Redis(replica.url, { readOnly: true, retryStrategy: () => HOUR_MS }));
     reader.xread('BLOCK', 0, 'STREAMS', '{jobs}:stream', '$').catch(ignore);
@@ -231,21 +231,21 @@ describe('a blocked client causes no warning', () => {
   });
 
   it.each(['replica', 'dead'] as const)('in a graceful failover with oldMaster: %s', async (oldMaster) => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     await cluster.failover(await block(cluster), { mode: 'graceful', oldMaster });
     await cluster.advance('1m');
     expect(warnings).toEqual([]);
   });
 
   it('if its master is frozen, because it would keep waiting in production too', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     (await block(cluster)).pause();
     await cluster.waitFor('ok');
     expect(warnings).toEqual([]);
   });
 
   it('if its master loses power, which closes no connection', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const master = await block(cluster);
     master.blackhole();
     await crash(cluster, master);
@@ -255,7 +255,7 @@ describe('a blocked client causes no warning', () => {
   it.each(['kill', 'pause'] as const)(
     'in a later %s(), if a restart has already disconnected it',
     async (fault) => {
-      const cluster = await startFor();
+      const cluster = await startTestCluster();
       const master = cluster.nodeForKey('jobs');
       const socket = await openSocket(master.port);
       socket.on('error', ignore).write('BLPOP jobs 0\r\n');
@@ -268,7 +268,7 @@ describe('a blocked client causes no warning', () => {
   );
 
   it.each(['reset', 'repair'])('in the waits of a %s', async (kind) => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const repair = repairerOf(cluster);
     for (const master of [await block(cluster, 'a'), await block(cluster, 'b')]) await master.kill();
     await (kind === 'reset' ? cluster.reset({ waitForClients: true }) : repair());
@@ -276,7 +276,7 @@ describe('a blocked client causes no warning', () => {
   });
 
   it('in the next test, if it has been closed', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const redis = ioredis(cluster, LATE_RETRY);
     redis.blpop('jobs', 0).catch(ignore);
     await cluster.whenBlocked('jobs');
@@ -288,7 +288,7 @@ describe('a blocked client causes no warning', () => {
   });
 
   it('in virtual time, where the worker dies as in production', async () => {
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     await cluster.inVirtualTime(async () => {
       const worker = ioredis(cluster).blpop('jobs', 0).catch(String);
       const patient = ioredis(cluster, LATE_RETRY);

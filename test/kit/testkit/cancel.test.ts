@@ -6,10 +6,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectServer, type Server, shareCluster, startServer } from '../../../src/index.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
 import { sleep } from '../virtual-time/helpers.js';
-import { failure, openSocket, START_TIME, startStill } from './testkit.js';
+import { errorMatching, openSocket, START_TIME, startWithManualClock } from './testkit.js';
 
 const LONG = { timeout: '1000d' };
-const CANCELLED = failure('CANCELLED');
+const CANCELLED = errorMatching('CANCELLED');
 const never = (): boolean => false;
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const start = (replicas = 0) => startServer({ replicas, clock: 'manual', startTime: START_TIME });
@@ -30,7 +30,7 @@ describe('reset()', () => {
     await kept;
     await server.reset({ cancel: true });
     await expect(cancelled).rejects.toMatchObject(
-      failure('CANCELLED', 'when(): cancelled, because reset({ cancel: true }) was called'),
+      errorMatching('CANCELLED', 'when(): cancelled, because reset({ cancel: true }) was called'),
     );
   });
 
@@ -67,7 +67,7 @@ describe('reset()', () => {
 
 describe('the end of a test', () => {
   it("cancels the test's pending failover, but not one that the file has started", async () => {
-    const cluster = await startStill({ masters: 3, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
     const [ofFile, ofTest] = [cluster.nodeForKey('a'), cluster.nodeForKey('b')];
     const options = { mode: 'crash', after: { commands: 1 } } as const;
     const surviving = cluster.failover(ofFile, options);
@@ -190,7 +190,7 @@ describe('a connection to an outside service', () => {
     socket.write('query');
     return once(socket, 'data');
   };
-  const pendingIn = (server: Server) => server.inVirtualTime(() => server.parts.calls.describe());
+  const pendingIn = (server: Server) => server.inVirtualTime(() => server.kit.calls.describe());
 
   it.each(['a reset', 'the end of the test'])(
     'no longer keeps the clock from jumping after %s, until it is used again',

@@ -6,7 +6,7 @@ import { Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Cluster, connectCluster, keyForSlot, shareCluster, type TestNode } from '../../../src/index.js';
-import { failure, startStill } from './testkit.js';
+import { errorMatching, startWithManualClock } from './testkit.js';
 
 const key = keyForSlot(0);
 const inside = (_node: unknown, index: number): string => `10.0.0.${index + 1}:6379`;
@@ -35,7 +35,7 @@ async function placesOf(node: TestNode): Promise<string[]> {
 
 describe('mapped addresses', () => {
   it('are the only ones that clients see', async () => {
-    const cluster = await startStill({ mapAddresses: inside });
+    const cluster = await startWithManualClock({ mapAddresses: inside });
     const [node, other] = cluster.masters as [TestNode, TestNode];
     expect(cluster.natMap).toEqual(
       Object.fromEntries(cluster.nodes.map((each, index) => [inside(each, index), each.address])),
@@ -49,7 +49,7 @@ describe('mapped addresses', () => {
   });
 
   it('ioredis and node-redis follow failovers, moved slots and new nodes through them', async () => {
-    const cluster = await startStill({ mapAddresses: inside });
+    const cluster = await startWithManualClock({ mapAddresses: inside });
     const [redis, client] = [ioredis(cluster), await nodeRedis(cluster)];
     expect(await redis.set(key, 1)).toBe('OK');
     expect(await client.incr(key)).toBe(2);
@@ -69,7 +69,7 @@ describe('mapped addresses', () => {
   });
 
   it('a crashed master is replaced, and comes back as a replica', async () => {
-    const cluster = await startStill({ mapAddresses: inside });
+    const cluster = await startWithManualClock({ mapAddresses: inside });
     const redis = ioredis(cluster);
     await redis.set(key, 1);
     const { promoted, demoted } = await cluster.failover(cluster.nodeForKey(key), { mode: 'crash' });
@@ -82,7 +82,7 @@ describe('mapped addresses', () => {
   });
 
   it('are set and removed by mapAddresses(), and reset() restores those of the start', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 1 });
     const [node, replica] = cluster.nodes as [TestNode, TestNode];
     expect(cluster.natMap).toEqual({});
     const map = cluster.mapAddresses(['redis-0.test:1', '[fd00::1]:2']);
@@ -96,7 +96,7 @@ describe('mapped addresses', () => {
   });
 
   it('are set by other processes too', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
     const shared = await connectCluster(address);
     onTestFinished(() => shared.close());
@@ -106,7 +106,7 @@ describe('mapped addresses', () => {
   });
 
   it('are refused when invalid', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 1 });
     const refused: [unknown, string][] = [
       [['a:1'], 'for each of the 2 nodes'],
       [['a:1', 'a:1'], 'the same address'],
@@ -116,7 +116,7 @@ describe('mapped addresses', () => {
     ];
     for (const [addresses, words] of refused)
       expect(() => cluster.mapAddresses(addresses as never)).toThrow(
-        expect.objectContaining(failure('INVALID_ARGUMENT', words)),
+        expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)),
       );
     expect(cluster.natMap).toEqual({});
   });

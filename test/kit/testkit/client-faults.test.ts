@@ -5,7 +5,15 @@
 import type { Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startCluster, type TestNode } from '../../../src/index.js';
-import { closed, failure, isListening, openSocket, read, START_TIME, startStill } from './testkit.js';
+import {
+  errorMatching,
+  isListening,
+  openSocket,
+  readFromSocket,
+  START_TIME,
+  socketClosed,
+  startWithManualClock,
+} from './testkit.js';
 
 let cluster: Cluster;
 let node: TestNode;
@@ -27,7 +35,7 @@ async function connect(to: TestNode = node): Promise<Socket> {
 
 /** Sends inline commands, and reads `length` characters of the replies. */
 async function ask(socket: Socket, commands: string, length: number): Promise<string> {
-  const answer = read(socket, length);
+  const answer = readFromSocket(socket, length);
   socket.write(commands);
   return await answer;
 }
@@ -147,12 +155,12 @@ describe('an injected hold', () => {
   it('releases replies one by one, in the order of the connection', async () => {
     const socket = await connect();
     const fault = node.inject({ hold: 'reply' }, { command: 'INCR' });
-    const answers = read(socket, 8);
+    const answers = readFromSocket(socket, 8);
     socket.write(`INCR ${key}\r\nINCR ${key}\r\n`);
     await fault.whenHit(2);
     expect(await node.command('GET', key)).toBe('2');
     fault.held[1]!.release();
-    await cluster.parts.time.settle();
+    await cluster.kit.time.settle();
     expect(socket.bytesRead).toBe(0);
     fault.held[0]!.release();
     expect(await answers).toBe(':1\r\n:2\r\n');
@@ -176,7 +184,7 @@ describe('an injected hold', () => {
     expect(await cluster.whenBlocked(key)).toMatchObject([{ node, command: 'BLPOP', keys: [key] }]);
     await node.command('RPUSH', key, 'job');
     expect(await node.command('EXISTS', key)).toBe(0);
-    await cluster.parts.time.settle();
+    await cluster.kit.time.settle();
     expect(socket.bytesRead).toBe(0);
     fault.release();
     expect(await answer).toContain('job');
@@ -192,7 +200,7 @@ describe('a fault that ends or stalls a connection', () => {
       const errors: string[] = [];
       socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code ?? ''));
       socket.write(`INCR ${key}\r\n`);
-      await closed(socket);
+      await socketClosed(socket);
       expect(errors).toEqual(how === 'reset' ? ['ECONNRESET'] : []);
       expect(await node.command('GET', key)).toBeNull();
     },
@@ -204,7 +212,7 @@ describe('a fault that ends or stalls a connection', () => {
       const socket = await connect();
       node.inject(how === 'reset' ? { reset: 'reply' } : { close: 'reply' }, { command: 'INCR' });
       socket.write(`INCR ${key}\r\n`);
-      await closed(socket);
+      await socketClosed(socket);
       expect(socket.bytesRead).toBe(0);
       expect(await node.command('GET', key)).toBe('1');
     },
@@ -228,18 +236,18 @@ describe('a fault that ends or stalls a connection', () => {
     const socket = await connect();
     await node.command('SET', key, 'a long value');
     node.inject({ truncate: 7, ending: 'close' }, { command: 'GET' });
-    const answer = read(socket, 7 + 7);
+    const answer = readFromSocket(socket, 7 + 7);
     socket.write(`PING\r\nGET ${key}\r\n`);
     expect(await answer).toBe('+PONG\r\n$12\r\na ');
-    await closed(socket);
+    await socketClosed(socket);
   });
 
   it('closes each connection after closeAfterReplies replies', async () => {
     const fault = node.inject({ closeAfterReplies: 2 });
     for (const socket of [await connect(), await connect()]) {
       socket.write('PING\r\n'.repeat(5));
-      expect(await read(socket, 14)).toBe('+PONG\r\n+PONG\r\n');
-      await closed(socket);
+      expect(await readFromSocket(socket, 14)).toBe('+PONG\r\n+PONG\r\n');
+      await socketClosed(socket);
       expect(socket.bytesRead).toBe(14);
     }
     expect(fault.hits).toBe(2);
@@ -285,7 +293,7 @@ describe('connections', () => {
     await expect(connect()).rejects.toMatchObject({ code: 'ECONNREFUSED' });
     expect(await ask(socket, 'PING\r\n', 7)).toBe('+PONG\r\n');
     fault.dispose();
-    await cluster.parts.time.settle();
+    await cluster.kit.time.settle();
     expect(await ask(await connect(), 'PING\r\n', 7)).toBe('+PONG\r\n');
   });
 
@@ -304,7 +312,7 @@ describe('connections', () => {
   });
 
   it.each(['restart', 'changeAddress'])('stay refused after %s()', async (how) => {
-    const own = await startStill({ replicas: 0 });
+    const own = await startWithManualClock({ replicas: 0 });
     const refusing = own.nodes[0]!;
     const fault = refusing.refuseConnections();
     await (how === 'restart' ? refusing.restart() : own.changeAddress(refusing));
@@ -319,7 +327,7 @@ describe('connections', () => {
   it('are reset when they are accepted, or never answered', async () => {
     const before = node.counters.connections.refused;
     const fault = node.refuseConnections({ how: 'reset', times: 1 });
-    await connect().then(closed, () => undefined);
+    await connect().then(socketClosed, () => undefined);
     expect(await ask(await connect(), 'PING\r\n', 7)).toBe('+PONG\r\n');
     expect(fault.log).toMatchObject([{ node, address: expect.stringMatching(/^127\.0\.0\.1:\d+$/) }]);
     node.refuseConnections({ how: 'stall' });
@@ -333,7 +341,7 @@ describe('connections', () => {
 
 describe('the commands of clients', () => {
   it('are counted by subcommand, also for a command that runs without one', async () => {
-    const own = await startStill({ masters: 1, replicas: 0 });
+    const own = await startWithManualClock({ masters: 1, replicas: 0 });
     const socket = await connect(own.nodes[0]);
     await ask(socket, 'COMMAND INFO nothing\r\ncommand info nothing\r\nCOMMAND COUNT\r\n', 20);
     expect(own.counters.byCommand).toEqual({ 'COMMAND INFO': 2, 'COMMAND COUNT': 1 });
@@ -364,13 +372,13 @@ describe('the commands of clients', () => {
     socket.write(`GET other\r\nGET ${key}\r\nGET ${key}\r\n`);
     expect((await seen).map(({ args }) => args)).toEqual([[key], [key]]);
     await expect(cluster.whenCommand('GET', { timeoutMs: 10 })).rejects.toMatchObject(
-      failure(
+      errorMatching(
         'TIMEOUT',
         /^whenCommand\(\): waited 10 ms of real time \(0 ms of virtual time\) for 1 GET, saw 0\nlast events \(seed 1\):/,
       ),
     );
     await expect(cluster.whenBlocked('queue', { timeoutMs: 10 })).rejects.toMatchObject(
-      failure('TIMEOUT', 'for a client to block on queue'),
+      errorMatching('TIMEOUT', 'for a client to block on queue'),
     );
   });
 
@@ -493,7 +501,7 @@ describe('options', () => {
       'a closed port refuses every client',
     ],
   ])('refuses %s', (_what, run, words) => {
-    expect(run).toThrow(expect.objectContaining(failure('INVALID_ARGUMENT', words)));
+    expect(run).toThrow(expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)));
     expect(cluster.faults).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import {
   startCluster,
   type TestNode,
 } from '../../../src/index.js';
-import { failure, openSocket, START_TIME, startStill } from './testkit.js';
+import { errorMatching, openSocket, START_TIME, startWithManualClock } from './testkit.js';
 
 describe('command()', () => {
   let cluster: Cluster;
@@ -61,14 +61,14 @@ describe('command()', () => {
 
   it("rejects with Redis's message on an error reply", async () => {
     await expect(node.command('NOSUCH', 'a')).rejects.toMatchObject(
-      failure('COMMAND_FAILED', /^ERR unknown command 'NOSUCH', with args beginning with: 'a' $/),
+      errorMatching('COMMAND_FAILED', /^ERR unknown command 'NOSUCH', with args beginning with: 'a' $/),
     );
     await node.command('SET', key, 'text');
     await expect(node.command('INCR', key)).rejects.toMatchObject(
-      failure('COMMAND_FAILED', /^ERR value is not an integer or out of range$/),
+      errorMatching('COMMAND_FAILED', /^ERR value is not an integer or out of range$/),
     );
     await expect(other.command('GET', key)).rejects.toMatchObject(
-      failure('COMMAND_FAILED', `MOVED 0 ${node.name}`),
+      errorMatching('COMMAND_FAILED', `MOVED 0 ${node.name}`),
     );
   });
 
@@ -79,7 +79,7 @@ describe('command()', () => {
     ['[object Object]', ['SET', key, {}]],
   ])('refuses %s as an argument', async (what, args) => {
     await expect(node.command(...(args as CommandArgument[]))).rejects.toMatchObject(
-      failure(
+      errorMatching(
         'INVALID_ARGUMENT',
         what === 'undefined'
           ? 'command(): needs args[2]'
@@ -90,7 +90,7 @@ describe('command()', () => {
 
   it('needs the name of a command', async () => {
     await expect(node.command()).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'command(): args must be a command name and its arguments'),
+      errorMatching('INVALID_ARGUMENT', 'command(): args must be a command name and its arguments'),
     );
   });
 
@@ -145,7 +145,7 @@ describe('command()', () => {
     const waiting = node.command('WAIT', 5, 0);
     await expect(
       Promise.all([waiting, cluster.nodes[0]!.process.node.sessions.get(Number(id))?.close('test')]),
-    ).rejects.toMatchObject(failure('COMMAND_FAILED', 'the node closed the connection'));
+    ).rejects.toMatchObject(errorMatching('COMMAND_FAILED', 'the node closed the connection'));
     expect(await node.command('PING')).toBe('PONG');
   });
 
@@ -178,7 +178,7 @@ describe('command()', () => {
     [['Client', 'Reply', 'Skip'], 'command() waits for the reply'],
   ])('refuses %j, and advises a client', async (call, reason) => {
     await expect(node.command(...call)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', `${reason}; connect a client for that`),
+      errorMatching('INVALID_ARGUMENT', `${reason}; connect a client for that`),
     );
     expect(await node.command('HELLO', 2)).toEqual(expect.arrayContaining(['proto', 2]));
     expect(await node.command('CLIENT', 'REPLY', 'ON')).toBe('OK');
@@ -187,28 +187,30 @@ describe('command()', () => {
 
 describe('command() on a node', () => {
   it('rejects at once if the node is stopped', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.kill();
     await expect(node!.command('PING')).rejects.toMatchObject(
-      failure('STOPPED', `${node!.name} is not running; restart() it first`),
+      errorMatching('STOPPED', `${node!.name} is not running; restart() it first`),
     );
     await node!.restart();
     expect(await node!.command('PING')).toBe('PONG');
   });
 
   it('rejects if the node is killed meanwhile', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const waiting = node!.command('WAIT', 1, 0);
     await Promise.all([
-      expect(waiting).rejects.toMatchObject(failure('COMMAND_FAILED', 'the node closed the connection')),
+      expect(waiting).rejects.toMatchObject(
+        errorMatching('COMMAND_FAILED', 'the node closed the connection'),
+      ),
       node!.kill(),
     ]);
   });
 
   it('waits until a paused node resumes', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     node!.pause();
     let answer: unknown = 'none';
@@ -223,20 +225,24 @@ describe('command() on a node', () => {
   });
 
   it('needs no password, unless its connection was reset', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0, config: { requirepass: 'secret' } });
+    const cluster = await startWithManualClock({
+      masters: 1,
+      replicas: 0,
+      config: { requirepass: 'secret' },
+    });
     const [node] = cluster.nodes;
     expect(await node!.command('PING')).toBe('PONG');
     expect(await node!.command('CLIENT', 'ID')).toBeTypeOf('number');
     await node!.command('RESET');
     await expect(node!.command('PING')).rejects.toMatchObject(
-      failure('COMMAND_FAILED', 'NOAUTH Authentication required.'),
+      errorMatching('COMMAND_FAILED', 'NOAUTH Authentication required.'),
     );
     await node!.command('AUTH', 'secret');
     expect(await node!.command('PING')).toBe('PONG');
   });
 
   it("rejects with Redis's message at maxclients", async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('CONFIG', 'SET', 'maxclients', 1);
     await node!.command('QUIT');
@@ -244,7 +250,7 @@ describe('command() on a node', () => {
     socket.write('PING\r\n');
     await cluster.advance(0);
     await expect(node!.command('PING')).rejects.toMatchObject(
-      failure('COMMAND_FAILED', 'ERR max number of clients + cluster connections reached'),
+      errorMatching('COMMAND_FAILED', 'ERR max number of clients + cluster connections reached'),
     );
     socket.destroy();
     await cluster.waitFor(() => node!.connectionCount === 0);

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { startCluster, startServer } from '../../../src/index.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 it.each([
   [{ requirepass: 'secret' }, "config: { 'requirepass': ... }"],
@@ -13,7 +13,7 @@ it.each([
 });
 
 it("calls Jest's unfaked timers only once in advance(), so that Jest warns only once", async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const jest = { isolateModules: vi.fn(), advanceTimersByTimeAsync: vi.fn() };
   const before = cluster.now();
   await cluster.advance('1s', { timers: jest });

@@ -6,10 +6,10 @@ import { createHook } from 'node:async_hooks';
 import { Cluster as IoRedisCluster } from 'ioredis';
 import { createCluster } from 'redis';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { planOf } from '../../../src/api/between-tests-plan.js';
+import { betweenTestsPlanOf } from '../../../src/api/between-tests-plan.js';
 import type { Cluster } from '../../../src/index.js';
 import { isOwnTimer } from '../../../src/runtime/natives.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 interface Costs {
   /** The library's own timers, without those of the clients and the runner. */
@@ -51,7 +51,7 @@ async function connect(cluster: Cluster): Promise<IoRedisCluster> {
   return redis;
 }
 
-const start = () => startStill({ strict: true });
+const start = () => startWithManualClock({ strict: true });
 
 it('a start is cheap', async () => {
   // Loading modules has costs of its own.
@@ -88,7 +88,7 @@ it("a hook's reset is cheap when it does not rewind the clock because a client i
   const cluster = await start();
   await connect(cluster);
   await cluster.advance('1h');
-  const plan = planOf('reset', 1000, true);
+  const plan = betweenTestsPlanOf('reset', 1000, true);
   await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, () => cluster.betweenTests(plan));
   expect(cluster.now()).toBeGreaterThan(Date.now() + 1_800_000);
 });

@@ -5,7 +5,7 @@ import { startServer } from '../../../src/index.js';
 it('the late code of a failed test disturbs neither the next test nor its own cleanup', async () => {
   await using server = await startServer();
   const [test, node] = [new CallOwner(), server.primary];
-  await test.use(server.parts.calls);
+  await test.use(server.kit.calls);
   await test.run(async () => {
     node.pause();
     await test.end(true);

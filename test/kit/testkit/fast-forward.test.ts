@@ -3,12 +3,12 @@ import { expect, it, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { ClusterStateMachine } from '../../../src/server/cluster/state-machine.js';
 import { Replication } from '../../../src/server/replication/replication.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 it.each(['7.0', '7.2', '8.6', 'valkey-9.1'] as const)(
   '%s runs few cron ticks in a failover and in the half hour after it',
   async (version) => {
-    const cluster = await startStill({ version });
+    const cluster = await startWithManualClock({ version });
     const ticks = vi.spyOn(ClusterStateMachine.prototype, 'cron');
     await cluster.masters[0]?.kill();
     const everyTick = (5 * (await cluster.waitFor('ok'))) / 100;

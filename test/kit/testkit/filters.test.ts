@@ -1,7 +1,7 @@
 /** A filter for faults or events that can never match is refused, with a hint at what was probably meant. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, shareCluster, startCluster } from '../../../src/index.js';
-import { failure } from './testkit.js';
+import { errorMatching } from './testkit.js';
 
 let cluster: Cluster;
 beforeAll(async () => {
@@ -79,7 +79,7 @@ describe('a filter that can never match is refused', () => {
     ['a misspelt option', (c) => c.eventsWith({ nodes: 1 } as never), 'did you mean node?'],
     ['half an event', (c) => c.timeline({ last: 0.5 }), 'last must be an integer'],
   ])('%s', (_what, run, words) => {
-    expect(() => run(cluster)).toThrow(expect.objectContaining(failure('INVALID_ARGUMENT', words)));
+    expect(() => run(cluster)).toThrow(expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)));
     expect(cluster.faults).toEqual([]);
   });
 });
@@ -129,7 +129,9 @@ describe('synchronous callbacks', () => {
     ['which messages are recorded', (c, match) => c.record({ messages: { match } })],
     ['which events there were', (c, match) => c.eventsWith({ match })],
   ])('cannot be async: %s', (_what, run) => {
-    expect(() => run(cluster, late)).toThrow(expect.objectContaining(failure('INVALID_ARGUMENT', words)));
+    expect(() => run(cluster, late)).toThrow(
+      expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)),
+    );
     expect(cluster.faults).toEqual([]);
   });
 
@@ -153,14 +155,14 @@ describe('waits', () => {
     for (const name of ['timeout', 'limit', 'timeoutMs'] as const) {
       const before = cluster.now();
       expect(await cluster.runUntil(never, { [name]: '2s' })).toBe(false);
-      await expect(cluster.waitFor(never, { [name]: 1000 })).rejects.toMatchObject(failure('TIMEOUT'));
+      await expect(cluster.waitFor(never, { [name]: 1000 })).rejects.toMatchObject(errorMatching('TIMEOUT'));
       expect(cluster.now() - before).toBe(3000);
       await expect(cluster.when(never, { [name]: 1 })).rejects.toMatchObject(
-        failure('TIMEOUT', 'waited 1 ms'),
+        errorMatching('TIMEOUT', 'waited 1 ms'),
       );
     }
     await expect(cluster.waitFor(never, { timeout: 1, limit: 2 })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'timeout and limit are aliases'),
+      errorMatching('INVALID_ARGUMENT', 'timeout and limit are aliases'),
     );
   });
 
@@ -195,7 +197,7 @@ describe('waits', () => {
     ['nothing to record', async (c) => void (await c.record({})), 'needs commands or messages'],
     ['a time in seconds', (c) => c.advanceTo(1_900_000_000), 'looks like seconds'],
   ])('refuse %s', async (_what, run, words) => {
-    await expect(run(cluster)).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
+    await expect(run(cluster)).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', words));
   });
 });
 

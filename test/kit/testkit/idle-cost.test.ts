@@ -4,7 +4,7 @@ import type { Cluster } from '../../../src/index.js';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
 import { ClientLimits } from '../../../src/server/node/clients/client-limits.js';
 import { SLOW } from '../../support/slow.js';
-import { fieldsOf, stateOf } from './idle-states.js';
+import { comparableStateOf, fieldsOf } from './idle-states.js';
 import { START_TIME } from './testkit.js';
 
 const STILL = { clock: 'manual', seed: 2, startTime: START_TIME } as const;
@@ -50,7 +50,7 @@ it(
       const { cluster, running, reports } = await afterCrash(10);
       for (const duration of skipIdle ? ['150s'] : ['70s', '80s'])
         await cluster.advance(duration, { skipIdle });
-      const states = await Promise.all(running.map(stateOf));
+      const states = await Promise.all(running.map(comparableStateOf));
       const counts = await reports();
       await cluster.failover(cluster.nodeForSlot(16_000), { mode: 'crash' });
       runs.push({ states, counts, timeline: cluster.timeline() });

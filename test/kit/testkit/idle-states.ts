@@ -14,7 +14,7 @@ export async function fieldsOf(node: TestNode, ...command: string[]): Promise<Ma
 /** These fields count heartbeats. The replies to many simultaneous pings also fill the reply buffers. */
 const COUNTS = /messages|eventloop|total_(commands|reads|writes|net)|reply_buffer/;
 
-export async function stateOf(node: TestNode): Promise<object> {
+export async function comparableStateOf(node: TestNode): Promise<object> {
   const infos = [await fieldsOf(node, 'CLUSTER', 'INFO'), await fieldsOf(node, 'INFO')];
   const fields = infos.flatMap((info) => [...info].filter(([name]) => !COUNTS.test(name)));
   const nodes = String(await node.command('CLUSTER', 'NODES'))

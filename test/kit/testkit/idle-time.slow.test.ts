@@ -1,7 +1,7 @@
 /** Compares advance() with and without `skipIdle`. */
 import { describe, expect, it } from 'vitest';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
-import { DISTURBANCES, stateOf } from './idle-states.js';
+import { comparableStateOf, DISTURBANCES } from './idle-states.js';
 import { START_TIME } from './testkit.js';
 
 describe('skipping idle time leaves the same state as simulating it', () => {
@@ -19,7 +19,7 @@ describe('skipping idle time leaves the same state as simulating it', () => {
       await cluster.advance('5m', { skipIdle: false });
       await cluster.advance('10m', { skipIdle });
       const running = cluster.nodes.filter(({ state }) => state === 'running');
-      states.push(await Promise.all(running.map(stateOf)));
+      states.push(await Promise.all(running.map(comparableStateOf)));
     }
     expect(states[0]).toEqual(states[1]);
   });

@@ -13,8 +13,8 @@ import {
 } from '../../../src/index.js';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
 import { SLOW } from '../../support/slow.js';
-import { DISTURBANCES, fieldsOf, stateOf } from './idle-states.js';
-import { failure, START_TIME, startStill } from './testkit.js';
+import { comparableStateOf, DISTURBANCES, fieldsOf } from './idle-states.js';
+import { errorMatching, START_TIME, startWithManualClock } from './testkit.js';
 
 const DAY_MS = 86_400_000;
 const key = keyForSlot(0);
@@ -58,13 +58,13 @@ describe('an idle cluster', () => {
       const sent = await pings(cluster);
       expect(sent < 3000, `${sent} pings`).toBe(skipIdle);
       expect(cluster.events.slice(events)).toEqual([]);
-      states.push(await Promise.all(cluster.nodes.map(stateOf)));
+      states.push(await Promise.all(cluster.nodes.map(comparableStateOf)));
     }
     expect(states[0]).toEqual(states[1]);
   });
 
   it("lists the other nodes' current replication offsets in CLUSTER SHARDS after a skip", async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.advance('1d');
     for (const viewer of cluster.nodes) {
       const fields = ((await viewer.command('CLUSTER', 'SHARDS')) as unknown[]).flat(3);
@@ -78,7 +78,7 @@ describe('an idle cluster', () => {
   });
 
   it('has fresh heartbeats after a skip, and fails over in the usual time', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.advance('30d');
     const [first] = cluster.masters;
     const lines = String(await first?.command('CLUSTER', 'NODES'))
@@ -98,7 +98,7 @@ describe('an idle cluster', () => {
 
 describe('during a long advance() that skips idle time', () => {
   it('keys expire on time, one after the other', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     await master.command('CONFIG', 'SET', 'notify-keyspace-events', 'Ex');
     const startMs = cluster.now();
@@ -127,7 +127,7 @@ describe('during a long advance() that skips idle time', () => {
   });
 
   it('a blocked client gets its reply after its timeout', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const popped = cluster.nodeForSlot(0).command('BLPOP', key, 4 * 3600);
     let endedAtMs = 0;
     const startMs = cluster.now();
@@ -143,7 +143,7 @@ describe('during a long advance() that skips idle time', () => {
   });
 
   it('changes are saved when a save point is due, and silent clients are closed', SLOW, async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       masters: 1,
       replicas: 0,
       config: { save: '7200 1', timeout: '3600' },
@@ -166,7 +166,7 @@ describe('during a long advance() that skips idle time', () => {
 
 describe('nearly all idle time is skipped', SLOW, () => {
   it.each(DISTURBANCES)('%s', async (_, disturb) => {
-    const cluster = await startStill({ masters: 3, replicas: 2 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 2 });
     await disturb(cluster);
     await cluster.advance('10m');
     const before = await pings(cluster);
@@ -175,7 +175,7 @@ describe('nearly all idle time is skipped', SLOW, () => {
   });
 
   it("skips a year, and thirty more, and adds the masters' pings to the offsets", async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [master] = cluster.masters as [TestNode];
     const offset = async (node: TestNode): Promise<number> =>
       Number((await fieldsOf(node, 'INFO', 'replication')).get('master_repl_offset'));
@@ -195,7 +195,7 @@ describe('nearly all idle time is skipped', SLOW, () => {
 });
 
 it('fake timers that advance with the nodes fire on time, and the idle time between them is skipped', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const clock = new FakeClock();
   const fired: number[] = [];
   const startMs = cluster.now();
@@ -208,12 +208,14 @@ it('fake timers that advance with the nodes fire on time, and the idle time betw
 });
 
 it('advance() refuses to go beyond the last valid Date, and says so', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   await expect(cluster.advance(1e20)).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', /in the year 275760/),
+    errorMatching('INVALID_ARGUMENT', /in the year 275760/),
   );
   await cluster.advance('90000000d');
-  await expect(cluster.advance('90000000d')).rejects.toMatchObject(failure('INVALID_ARGUMENT', /275760/));
+  await expect(cluster.advance('90000000d')).rejects.toMatchObject(
+    errorMatching('INVALID_ARGUMENT', /275760/),
+  );
   const node = cluster.nodeForSlot(0);
   await node.command('SET', key, 'value', 'EX', 10);
   await cluster.advance('9s');
@@ -230,7 +232,7 @@ describe('no time is skipped', SLOW, () => {
     ],
     ['while messages are recorded', (cluster) => cluster.record({ messages: true })],
   ])('%s', async (_, disturb) => {
-    const cluster = await startStill({ masters: 3, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
     await disturb(cluster);
     const before = await pings(cluster);
     await cluster.advance('10m');
@@ -238,7 +240,7 @@ describe('no time is skipped', SLOW, () => {
   });
 
   it('runs advances of a few seconds in full, but skips most of two minutes', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const before = await pings(cluster);
     for (let count = 0; count < 30; count++) await cluster.advance('2s');
     const after = await pings(cluster);
@@ -248,7 +250,7 @@ describe('no time is skipped', SLOW, () => {
   });
 
   it('runs every heartbeat while clients keep sending', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const node = cluster.nodeForSlot(0);
     let pops = 0;
     const pop = async (): Promise<void> => {
@@ -261,7 +263,7 @@ describe('no time is skipped', SLOW, () => {
   });
 
   it('runs every heartbeat with skipIdle: false', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 1 });
     const [node] = cluster.masters as [TestNode];
     const before = Number((await fieldsOf(node, 'INFO', 'replication')).get('master_repl_offset'));
     await cluster.advance('1h', { skipIdle: false });
@@ -271,7 +273,7 @@ describe('no time is skipped', SLOW, () => {
 });
 
 it('advanceTo() and shared clusters skip idle time too', SLOW, async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const day = cluster.now() + DAY_MS;
   await cluster.advanceTo(new Date(day));
   expect(cluster.now()).toBe(day);

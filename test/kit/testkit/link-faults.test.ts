@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, keyForSlot } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { failure, openSocket, read, startStill } from './testkit.js';
+import { errorMatching, openSocket, readFromSocket, startWithManualClock } from './testkit.js';
 
 /** Returns the names of the nodes that another node has marked as failing or possibly failing. */
 function suspects(cluster: Cluster, kind: 'pfail' | 'fail' = 'pfail'): Set<string> {
@@ -15,7 +15,7 @@ function suspects(cluster: Cluster, kind: 'pfail' | 'fail' = 'pfail'): Set<strin
 
 describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
   it('a one-way partition is noticed by both sides', SLOW, async () => {
-    const cluster = await startStill({ bus, nodeTimeout: '2s' });
+    const cluster = await startWithManualClock({ bus, nodeTimeout: '2s' });
     const [victim] = cluster.masters;
     using cut = cluster.partition([victim!], { oneWay: true, scope: 'bus' });
     await cluster.waitFor(() => suspects(cluster, 'fail').has(victim!.name));
@@ -27,7 +27,7 @@ describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
   });
 
   it('messages are delayed, none overtakes another, and healing ends the delay', async () => {
-    const cluster = await startStill({ bus, masters: 3, replicas: 0, nodeTimeout: '10s' });
+    const cluster = await startWithManualClock({ bus, masters: 3, replicas: 0, nodeTimeout: '10s' });
     const [a, b] = cluster.masters;
     const slow = cluster.delayMessages({ min: 1000, max: 3000 }, { from: a!, to: b! });
     await cluster.waitFor(() => cluster.inFlight({ from: a! }).length > 0);
@@ -42,7 +42,7 @@ describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
   });
 
   it('a lost vote is asked for again', SLOW, async () => {
-    const cluster = await startStill({ bus, nodeTimeout: '2s' });
+    const cluster = await startWithManualClock({ bus, nodeTimeout: '2s' });
     const victim = cluster.nodeForSlot(0);
     using lost = cluster.dropMessages({ type: 'FAILOVER_AUTH_ACK', times: 2 });
     await victim.kill();
@@ -53,7 +53,7 @@ describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
   });
 
   it('held votes can be delivered one by one', async () => {
-    const cluster = await startStill({ bus, nodeTimeout: '2s' });
+    const cluster = await startWithManualClock({ bus, nodeTimeout: '2s' });
     const victim = cluster.nodeForSlot(0);
     const [candidate] = victim.replicas;
     const hold = cluster.holdMessages({ type: 'FAILOVER_AUTH_ACK' });
@@ -74,7 +74,7 @@ describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
   });
 
   it('a held message can be lost', async () => {
-    const cluster = await startStill({ bus, nodeTimeout: '2s' });
+    const cluster = await startWithManualClock({ bus, nodeTimeout: '2s' });
     const hold = cluster.holdMessages({ type: 'FAIL' });
     await cluster.nodeForSlot(0).kill();
     await cluster.waitFor(() => hold.held.length > 0);
@@ -87,7 +87,7 @@ describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
 
 describe('a partition', () => {
   it('leaves the replicas in sync when it cuts only the bus', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     const [replica] = master.replicas;
     using _cut = cluster.isolate(master, { scope: 'bus' });
@@ -97,14 +97,14 @@ describe('a partition', () => {
   });
 
   it('causes no PFAIL when it cuts only replication', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     const cut = cluster.isolate(master, { scope: 'replication' });
     await master.command('SET', keyForSlot(0), 'value');
     await cluster.advance('30s');
     expect(suspects(cluster)).toEqual(new Set());
     await expect(cluster.waitFor('in-sync', { timeout: '1s' })).rejects.toMatchObject(
-      failure(
+      errorMatching(
         'TIMEOUT',
         `waited 1000 ms of virtual time for all replicas to be in sync: ${master.replicas[0]!.name}`,
       ),
@@ -114,7 +114,7 @@ describe('a partition', () => {
   });
 
   it('holds everything between clients and nodes, and delivers it later', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     const socket = await openSocket(master.port);
     const cut = cluster.partition([master], { scope: 'clients' });
@@ -124,11 +124,11 @@ describe('a partition', () => {
     expect(suspects(cluster)).toEqual(new Set());
     expect(cut.hits).toBe(1);
     cut.heal();
-    expect(await read(socket, 5)).toBe('+OK\r\n');
+    expect(await readFromSocket(socket, 5)).toBe('+OK\r\n');
   });
 
   it('in one direction, from a node to its clients, lets commands run but blocks their replies', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     const socket = await openSocket(master.port);
     const cut = cluster.partition([master], { scope: 'clients', oneWay: true });
@@ -137,11 +137,11 @@ describe('a partition', () => {
     expect(await master.command('GET', keyForSlot(0))).toBe('value');
     expect(socket.bytesRead).toBe(0);
     cut.heal();
-    expect(await read(socket, 5)).toBe('+OK\r\n');
+    expect(await readFromSocket(socket, 5)).toBe('+OK\r\n');
   });
 
   it('is in the timeline', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [a, b] = cluster.masters;
     cluster.partition([a!], [b!]).heal();
     expect(
@@ -162,7 +162,7 @@ describe('a held replication stream', () => {
   it.each([{ scope: 'replication' }, { type: 'STREAM' }] as const)(
     'shows its commands, with the filter %j',
     async (filter) => {
-      const cluster = await startStill();
+      const cluster = await startWithManualClock();
       const master = cluster.nodeForSlot(0);
       const [replica] = master.replicas;
       const hold = cluster.holdMessages({ ...filter, to: replica! });
@@ -231,15 +231,15 @@ describe('options', () => {
       'oneWay must be true or false',
     ],
   ])('refuses %s', async (_what, run, words) => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
-    expect(() => run(cluster)).toThrow(expect.objectContaining(failure('INVALID_ARGUMENT', words)));
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
+    expect(() => run(cluster)).toThrow(expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)));
     expect(cluster.faults).toEqual([]);
   });
 });
 
 describe('the handle of a fault', () => {
   it('ends the fault at the end of its using block, and heal() ends all faults', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     {
       using _fault = cluster.dropMessages();
       expect(cluster.faults).toHaveLength(1);
@@ -254,7 +254,7 @@ describe('the handle of a fault', () => {
 
   it('counts hits in proportion to the probability of a random loss, and the same number for the same seed', async () => {
     const run = async (): Promise<readonly [hits: number, all: number]> => {
-      const cluster = await startStill({ masters: 3, replicas: 0 });
+      const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
       const some = cluster.dropMessages({ probability: 0.3 });
       const all = cluster.delayMessages(0);
       await cluster.advance('1m');

@@ -1,13 +1,13 @@
 /** onLog and REDIS_TEST_CLUSTER_LOG. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { LogLine } from '../../../src/index.js';
-import { formatLogLine, LOG_VARIABLE, logText } from '../../../src/kit/testkit/events/logging.js';
-import { START_TIME, startStill } from './testkit.js';
+import { formatLogLine, LOG_VARIABLE, redactedLogLine } from '../../../src/kit/testkit/events/logging.js';
+import { START_TIME, startWithManualClock } from './testkit.js';
 
 describe('onLog', () => {
   it('gets every line with its virtual time, node and level', async () => {
     const lines: LogLine[] = [];
-    const cluster = await startStill({ onLog: (line) => lines.push(line) });
+    const cluster = await startWithManualClock({ onLog: (line) => lines.push(line) });
     const [victim] = cluster.masters;
     await victim!.kill();
     await cluster.waitFor('ok');
@@ -27,7 +27,7 @@ describe('onLog', () => {
 
   it('gets the line that DEBUG LOG writes', async () => {
     const lines: LogLine[] = [];
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       masters: 1,
       replicas: 0,
       onLog: (line) => lines.push(line),
@@ -44,10 +44,14 @@ describe('onLog', () => {
 
   it('shows text of clients as text', async () => {
     const lines: LogLine[] = [];
-    const cluster = await startStill({ masters: 1, replicas: 0, onLog: (line) => lines.push(line) });
+    const cluster = await startWithManualClock({
+      masters: 1,
+      replicas: 0,
+      onLog: (line) => lines.push(line),
+    });
     await cluster.nodes[0]!.command('EVAL', "redis.log(redis.LOG_WARNING, 'größe ' .. ARGV[1])", 0, '値');
     expect(lines.at(-1)?.text).toBe('größe 値');
-    expect(logText('gr\xf6\xdfe')).toBe('gr\xf6\xdfe');
+    expect(redactedLogLine('gr\xf6\xdfe')).toBe('gr\xf6\xdfe');
   });
 });
 
@@ -61,7 +65,11 @@ describe(LOG_VARIABLE, () => {
       written.push(String(text));
       return true;
     });
-    const cluster = await startStill({ masters: 1, replicas: 1, config: { 'enable-debug-command': 'yes' } });
+    const cluster = await startWithManualClock({
+      masters: 1,
+      replicas: 1,
+      config: { 'enable-debug-command': 'yes' },
+    });
     await cluster.nodes[0]!.command('DEBUG', 'LOG', 'hello');
     await cluster.stop();
     write.mockRestore();
@@ -92,7 +100,7 @@ describe(LOG_VARIABLE, () => {
     vi.stubEnv(LOG_VARIABLE, 'debug');
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     const lines: LogLine[] = [];
-    await startStill({ masters: 1, replicas: 1, onLog: (line) => lines.push(line) });
+    await startWithManualClock({ masters: 1, replicas: 1, onLog: (line) => lines.push(line) });
     const calls = write.mock.calls.length;
     write.mockRestore();
     expect(calls).toBe(0);

@@ -1,7 +1,7 @@
 /** Finding nodes: by role, slot, key, id and address, while they run and when they do not. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startCluster, type TestNode } from '../../../src/index.js';
-import { failure, START_TIME, startStill } from './testkit.js';
+import { errorMatching, START_TIME, startWithManualClock } from './testkit.js';
 
 describe('a healthy cluster', () => {
   let cluster: Cluster;
@@ -68,7 +68,7 @@ describe('a healthy cluster', () => {
 
   it.each([-1, 16_384, 1.5, Number.NaN, '1' as unknown as number])('refuses %s as a slot number', (slot) => {
     expect(() => cluster.nodeForSlot(slot)).toThrow(
-      expect.objectContaining(failure('INVALID_SLOT', `slot must be an integer from 0 to 16383, got `)),
+      expect.objectContaining(errorMatching('INVALID_SLOT', `slot must be an integer from 0 to 16383, got `)),
     );
   });
 
@@ -84,7 +84,7 @@ describe('a healthy cluster', () => {
     for (const which of [1, 'x', '', '127.0.0.1:1', '0'.repeat(40)]) {
       expect(() => cluster.node(which)).toThrow(
         expect.objectContaining(
-          failure(
+          errorMatching(
             'NO_SUCH_NODE',
             `this cluster has no node ${which}; it has ${cluster.nodes.map(({ name }) => name).join(', ')}`,
           ),
@@ -110,7 +110,7 @@ describe('the handle of a node that is gone', () => {
     ['SHUTDOWN', (node) => node.command('SHUTDOWN', 'NOSAVE', 'NOW').catch(() => undefined)],
     ['DEBUG SEGFAULT', (node) => node.command('DEBUG', 'SEGFAULT').catch(() => undefined)],
   ])('still reports its identity after %s', async (_how, end) => {
-    const cluster = await startStill({ config: { 'enable-debug-command': 'yes' } });
+    const cluster = await startWithManualClock({ config: { 'enable-debug-command': 'yes' } });
     const ids = idsOf(cluster.nodes);
     const [victim] = cluster.masters;
     const [replica] = victim!.replicas;
@@ -143,7 +143,7 @@ describe('the handle of a node that is gone', () => {
   });
 
   it('reports its last role and slots when no other node is running', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 1 });
     const [master, replica] = cluster.nodes;
     await replica!.kill();
     await master!.kill();
@@ -155,7 +155,7 @@ describe('the handle of a node that is gone', () => {
   });
 
   it('has the new id after CLUSTER RESET HARD', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const { id } = node!;
     await node!.command('CLUSTER', 'RESET', 'HARD');
@@ -165,11 +165,11 @@ describe('the handle of a node that is gone', () => {
     expect(node!.id).toBe(renewed);
     await node!.restart();
     expect(node!.id).toBe(renewed);
-    expect(() => cluster.node(id)).toThrow(expect.objectContaining(failure('NO_SUCH_NODE')));
+    expect(() => cluster.node(id)).toThrow(expect.objectContaining(errorMatching('NO_SUCH_NODE')));
   });
 
   it('finds the master with the greater epoch when two claim a slot', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const victim = cluster.nodeForSlot(0);
     const [replica] = victim.replicas;
     const cut = cluster.partition([victim]);

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startServer, type TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { START_TIME, startStill } from './testkit.js';
+import { START_TIME, startWithManualClock } from './testkit.js';
 
 const KEYS = ['a', 'b', 'c'].map((prefix) => keyForSlot(0, { prefix }));
 
 async function start(): Promise<{ cluster: Cluster; master: TestNode; replica: TestNode }> {
-  const cluster = await startStill({ nodeTimeout: '2s' });
+  const cluster = await startWithManualClock({ nodeTimeout: '2s' });
   const master = cluster.nodeForSlot(0);
   return { cluster, master, replica: master.replicas[0]! };
 }
@@ -56,7 +56,7 @@ describe('lostWrites()', () => {
   it.each(['7.0', '8.8', 'valkey-9.1'] as const)(
     'lists the writes to a slot that its master loses in a dispute: %s',
     async (version) => {
-      const cluster = await startStill({ nodeTimeout: '2s', version });
+      const cluster = await startWithManualClock({ nodeTimeout: '2s', version });
       const [loser, winner] = cluster.masters as [TestNode, TestNode];
       const [onlyHere, onBoth, deleted] = KEYS as [string, string, string];
       await loser.command('SET', keyForSlot(1), 'stays');
@@ -80,7 +80,7 @@ describe('lostWrites()', () => {
   );
 
   it.each(['8.8', 'valkey-9.1'] as const)('is empty after an atomic slot migration: %s', async (version) => {
-    const cluster = await startStill({ version });
+    const cluster = await startWithManualClock({ version });
     const [source, target] = cluster.masters as [TestNode, TestNode];
     await source.command('SET', KEYS[0]!, 1);
     await cluster.migrateSlot({ slot: 0, to: target, how: 'atomic' });
@@ -225,7 +225,7 @@ describe('lostWrites()', () => {
   });
 
   it('omits writes from before the first replica was added', async () => {
-    const cluster = await startStill({ replicas: 0 });
+    const cluster = await startWithManualClock({ replicas: 0 });
     const master = cluster.nodeForSlot(0);
     await master.command('SET', KEYS[0]!, 1);
     const { promoted } = await cluster.failover(await cluster.addNode({ replicaOf: master }));
@@ -238,7 +238,7 @@ describe('lostWrites()', () => {
     SLOW,
     async () => {
       const options = { seed: 87, version: 'valkey-9.1', replicas: 2, nodeTimeout: '2s' } as const;
-      const cluster = await startStill({ ...options, config: { appendonly: 'yes' } });
+      const cluster = await startWithManualClock({ ...options, config: { appendonly: 'yes' } });
       const { nodes } = cluster;
       const node = (index: number): TestNode => nodes[index]!;
       await node(0).restart();

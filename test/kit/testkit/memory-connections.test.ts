@@ -5,7 +5,7 @@ import { Cluster as IoRedis, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, keyForSlot, keysOnDistinctNodes } from '../../../src/index.js';
 import { freePorts } from '../../support/ports.js';
-import { closed, startStill } from './testkit.js';
+import { socketClosed, startWithManualClock } from './testkit.js';
 
 function connectIoRedis(cluster: Cluster): IoRedis {
   const redis = new IoRedis(cluster.seeds, { redisOptions: { Connector: cluster.Connector } });
@@ -15,7 +15,7 @@ function connectIoRedis(cluster: Cluster): IoRedis {
 
 describe('an in-memory connection', () => {
   it('carries commands and replies, and ends as a socket does', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const node = cluster.nodeForSlot(0);
     const stream = cluster.connect(node);
     const text: string[] = [];
@@ -26,12 +26,12 @@ describe('an in-memory connection', () => {
     expect(node.connectionCount).toBe(0);
     expect(node.counters.connections).toMatchObject({ opened: 1, open: 1 });
     stream.end('QUIT\r\n');
-    await closed(stream as unknown as Socket);
+    await socketClosed(stream as unknown as Socket);
     expect(node.counters.connections.open).toBe(0);
   });
 
   it("emits no reply inside write(), which would break ioredis's socketTimeout", async () => {
-    const { nodes, Connector } = await startStill({ masters: 3, replicas: 0 });
+    const { nodes, Connector } = await startWithManualClock({ masters: 3, replicas: 0 });
     const redis = new Redis({ ...nodes[0]!.address, Connector, socketTimeout: 60_000 });
     onTestFinished(() => redis.disconnect());
     await once(redis, 'ready');
@@ -39,14 +39,14 @@ describe('an in-memory connection', () => {
   });
 
   it('breaks when its node dies, and is refused by a stopped node', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [node] = cluster.nodes;
     const stream = node!.createConnection();
     await new Promise((resolve) => {
       stream.once('connect', resolve);
     });
     await node!.kill();
-    await closed(stream as unknown as Socket);
+    await socketClosed(stream as unknown as Socket);
     const refused = new Promise((resolve) => {
       node!.createConnection().once('error', resolve);
     });
@@ -54,7 +54,7 @@ describe('an in-memory connection', () => {
   });
 
   it('is hit by faults on clients', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [node] = cluster.nodes;
     node!.inject({ reset: 'reply' }, { command: 'PING' });
     const stream = node!.createConnection();
@@ -68,7 +68,7 @@ describe('an in-memory connection', () => {
 
 describe('ioredis without sockets', () => {
   it('reads, writes, follows a failover and opens no socket', async () => {
-    const cluster = await startStill({ nodeTimeout: '2s' });
+    const cluster = await startWithManualClock({ nodeTimeout: '2s' });
     const redis = connectIoRedis(cluster);
     const keys = keysOnDistinctNodes(cluster.masters);
     await Promise.all(keys.map((key) => redis.set(key, key)));
@@ -89,7 +89,7 @@ describe('ioredis without sockets', () => {
     vi.spyOn(Math, 'random').mockReturnValue(0.5);
     const port = await freePorts(3);
     const run = async (): Promise<string> => {
-      const cluster = await startStill({ port, masters: 3, replicas: 0 });
+      const cluster = await startWithManualClock({ port, masters: 3, replicas: 0 });
       using _recording = cluster.record({ commands: true });
       const redis = connectIoRedis(cluster);
       await redis.set(keyForSlot(0), 1);
@@ -107,14 +107,14 @@ describe('ioredis without sockets', () => {
   it('works with everything faked that vitest fakes', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const redis = connectIoRedis(cluster);
     expect(await redis.set(keyForSlot(0), 1)).toBe('OK');
   });
 });
 
 it('refuses the Connector at a port that a node has left, so that ioredis retries', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const node = cluster.replicas[0]!;
   for (const leave of ['changeAddress', 'removeNode'] as const) {
     const { host, port } = node;
@@ -128,7 +128,7 @@ it('refuses the Connector at a port that a node has left, so that ioredis retrie
 });
 
 it('serves a client that is configured for TLS through the Connector', async () => {
-  const cluster = await startStill({ tls: true });
+  const cluster = await startWithManualClock({ tls: true });
   const redis = new IoRedis(cluster.seeds, {
     redisOptions: { Connector: cluster.Connector, tls: { ca: cluster.tls!.ca } },
   });

@@ -1,11 +1,11 @@
 /** What the handle reports and allows during an outage of real servers. */
 import { describe } from 'vitest';
 import { needs, redisServer } from '../../support/needs.js';
-import { handlesOutages } from './outages.js';
-import { startFor } from './testkit.js';
+import { defineOutageTests } from './outages.js';
+import { startTestCluster } from './testkit.js';
 
 const engine = redisServer();
 
 describe('the handle of real servers', { ...needs(engine), timeout: 60_000 }, () => {
-  handlesOutages((options) => startFor({ engine: engine.path, nodeTimeout: '2s', ...options }));
+  defineOutageTests((options) => startTestCluster({ engine: engine.path, nodeTimeout: '2s', ...options }));
 });

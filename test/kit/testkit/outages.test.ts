@@ -10,15 +10,16 @@ import {
   startSentinel,
   startServer,
 } from '../../../src/index.js';
-import { handlesOutages, pictureOf } from './outages.js';
-import { failure, startStill } from './testkit.js';
+import { defineOutageTests, rolesAndSlotsOf } from './outages.js';
+import { errorMatching, startWithManualClock } from './testkit.js';
 
-const start = (options?: ClusterOptions): Promise<Cluster> => startStill({ nodeTimeout: '1s', ...options });
+const start = (options?: ClusterOptions): Promise<Cluster> =>
+  startWithManualClock({ nodeTimeout: '1s', ...options });
 const library = (result: string): string =>
   `#!lua name=shop\nredis.register_function('price', function() return '${result}' end)`;
 
 describe('the handle of shared nodes', () => {
-  handlesOutages(async (options) => {
+  defineOutageTests(async (options) => {
     const shared = await connectCluster((await shareCluster(await start(options))).address);
     onTestFinished(() => shared.close());
     return shared as unknown as Cluster;
@@ -26,7 +27,7 @@ describe('the handle of shared nodes', () => {
 });
 
 describe('the handle of a cluster', () => {
-  handlesOutages(start);
+  defineOutageTests(start);
 
   it('tells keysOnDistinctNodes() to leave out a frozen master that has been replaced', async () => {
     const cluster = await start();
@@ -90,7 +91,7 @@ describe('the handle of a cluster', () => {
       const message = `${old.name} is not running, and ${cluster.nodeForSlot(0).name} has replaced it; to make it the master again, restart() it and await waitFor('ok') first`;
       for (const mode of ['graceful', 'crash', 'force', 'takeover'] as const)
         await expect(cluster.failover(old, { mode })).rejects.toMatchObject(
-          failure('INVALID_ARGUMENT', message),
+          errorMatching('INVALID_ARGUMENT', message),
         );
       await old.restart();
       await cluster.waitFor('ok');
@@ -106,7 +107,7 @@ describe('the handle of a cluster', () => {
     for (const node of [...cluster.masters, ...cluster.replicas])
       await node.command('CLUSTER', 'FORGET', old.id);
     await expect(cluster.failover(old)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', /has replaced it$/),
+      errorMatching('INVALID_ARGUMENT', /has replaced it$/),
     );
   });
 
@@ -122,13 +123,13 @@ describe('the handle of a cluster', () => {
     const cluster = await start();
     const master = cluster.nodeForSlot(0);
     const [replica] = master.replicas;
-    const before = pictureOf(cluster);
+    const before = rolesAndSlotsOf(cluster);
     await Promise.all([master.kill(), replica!.kill()]);
     await cluster.advance('5s');
     await expect(cluster.removeNode(master)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'failover() first'),
+      errorMatching('INVALID_ARGUMENT', 'failover() first'),
     );
-    expect(pictureOf(cluster)).toEqual(before);
+    expect(rolesAndSlotsOf(cluster)).toEqual(before);
     await replica!.restart();
     await cluster.failover(replica!, { mode: 'takeover' });
     await cluster.removeNode(master);
@@ -176,7 +177,7 @@ describe('the handle of a cluster', () => {
     const old = cluster.nodeForSlot(0);
     old.pause();
     await expect(cluster.failover(old, { mode: 'force', after: { commands: 1 } })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'is paused; resume() it first'),
+      errorMatching('INVALID_ARGUMENT', 'is paused; resume() it first'),
     );
   });
 });

@@ -7,12 +7,12 @@ import {
   keyForSlot,
   type TestNode,
 } from '../../../src/index.js';
-import { failure } from './testkit.js';
+import { errorMatching } from './testkit.js';
 
 const KEY = keyForSlot(0);
 
 /** Each node's role, slots, master and replicas, and the owners of some slots. */
-export function pictureOf(cluster: Cluster): object {
+export function rolesAndSlotsOf(cluster: Cluster): object {
   const { nodes } = cluster;
   return {
     nodes: nodes.map(({ role, slots, master, replicas }) => [role, slots, master?.port, replicas.length]),
@@ -22,7 +22,7 @@ export function pictureOf(cluster: Cluster): object {
 }
 
 /** @param start starts three masters with one replica each and a short node timeout. */
-export function handlesOutages(start: (options?: ClusterOptions) => Promise<Cluster>): void {
+export function defineOutageTests(start: (options?: ClusterOptions) => Promise<Cluster>): void {
   /** Freezes the master of slot 0 while it has a key, and promotes its replica. */
   async function withReplacedMaster(): Promise<{ cluster: Cluster; old: TestNode }> {
     const cluster = await start();
@@ -36,13 +36,13 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
 
   it('keeps the roles and slots of stopped nodes while the cluster is down, and when all are stopped', async () => {
     const cluster = await start();
-    const before = pictureOf(cluster);
+    const before = rolesAndSlotsOf(cluster);
     const [master, witness] = cluster.masters;
     for (const node of [...master!.replicas, master!]) await node.kill();
     await cluster.waitFor(async () => /state:fail/.test(String(await witness!.command('CLUSTER', 'INFO'))));
-    expect(pictureOf(cluster)).toEqual(before);
+    expect(rolesAndSlotsOf(cluster)).toEqual(before);
     for (const node of cluster.nodes) await node.kill();
-    expect(pictureOf(cluster)).toEqual(before);
+    expect(rolesAndSlotsOf(cluster)).toEqual(before);
     expect([cluster.masters, cluster.replicas]).toEqual([[], []]);
   });
 
@@ -63,7 +63,7 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
     await promoted.kill();
     expect(cluster.nodeForSlot(0)).toBe(promoted);
     await expect(cluster.getData()).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'slot 0 has no running master'),
+      errorMatching('INVALID_ARGUMENT', 'slot 0 has no running master'),
     );
   });
 
@@ -92,8 +92,8 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
   it('refuses getData() and flush() while a frozen master has not been replaced', async () => {
     const cluster = await start({ replicas: 0 });
     await cluster.nodeForSlot(0).pause();
-    await expect(cluster.getData()).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'is paused'));
-    await expect(cluster.flush()).rejects.toMatchObject(failure('COMMAND_FAILED', 'is paused'));
+    await expect(cluster.getData()).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', 'is paused'));
+    await expect(cluster.flush()).rejects.toMatchObject(errorMatching('COMMAND_FAILED', 'is paused'));
   });
 
   it.each(['flush', 'restore'])(
@@ -116,7 +116,9 @@ export function handlesOutages(start: (options?: ClusterOptions) => Promise<Clus
     const old = cluster.nodeForSlot(0);
     const [replica] = old.replicas;
     await old.pause();
-    await expect(cluster.failover(replica!)).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'is paused'));
+    await expect(cluster.failover(replica!)).rejects.toMatchObject(
+      errorMatching('INVALID_ARGUMENT', 'is paused'),
+    );
     const { promoted, demoted } = await cluster.failover(replica!, { mode });
     expect([promoted, demoted, old.state]).toEqual([replica, old, 'paused']);
     await old.resume();

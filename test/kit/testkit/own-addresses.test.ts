@@ -15,7 +15,7 @@ import { sleep } from '../virtual-time/helpers.js';
 
 const OPTIONS = { clock: 'manual', seed: 1, ownAddresses: true } as const;
 const ignore = (): void => undefined;
-const ipOf = (node: TestNode): string => node.instance.addressForNodes.ip;
+const ipOf = (node: TestNode): string => node.backendNode.addressForNodes.ip;
 const ipsIn = (reply: unknown): string[] => [...new Set(String(reply).match(/127\.\d+\.\d+\.\d+/g))].sort();
 const listedBy = async (node: TestNode) => ipsIn(await node.command('CLUSTER', 'NODES'));
 const currentOf = ({ nodes }: Deployment): string[] => nodes.map(ipOf).sort();

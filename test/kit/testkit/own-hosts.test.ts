@@ -11,7 +11,7 @@ import {
 
 const OPTIONS = { clock: 'manual', seed: 1, ownAddresses: true } as const;
 const WRONG_PORT = 25_001;
-const ipOf = (node: TestNode): string => node.instance.addressForNodes.ip;
+const ipOf = (node: TestNode): string => node.backendNode.addressForNodes.ip;
 const isLinked = async (node: TestNode) => ((await node.command('ROLE')) as string[])[3] === 'connected';
 
 function dial(deployment: Deployment, node: TestNode, port: number): Promise<unknown> {

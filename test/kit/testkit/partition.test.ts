@@ -1,7 +1,7 @@
 /** partition() and flush(). */
 import { describe, expect, it } from 'vitest';
 import { keyForNode, keyForSlot, keysForNode } from '../../../src/index.js';
-import { failure, openSocket, read, START_TIME, startStill } from './testkit.js';
+import { errorMatching, openSocket, readFromSocket, START_TIME, startWithManualClock } from './testkit.js';
 
 describe('partition()', () => {
   // Redis 7.0, 7.2 and Valkey 9.0 behind nftables delivered the first message after 5 s, but not after 35 s.
@@ -9,7 +9,7 @@ describe('partition()', () => {
     ['5s', true],
     ['35s', false],
   ] as const)('keeps a Pub/Sub message only while its bus link lasts (%s)', async (duration, arrives) => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const receiver = cluster.replicas[0]!;
     cluster.partition([receiver]);
     await cluster.nodeForSlot(0).command('PUBLISH', 'news', 'first');
@@ -20,14 +20,14 @@ describe('partition()', () => {
   });
 
   it('is named in the error when it keeps rollingReplace() from starting', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     cluster.partition([master]);
     await expect(cluster.rollingReplace()).rejects.toThrow(`master ${master.name} is cut off by a partition`);
   });
 
   it('makes the majority replace a master on the other side; clients still reach it', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const victim = cluster.nodeForSlot(0);
     const socket = await openSocket(victim.port);
     const cut = cluster.partition([victim]);
@@ -35,14 +35,14 @@ describe('partition()', () => {
     // The isolated master may be the last node to notice the failover.
     await cluster.advance('10s');
     socket.write(`GET ${keyForSlot(0)}\r\n`);
-    expect(await read(socket, 10)).toMatch(/^-CLUSTERDOWN /);
+    expect(await readFromSocket(socket, 10)).toMatch(/^-CLUSTERDOWN /);
     cut.heal();
     await cluster.waitFor('ok');
     expect(victim.role).toBe('replica');
   });
 
   it('changes nothing when it is healed in time', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const before = cluster.now();
     const cut = cluster.partition([cluster.nodes[0]!]);
     await cluster.advance('5s');
@@ -53,7 +53,7 @@ describe('partition()', () => {
   });
 
   it('delivers what was sent meanwhile when it heals', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     const [replica] = master.replicas;
     const key = keyForSlot(0);
@@ -67,7 +67,7 @@ describe('partition()', () => {
   });
 
   it('cuts only between the two groups that are named', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [a, b, c] = cluster.masters;
     cluster.partition([a!], [b!]);
     await cluster.advance('40s');
@@ -79,7 +79,7 @@ describe('partition()', () => {
   });
 
   it('can overlap with another partition, and each is healed separately', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [a, b, c] = cluster.masters;
     const cuts = [cluster.partition([a!], [b!]), cluster.partition([a!], [b!, c!])];
     const quiet = (): boolean => cluster.events.every(({ event }) => event.kind !== 'pfail-cleared');
@@ -95,7 +95,7 @@ describe('partition()', () => {
   });
 
   it('ends at the end of its using block', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForSlot(0);
     {
       using _cut = cluster.partition([master]);
@@ -106,7 +106,7 @@ describe('partition()', () => {
   });
 
   it('can be healed twice, and after the cluster was stopped', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const cut = cluster.partition([cluster.nodes[0]!]);
     const other = cluster.partition([cluster.nodes[1]!]);
     cut.heal();
@@ -114,7 +114,9 @@ describe('partition()', () => {
     await cluster.stop();
     other.heal();
     other[Symbol.dispose]();
-    expect(() => cluster.partition([cluster.nodes[0]!])).toThrow(expect.objectContaining(failure('STOPPED')));
+    expect(() => cluster.partition([cluster.nodes[0]!])).toThrow(
+      expect.objectContaining(errorMatching('STOPPED')),
+    );
   });
 
   it.each<
@@ -131,18 +133,18 @@ describe('partition()', () => {
     ['a node without a list', (own) => [own[0]], 'partition(): group must be an array'],
     ['something else', () => [['127.0.0.1:7000']], 'partition(): group[0] must be a node of this cluster'],
   ])('refuses %s', async (_what, groups, words) => {
-    const cluster = await startStill();
-    const foreign = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock();
+    const foreign = await startWithManualClock({ masters: 1, replicas: 0 });
     const args = groups(cluster.nodes, foreign.nodes) as Parameters<typeof cluster.partition>;
     expect(() => cluster.partition(...args)).toThrow(
-      expect.objectContaining(failure('INVALID_ARGUMENT', words)),
+      expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)),
     );
   });
 });
 
 describe('flush()', () => {
   it('deletes everything, on the replicas too, and takes no virtual time', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     for (const master of cluster.masters) {
       for (const key of keysForNode(master, 3)) await master.command('SET', key, 'value');
     }
@@ -152,7 +154,11 @@ describe('flush()', () => {
   });
 
   it("is independent of the state of command()'s connection", async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0, config: { requirepass: 'secret' } });
+    const cluster = await startWithManualClock({
+      masters: 1,
+      replicas: 0,
+      config: { requirepass: 'secret' },
+    });
     const [node] = cluster.nodes;
     const key = keyForNode(node!);
     await node!.command('SET', key, 'value');
@@ -168,7 +174,7 @@ describe('flush()', () => {
   });
 
   it('skips stopped nodes', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [victim, master] = cluster.masters;
     await master!.command('SET', keyForNode(master!), 'value');
     await victim!.kill();
@@ -177,16 +183,16 @@ describe('flush()', () => {
   });
 
   it('fails with the reason if a master is paused or refuses writes', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [node] = cluster.masters;
     node!.pause();
     await expect(cluster.flush()).rejects.toMatchObject(
-      failure('COMMAND_FAILED', `${node!.name} is paused; resume() it first`),
+      errorMatching('COMMAND_FAILED', `${node!.name} is paused; resume() it first`),
     );
     node!.resume();
     await node!.command('CONFIG', 'SET', 'min-replicas-to-write', 5);
     await expect(cluster.flush()).rejects.toMatchObject(
-      failure('COMMAND_FAILED', 'NOREPLICAS Not enough good replicas to write.'),
+      errorMatching('COMMAND_FAILED', 'NOREPLICAS Not enough good replicas to write.'),
     );
     expect(node!.process.node.sessions.size).toBeLessThanOrEqual(2);
   });

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { connectCluster, shareCluster } from '../../../src/index.js';
 import { ioredis } from '../../scenarios/cookbook/cookbook.js';
 import { SLOW } from '../../support/slow.js';
-import { failure, START_TIME, startFor, startStill } from './testkit.js';
+import { errorMatching, START_TIME, startTestCluster, startWithManualClock } from './testkit.js';
 
 const never = (): Promise<boolean> => new Promise(() => undefined);
 /** Longer than a test may take, so only a fast-forward ends the outage. */
@@ -13,7 +13,7 @@ const LONG_OUTAGE = { nodeTimeout: 60_000 };
 describe('waitFor() with a pending condition', () => {
   it('fast-forwards the outage that a client waits for, without a warning', async () => {
     const warn = vi.spyOn(process, 'emitWarning');
-    const cluster = await startStill(LONG_OUTAGE);
+    const cluster = await startWithManualClock(LONG_OUTAGE);
     const redis = ioredis(cluster, { maxRedirections: 1000 });
     await redis.set('cart', 'book');
     await cluster.nodeForKey('cart').kill();
@@ -24,7 +24,7 @@ describe('waitFor() with a pending condition', () => {
   });
 
   it('fast-forwards to the timeout of a blocking command', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const redis = ioredis(cluster);
     expect(
       await cluster.waitFor(async () => (await redis.blpop('jobs', 60)) === null),
@@ -32,7 +32,7 @@ describe('waitFor() with a pending condition', () => {
   });
 
   it('skips no time on healthy nodes, although a worker is blocked', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     ioredis(cluster)
       .blpop('jobs', 60)
       .catch(() => null);
@@ -42,7 +42,7 @@ describe('waitFor() with a pending condition', () => {
   });
 
   it('takes the answer or the error that comes after the timeout was fast-forwarded', async () => {
-    const cluster = await startStill({ replicas: 0 });
+    const cluster = await startWithManualClock({ replicas: 0 });
     await cluster.nodeForSlot(0).kill();
     const late = (): Promise<boolean> => {
       const endMs = cluster.now() + 5000;
@@ -54,24 +54,24 @@ describe('waitFor() with a pending condition', () => {
   });
 
   it.each(['flowing', 'manual'] as const)('times out on a %s clock', SLOW, async (clock) => {
-    const cluster = await startFor({ clock });
-    await expect(cluster.waitFor(never, { timeout: 100 })).rejects.toMatchObject(failure('TIMEOUT'));
+    const cluster = await startTestCluster({ clock });
+    await expect(cluster.waitFor(never, { timeout: 100 })).rejects.toMatchObject(errorMatching('TIMEOUT'));
   });
 
   it('times out exactly in virtual time', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     expect(await cluster.inVirtualTime(() => cluster.runUntil(never, { timeout: '1m' }))).toBe(false);
     expect(cluster.now()).toBe(START_TIME + 60_000);
   });
 
   it('fast-forwards and times out on a shared cluster', SLOW, async () => {
     vi.spyOn(process, 'emitWarning').mockReturnValue();
-    const cluster = await startStill(LONG_OUTAGE);
+    const cluster = await startWithManualClock(LONG_OUTAGE);
     await using shared = await connectCluster((await shareCluster(cluster)).address);
     const redis = ioredis(cluster, { maxRedirections: 1000 });
     await redis.set('cart', 'book');
     await shared.nodeForKey('cart').kill();
     expect(await shared.waitFor(async () => (await redis.get('cart')) === 'book')).toBeGreaterThan(60_000);
-    await expect(shared.waitFor(never, { timeout: 100 })).rejects.toMatchObject(failure('TIMEOUT'));
+    await expect(shared.waitFor(never, { timeout: 100 })).rejects.toMatchObject(errorMatching('TIMEOUT'));
   });
 });

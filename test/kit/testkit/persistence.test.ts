@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { keyForNode } from '../../../src/index.js';
 import type { ConfigValue } from '../../../src/server/config/config.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 type Config = Readonly<Record<string, ConfigValue>>;
 
@@ -17,7 +17,7 @@ describe('after every node was killed and restarted', () => {
     ],
     ['the data that save points have saved is left', { save: '1 1' }, true],
   ])('%s', async (_what, config, survives) => {
-    const cluster = await startStill({ masters: 3, replicas: 1, config });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1, config });
     const keys = cluster.masters.map((node) => [node, keyForNode(node)] as const);
     for (const [node, key] of keys) await node.command('SET', key, 'value');
     await cluster.advance('5s');
@@ -36,7 +36,7 @@ describe('a replica that was restarted', () => {
     ['gets a full resync, by default', {}, false],
     ['continues from its RDB file with a partial resync', { save: '1 1' }, true],
   ])('%s', async (_what, config, partial) => {
-    const cluster = await startStill({ masters: 1, replicas: 1, config });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 1, config });
     const [master] = cluster.masters;
     const [replica] = cluster.replicas;
     await master!.command('SET', 'key', 'value');
@@ -56,7 +56,12 @@ it('loads an AOF directory from the option files, at the start and after reset()
     'appendonlydir/appendonly.aof.manifest': 'file appendonly.aof.7.incr.aof seq 7 type i\n',
     'appendonlydir/appendonly.aof.7.incr.aof': '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n',
   };
-  const cluster = await startStill({ masters: 1, replicas: 0, config: { appendonly: true }, files });
+  const cluster = await startWithManualClock({
+    masters: 1,
+    replicas: 0,
+    config: { appendonly: true },
+    files,
+  });
   expect(await cluster.nodeForKey('n').command('INCR', 'n')).toBe(2);
   await cluster.reset();
   expect(await cluster.nodeForKey('n').command('GET', 'n')).toBe('1');

@@ -5,7 +5,7 @@
 import { createServer } from 'node:net';
 import { clearLockedPorts } from 'get-port';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { isListening, startFor } from './testkit.js';
+import { isListening, startTestCluster } from './testkit.js';
 
 const FIRST_PORT = 10_000;
 const PART_SIZE = 200;
@@ -16,8 +16,8 @@ function guardOf(port: number): number {
 
 describe('the ports that a thread takes', () => {
   it("come from one part of the port range, which stays reserved until the thread's last cluster is stopped", async () => {
-    const first = await startFor({ masters: 2, replicas: 0 });
-    const second = await startFor({ masters: 2, replicas: 0 });
+    const first = await startTestCluster({ masters: 2, replicas: 0 });
+    const second = await startTestCluster({ masters: 2, replicas: 0 });
     const guards = new Set([...first.nodes, ...second.nodes].map(({ port }) => guardOf(port)));
     expect(guards.size).toBe(1);
     const [guard] = [...guards];

@@ -9,19 +9,19 @@ import {
 } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import {
-  closed,
-  failure,
+  errorMatching,
   isListening,
+  occupyPort,
   openSocket,
-  read,
+  readFromSocket,
   START_TIME,
-  startFor,
-  startStill,
-  takePort,
+  socketClosed,
+  startTestCluster,
+  startWithManualClock,
 } from './testkit.js';
 
 async function startOne(config: Record<string, string> = {}): Promise<{ cluster: Cluster; node: TestNode }> {
-  const cluster = await startStill({
+  const cluster = await startWithManualClock({
     masters: 1,
     replicas: 0,
     config: { 'enable-debug-command': 'yes', ...config },
@@ -47,7 +47,7 @@ describe('kill()', () => {
     const waiting = await openSocket(node.port);
     waiting.write('WAIT 1 0\r\n');
     await node.kill();
-    await Promise.all([closed(idle), closed(waiting)]);
+    await Promise.all([socketClosed(idle), socketClosed(waiting)]);
     expect(await isListening(node.port)).toBe(false);
     expect(await isListening(node.busPort)).toBe(false);
     expect(node.connectionCount).toBe(0);
@@ -85,7 +85,7 @@ describe('kill()', () => {
     const { node } = await startOne();
     node.pause();
     const waiting = node.command('PING');
-    await Promise.all([expect(waiting).rejects.toMatchObject(failure('COMMAND_FAILED')), node.kill()]);
+    await Promise.all([expect(waiting).rejects.toMatchObject(errorMatching('COMMAND_FAILED')), node.kill()]);
     expect(node.state).toBe('stopped');
     await node.restart();
     expect(node.state).toBe('running');
@@ -93,7 +93,7 @@ describe('kill()', () => {
   });
 
   it('may happen to all nodes, which come back as one cluster', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     await cluster.advance('1h');
     expect(cluster.masters).toEqual([]);
@@ -139,8 +139,10 @@ describe('restart()', () => {
     async (which) => {
       const { node } = await startOne();
       await node.kill();
-      await takePort(node[which]);
-      await expect(node.restart()).rejects.toMatchObject(failure('PORT_IN_USE', `127.0.0.1:${node.port}`));
+      await occupyPort(node[which]);
+      await expect(node.restart()).rejects.toMatchObject(
+        errorMatching('PORT_IN_USE', `127.0.0.1:${node.port}`),
+      );
       expect(node.state).toBe('stopped');
       expect(await isListening(which === 'port' ? node.busPort : node.port)).toBe(false);
     },
@@ -175,11 +177,11 @@ describe('pause() and resume()', () => {
     socket.write('PING\r\n');
     await cluster.advance('5s');
     node.resume();
-    expect(await read(socket, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
   });
 
   it('let a failover happen, because the other nodes mark a paused master as failing', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const victim = cluster.nodeForSlot(0);
     victim.pause();
     await cluster.waitFor(() => cluster.nodeForSlot(0) !== victim);
@@ -233,7 +235,7 @@ describe('a node that ends by itself', () => {
       text += chunk.toString();
     });
     socket.write(`PING\r\n${command.join(' ')}\r\nPING\r\n`);
-    await Promise.all([closed(socket), closed(other)]);
+    await Promise.all([socketClosed(socket), socketClosed(other)]);
     expect(text).toBe('');
     expect(node.state).toBe('stopped');
     await cluster.advance(0);
@@ -253,7 +255,7 @@ describe('a node that ends by itself', () => {
   });
 
   it('is failed over by the others', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const victim = cluster.nodeForSlot(0);
     await victim.command('SHUTDOWN', 'NOSAVE', 'NOW').catch(() => undefined);
     await cluster.waitFor('ok');
@@ -263,13 +265,13 @@ describe('a node that ends by itself', () => {
   it('is back at once after DEBUG RESTART, without its data', async () => {
     const { cluster, node } = await startOne();
     await node.command('SET', 'key', 'value');
-    await expect(node.command('DEBUG', 'RESTART')).rejects.toMatchObject(failure('COMMAND_FAILED'));
+    await expect(node.command('DEBUG', 'RESTART')).rejects.toMatchObject(errorMatching('COMMAND_FAILED'));
     await cluster.advance(0);
     expect(node.state).toBe('running');
     expect(await node.command('DBSIZE')).toBe(0);
     const socket = await openSocket(node.port);
     socket.write('PING\r\n');
-    expect(await read(socket, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
   });
 
   it('is away for as long as DEBUG RESTART says, in virtual time', async () => {
@@ -305,12 +307,18 @@ describe('a node that ends by itself', () => {
   });
 
   it('makes the pending commands of other clients fail, not hang', async () => {
-    const cluster = await startFor({ masters: 1, replicas: 0, config: { 'enable-debug-command': 'yes' } });
+    const cluster = await startTestCluster({
+      masters: 1,
+      replicas: 0,
+      config: { 'enable-debug-command': 'yes' },
+    });
     const [node] = cluster.nodes;
     const waiting = node!.command('WAIT', 1, 0);
     const socket = await openSocket(node!.port);
     socket.write('DEBUG SEGFAULT\r\n');
-    await expect(waiting).rejects.toMatchObject(failure('COMMAND_FAILED', 'the node closed the connection'));
+    await expect(waiting).rejects.toMatchObject(
+      errorMatching('COMMAND_FAILED', 'the node closed the connection'),
+    );
   });
 });
 
@@ -340,7 +348,7 @@ describe('DEBUG SLEEP', () => {
     await cluster.advance(1499);
     expect(await settles(sleep)).toBe(false);
     expect(await settles(behind)).toBe(false);
-    const reply = read(socket, 4);
+    const reply = readFromSocket(socket, 4);
     await cluster.advance(1);
     expect(await sleep).toBe('OK');
     expect(await settles(behind)).toBe(true);
@@ -360,7 +368,7 @@ describe('DEBUG SLEEP', () => {
   });
 
   it('freezes the bus too: a sleep beyond the node timeout is a failure', async () => {
-    const cluster = await startStill({ config: { 'enable-debug-command': 'yes' } });
+    const cluster = await startWithManualClock({ config: { 'enable-debug-command': 'yes' } });
     const victim = cluster.nodeForSlot(0);
     const sleep = victim.command('DEBUG', 'SLEEP', 30);
     await cluster.waitFor(() => cluster.nodeForSlot(0) !== victim);
@@ -372,7 +380,7 @@ describe('DEBUG SLEEP', () => {
   });
 
   it('goes unnoticed when it is short', async () => {
-    const cluster = await startStill({ config: { 'enable-debug-command': 'yes' } });
+    const cluster = await startWithManualClock({ config: { 'enable-debug-command': 'yes' } });
     const victim = cluster.nodeForSlot(0);
     const sleep = victim.command('DEBUG', 'SLEEP', 5);
     await cluster.advance('1m');
@@ -390,13 +398,13 @@ describe('DEBUG SLEEP', () => {
     node.resume();
     expect(await sleep).toBe('OK');
     const again = node.command('DEBUG', 'SLEEP', 1);
-    await Promise.all([expect(again).rejects.toMatchObject(failure('COMMAND_FAILED')), node.kill()]);
+    await Promise.all([expect(again).rejects.toMatchObject(errorMatching('COMMAND_FAILED')), node.kill()]);
     await node.restart();
     expect(await node.command('PING')).toBe('PONG');
   });
 
   it('holds back what the node replicates', async () => {
-    const cluster = await startStill({ config: { 'enable-debug-command': 'yes' } });
+    const cluster = await startWithManualClock({ config: { 'enable-debug-command': 'yes' } });
     const master = cluster.nodeForSlot(0);
     const [replica] = master.replicas;
     const key = keyForSlot(0);

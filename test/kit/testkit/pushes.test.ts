@@ -11,7 +11,7 @@ import {
   startCluster,
   type TestNode,
 } from '../../../src/index.js';
-import { closed, failure, openSocket, read, START_TIME } from './testkit.js';
+import { errorMatching, openSocket, readFromSocket, START_TIME, socketClosed } from './testkit.js';
 
 let cluster: Cluster;
 let node: TestNode;
@@ -49,15 +49,15 @@ describe('push()', () => {
     const text =
       '>8\r\n$4\r\nnews\r\n$3\r\n\u00c3\u00a9!\r\n:7\r\n,1.5\r\n#t\r\n_\r\n*1\r\n$1\r\nk\r\n%1\r\n+a\r\n(1\r\n';
     const expected = text.replace('(1', ':1');
-    const answer = read(one, expected.length);
+    const answer = readFromSocket(one, expected.length);
     const message: PushMessage = ['news', 'é!', 7, 1.5, true, null, ['k'], new Map([[{ status: 'a' }, 1n]])];
     expect(cluster.push(message, { client: { name: 'one' } })).toBe(1);
     expect(await answer).toBe(expected);
     expect(two.bytesRead).toBeGreaterThan(0);
-    const answers = [read(one, 12), read(two, 12)];
+    const answers = [readFromSocket(one, 12), readFromSocket(two, 12)];
     expect(cluster.push(['x!'])).toBe(2);
     expect(await Promise.all(answers)).toEqual(['>1\r\n$2\r\nx!\r\n', '>1\r\n$2\r\nx!\r\n']);
-    const last = read(two, 12);
+    const last = readFromSocket(two, 12);
     expect(other.push(['y!'])).toBe(1);
     expect(await last).toBe('>1\r\n$2\r\ny!\r\n');
   });
@@ -90,7 +90,7 @@ describe('push()', () => {
       ],
     ];
     for (const [message, text] of forms) {
-      const answer = read(socket, text.length);
+      const answer = readFromSocket(socket, text.length);
       expect(cluster.push(message)).toBe(1);
       expect(await answer).toBe(text);
     }
@@ -99,13 +99,15 @@ describe('push()', () => {
   it('reports when no matching client can receive a push', async () => {
     expect(cluster.push(['x'], { client: { name: 'nobody' } })).toBe(0);
     const old = await openSocket(node.port);
-    const pong = read(old, 7);
+    const pong = readFromSocket(old, 7);
     old.write('PING\r\n');
     await pong;
-    expect(() => node.push(['x'])).toThrow(expect.objectContaining(failure('INVALID_ARGUMENT', 'RESP3')));
+    expect(() => node.push(['x'])).toThrow(
+      expect.objectContaining(errorMatching('INVALID_ARGUMENT', 'RESP3')),
+    );
     await connect('one');
     expect(() => node.push({ notice: 'MIGRATED' })).toThrow(
-      expect.objectContaining(failure('INVALID_ARGUMENT', 'offerMaintenanceNotices()')),
+      expect.objectContaining(errorMatching('INVALID_ARGUMENT', 'offerMaintenanceNotices()')),
     );
   });
 
@@ -122,7 +124,7 @@ describe('push()', () => {
     [['x', () => 1], 'items must be strings'],
   ])('refuses %j', (message, words) => {
     expect(() => cluster.push(message as never)).toThrow(
-      expect.objectContaining(failure('INVALID_ARGUMENT', words)),
+      expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)),
     );
   });
 
@@ -162,10 +164,10 @@ describe('resetConnections()', () => {
     for (const socket of [idle, blocked])
       socket.on('error', ({ code }: NodeJS.ErrnoException) => errors.push(String(code)));
     expect(cluster.resetConnections({ client: { name: /^a/ } })).toBe(2);
-    await Promise.all([closed(idle), closed(blocked)]);
+    await Promise.all([socketClosed(idle), socketClosed(blocked)]);
     expect(errors).toEqual(['ECONNRESET', 'ECONNRESET']);
     expect(cluster.blockedClients).toEqual([]);
-    const pong = read(kept, 7);
+    const pong = readFromSocket(kept, 7);
     kept.write('PING\r\n');
     expect(await pong).toBe('+PONG\r\n');
     await connect('a1');
@@ -182,15 +184,15 @@ describe('a shared cluster', () => {
     const socket = await connect('far', node, true);
     expect(await offer.hits).toBe(1);
     const text = `>4\r\n$6\r\nMOVING\r\n:9\r\n:15\r\n$15\r\n127.0.0.1:${other.port}\r\n`;
-    const answer = read(socket, text.length);
+    const answer = readFromSocket(socket, text.length);
     const filter = { client: { name: 'far' } };
     expect(await shared.push({ notice: 'MOVING', to: shared.node(other.port), sequence: 9 }, filter)).toBe(1);
     expect(await answer).toBe(text);
-    const next = read(socket, 11);
+    const next = readFromSocket(socket, 11);
     expect(await shared.node(node.port).push(['x'], filter)).toBe(1);
     expect(await next).toBe('>1\r\n$1\r\nx\r\n');
     expect(await shared.resetConnections(filter)).toBe(1);
-    await closed(socket);
+    await socketClosed(socket);
     expect(await shared.node(node.port).resetConnections(filter)).toBe(0);
   });
 });

@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ClusterOptions, readSnapshot, startCluster } from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';
-import { expectRefusal, moduleId, rdb, stringKey, text } from './dump-files.js';
+import { expectRefusal, rdbFile, rdbModuleId, rdbString, rdbStringKey } from './dump-files.js';
 
 function folderWith(files: Record<string, string | Uint8Array>): string {
   const folder = mkdtempSync(join(tmpdir(), 'read-backups-'));
@@ -33,7 +33,7 @@ const keysIn = async (...args: unknown[]) =>
 
 describe('readSnapshot()', () => {
   it('unpacks an RDB file or JSON that is compressed with gzip', async () => {
-    const dump = rdb(stringKey('a'));
+    const dump = rdbFile(rdbStringKey('a'));
     const saved = await readSnapshot(dump);
     expect(await readSnapshot(gzipSync(dump))).toEqual(saved);
     expect(await readSnapshot(gzipSync(JSON.stringify(saved)))).toEqual(saved);
@@ -41,19 +41,19 @@ describe('readSnapshot()', () => {
 
   it('takes the RDB files of a folder, in the order of their names', async () => {
     const folder = folderWith({
-      '2.rdb.gz': gzipSync(rdb(stringKey('b'))),
-      '1.rdb': rdb(stringKey('a')),
+      '2.rdb.gz': gzipSync(rdbFile(rdbStringKey('b'))),
+      '1.rdb': rdbFile(rdbStringKey('a')),
       '._1.rdb': 'attributes',
       'nodes.conf': 'vars',
     });
-    expect(await keysIn(folder, rdb(stringKey('c')))).toEqual(['0 a', '0 b', '0 c']);
+    expect(await keysIn(folder, rdbFile(rdbStringKey('c')))).toEqual(['0 a', '0 b', '0 c']);
     expect(await keysIn(pathToFileURL(folder), { match: 'b' })).toEqual(['0 b']);
-    await expectRefusal([folderWith({ '1.rdb': rdb(''), '2.rdb': '' })], "2.rdb' is empty");
+    await expectRefusal([folderWith({ '1.rdb': rdbFile(''), '2.rdb': '' })], "2.rdb' is empty");
   });
 
   it("warns of an AOF's base file, and refuses its folder", async () => {
     const warnings = watchWarnings();
-    const withMark = (mark: string) => rdb(`\xfa${text('aof-base')}\xc0${mark}${stringKey('a')}`);
+    const withMark = (mark: string) => rdbFile(`\xfa${rdbString('aof-base')}\xc0${mark}${rdbStringKey('a')}`);
     const folder = folderWith({
       'appendonly.aof.1.base.rdb': withMark('\x01'),
       'appendonly.aof.1.incr.aof': '',
@@ -66,7 +66,7 @@ describe('readSnapshot()', () => {
   });
 
   it('refuses a data directory with an AOF, because the dump beside it can be outdated', async () => {
-    const folder = folderWith({ 'dump.rdb': rdb(stringKey('a')) });
+    const folder = folderWith({ 'dump.rdb': rdbFile(rdbStringKey('a')) });
     mkdirSync(join(folder, 'appendonlydir'));
     await expectRefusal([folder], /folder of an append-only file.*redis-cli --rdb/);
     const message = await readSnapshot(folder).catch(String);
@@ -76,13 +76,13 @@ describe('readSnapshot()', () => {
   });
 
   it("does not advise an AOF's base file in place of its folder", async () => {
-    const folder = folderWith({ 'appendonly.aof.1.base.rdb': rdb('') });
+    const folder = folderWith({ 'appendonly.aof.1.base.rdb': rdbFile('') });
     await expectRefusal([folder], /redis-cli --rdb dump\.rdb\.$/);
   });
 
   it('seeds a cluster from database 1 of a dump only with fromDb', async () => {
     await using cluster = await startCluster(1, 0);
-    const dump = rdb(`\xfe\x01${stringKey('a')}`);
+    const dump = rdbFile(`\xfe\x01${rdbStringKey('a')}`);
     await expect(cluster.restore(await readSnapshot(dump))).rejects.toThrow(
       'has 1 database. Use startServer(), or Valkey 9 with cluster-databases. Nothing was changed.',
     );
@@ -93,7 +93,7 @@ describe('readSnapshot()', () => {
   async function followFromDb(options: ClusterOptions): Promise<void> {
     await using cluster = await startCluster(1, 0, options);
     for (const first of ['\0', '\x02']) {
-      const dump = rdb(`\xfe${first}${stringKey('a')}\xfe\x03${stringKey('b')}`);
+      const dump = rdbFile(`\xfe${first}${rdbStringKey('a')}\xfe\x03${rdbStringKey('b')}`);
       const message = await cluster.restore(await readSnapshot(dump)).catch(String);
       const [, db] = /use readSnapshot\(file, \{ fromDb: (\d+) \}\)\.$/.exec(String(message)) ?? [];
       await cluster.restore(await readSnapshot(dump, { fromDb: Number(db) }));
@@ -112,7 +112,7 @@ describe('readSnapshot()', () => {
 });
 
 describe('a compressed file in a folder', () => {
-  const [first, second] = [rdb(stringKey('a')), rdb(stringKey('b'))];
+  const [first, second] = [rdbFile(rdbStringKey('a')), rdbFile(rdbStringKey('b'))];
   const zstd = Buffer.from('28b52ffd0000', 'hex');
   const tarWith = (name: string) => Buffer.from(`${name.padEnd(257, '\0')}ustar`.padEnd(1024, '\0'));
 
@@ -159,8 +159,8 @@ describe('a compressed file in a folder', () => {
 
 describe('a selection of keys', () => {
   const umlaut = Buffer.from('größe').toString('latin1');
-  const dump = rdb(
-    `${['user:1', 'page:1', umlaut].map(stringKey).join('')}\xfe\x01${['user:1', 'job:1'].map(stringKey).join('')}`,
+  const dump = rdbFile(
+    `${['user:1', 'page:1', umlaut].map(rdbStringKey).join('')}\xfe\x01${['user:1', 'job:1'].map(rdbStringKey).join('')}`,
   );
 
   it.each([
@@ -176,8 +176,8 @@ describe('a selection of keys', () => {
 
   it('warns if it finds nothing', async () => {
     const warnings = watchWarnings();
-    await readSnapshot(rdb(''));
-    await readSnapshot(rdb(stringKey('a')), dump, { match: 'job:*' });
+    await readSnapshot(rdbFile(''));
+    await readSnapshot(rdbFile(rdbStringKey('a')), dump, { match: 'job:*' });
     expect(warnings()).toEqual([]);
     expect(await keysIn(dump, { fromDb: 2, match: ['a*', 'b*'] })).toEqual([]);
     expect(warnings()).toEqual([
@@ -187,12 +187,12 @@ describe('a selection of keys', () => {
 
   it('neither decodes nor counts the other values, and still checks the checksum', async () => {
     const others = [
-      `\x07${text('series')}${moduleId('TSDB-TYPE')}\x02\x01\x05${text('chunk')}\0`,
-      `\0${text('huge')}\xc3\x01\x80\x30\0\0\0x`,
-      `\x10${text('damaged')}${text('not a listpack')}`,
-      `\x03${text('old')}\x02${text('m')}${text('1.5')}${text('n')}\xfe`,
+      `\x07${rdbString('series')}${rdbModuleId('TSDB-TYPE')}\x02\x01\x05${rdbString('chunk')}\0`,
+      `\0${rdbString('huge')}\xc3\x01\x80\x30\0\0\0x`,
+      `\x10${rdbString('damaged')}${rdbString('not a listpack')}`,
+      `\x03${rdbString('old')}\x02${rdbString('m')}${rdbString('1.5')}${rdbString('n')}\xfe`,
     ];
-    const file = rdb(others.join('') + stringKey('a'));
+    const file = rdbFile(others.join('') + rdbStringKey('a'));
     expect(await keysIn(file, { match: 'a' })).toEqual(['0 a']);
     await expectRefusal([file.subarray(0, 30), { match: 'a' }], 'is truncated');
     await expectRefusal([file.fill(1, file.length - 8), { match: 'a' }], 'RDB CRC error');

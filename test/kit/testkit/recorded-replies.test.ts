@@ -7,7 +7,7 @@ async function checkReplies(options: { engine?: string }) {
   await using server = await startServer(options);
   const redis = new Redis(server.url);
   onTestFinished(() => redis.disconnect());
-  const recorded = () => server.parts.clients.latestOf(server.primary);
+  const recorded = () => server.kit.clients.latestOf(server.primary);
   await redis
     .pipeline()
     .set('long', 'x'.repeat(20_000))

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { planOf } from '../../../src/api/between-tests-plan.js';
+import { betweenTestsPlanOf } from '../../../src/api/between-tests-plan.js';
 import {
   type Cluster,
   type SentinelGroup,
@@ -17,8 +17,8 @@ import {
 import { repairerOf } from '../../../src/session/repair.js';
 import { freePorts } from '../../support/ports.js';
 import { SLOW } from '../../support/slow.js';
-import { retry, sleep, timed } from '../virtual-time/helpers.js';
-import { isListening, openSocket, startStill } from './testkit.js';
+import { measureMs, retry, sleep } from '../virtual-time/helpers.js';
+import { isListening, openSocket, startWithManualClock } from './testkit.js';
 
 const ignore = (): void => undefined;
 
@@ -52,7 +52,7 @@ describe('the port of a node that reset() has removed', () => {
     SLOW,
     async () => {
       const port = await freePorts(3);
-      const cluster = await startStill({ masters: 2, replicas: 0, port });
+      const cluster = await startWithManualClock({ masters: 2, replicas: 0, port });
       const redis = await clientOf(cluster);
       for (const key of ['a', 'b']) {
         const added = await cluster.addNode();
@@ -68,7 +68,7 @@ describe('the port of a node that reset() has removed', () => {
   );
 
   it('leads node-redis to the remaining nodes in virtual time too', SLOW, async () => {
-    const cluster = await startStill({ masters: 2, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 2, replicas: 0 });
     await cluster.inVirtualTime(async () => {
       const redis = await clientOf(cluster);
       await cluster.changeAddress(cluster.nodeForKey('a'));
@@ -79,7 +79,7 @@ describe('the port of a node that reset() has removed', () => {
   });
 
   it('stays open if any client has connected, because it may have learned of the node', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await clientOf(cluster);
     const { port } = await cluster.addNode();
     await cluster.reset();
@@ -87,14 +87,14 @@ describe('the port of a node that reset() has removed', () => {
   });
 
   it('is closed at once without clients', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const { port } = await cluster.addNode();
     await cluster.reset();
     expect(await isListening(port)).toBe(false);
   });
 
   it('stays open when the next test adds a node', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await clientOf(cluster);
     const { port } = await cluster.addNode();
     await cluster.reset();
@@ -104,7 +104,7 @@ describe('the port of a node that reset() has removed', () => {
 
   it('goes to the next node with a fixed port, also if no client has connected to it', async () => {
     const port = await freePorts(2);
-    const cluster = await startStill({ masters: 1, replicas: 0, port });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0, port });
     await clientOf(cluster);
     for (let test = 0; test < 2; test++) {
       expect((await cluster.addNode()).port).toBe(port + 1);
@@ -114,7 +114,7 @@ describe('the port of a node that reset() has removed', () => {
 
   /** A cluster with a client, and a node at the first of the `count` free ports behind its own. */
   async function withAddedNode(count: number) {
-    const cluster = await startStill({ masters: 1, replicas: 0, port: await freePorts(1 + count) });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0, port: await freePorts(1 + count) });
     const redis = await clientOf(cluster);
     return { cluster, redis, added: await cluster.addNode() };
   }
@@ -167,7 +167,7 @@ describe('reset({ waitForClients: true })', () => {
     ['a crash', (cluster) => cluster.nodeForKey('cart').kill()],
     ['a full outage', ({ nodes }) => Promise.all(nodes.map((node) => node.kill()))],
   ])('leaves a client without an offline queue ready after %s', async (_name, disturb) => {
-    const cluster = await startStill({ masters: 3, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
     await cluster.inVirtualTime(async () => {
       const redis = new Redis.Cluster(cluster.seeds, { enableOfflineQueue: false }).on('error', ignore);
       onTestFinished(() => redis.disconnect());
@@ -185,11 +185,11 @@ describe('reset({ waitForClients: true })', () => {
     await server.inVirtualTime(async () => {
       // Nothing tells whether an unknown client is going to come back.
       await once(connect(server.port).on('error', ignore).resume(), 'connect');
-      expect(await timed(() => reset(server))).toBe(0);
+      expect(await measureMs(() => reset(server))).toBe(0);
       await server.replicas[0]!.kill();
-      const withClient = await timed(() => reset(server));
+      const withClient = await measureMs(() => reset(server));
       await server.replicas[0]!.kill();
-      expect(withClient - (await timed(() => reset(server)))).toBe(1000);
+      expect(withClient - (await measureMs(() => reset(server)))).toBe(1000);
     });
   });
 
@@ -220,7 +220,7 @@ describe('reset({ waitForClients: true })', () => {
         await server.primary.kill();
         await server.advance('30s');
         closeFirst();
-        expect(await timed(() => reset(server))).toBeLessThan(100);
+        expect(await measureMs(() => reset(server))).toBeLessThan(100);
         expect(server.primary.connectionCount).toBe(1);
       });
     },
@@ -266,7 +266,7 @@ describe('reset({ waitForClients: true })', () => {
       await once(first, 'data');
       await reset(server);
       await server.primary.kill();
-      expect(await timed(() => reset(server))).toBeLessThan(600);
+      expect(await measureMs(() => reset(server))).toBeLessThan(600);
       expect(await server.primary.command('PUBLISH', 'news', 'hi')).toBe(1);
     });
   });
@@ -279,17 +279,17 @@ it("betweenTests: 'flush' deletes a queued write although the former primary sta
   await redis.ping();
   await server.failover({ mode: 'crash' });
   const queued = redis.incr('visits');
-  await server.betweenTests(planOf('flush', 5000));
+  await server.betweenTests(betweenTestsPlanOf('flush', 5000));
   expect([await queued, await redis.keys('*')]).toEqual([1, []]);
 });
 
 describe("a hook's reset", () => {
-  const plan = planOf('reset', 20_000, true);
+  const plan = betweenTestsPlanOf('reset', 20_000, true);
 
   it.each(['a', 'b', 'c'])(
     'deletes the write of %s to a killed master that the client had not used',
     async (key) => {
-      const cluster = await startStill({ masters: 3, replicas: 1 });
+      const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
       await cluster.inVirtualTime(async () => {
         const redis = new Redis.Cluster(cluster.seeds).on('error', ignore);
         onTestFinished(() => redis.disconnect());
@@ -308,7 +308,7 @@ describe("a hook's reset", () => {
     // A reset does not call a spy, so this client stays without its masters, as a bundled one would.
     const spy = vi.spyOn(Redis.Cluster.prototype, 'refreshSlotsCache');
     onTestFinished(() => spy.mockRestore());
-    const cluster = await startStill({ masters: 3, replicas: 1 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
     await cluster.inVirtualTime(async () => {
       const redis = new Redis.Cluster([cluster.url]).on('error', ignore);
       onTestFinished(() => redis.disconnect());
@@ -362,7 +362,7 @@ describe("a hook's reset", () => {
 });
 
 it.each<[string, (server: Server) => Promise<void>]>([
-  ['a flush', (server) => server.betweenTests(planOf('flush', 5000))],
+  ['a flush', (server) => server.betweenTests(betweenTestsPlanOf('flush', 5000))],
   ['a repair', (server) => repairerOf(server)()],
 ])(
   "%s uses up none of a client's reconnect attempts while its node stays down",
@@ -376,7 +376,7 @@ it.each<[string, (server: Server) => Promise<void>]>([
       await redis.ping();
       await replica.kill();
       await betweenTests(server);
-      expect(await timed(() => betweenTests(server))).toBe(0);
+      expect(await measureMs(() => betweenTests(server))).toBe(0);
       expect(retryStrategy).toHaveBeenCalledOnce();
       await replica.restart();
       await betweenTests(server);

@@ -1,7 +1,7 @@
 // This test needs a process of its own. If the nodes of a glide cluster client stop right after its close(), it
 // goes on reconnecting to their ports, also with real servers. It would then reach the nodes of later files.
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { planOf } from '../../../src/api/between-tests-plan.js';
+import { betweenTestsPlanOf } from '../../../src/api/between-tests-plan.js';
 import { startCluster } from '../../../src/index.js';
 import { glide, needs } from '../../support/needs.js';
 
@@ -16,7 +16,7 @@ describe('a cluster client of valkey-glide', needs(glide()), () => {
       advancedConfiguration: { connectionTimeout: 20_000 },
     });
     onTestFinished(() => client.close());
-    const plan = planOf('reset', 20_000);
+    const plan = betweenTestsPlanOf('reset', 20_000);
     await cluster.betweenTests(plan);
     await cluster.nodeForKey('visits').kill();
     const write = client.incr('visits').catch(() => undefined);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { resetsHeldReplies } from './reset-held-replies.js';
-import { closed, openSocket, read } from './testkit.js';
+import { openSocket, readFromSocket, socketClosed } from './testkit.js';
 
 describe.each([
   ['in real time', {}],
@@ -34,10 +34,10 @@ it('a reset that inject() causes still waits for the held reply of an earlier co
   const socket = await openSocket(server.port);
   const held = server.inject({ hold: 'reply' }, { command: 'INCR' });
   const reset = server.inject({ reset: 'command' }, { command: 'PING' });
-  const reply = read(socket, 4);
+  const reply = readFromSocket(socket, 4);
   socket.write('INCR visits\r\nPING\r\n');
   await reset.whenHit();
   held.dispose();
   expect(await reply).toBe(':1\r\n');
-  await closed(socket);
+  await socketClosed(socket);
 });

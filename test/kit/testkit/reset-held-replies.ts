@@ -35,7 +35,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
     socket.on('error', ({ code }: NodeJS.ErrnoException) => (received += code));
     const ended = new Promise<string>((resolve) => socket.once('close', () => resolve(received)));
     socket.write(commands);
-    await server.when(() => server.parts.network.waiting.some(({ frame }) => frame.mark !== undefined));
+    await server.when(() => server.kit.network.waiting.some(({ frame }) => frame.mark !== undefined));
     return { fault, ended };
   }
 

@@ -1,7 +1,7 @@
 /** reset() returns a shared cluster to its state at the start, whatever a test has done to it. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, startCluster } from '../../../src/index.js';
-import { openSocket, read, startStill } from './testkit.js';
+import { openSocket, readFromSocket, startWithManualClock } from './testkit.js';
 
 /** What clients can see of the topology; `myself` differs by node. */
 async function topology(cluster: Cluster): Promise<unknown> {
@@ -41,7 +41,7 @@ describe('reset()', () => {
     const master = cluster.nodeForSlot(0);
     const socket = await openSocket(master.port);
     socket.write(`SET ${keyForSlot(0)} value\r\n`);
-    expect(await read(socket, 5)).toBe('+OK\r\n');
+    expect(await readFromSocket(socket, 5)).toBe('+OK\r\n');
     await master.command('CONFIG', 'SET', 'maxmemory', '100mb', 'min-replicas-to-write', 5);
     const digest = (await master.command('SCRIPT', 'LOAD', 'return 1')) as string;
     await master.command('CLIENT', 'PAUSE', 100_000);
@@ -49,7 +49,7 @@ describe('reset()', () => {
     expect(await master.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '0']);
     expect(await master.command('SCRIPT', 'EXISTS', digest)).toEqual([0]);
     socket.write('PING\r\n');
-    expect(await read(socket, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
   });
 
   it('restores masters after a failover', async () => {
@@ -99,7 +99,7 @@ describe('reset()', () => {
 });
 
 it('returns unformed nodes to their unformed state', async () => {
-  const cluster = await startStill({ masters: 2, replicas: 0, formed: false });
+  const cluster = await startWithManualClock({ masters: 2, replicas: 0, formed: false });
   const [a, b] = cluster.nodes;
   await a!.command('CLUSTER', 'ADDSLOTS', 1, 2, 3);
   await a!.command('CLUSTER', 'MEET', b!.host, b!.port);
@@ -112,7 +112,7 @@ it('returns unformed nodes to their unformed state', async () => {
 
 describe('restart()', () => {
   it("restores the node's data on request", async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const master = cluster.nodeForSlot(0);
     await master.command('SET', keyForSlot(0), 'value', 'EX', 100);
     await master.restart();
@@ -132,7 +132,7 @@ describe('restart()', () => {
   });
 
   it('answers LOADING for the given time', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const master = cluster.nodeForSlot(0);
     const at = cluster.now();
     await master.restart({ loadingFor: '5s' });

@@ -29,7 +29,7 @@ describe('a command that was sent in an outage of 8 s', () => {
       setTimeout(() => server.heal(), 8000);
       expect(await redis.incr('count')).toBe(1);
       expect(Date.now() - startMs).toBeCloseTo(expectedMs, -1);
-      expect([outage.hits, server.parts.network.disturbedClients.size]).toEqual([1, 0]);
+      expect([outage.hits, server.kit.network.disturbedClients.size]).toEqual([1, 0]);
     });
   });
 

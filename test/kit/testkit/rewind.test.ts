@@ -1,9 +1,9 @@
 /** reset({ rewind: true }): the time that one test has added does not reach the next. */
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
-import { dial } from '../../laws/wire.js';
+import { connectInMemory } from '../../laws/wire.js';
 import { SLOW } from '../../support/slow.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 const startTime = Date.UTC(2030, 0, 1);
 
@@ -54,7 +54,7 @@ it.each(['memory', 'tcp'] as const)(
   'a seeded failover has the same timestamps on a new cluster and after a rewind (%s bus)',
   SLOW,
   async (bus) => {
-    const cluster = await startStill({ startTime, bus, nodeTimeout: '1s' });
+    const cluster = await startWithManualClock({ startTime, bus, nodeTimeout: '1s' });
     const run = async (): Promise<unknown[]> => {
       const master = cluster.nodeForKey('a');
       const seen = [await master.command('TIME'), await master.command('XADD', 'a', '*', 'k', 'v')];
@@ -84,7 +84,7 @@ it('keys from the option files are back after a rewind, although they had expire
 
 it('a blocked client keeps the rest of its timeout across a rewind', async () => {
   const server = await serverWith({ clock: 'manual', startTime });
-  const client = dial(server, server.primary);
+  const client = connectInMemory(server, server.primary);
   await client('BLPOP jobs 3601');
   await server.advance('1h');
   await server.reset({ rewind: true });

@@ -11,7 +11,7 @@ import {
   startServer,
 } from '../../../src/index.js';
 import { attach } from '../backends/relay.js';
-import { failure, startFor, startStill } from './testkit.js';
+import { errorMatching, startTestCluster, startWithManualClock } from './testkit.js';
 
 const DATA = {
   visits: '5',
@@ -34,7 +34,7 @@ const otherMaster = (cluster: Handle, key: string) =>
 
 describe('setData()', () => {
   it('replaces the named keys with their TTLs, and leaves the others', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.setData({ cart: 'old', tags: new Set(['old']), gone: 1, other: 2n ** 64n }, { ttl: '1h' });
     await cluster.setData({ ...DATA, visits: 5, gone: [] });
     deepStrictEqual(await cluster.getData(), { ...DATA, other: '18446744073709551616' });
@@ -70,7 +70,7 @@ describe('setData()', () => {
     const server = await stillServer({ modules: true, config: { 'proto-max-bulk-len': '1mb' } });
     const error = await server.setData({ good: 1, bad: bad as never }).catch((thrown) => thrown);
     expect(error).toMatchObject(
-      failure('INVALID_ARGUMENT', /^setData\(\): key 'bad': .*Nothing was written\.$/),
+      errorMatching('INVALID_ARGUMENT', /^setData\(\): key 'bad': .*Nothing was written\.$/),
     );
     expect(error.message).toContain(words);
     expect(await server.keys()).toEqual([]);
@@ -84,16 +84,16 @@ describe('setData()', () => {
   ])('refuses wrong arguments: %#', async (args, words) => {
     const server = await stillServer();
     await expect(server.setData(...(args as [never]))).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', words),
+      errorMatching('INVALID_ARGUMENT', words),
     );
     expect(await server.keys()).toEqual([]);
   });
 
   it('writes nothing if one master refuses', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.nodeForKey('b').command('CONFIG', 'SET', 'min-replicas-to-write', 5);
     await expect(cluster.setData({ a: 1, b: 2 })).rejects.toMatchObject(
-      failure('COMMAND_FAILED', /key 'b': NOREPLICAS.*Nothing was written/),
+      errorMatching('COMMAND_FAILED', /key 'b': NOREPLICAS.*Nothing was written/),
     );
     await expect(cluster.setData({ a: 1, c: { $json: { value: 1 } } })).rejects.toThrow('modules: true');
     expect(await cluster.keys()).toEqual([]);
@@ -103,25 +103,27 @@ describe('setData()', () => {
     const server = await stillServer({ config: { maxmemory: '3mb' } });
     const data = Object.fromEntries([1, 2, 3, 4, 5].map((key) => [key, 'x'.repeat(2 ** 20)]));
     await expect(server.setData(data)).rejects.toMatchObject(
-      failure('COMMAND_FAILED', /OOM.*may have been written/),
+      errorMatching('COMMAND_FAILED', /OOM.*may have been written/),
     );
   });
 
   it.each(['kill', 'pause'] as const)('needs only the masters of its keys after %s()', async (stop) => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.nodeForKey('b')[stop]();
     await expect(cluster.setData({ a: 1, b: 2 })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', "key 'b' belongs to"),
+      errorMatching('INVALID_ARGUMENT', "key 'b' belongs to"),
     );
     expect(await send(cluster, 'GET', 'a')).toBeNull();
     await cluster.setData({ a: 1 });
     expect(await send(cluster, 'GET', 'a')).toBe('1');
     for (const read of ['keys', 'getData'] as const)
-      await expect(cluster[read]('a')).rejects.toMatchObject(failure('INVALID_ARGUMENT', `${read}(): `));
+      await expect(cluster[read]('a')).rejects.toMatchObject(
+        errorMatching('INVALID_ARGUMENT', `${read}(): `),
+      );
   });
 
   it('serves blocked clients, and is ignored by faults and counters', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const redis = new Cluster(cluster.seeds);
     onTestFinished(() => redis.disconnect());
     const popped = redis.blpop('jobs', 0);
@@ -169,7 +171,7 @@ describe.each(['7.2', 'valkey-9.1'])('during a migration on %s', (version) => {
   it.each(['importing', 'migrating', { keys: 1 }, 'node-dst', 'node-src'] as const)(
     'setData(), getData() and keys() work while it is paused at %j',
     async (pauseAt) => {
-      const cluster = await startStill({ version, replicas: 0 });
+      const cluster = await startWithManualClock({ version, replicas: 0 });
       await cluster.mapAddresses((_node, index) => `node-${index}.invalid:6379`);
       await cluster.setData({ '{a}1': 1, '{a}2': 2 });
       const move = await cluster.migrateSlot({ key: '{a}', to: otherMaster(cluster, '{a}'), pauseAt });
@@ -183,7 +185,7 @@ describe.each(['7.2', 'valkey-9.1'])('during a migration on %s', (version) => {
   );
 
   it('setData() writes nothing if a new key belongs to a stopped target', async () => {
-    const cluster = await startStill({ version, replicas: 0 });
+    const cluster = await startWithManualClock({ version, replicas: 0 });
     const to = otherMaster(cluster, '{a}');
     await cluster.setData({ '{a}old': 1 });
     await cluster.migrateSlot({ key: '{a}', to, pauseAt: 'migrating' });
@@ -206,7 +208,7 @@ describe('getData() and keys()', () => {
     expect(await server.getData(Buffer.of(255), { db: 2 })).toEqual({ '\udcff': '255' });
     expect([await server.keys(), await server.keys('', { db: 2 })]).toEqual([[], []]);
     await expect(server.keys('*', { db: 16 })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'no database 16'),
+      errorMatching('INVALID_ARGUMENT', 'no database 16'),
     );
   });
 
@@ -307,14 +309,14 @@ describe('getData() and keys()', () => {
     const server = await stillServer();
     await server.setData(DATA);
     await server.primary.restart({ data: 'kept', loadingFor: '5s' });
-    await expect(server.keys()).rejects.toMatchObject(failure('COMMAND_FAILED', 'LOADING'));
+    await expect(server.keys()).rejects.toMatchObject(errorMatching('COMMAND_FAILED', 'LOADING'));
   });
 });
 
 describe('setData(), getData() and keys() work', () => {
   it('with a password, TLS and renamed commands', async () => {
     const config = { requirepass: 'secret', 'rename-command': ['KEYS ""', 'SET PUT', 'MULTI ""'] };
-    const cluster = await startStill({ tls: true, replicas: 0, config });
+    const cluster = await startWithManualClock({ tls: true, replicas: 0, config });
     await cluster.setData(DATA);
     expect([await cluster.getData(), await cluster.keys('c*')]).toEqual([DATA, ['cart']]);
   });
@@ -342,13 +344,13 @@ describe('setData(), getData() and keys() work', () => {
 
   it('on an attached cluster, where setData() needs the permission flush', async () => {
     const config = { user: 'app on >secret ~app:* +@all' };
-    const theirs = await startFor({ replicas: 0, modules: true, config });
+    const theirs = await startTestCluster({ replicas: 0, modules: true, config });
     const login = { username: 'app', password: 'secret' };
     const [reader, writer] = [
       await attach(theirs.seeds, login),
       await attach(theirs.seeds, { ...login, allow: ['flush'] }),
     ];
-    await expect(reader.setData({ 'app:a': 1 })).rejects.toMatchObject(failure('NOT_ALLOWED', 'flush'));
+    await expect(reader.setData({ 'app:a': 1 })).rejects.toMatchObject(errorMatching('NOT_ALLOWED', 'flush'));
     await expect(writer.setData({ 'app:{a}': 1, '{a}': 2 })).rejects.toThrow(/NOPERM.*Nothing was written/);
     expect(await reader.keys()).toEqual([]);
     const data = { 'app:doc': { $json: { value: { a: [1] } } }, 'app:tags': new Set(['new']) };

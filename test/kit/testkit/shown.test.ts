@@ -7,10 +7,10 @@ import { inspect } from 'node:util';
 import { Cluster as IoRedis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Cluster, connectCluster, type RemoteCluster, shareCluster } from '../../../src/index.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 async function startShared(): Promise<{ cluster: Cluster; shared: RemoteCluster }> {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const { address } = await shareCluster(cluster);
   const shared = await connectCluster(address);
   onTestFinished(() => shared.close());
@@ -57,7 +57,7 @@ describe('a node', () => {
   });
 
   it('prints that it is stopped or paused, or has no slots', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [first, second] = cluster.masters;
     await first?.kill();
     second?.pause();
@@ -75,14 +75,14 @@ describe('a node', () => {
   });
 
   it('can be passed to ioredis as a startup node', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const redis = new IoRedis([...cluster.masters]);
     onTestFinished(() => redis.disconnect());
     expect(await redis.set('key', 'value')).toBe('OK');
   });
 
   it('shows its current address after a change', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const before = node?.port;
     await cluster.changeAddress(node!);

@@ -1,13 +1,13 @@
 /** With `clock: 'skipping'`, the clock skips every wait, and stands still while clients work. */
 import { expect, it } from 'vitest';
 import { keyForNode, keyForSlot } from '../../../src/index.js';
-import { failure, START_TIME, startFor } from './testkit.js';
+import { errorMatching, START_TIME, startTestCluster } from './testkit.js';
 
 const key = keyForSlot(0);
 const OPTIONS = { clock: 'skipping', startTime: START_TIME, seed: 1 } as const;
 
 it('a blocking command times out immediately if no data arrives', async () => {
-  const cluster = await startFor(OPTIONS);
+  const cluster = await startTestCluster(OPTIONS);
   expect(await cluster.nodeForSlot(0).command('BLPOP', key, 3600)).toBeNull();
   expect(cluster.now() - START_TIME).toBeGreaterThanOrEqual(3_600_000);
   expect(cluster.now() - START_TIME).toBeLessThan(3_601_000);
@@ -16,7 +16,7 @@ it('a blocking command times out immediately if no data arrives', async () => {
 it.each(['1h', '-1h'])(
   'skips to the timeout of a blocking command on a node whose clock is off by %s',
   async (skew) => {
-    const cluster = await startFor({ ...OPTIONS, masters: 1, replicas: 0 });
+    const cluster = await startTestCluster({ ...OPTIONS, masters: 1, replicas: 0 });
     const node = cluster.nodeForSlot(0);
     node.jumpClock(skew);
     expect(await node.command('BLPOP', key, 30)).toBeNull();
@@ -25,7 +25,7 @@ it.each(['1h', '-1h'])(
 );
 
 it('blocked commands time out in order, and earlier data is served', async () => {
-  const cluster = await startFor(OPTIONS);
+  const cluster = await startTestCluster(OPTIONS);
   const node = cluster.nodeForSlot(0);
   using _late = cluster.inject({ delay: '10s' }, { command: 'RPUSH' });
   const client = cluster.connect(node);
@@ -40,7 +40,7 @@ it('blocked commands time out in order, and earlier data is served', async () =>
 });
 
 it('time stops without a pending timeout, and after pause()', async () => {
-  const cluster = await startFor(OPTIONS);
+  const cluster = await startTestCluster(OPTIONS);
   const node = cluster.nodeForSlot(0);
   const forEver = node.command('BLPOP', key, 0).catch((error: unknown) => error);
   const other = cluster.masters.find((master) => master !== node)!;
@@ -48,7 +48,7 @@ it('time stops without a pending timeout, and after pause()', async () => {
   cluster.pause();
   const late = other.command('BLPOP', keyForNode(other), 10);
   const passes = cluster.when(() => cluster.now() > START_TIME, { timeoutMs: 50 });
-  await expect(passes).rejects.toMatchObject(failure('TIMEOUT'));
+  await expect(passes).rejects.toMatchObject(errorMatching('TIMEOUT'));
   cluster.resume();
   expect(await late).toBeNull();
   await cluster.stop();

@@ -3,13 +3,13 @@ import { Cluster as Ioredis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../../src/index.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 const WAITING = { waitForClients: true };
 const portsOf = (nodes: readonly { readonly port?: number | undefined }[]) =>
   nodes.map(({ port }) => port).sort();
 const mastersOf = (redis: Ioredis) => portsOf(redis.nodes('master').map(({ options }) => options));
-const start = () => startStill({ masters: 3, replicas: 1 });
+const start = () => startWithManualClock({ masters: 3, replicas: 1 });
 const failOver = (cluster: Cluster) => cluster.failover(cluster.nodeForKey('a'));
 
 async function refresh(redis: Ioredis): Promise<void> {

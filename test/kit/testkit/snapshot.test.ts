@@ -1,7 +1,7 @@
 /** snapshot() and restore() bring the data back, wherever their slots have moved since. */
 import { expect, it } from 'vitest';
 import { type Cluster, connectCluster, keyForSlot, shareCluster } from '../../../src/index.js';
-import { failure, startStill } from './testkit.js';
+import { errorMatching, startWithManualClock } from './testkit.js';
 
 const LIBRARY = "#!lua name=lib\nredis.register_function('answer', function() return 42 end)";
 
@@ -41,7 +41,7 @@ async function contentOf(cluster: Cluster): Promise<unknown[]> {
 }
 
 it('restores every type, remaining TTLs and functions, on replicas too', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   await fill(cluster);
   const before = await contentOf(cluster);
   const saved = await cluster.snapshot();
@@ -62,11 +62,11 @@ it('restores every type, remaining TTLs and functions, on replicas too', async (
 });
 
 it('restores a snapshot from JSON into a cluster with other masters, and into a shared cluster', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   await fill(cluster);
   const before = await contentOf(cluster);
   const file = JSON.stringify(await cluster.snapshot());
-  const other = await startStill({ masters: 5, replicas: 0 });
+  const other = await startWithManualClock({ masters: 5, replicas: 0 });
   await other.restore(JSON.parse(file));
   expect((await contentOf(other)).slice(0, 8)).toEqual(before.slice(0, 8));
   const shared = await connectCluster((await shareCluster(cluster)).address);
@@ -78,15 +78,15 @@ it('restores a snapshot from JSON into a cluster with other masters, and into a 
 });
 
 it('explains invalid arguments', async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   await expect(cluster.restore({} as never)).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', 'the result of snapshot()'),
+    errorMatching('INVALID_ARGUMENT', 'the result of snapshot()'),
   );
 });
 
 it('snapshots, failovers and slot migrations work although rename-command has disabled their commands', async () => {
   const taken = ['FLUSHALL', 'KEYS', 'CONFIG', 'CLUSTER', 'DUMP', 'RESTORE', 'REPLICAOF'];
-  const cluster = await startStill({
+  const cluster = await startWithManualClock({
     config: { 'rename-command': [...taken.map((name) => `${name} ""`), 'SET put', 'GET SET'] },
   });
   const node = cluster.nodeForSlot(0);

@@ -1,11 +1,11 @@
 /** stop() and what comes after it. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, startCluster, startServer, type TestNode } from '../../../src/index.js';
-import { failure, isListening, startFor, startStill } from './testkit.js';
+import { errorMatching, isListening, startTestCluster, startWithManualClock } from './testkit.js';
 
 describe('stop()', () => {
   it('makes a pending topology change fail with STOPPED', async () => {
-    const [cluster, server] = [await startStill(), await startServer({ replicas: 1 })];
+    const [cluster, server] = [await startWithManualClock(), await startServer({ replicas: 1 })];
     const calls = Promise.allSettled([
       server.failover(),
       cluster.failover(cluster.masters[0]!),
@@ -14,11 +14,11 @@ describe('stop()', () => {
       cluster.rebalance(),
     ]);
     await Promise.all([server.stop(), cluster.stop()]);
-    for (const result of await calls) expect(result).toMatchObject({ reason: failure('STOPPED') });
+    for (const result of await calls) expect(result).toMatchObject({ reason: errorMatching('STOPPED') });
   });
 
   it('closes every port and can be called again', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const ports = cluster.nodes.flatMap(({ port, busPort }) => [port, busPort]);
     await Promise.all([cluster.stop(), cluster.stop()]);
     await cluster.stop();
@@ -34,11 +34,11 @@ describe('stop()', () => {
     ['kill()', (_cluster, node) => node.kill()],
     ['restart()', (_cluster, node) => node.restart()],
   ])('makes %s reject', async (_call, run) => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await cluster.stop();
     await expect(run(cluster, node!)).rejects.toMatchObject(
-      failure('STOPPED', 'this cluster or server was stopped; start another one'),
+      errorMatching('STOPPED', 'this cluster or server was stopped; start another one'),
     );
   });
 
@@ -47,14 +47,14 @@ describe('stop()', () => {
     ['resume()', (_cluster, node) => node.resume()],
     ['partition()', (cluster, node) => cluster.partition([node])],
   ])('makes %s throw', async (_call, run) => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await cluster.stop();
-    expect(() => run(cluster, node!)).toThrow(expect.objectContaining(failure('STOPPED')));
+    expect(() => run(cluster, node!)).toThrow(expect.objectContaining(errorMatching('STOPPED')));
   });
 
   it('leaves the ids, addresses, events and time readable', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const ids = cluster.nodes.map(({ id }) => id);
     const roles = cluster.nodes.map(({ role }) => role);
     const time = cluster.now();
@@ -67,7 +67,7 @@ describe('stop()', () => {
     expect(cluster.timeline().split('\n')).toHaveLength(
       cluster.events.filter(({ atMs }) => atMs >= time).length,
     );
-    expect(() => cluster.nodeForSlot(0)).toThrow(expect.objectContaining(failure('NO_SUCH_NODE')));
+    expect(() => cluster.nodeForSlot(0)).toThrow(expect.objectContaining(errorMatching('NO_SUCH_NODE')));
   });
 
   it('is called automatically at the end of a using block', async () => {
@@ -82,7 +82,11 @@ describe('stop()', () => {
   });
 
   it('does not wait for a node that is paused or asleep', async () => {
-    const cluster = await startFor({ masters: 3, replicas: 0, config: { 'enable-debug-command': 'yes' } });
+    const cluster = await startTestCluster({
+      masters: 3,
+      replicas: 0,
+      config: { 'enable-debug-command': 'yes' },
+    });
     cluster.nodes[0]!.pause();
     const waiting = [cluster.nodes[0]!.command('PING'), cluster.nodes[1]!.command('DEBUG', 'SLEEP', 1000)];
     const ended = Promise.allSettled(waiting);
@@ -92,8 +96,8 @@ describe('stop()', () => {
 
   it('ends one cluster, not its neighbours', async () => {
     const [one, other] = await Promise.all([
-      startFor({ masters: 1, replicas: 0 }),
-      startFor({ masters: 1, replicas: 0 }),
+      startTestCluster({ masters: 1, replicas: 0 }),
+      startTestCluster({ masters: 1, replicas: 0 }),
     ]);
     await one.stop();
     expect(await other.nodes[0]!.command('PING')).toBe('PONG');

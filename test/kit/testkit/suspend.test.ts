@@ -14,9 +14,16 @@ import {
 } from '../../../src/index.js';
 import { nextLoopTurn } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
-import { openStill } from '../control/http/control-client.js';
+import { openControlWithManualClock } from '../control/http/control-client.js';
 import { client } from '../virtual-time/helpers.js';
-import { closed, failure, openSocket, read, START_TIME, startStill } from './testkit.js';
+import {
+  errorMatching,
+  openSocket,
+  readFromSocket,
+  START_TIME,
+  socketClosed,
+  startWithManualClock,
+} from './testkit.js';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
@@ -136,10 +143,10 @@ it('does not close a connection for its timeout that was opened during the suspe
   const { port } = masterOf(nodes);
   const idle = await openSocket(port);
   const advancing = nodes.advance('1h', { ...suspend, skipIdle: false });
-  await closed(idle);
+  await socketClosed(idle);
   const socket = await openSocket(port);
   socket.write('TIME\r\n');
-  const [reply] = await Promise.all([read(socket, 20), advancing]);
+  const [reply] = await Promise.all([readFromSocket(socket, 20), advancing]);
   expect(reply).toContain(String((START_TIME + 59 * MINUTE_MS) / 1000));
 });
 
@@ -168,7 +175,7 @@ it.for([
   const polls = await startPoller(nodes);
   const redis = client(masterOf(nodes));
   const ended = expect(nodes.advance('30d', { ...suspend, skipIdle: false })).rejects.toMatchObject(
-    failure(code),
+    errorMatching(code),
   );
   await nodes.when(() => nodes.now() > START_TIME + 3 * MINUTE_MS, { timeout: '1m' });
   expect(polls()).toBe(3);
@@ -178,7 +185,7 @@ it.for([
 });
 
 it('works on shared nodes', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const shared = await connectCluster((await shareCluster(cluster)).address);
   onTestFinished(() => shared.close());
   const polls = await startPoller(cluster);
@@ -188,7 +195,7 @@ it('works on shared nodes', async () => {
 });
 
 it('works over HTTP', async () => {
-  const { cluster, call } = await openStill();
+  const { cluster, call } = await openControlWithManualClock();
   const polls = await startPoller(cluster);
   await call('advance', { duration: '30d', suspend: true });
   expect([polls(), cluster.now()]).toEqual([POLLS, START_TIME + 30 * DAY_MS]);
@@ -215,7 +222,7 @@ it.for([
     const startMs = nodes.now();
     const advancing = nodes.advance('1d', { ...options, skipIdle: false }).catch(() => undefined);
     await nodes.when(() => nodes.now() > startMs + 90_000, { timeout: '1m' });
-    const isInNote = () => nodes.parts.calls.describe().includes('{ suspend: true }');
+    const isInNote = () => nodes.kit.calls.describe().includes('{ suspend: true }');
     expect(isInNote()).toBe(isNamed);
     await Promise.all([advancing, nodes.reset({ cancel: true })]);
     expect(isInNote()).toBe(false);

@@ -7,19 +7,19 @@ import { type Cluster, type ClusterOptions, type ErrorCode, startCluster } from 
 export const START_TIME = Date.UTC(2030, 0, 1);
 
 /** Starts a cluster with a manual clock, which is stopped when the test ends. */
-export async function startStill(options: ClusterOptions = {}): Promise<Cluster> {
-  return await startFor({ clock: 'manual', seed: 1, startTime: START_TIME, ...options });
+export async function startWithManualClock(options: ClusterOptions = {}): Promise<Cluster> {
+  return await startTestCluster({ clock: 'manual', seed: 1, startTime: START_TIME, ...options });
 }
 
 /** Starts a cluster that is stopped when the test ends. */
-export async function startFor(options: ClusterOptions = {}): Promise<Cluster> {
+export async function startTestCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = await startCluster(options);
   onTestFinished(() => cluster.stop());
   return cluster;
 }
 
 /** Returns a matcher for an error of the library, for `rejects.toMatchObject` and the like. */
-export function failure(code: ErrorCode, words?: string | RegExp): object {
+export function errorMatching(code: ErrorCode, words?: string | RegExp): object {
   return {
     name: 'RedisTestClusterError',
     code,
@@ -32,7 +32,7 @@ export function failure(code: ErrorCode, words?: string | RegExp): object {
 }
 
 /** Takes a port of this machine until the test ends. @param port 0 = any. */
-export async function takePort(port: number, host = '127.0.0.1'): Promise<number> {
+export async function occupyPort(port: number, host = '127.0.0.1'): Promise<number> {
   const server = createServer();
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
@@ -73,7 +73,7 @@ export function openSocket(port: number, host = '127.0.0.1'): Promise<Socket> {
 }
 
 /** Resolves when the socket is closed, whatever the reason. */
-export function closed(socket: Socket): Promise<void> {
+export function socketClosed(socket: Socket): Promise<void> {
   return new Promise((resolve) => {
     socket.on('error', () => undefined);
     // A socket that nobody reads from does not see its end.
@@ -84,7 +84,7 @@ export function closed(socket: Socket): Promise<void> {
 }
 
 /** Reads the next `length` characters from the socket. */
-export function read(socket: Socket, length: number): Promise<string> {
+export function readFromSocket(socket: Socket, length: number): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
     const onData = (chunk: Buffer): void => {

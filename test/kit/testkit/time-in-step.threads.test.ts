@@ -4,7 +4,7 @@ import { Cluster as IoRedis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
-import { failure, openSocket, START_TIME, startFor, startStill } from './testkit.js';
+import { errorMatching, openSocket, START_TIME, startTestCluster, startWithManualClock } from './testkit.js';
 
 afterEach(() => {
   vi.useRealTimers();
@@ -16,17 +16,17 @@ const TIMERS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'D
 
 describe('time', () => {
   it('advances to a given date', async () => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     await cluster.advanceTo(new Date(START_TIME + 90_000));
     expect(cluster.now()).toBe(START_TIME + 90_000);
     await cluster.advanceTo(START_TIME + 90_000);
     await expect(cluster.advanceTo(START_TIME)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'virtual time never goes back'),
+      errorMatching('INVALID_ARGUMENT', 'virtual time never goes back'),
     );
   });
 
   it('advances to the next timer that is due', async () => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     const took = await cluster.next();
     expect(took).toBeGreaterThan(0);
     expect(took).toBeLessThanOrEqual(100);
@@ -34,18 +34,18 @@ describe('time', () => {
   });
 
   it('advances until a condition holds, or reports that it never did', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const victim = cluster.nodeForSlot(0);
     const [replica] = victim.replicas;
     await victim.kill();
     expect(await cluster.runUntil(() => replica!.role === 'master', { limit: '5s' })).toBe(false);
     expect(cluster.now()).toBe(START_TIME + 5000);
     expect(await cluster.runUntil(() => replica!.role === 'master', { limit: '1m' })).toBe(true);
-    await expect(cluster.runUntil('okay' as never)).rejects.toMatchObject(failure('INVALID_ARGUMENT'));
+    await expect(cluster.runUntil('okay' as never)).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT'));
   });
 
   it('stands still between pause() and resume()', async () => {
-    const cluster = await startFor(ONE_NODE);
+    const cluster = await startTestCluster(ONE_NODE);
     cluster.pause();
     const before = cluster.now();
     await cluster.when(() => false, { timeoutMs: 20 }).catch(() => undefined);
@@ -57,7 +57,7 @@ describe('time', () => {
   });
 
   it('does not wait long for a client that never stops writing', async () => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     const socket = await openSocket(cluster.nodes[0]!.port);
     socket.on('data', () => socket.write('PING\r\n'));
     socket.write('PING\r\n'.repeat(3));
@@ -73,7 +73,7 @@ describe('time', () => {
 describe('in step with fake timers', () => {
   it('timers of the test and of the nodes fire in one order', async () => {
     vi.useFakeTimers({ toFake: [...TIMERS] });
-    const cluster = await startStill({ ...ONE_NODE, startTime: Date.now() });
+    const cluster = await startWithManualClock({ ...ONE_NODE, startTime: Date.now() });
     const socket = await openSocket(cluster.nodes[0]!.port);
     const log: string[] = [];
     const at = (): number => cluster.now() - startMs;
@@ -101,7 +101,7 @@ describe('in step with fake timers', () => {
     "a client's retries happen on time during a failover, so that a client that %s",
     async (_what, tries, outcome) => {
       vi.useFakeTimers({ toFake: [...TIMERS] });
-      const cluster = await startStill();
+      const cluster = await startWithManualClock();
       const redis = new IoRedis(cluster.seeds, { maxRedirections: tries });
       onTestFinished(() => redis.disconnect());
       const key = keyForSlot(0);
@@ -118,7 +118,7 @@ describe('in step with fake timers', () => {
 
   it('node-redis works with everything faked that vitest fakes', async () => {
     vi.useFakeTimers();
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     const client = createClient({ url: cluster.nodes[0]!.uri });
     onTestFinished(() => client.destroy());
     const connecting = client.connect();
@@ -136,7 +136,7 @@ describe('in step with fake timers', () => {
   });
 
   it('fake timers that keep their timers in a Map, as fake-timers 15 does, advance with the nodes', async () => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     const moments: number[] = [];
     const clock = {
       now: 0,
@@ -153,7 +153,7 @@ describe('in step with fake timers', () => {
   });
 
   it('the mock timers of node:test advance with the nodes', async () => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     mock.timers.enable({ apis: ['setTimeout'] });
     onTestFinished(() => mock.timers.reset());
     const fired: number[] = [];
@@ -165,17 +165,17 @@ describe('in step with fake timers', () => {
   });
 
   it.each([undefined, null, {}, 'vi'])('refuses timers: %s unless it is undefined', async (timers) => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     const advancing = cluster.advance(1, { timers: timers as never });
     if (timers === undefined) await advancing;
     else
       await expect(advancing).rejects.toMatchObject(
-        failure('INVALID_ARGUMENT', 'timers must be the fake timers'),
+        errorMatching('INVALID_ARGUMENT', 'timers must be the fake timers'),
       );
   });
 
   it('warns of a client that sends nothing while setImmediate is faked', async () => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     const warned = new Promise<Error>((resolve) => {
       const listen = (warning: Error): void => {
         if (warning.name === 'RedisTestClusterWarning') resolve(warning);
@@ -191,10 +191,10 @@ describe('in step with fake timers', () => {
   });
 
   it('refuses to advance while process.nextTick is faked, and says why', async () => {
-    const cluster = await startStill(ONE_NODE);
+    const cluster = await startWithManualClock(ONE_NODE);
     vi.useFakeTimers({ toFake: ['nextTick'] });
     await expect(cluster.advance('1s')).rejects.toMatchObject(
-      failure('FAKED_TIMERS', 'advance(): process.nextTick is faked'),
+      errorMatching('FAKED_TIMERS', 'advance(): process.nextTick is faked'),
     );
     vi.useRealTimers();
     await cluster.advance('1s');
@@ -204,7 +204,7 @@ describe('in step with fake timers', () => {
 describe('following fake timers', () => {
   it('keys expire when the test advances its own timers', async () => {
     vi.useFakeTimers({ toFake: [...TIMERS], now: START_TIME });
-    const cluster = await startFor({ ...ONE_NODE, clock: 'follow' });
+    const cluster = await startTestCluster({ ...ONE_NODE, clock: 'follow' });
     const [node] = cluster.nodes;
     expect(cluster.now()).toBe(START_TIME);
     await node!.command('SET', 'key', 'value', 'EX', 60);
@@ -217,7 +217,7 @@ describe('following fake timers', () => {
 
   it.each([0, 1, 2])('the clock follows again after %i pause() calls and resume()', async (pauses) => {
     vi.useFakeTimers({ toFake: [...TIMERS], now: START_TIME });
-    const cluster = await startFor({ ...ONE_NODE, clock: 'follow' });
+    const cluster = await startTestCluster({ ...ONE_NODE, clock: 'follow' });
     for (let count = 0; count < pauses; count++) cluster.pause();
     cluster.resume();
     await vi.advanceTimersByTimeAsync(60_000);
@@ -226,7 +226,7 @@ describe('following fake timers', () => {
 
   it('a failover takes place in faked time', async () => {
     vi.useFakeTimers({ toFake: [...TIMERS] });
-    const cluster = await startFor({ clock: 'follow' });
+    const cluster = await startTestCluster({ clock: 'follow' });
     const victim = cluster.nodeForSlot(0);
     const [replica] = victim.replicas;
     await victim.kill();
@@ -235,7 +235,7 @@ describe('following fake timers', () => {
   });
 
   it('the clock returns to the real Date when the fakes are removed', async () => {
-    const cluster = await startFor({ ...ONE_NODE, clock: 'follow' });
+    const cluster = await startTestCluster({ ...ONE_NODE, clock: 'follow' });
     vi.useFakeTimers({ toFake: [...TIMERS] });
     const before = cluster.now();
     await vi.advanceTimersByTimeAsync(3_600_000);
@@ -250,7 +250,7 @@ describe('following fake timers', () => {
 
   it('advancing to the next timer works, but runAllTimersAsync() aborts at its loop limit', async () => {
     vi.useFakeTimers({ toFake: [...TIMERS], now: START_TIME, loopLimit: 200 });
-    const cluster = await startFor({ ...ONE_NODE, clock: 'follow' });
+    const cluster = await startTestCluster({ ...ONE_NODE, clock: 'follow' });
     const before = cluster.now();
     let fired = false;
     setTimeout(() => {

@@ -2,7 +2,7 @@
 import { describe, expect, it, test, vi } from 'vitest';
 import { toMilliseconds } from '../../../src/base/duration.js';
 import { SLOW } from '../../support/slow.js';
-import { failure, openSocket, START_TIME, startStill } from './testkit.js';
+import { errorMatching, openSocket, START_TIME, startWithManualClock } from './testkit.js';
 
 describe('a duration', () => {
   test.each([
@@ -50,7 +50,7 @@ describe('a duration', () => {
   ])('%o is rejected', (duration) => {
     expect(() => toMilliseconds(duration as string, 'timeout')).toThrow(
       expect.objectContaining(
-        failure(
+        errorMatching(
           'INVALID_ARGUMENT',
           "timeout must be milliseconds (0 or more) or a string such as '250ms', '15s', '2m', '1h' or '3d', got ",
         ),
@@ -67,7 +67,7 @@ describe('a duration', () => {
 
 describe('advance()', () => {
   it('moves the time of every node by exactly that much', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.advance('15s');
     expect(cluster.now()).toBe(START_TIME + 15_000);
     await cluster.advance(1);
@@ -79,7 +79,7 @@ describe('advance()', () => {
   });
 
   it('expires keys in order and on time', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const expired: [key: string, atMs: number][] = [];
     vi.spyOn(node!.process.node, 'notify').mockImplementation((_class, event, key) => {
@@ -98,7 +98,7 @@ describe('advance()', () => {
   });
 
   it('answers a client at the time when its command was due', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const socket = await openSocket(cluster.nodes[0]!.port);
     const answers: [text: string, atMs: number][] = [];
     socket.on('data', (chunk: Buffer) => {
@@ -111,7 +111,7 @@ describe('advance()', () => {
   });
 
   it('waits for what a client has sent already', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     const socket = await openSocket(node!.port);
     socket.write('SET key value PX 100\r\n');
@@ -120,21 +120,21 @@ describe('advance()', () => {
   });
 
   it.each([-1, 'soon', undefined, Number.NaN])('refuses %s', async (duration) => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await expect(cluster.advance(duration as string)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'milliseconds (0 or more)'),
+      errorMatching('INVALID_ARGUMENT', 'milliseconds (0 or more)'),
     );
     expect(cluster.now()).toBe(START_TIME);
   });
 
   it('adds up when it is called twice at once', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await Promise.all([cluster.advance('10s'), cluster.advance('10s')]);
     expect(cluster.now()).toBe(START_TIME + 20_000);
   });
 
   it('goes through a day in little real time', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('SET', 'key', 'value', 'EX', 86_000);
     await cluster.advance('1d');
@@ -144,17 +144,16 @@ describe('advance()', () => {
 
 describe('waitFor()', () => {
   it('counts events while the log drops old ones', SLOW, async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const node = cluster.nodes[0]!;
     // The log drops its older half at 20,000 entries.
-    while (cluster.events.length < 19_999)
-      cluster.parts.record(node.name, { kind: 'process', step: 'paused' });
-    cluster.parts.pump.clock.schedule(START_TIME + 100, () => node.pause());
+    while (cluster.events.length < 19_999) cluster.kit.record(node.name, { kind: 'process', step: 'paused' });
+    cluster.kit.clockController.clock.schedule(START_TIME + 100, () => node.pause());
     expect(await cluster.waitFor({ event: 'process', node })).toBe(100);
   });
 
   it('counts events from the moment of the call, and only those of the node', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [node, other] = cluster.nodes;
     const waits = [node!, other!].map((one) =>
       cluster.runUntil({ event: 'process', node: one }, { timeout: 10 }),
@@ -164,7 +163,7 @@ describe('waitFor()', () => {
   });
 
   it('waits for a slot that is unassigned, or that its listed owner has given up', async () => {
-    const cluster = await startStill({ replicas: 0 });
+    const cluster = await startWithManualClock({ replicas: 0 });
     const owner = cluster.nodeForSlot(7);
     for (const node of cluster.nodes) {
       await node.command('CLUSTER', 'DELSLOTS', 7);
@@ -176,14 +175,14 @@ describe('waitFor()', () => {
   });
 
   it('takes no time when the condition holds already', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     expect(await cluster.waitFor('ok')).toBe(0);
     expect(await cluster.waitFor(() => true)).toBe(0);
     expect(cluster.now()).toBe(START_TIME);
   });
 
   it('stops as soon as the condition holds, and returns the elapsed time', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const victim = cluster.nodeForSlot(0);
     await victim.kill();
     const took = await cluster.waitFor(() => cluster.nodeForSlot(0) !== victim);
@@ -193,7 +192,7 @@ describe('waitFor()', () => {
   });
 
   it('gives the condition the cluster, and waits for its answer', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await cluster.nodes[0]!.command('SET', 'key', 'value', 'EX', 10);
     const took = await cluster.waitFor(async (given) => {
       expect(given).toBe(cluster);
@@ -204,7 +203,7 @@ describe('waitFor()', () => {
   });
 
   it('rethrows an error of the condition', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const broken = new Error('broken');
     await expect(
       cluster.waitFor(() => {
@@ -215,25 +214,25 @@ describe('waitFor()', () => {
   });
 
   it('times out after two minutes of virtual time or the given timeout, and leaves the clock there', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await expect(cluster.waitFor(() => false)).rejects.toMatchObject(
-      failure('TIMEOUT', 'waited 120000 ms of virtual time for a condition'),
+      errorMatching('TIMEOUT', 'waited 120000 ms of virtual time for a condition'),
     );
     expect(cluster.now()).toBe(START_TIME + 120_000);
     await expect(
       cluster.waitFor(() => false, { timeout: '10s', what: 'the impossible' }),
-    ).rejects.toMatchObject(failure('TIMEOUT', 'waited 10000 ms of virtual time for the impossible'));
+    ).rejects.toMatchObject(errorMatching('TIMEOUT', 'waited 10000 ms of virtual time for the impossible'));
     expect(cluster.now()).toBe(START_TIME + 130_000);
   });
 
   it('shows the last events and the seed when it gives up', async () => {
-    const cluster = await startStill({ seed: 4 });
+    const cluster = await startWithManualClock({ seed: 4 });
     const [victim, other] = cluster.masters;
     await victim!.kill();
     await other!.kill();
     const failed = cluster.waitFor('ok', { timeout: '30s' });
     await expect(failed).rejects.toMatchObject(
-      failure(
+      errorMatching(
         'TIMEOUT',
         /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: master \S+ is stopped and has not been replaced\nNo replica can be elected: .*\(2 of 3\), and 1 can vote.*\nlast events \(seed 4\):\n/,
       ),
@@ -249,21 +248,24 @@ describe('waitFor()', () => {
 
   it("names the missing state, slots or replicas when 'ok' times out", async () => {
     const config = { 'cluster-require-full-coverage': 'no' };
-    const alone = await startStill({ masters: 3, replicas: 0, config });
+    const alone = await startWithManualClock({ masters: 3, replicas: 0, config });
     await alone.masters[0]!.kill();
     expect(alone.problem('ok')).toBe(`master ${alone.nodes[0]!.name} is stopped and has not been replaced`);
-    const partial = await startStill({ masters: 3, replicas: 0, config });
+    const partial = await startWithManualClock({ masters: 3, replicas: 0, config });
     await partial.masters[0]!.command('CLUSTER', 'DELSLOTS', 0, 1);
     expect(partial.problem('ok')).toBe('2 slots have no running master');
-    const covered = await startStill({ masters: 3, replicas: 0 });
+    const covered = await startWithManualClock({ masters: 3, replicas: 0 });
     await covered.masters[0]!.command('CLUSTER', 'DELSLOTS', 0);
     expect(covered.problem('ok')).toBe(`${covered.nodes[0]!.name} reports cluster_state:fail`);
-    const replicated = await startStill();
+    const replicated = await startWithManualClock();
     const [master] = replicated.masters;
     await master!.command('CONFIG', 'SET', 'requirepass', 'secret');
     await master!.command('CLIENT', 'KILL', 'TYPE', 'replica');
     await expect(replicated.waitFor('ok', { timeout: '1s' })).rejects.toMatchObject(
-      failure('TIMEOUT', `the cluster to be ok: ${replicated.nodes[3]!.name} is not in sync with its master`),
+      errorMatching(
+        'TIMEOUT',
+        `the cluster to be ok: ${replicated.nodes[3]!.name} is not in sync with its master`,
+      ),
     );
   });
 
@@ -276,14 +278,14 @@ describe('waitFor()', () => {
       "timeout must be milliseconds (0 or more) or a string such as '250ms', '15s', '2m', '1h' or '3d', got 'long'",
     ],
   ])('refuses %s', async (_what, args, words) => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await expect(cluster.waitFor(...(args as ['ok']))).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', words),
+      errorMatching('INVALID_ARGUMENT', words),
     );
   });
 
   it('waits in order when it is called twice at once', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.nodes;
     await node!.command('SET', 'a', 1, 'EX', 5);
     await node!.command('SET', 'b', 1, 'EX', 9);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterLogEntry, NodeEvent } from '../../../src/index.js';
 import { formatTimeline } from '../../../src/kit/testkit/events/timeline.js';
-import { START_TIME, startStill } from './testkit.js';
+import { START_TIME, startWithManualClock } from './testkit.js';
 
 const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);
@@ -112,7 +112,7 @@ describe('the text of the timeline', () => {
 
 describe('the timeline', () => {
   it('gets no commands or messages from a record() that refuses one of its filters', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const node = cluster.nodes[0]!;
     expect(() => cluster.record({ commands: true, messages: { between: [node] } })).toThrow('two nodes');
     expect(() => cluster.record({ commands: { command: 'GETT' }, messages: true })).toThrow('GETT');
@@ -124,7 +124,7 @@ describe('the timeline', () => {
   });
 
   it('describes a failover, one line per event', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [victim] = cluster.masters;
     const [replica] = victim!.replicas;
     const [, voter, other] = cluster.masters;
@@ -155,7 +155,7 @@ describe('the timeline', () => {
   });
 
   it('begins when the cluster is ready, and leaves out how it formed unless asked for it', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     expect(cluster.timeline()).toBe('');
     await cluster.advance('2s');
     await cluster.nodes[0]!.kill();
@@ -166,7 +166,7 @@ describe('the timeline', () => {
   });
 
   it('can be limited to the last events, or to those since a time, from which it then counts', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     await cluster.advance('5s');
     const since = cluster.now();
     expect(cluster.timeline({ since })).toBe('');
@@ -181,7 +181,7 @@ describe('the timeline', () => {
   });
 
   it('is made of the events, which carry virtual times, node names and ids', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [victim] = cluster.masters;
     await victim!.kill();
     expect(cluster.events).toContainEqual<ClusterLogEntry>({

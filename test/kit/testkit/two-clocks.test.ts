@@ -2,7 +2,7 @@ import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startSentinel } from '../../../src/index.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
-import { openSocket, startFor } from './testkit.js';
+import { openSocket, startTestCluster } from './testkit.js';
 
 const OUTAGE = [expect.stringMatching(/^A request was waiting while [\d.]+ s of an outage.*inVirtualTime/)];
 const DEADLINE = [expect.stringMatching(/has passed at once.*inVirtualTime/)];
@@ -24,7 +24,7 @@ async function requestDuringCrash(cluster: Cluster, request: () => Promise<unkno
 describe('a fast-forward through an outage', () => {
   it('warns once of the requests that ioredis retries', async () => {
     const warnings = collectWarnings();
-    const cluster = await startFor({ replicas: 2 });
+    const cluster = await startTestCluster({ replicas: 2 });
     const redis = ioredis(cluster);
     await requestDuringCrash(cluster, () => redis.get('cart'));
     await requestDuringCrash(cluster, () => redis.get('cart'));
@@ -33,7 +33,7 @@ describe('a fast-forward through an outage', () => {
 
   it('warns of a request in the offline queue of node-redis', async () => {
     const warnings = collectWarnings();
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const redis = await nodeRedis(cluster);
     await requestDuringCrash(cluster, () => redis.get('cart'));
     expect(warnings).toEqual(OUTAGE);
@@ -41,7 +41,7 @@ describe('a fast-forward through an outage', () => {
 
   it('warns of any client that is redirected to the dead master', async () => {
     const warnings = collectWarnings();
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const socket = await openSocket(
       cluster.masters.find((node) => node !== cluster.nodeForKey('cart'))!.port,
     );
@@ -65,7 +65,7 @@ describe('a fast-forward through an outage', () => {
 
   it('gives no warning about requests that failed before it or began after it, or about idle clients', async () => {
     const warnings = collectWarnings();
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     await nodeRedis(cluster);
     const redis = ioredis(cluster, { retryDelayOnFailover: 1 });
     await redis.set('cart', 'book');
@@ -78,7 +78,7 @@ describe('a fast-forward through an outage', () => {
 
   it('is silent about a blocked node-redis client, which fails at once, as on real servers', async () => {
     const warnings = collectWarnings();
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     const worker = (await nodeRedis(cluster)).blPop('jobs', 0).catch((error: Error) => error.message);
     await cluster.whenBlocked('jobs');
     await cluster.nodeForKey('jobs').kill();
@@ -89,7 +89,7 @@ describe('a fast-forward through an outage', () => {
 
   it('is silent in virtual time', async () => {
     const warnings = collectWarnings();
-    const cluster = await startFor();
+    const cluster = await startTestCluster();
     await cluster.inVirtualTime(async () => {
       const redis = ioredis(cluster);
       await requestDuringCrash(cluster, () => redis.get('cart'));
@@ -108,7 +108,7 @@ describe('an absolute deadline after a fast-forward', () => {
     "%s warns once, and only if the deadline lies between real time and the nodes' time",
     async (name, argumentsFor) => {
       const warnings = collectWarnings();
-      const cluster = await startFor({ masters: 1, replicas: 0 });
+      const cluster = await startTestCluster({ masters: 1, replicas: 0 });
       const redis = ioredis(cluster);
       const expireIn = async (minutes: number): Promise<void> => {
         await redis.set('lock', 'mine');
@@ -129,7 +129,7 @@ describe('an absolute deadline after a fast-forward', () => {
     ['RESTORE', (atMs, dump) => ['visits', atMs, dump, 'REPLACE', 'ABSTTL']],
   ])('%s warns if its deadline deletes the key', async (name, argumentsFor) => {
     const warnings = collectWarnings();
-    const cluster = await startFor({ masters: 1, replicas: 0, version: '8.8' });
+    const cluster = await startTestCluster({ masters: 1, replicas: 0, version: '8.8' });
     const redis = ioredis(cluster);
     await redis.set('visits', 1);
     const dump = await redis.dumpBuffer('visits');
@@ -143,7 +143,7 @@ describe('an absolute deadline after a fast-forward', () => {
     'names rewind only if a reset has left the clock ahead (rewind: %s)',
     async (rewind) => {
       const warnings = collectWarnings();
-      const cluster = await startFor({ masters: 1, replicas: 0 });
+      const cluster = await startTestCluster({ masters: 1, replicas: 0 });
       await cluster.advance('10m');
       await cluster.reset({ rewind });
       await cluster.advance('10m');

@@ -11,7 +11,7 @@ import {
   startSentinel,
   startServer,
 } from '../../../src/index.js';
-import { Handles } from '../../../src/kit/control/handles.js';
+import { HandleRegistry } from '../../../src/kit/control/handle-registry.js';
 import { uiStateOf } from '../../../src/kit/report/ui-state.js';
 
 const FAIL = { error: 'ERR no' };
@@ -94,7 +94,7 @@ describe('the warning is given for', () => {
     'a fault whose hits only a report has read',
     async (server) => {
       server.inject(FAIL, KEYS);
-      expect((await uiStateOf(server, new Handles())).faults).toMatchObject([{ hits: 0 }]);
+      expect((await uiStateOf(server, new HandleRegistry())).faults).toMatchObject([{ hits: 0 }]);
     },
     /KEYS/,
   );

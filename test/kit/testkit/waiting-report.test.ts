@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { expect, it } from 'vitest';
 import { startSentinel, startServer } from '../../../src/index.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 async function send(stream: Duplex, ...commands: string[]): Promise<void> {
   for (const command of commands) {
@@ -14,7 +14,7 @@ async function send(stream: Duplex, ...commands: string[]): Promise<void> {
 
 it('says that no client has connected or sent a command, until one has', async () => {
   await using server = await startServer({ replicas: 1 });
-  const note = () => server.parts.calls.describe();
+  const note = () => server.kit.calls.describe();
   await server.primary.command('PING');
   expect(note()).toContain(`clients that connected to the nodes at 127.0.0.1:${server.port}: none`);
   const stream = server.connect();
@@ -26,26 +26,26 @@ it('says that no client has connected or sent a command, until one has', async (
 
 it('says that the nodes expect TLS', async () => {
   await using server = await startServer({ tls: true });
-  expect(server.parts.calls.describe()).toContain('clients that connected with TLS to the nodes');
+  expect(server.kit.calls.describe()).toContain('clients that connected with TLS to the nodes');
 });
 
 it('lists each kind of error reply once, without passwords, until the next reset', async () => {
   await using server = await startServer({ password: 'secret' });
   await send(server.connect(), 'GET a', 'AUTH misspelled', 'get b');
-  expect(server.parts.calls.describe().split('\n').slice(2)).toEqual([
+  expect(server.kit.calls.describe().split('\n').slice(2)).toEqual([
     'latest error replies:',
     `  AUTH on ${server.primary.name}: WRONGPASS`,
     `  GET on ${server.primary.name}: NOAUTH Authentication required.`,
   ]);
   await server.reset();
-  expect(server.parts.calls.describe()).not.toContain('error replies');
+  expect(server.kit.calls.describe()).not.toContain('error replies');
 });
 
 it('lists stopped nodes and active faults', async () => {
   await using server = await startServer({ replicas: 1 });
   const { description } = server.inject({ error: 'ERR broken' });
   await server.primary.kill();
-  const note = server.parts.calls.describe();
+  const note = server.kit.calls.describe();
   expect(note).toContain(`faults:\n  ${description}\n`);
   expect(note.split('\n').slice(-2)).toEqual(['stopped nodes:', `  ${server.primary.name}`]);
 });
@@ -53,12 +53,12 @@ it('lists stopped nodes and active faults', async () => {
 it.for(['kill', 'pause', 'isolate'] as const)(
   'names nodeTimeout from %s() until the promotion',
   async (how) => {
-    const cluster = await startStill({ masters: 3, replicas: 1, nodeTimeout: 3000 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 1, nodeTimeout: 3000 });
     const master = cluster.nodeForKey('a');
     await (how === 'isolate' ? cluster.isolate(master) : master[how]());
-    expect(cluster.parts.calls.describe()).toMatch(/nodeTimeout of 3000 ms\. .* nodeTimeout: 2000\.$/);
+    expect(cluster.kit.calls.describe()).toMatch(/nodeTimeout of 3000 ms\. .* nodeTimeout: 2000\.$/);
     await cluster.waitFor({ event: 'promoted' });
-    expect(cluster.parts.calls.describe()).not.toContain('nodeTimeout');
+    expect(cluster.kit.calls.describe()).not.toContain('nodeTimeout');
   },
 );
 
@@ -66,15 +66,15 @@ it.for([
   ['is short', { masters: 3, nodeTimeout: 2000 }],
   ['cannot bring a majority', { masters: 2, nodeTimeout: 15_000 }],
 ] as const)('does not name a nodeTimeout that %s', async ([, options]) => {
-  const cluster = await startStill({ replicas: 1, ...options });
+  const cluster = await startWithManualClock({ replicas: 1, ...options });
   await cluster.nodeForKey('a').kill();
-  expect(cluster.parts.calls.describe()).not.toContain('nodeTimeout');
+  expect(cluster.kit.calls.describe()).not.toContain('nodeTimeout');
 });
 
 it('names downAfter during the failover of a Sentinel group', async () => {
   await using group = await startSentinel({ clock: 'manual', downAfter: 30_000 });
   await group.primary.kill();
-  expect(group.parts.calls.describe()).toContain('downAfter: 2000');
+  expect(group.kit.calls.describe()).toContain('downAfter: 2000');
 });
 
 it.for([
@@ -88,17 +88,17 @@ it.for([
     await server.inVirtualTime(async () => {
       const advancing = server.advance(duration, { suspend });
       await server.advance('90s');
-      expect(server.parts.calls.describe().includes('{ suspend: true }')).toBe(isNamed);
+      expect(server.kit.calls.describe().includes('{ suspend: true }')).toBe(isNamed);
       await advancing;
     });
   },
 );
 
 it('names a MOVED reply, also in virtual time', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
   const owner = cluster.nodeForKey('a');
   await send(cluster.connect(cluster.masters.find((node) => node !== owner)), 'GET a');
-  expect(await cluster.inVirtualTime(() => cluster.parts.calls.describe())).toContain(
+  expect(await cluster.inVirtualTime(() => cluster.kit.calls.describe())).toContain(
     `MOVED 15495 ${owner.name}`,
   );
 });

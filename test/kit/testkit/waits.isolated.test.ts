@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { keyForNode, type RedisTestClusterError, startCluster } from '../../../src/index.js';
-import { failure, startFor, startStill } from './testkit.js';
+import { errorMatching, startTestCluster, startWithManualClock } from './testkit.js';
 
 /** Counts the timers that keep this process alive. */
 function holding(): number {
@@ -11,7 +11,7 @@ function holding(): number {
 
 describe('a pending wait keeps the process alive', () => {
   it('in when(), whenCommand(), whenBlocked(), whenHit() and blocking commands, while idle nodes do not', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.masters;
     const timeoutMs = 20;
     const waits = [
@@ -43,7 +43,7 @@ describe('a pending wait keeps the process alive', () => {
 
 describe('when()', () => {
   it('waits for the answer of an async condition, which may ask the nodes', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const [node] = cluster.masters;
     let asked = 0;
     const seen = cluster.when(async () => {
@@ -56,13 +56,13 @@ describe('when()', () => {
     client.destroy();
     expect(asked).toBeGreaterThan(1);
     const never = cluster.when(() => Promise.resolve(false), { timeoutMs: 20 });
-    await expect(never).rejects.toMatchObject(failure('TIMEOUT'));
+    await expect(never).rejects.toMatchObject(errorMatching('TIMEOUT'));
   });
 });
 
 describe('errors', () => {
   it("name the command and the node, and point to the caller's line", async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [node, other] = cluster.masters;
     async function theLineOfTheTest(): Promise<void> {
       await node!.command('GET', keyForNode(other!));
@@ -77,7 +77,7 @@ describe('errors', () => {
   });
 
   it("point to the caller's line for waits in real time too", async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     async function theLineOfTheTest(): Promise<void> {
       await cluster.when(() => false, { timeoutMs: 5 });
     }
@@ -94,21 +94,21 @@ it("a start fails with the master's error as soon as it rejects its replica", as
     masterauth: 'secret',
   };
   await expect(startCluster({ config })).rejects.toMatchObject(
-    failure('START_FAILED', /NOPERM User app has no permissions to run the 'psync' command.*\+psync/),
+    errorMatching('START_FAILED', /NOPERM User app has no permissions to run the 'psync' command.*\+psync/),
   );
 });
 
 it('time flows again after reset(), even if it was paused', async () => {
-  const cluster = await startFor({ masters: 1, replicas: 0 });
+  const cluster = await startTestCluster({ masters: 1, replicas: 0 });
   cluster.pause();
   await cluster.reset();
   const before = cluster.now();
   await cluster.when(() => cluster.now() > before);
-  const still = await startStill({ masters: 1, replicas: 0 });
+  const still = await startWithManualClock({ masters: 1, replicas: 0 });
   still.resume();
   await still.reset();
   const at = still.now();
   await expect(still.when(() => still.now() > at, { timeoutMs: 30 })).rejects.toMatchObject(
-    failure('TIMEOUT'),
+    errorMatching('TIMEOUT'),
   );
 });

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { handleProxy } from '../../../src/hooks/handle-proxy.js';
 import { Cluster } from '../../../src/index.js';
-import { startStill } from './testkit.js';
+import { startWithManualClock } from './testkit.js';
 
 const WRAPPERS: Record<string, <T extends object>(wrapped: T) => T> = {
   'Object.create()': (wrapped) => Object.create(wrapped),
@@ -22,7 +22,7 @@ const WRAPPERS: Record<string, <T extends object>(wrapped: T) => T> = {
 };
 
 it.each(Object.entries(WRAPPERS))('the getters follow a failover through %s', async (_, wrap) => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const old = cluster.nodeForSlot(0);
   const [handle, node] = [wrap(cluster), wrap(old)];
   expect(handle.masters[0]).toBe(old);
@@ -34,7 +34,7 @@ it.each(Object.entries(WRAPPERS))('the getters follow a failover through %s', as
 });
 
 it('the handle of a hook stays live after Object.freeze()', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const handle = Object.freeze(handleProxy('useCluster()', Cluster.prototype, () => cluster));
   expect(Reflect.ownKeys(handle).map((name) => typeof Reflect.get(handle, name))).toEqual(['function']);
   const { promoted } = await cluster.failover(cluster.nodeForSlot(0));

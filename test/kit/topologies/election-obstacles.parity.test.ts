@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { needs, redisServer } from '../../support/needs.js';
-import { startFor } from '../testkit/testkit.js';
+import { startTestCluster } from '../testkit/testkit.js';
 
 const engine = redisServer();
 
 it('names a real replica that has never synced or may not fail over', needs(engine), async () => {
-  const cluster = await startFor({ masters: 3, replicas: 2, engine: engine.path, nodeTimeout: 1000 });
+  const cluster = await startTestCluster({ masters: 3, replicas: 2, engine: engine.path, nodeTimeout: 1000 });
   const master = cluster.nodeForKey('cart');
   const [restarted, forbidden] = master.replicas;
   await forbidden!.command('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');

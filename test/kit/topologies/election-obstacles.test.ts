@@ -1,7 +1,7 @@
 /** The timeout of a failover that cannot happen names each replica's obstacle, and the remedy works. */
 import { expect, it } from 'vitest';
 import type { Cluster, ClusterOptions, TestNode } from '../../../src/index.js';
-import { startStill } from '../testkit/testkit.js';
+import { startWithManualClock } from '../testkit/testkit.js';
 
 interface Shard {
   readonly cluster: Cluster;
@@ -60,7 +60,7 @@ const OBSTACLES: readonly Obstacle[] = [
 ];
 
 async function startShard(options?: ClusterOptions): Promise<Shard> {
-  const cluster = await startStill({ nodeTimeout: 2000, ...options });
+  const cluster = await startWithManualClock({ nodeTimeout: 2000, ...options });
   const master = cluster.nodeForKey('cart');
   return { cluster, master, replica: master.replicas[0]! };
 }

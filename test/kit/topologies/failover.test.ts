@@ -1,7 +1,7 @@
 /** These tests cover each mode of failover(), what happens to the old master, and the commands that are in flight. */
 import { describe, expect, it } from 'vitest';
 import { type FailoverOptions, keyForSlot } from '../../../src/index.js';
-import { failure, openSocket, read, startStill } from '../testkit/testkit.js';
+import { errorMatching, openSocket, readFromSocket, startWithManualClock } from '../testkit/testkit.js';
 
 const key = keyForSlot(0);
 
@@ -19,7 +19,7 @@ describe.each<[FailoverOptions, { dead?: boolean; cut?: boolean }]>([
   [{ mode: 'crash', oldMaster: 'partitioned' }, { cut: true }],
 ])('failover %j', (options, { dead = false, cut = false }) => {
   it('promotes the replica on all nodes that can reach it, and leaves the old master in the requested state', async () => {
-    const cluster = await startStill({ nodeTimeout: '5s' });
+    const cluster = await startWithManualClock({ nodeTimeout: '5s' });
     const old = cluster.nodeForSlot(0);
     const [replica] = old.replicas;
     await old.command('SET', key, 'value');
@@ -46,7 +46,7 @@ describe.each<[FailoverOptions, { dead?: boolean; cut?: boolean }]>([
 });
 
 it('promotes the replica that was named, also by an election', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 2, nodeTimeout: '5s' });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 2, nodeTimeout: '5s' });
   const old = cluster.nodeForSlot(0);
   for (const mode of ['graceful', 'crash'] as const) {
     const master = cluster.nodeForSlot(0);
@@ -62,7 +62,7 @@ it('promotes the replica that was named, also by an election', async () => {
 
 describe('in the middle of a pipeline', () => {
   it('a crash after 37 commands runs exactly those commands', async () => {
-    const cluster = await startStill({ nodeTimeout: '5s' });
+    const cluster = await startWithManualClock({ nodeTimeout: '5s' });
     const old = cluster.nodeForSlot(0);
     const [replica] = old.replicas;
     const socket = await openSocket(old.port);
@@ -79,7 +79,7 @@ describe('in the middle of a pipeline', () => {
   });
 
   it('a forced or graceful failover answers the later commands with MOVED, and loses no write', async () => {
-    const cluster = await startStill({ nodeTimeout: '5s' });
+    const cluster = await startWithManualClock({ nodeTimeout: '5s' });
     for (const mode of ['force', 'graceful'] as const) {
       const old = cluster.nodeForSlot(0);
       const [replica] = old.replicas;
@@ -87,7 +87,7 @@ describe('in the middle of a pipeline', () => {
       const socket = await openSocket(old.port);
       const failedOver = cluster.failover(old, { mode, after: { commands: 2, command: 'INCR' } });
       const moved = `-MOVED 0 ${replica!.name}\r\n`;
-      const answers = read(socket, `+PONG\r\n:1\r\n:2\r\n${moved}`.length);
+      const answers = readFromSocket(socket, `+PONG\r\n:1\r\n:2\r\n${moved}`.length);
       socket.write(`PING\r\n${`INCR ${key}\r\n`.repeat(3)}`);
       expect((await failedOver).promoted).toBe(replica);
       expect(await answers).toBe(`+PONG\r\n:1\r\n:2\r\n${moved}`);
@@ -98,10 +98,10 @@ describe('in the middle of a pipeline', () => {
   });
 
   it('fails cleanly if the awaited commands never arrive', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const old = cluster.nodeForSlot(0);
     await expect(cluster.failover(old, { after: { commands: 1, timeout: '20ms' } })).rejects.toMatchObject(
-      failure('TIMEOUT', `1 command at ${old.name} before its failover, saw 0`),
+      errorMatching('TIMEOUT', `1 command at ${old.name} before its failover, saw 0`),
     );
     expect(cluster.faults).toEqual([]);
     expect(old.role).toBe('master');
@@ -109,10 +109,10 @@ describe('in the middle of a pipeline', () => {
 });
 
 it('explains invalid arguments', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const [master] = cluster.masters;
   const [replica] = master!.replicas;
-  const refuses = (words: string): object => failure('INVALID_ARGUMENT', words);
+  const refuses = (words: string): object => errorMatching('INVALID_ARGUMENT', words);
   const bad = (node: unknown, options: object = {}): Promise<unknown> =>
     cluster.failover(node as never, options as never);
   await expect(bad('a')).rejects.toMatchObject(refuses('must be a node of this cluster'));
@@ -129,11 +129,11 @@ it('explains invalid arguments', async () => {
 });
 
 it.each(['force', 'takeover'] as const)('replaces a master that is already stopped by %s', async (mode) => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const master = cluster.nodeForSlot(0);
   await master.kill();
   await expect(cluster.failover(master, { mode, oldMaster: 'replica' })).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', 'restart() it after'),
+    errorMatching('INVALID_ARGUMENT', 'restart() it after'),
   );
   const { promoted } = await cluster.failover(master, { mode });
   expect(cluster.nodeForSlot(0)).toBe(promoted);
@@ -143,9 +143,9 @@ it.each(['force', 'takeover'] as const)('replaces a master that is already stopp
 it.each([1, 2])(
   'names the missing majority when one of %i masters crashes, and a remedy that works',
   async (masters) => {
-    const cluster = await startStill({ masters, replicas: 1 });
+    const cluster = await startWithManualClock({ masters, replicas: 1 });
     const replica = cluster.replicas[0]!;
-    const error = failure(
+    const error = errorMatching(
       'TIMEOUT',
       `majority of the masters (${masters} of ${masters}), and ${masters - 1} can vote`,
     );

@@ -13,14 +13,14 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { closed, openSocket, read, startStill } from '../testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed, startWithManualClock } from '../testkit/testkit.js';
 
 type Handle = Cluster | Server | SentinelGroup;
 
 const STILL = { clock: 'manual', seed: 1 } as const;
 const STARTS = {
   'standalone server': () => startServer({ ...STILL, replicas: 1 }),
-  cluster: () => startStill({ nodeTimeout: '5s' }),
+  cluster: () => startWithManualClock({ nodeTimeout: '5s' }),
   'Sentinel group': () => startSentinel({ ...STILL, replicas: 1, downAfter: '5s' }),
 };
 
@@ -105,7 +105,7 @@ describe("'ok' during a partition", SLOW, () => {
   });
 
   it('leaves out the replica on the side of a replaced master', async () => {
-    const cluster = await startStill({ replicas: 2, nodeTimeout: '2s' });
+    const cluster = await startWithManualClock({ replicas: 2, nodeTimeout: '2s' });
     const old = cluster.nodeForKey('lock');
     const [inside, outside] = old.replicas;
     cluster.partition([old, inside!]);
@@ -114,14 +114,14 @@ describe("'ok' during a partition", SLOW, () => {
   });
 
   it('holds while a master still reaches a majority of the masters', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     cluster.partition([cluster.masters[0]!], [cluster.masters[1]!]);
     expect(cluster.problem('ok')).toBeNull();
   });
 
   it('does not hold for the only node of a server or the only master of a cluster', async () => {
     await using server = await startServer(STILL);
-    const cluster = await startStill({ masters: 1 });
+    const cluster = await startWithManualClock({ masters: 1 });
     for (const handle of [server, cluster]) {
       primaryOf(handle).blackhole();
       expect(handle.problem('ok')).toContain('is cut off');
@@ -141,7 +141,7 @@ describe('a topology change', SLOW, () => {
     ['failover', (cluster, master) => cluster.failover(master)],
     ['removeNode', (cluster, master) => cluster.removeNode(master.replicas[1]!)],
   ])('does not wait for a lagging replica: %s()', async (_, change) => {
-    const cluster = await startStill({ replicas: 2 });
+    const cluster = await startWithManualClock({ replicas: 2 });
     const master = cluster.nodeForKey('lock');
     await master.command('SET', 'lock', 'mine', 'EX', 60);
     master.replicas[0]!.lag('30s');
@@ -152,7 +152,7 @@ describe('a topology change', SLOW, () => {
   });
 
   it('adds a replica without waiting for its delayed stream', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const master = cluster.nodeForKey('lock');
     cluster.delayMessages('30s', { from: master, scope: 'replication' });
     const startedAtMs = cluster.now();
@@ -161,7 +161,7 @@ describe('a topology change', SLOW, () => {
   });
 
   it('replaces all nodes while a replica is behind', async () => {
-    const cluster = await startStill({ masters: 1 });
+    const cluster = await startWithManualClock({ masters: 1 });
     cluster.replicas[0]!.lag('10m');
     await cluster.masters[0]!.command('SET', 'lock', 'mine');
     expect(await cluster.rollingReplace()).toHaveLength(2);
@@ -174,23 +174,23 @@ describe('a blackholed node', () => {
     await using server = await startServer(STILL);
     const socket = await openSocket(server.primary.port);
     socket.write('PING\r\n');
-    await read(socket, 7);
+    await readFromSocket(socket, 7);
     const hole = server.primary.blackhole();
     await server.primary.restart();
     await server.advance('1m');
     expect(socket.readyState).toBe('open');
     hole.heal();
-    await closed(socket);
+    await socketClosed(socket);
   });
 
   it('closes the open connections of clients when the server stops', async () => {
     const server = await startServer(STILL);
     const socket = await openSocket(server.primary.port);
     socket.write('PING\r\n');
-    await read(socket, 7);
+    await readFromSocket(socket, 7);
     server.primary.blackhole();
     await server.stop();
-    await expect(closed(socket)).resolves.toBeUndefined();
+    await expect(socketClosed(socket)).resolves.toBeUndefined();
   });
 
   it('completes a connection in memory when the fault ends, and times one out after 127 s', async () => {
@@ -252,7 +252,7 @@ describe('a blackholed node', () => {
 
 describe('a list that the handle returns', () => {
   it('does not change after it was returned', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const fault = cluster.dropMessages({ type: 'PONG', times: 1 });
     const results = () => [cluster.lostWrites(), cluster.events, cluster.nodes, fault.log, cluster.faults];
     const before = results();

@@ -1,6 +1,10 @@
 /** These tests check the slot ranges and the nodes.conf files with which a formed cluster starts. */
 import { describe, expect, it } from 'vitest';
-import { nodesConfsOf, planCluster, slotRanges } from '../../../src/kit/topologies/cluster/formation.js';
+import {
+  evenSlotRanges,
+  planCluster,
+  renderNodesConfs,
+} from '../../../src/kit/topologies/cluster/formation.js';
 import { Random } from '../../../src/server/time/random.js';
 
 function addresses(count: number): { ip: string; port: number; busPort: number }[] {
@@ -22,7 +26,7 @@ describe('the slots of the masters', () => {
     [7, '0-2340 2341-4680 4681-7021 7022-9361 9362-11702 11703-14042 14043-16383'],
   ])('are those that redis-cli gives %i masters', (masters, ranges) => {
     expect(
-      slotRanges(masters)
+      evenSlotRanges(masters)
         .map((range) => range.join('-'))
         .join(' '),
     ).toBe(ranges);
@@ -36,11 +40,11 @@ describe('the slots of the masters', () => {
     [1000, 305, [4997, 5012]],
     [2000, 361, [2957, 2964]],
   ])('are rounded as redis-cli rounds them: %i masters, the one with index %i', (masters, index, range) => {
-    expect(slotRanges(masters)[index]).toEqual(range);
+    expect(evenSlotRanges(masters)[index]).toEqual(range);
   });
 
   it.each([1, 3, 10, 78, 333, 1000, 2000])('%i masters own every slot exactly once', (masters) => {
-    const ranges = slotRanges(masters);
+    const ranges = evenSlotRanges(masters);
     expect(ranges).toHaveLength(masters);
     expect(ranges[0]![0]).toBe(0);
     expect(ranges.at(-1)![1]).toBe(16383);
@@ -81,12 +85,12 @@ describe('the plan of a cluster', () => {
       (typeof plan)[number],
       (typeof plan)[number],
     ];
-    expect(nodesConfsOf([a, b], { version: '7.2' })[1]).toBe(
+    expect(renderNodesConfs([a, b], { version: '7.2' })[1]).toBe(
       `${a.id} 127.0.0.1:7000@17000,,tls-port=0,shard-id=${a.shardId} master - 0 0 1 connected 0-16383\n` +
         `${b.id} 127.0.0.1:7001@17001,,tls-port=0,shard-id=${a.shardId} myself,slave ${a.id} 0 0 1 connected\n` +
         'vars currentEpoch 2 lastVoteEpoch 0\n',
     );
-    expect(nodesConfsOf([a, b], { version: '7.0' })[0]).toBe(
+    expect(renderNodesConfs([a, b], { version: '7.0' })[0]).toBe(
       `${a.id} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-16383\n` +
         `${b.id} 127.0.0.1:7001@17001 slave ${a.id} 0 0 1 connected\n` +
         'vars currentEpoch 2 lastVoteEpoch 0\n',

@@ -1,10 +1,10 @@
 /** Slot migrations whose source or target is replaced or goes silent. */
 import { describe, expect, it } from 'vitest';
 import type { ClusterOptions, TestNode } from '../../../src/index.js';
-import { startStill } from '../testkit/testkit.js';
+import { startWithManualClock } from '../testkit/testkit.js';
 
 async function start(options: ClusterOptions) {
-  const cluster = await startStill({ masters: 3, replicas: 1, nodeTimeout: 3000, ...options });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 1, nodeTimeout: 3000, ...options });
   const source = cluster.nodeForKey('b');
   const target = cluster.nodeForKey('c');
   await source.command('MSET', '{b}1', 1, '{b}2', 2);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { failure, startStill } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
 
 const USUAL_LIMIT_MS = 120_000;
 
@@ -11,7 +11,7 @@ const MANY = 26;
 
 /** With this node timeout, nodes send only their random pings, so gossip is as slow as in a much larger cluster. */
 const start = (masters = 11, replicas = 2): Promise<Cluster> =>
-  startStill({ masters, replicas, nodeTimeout: '1h' });
+  startWithManualClock({ masters, replicas, nodeTimeout: '1h' });
 
 /** Replaces the first master, so that every node has to hear that its other replicas have a new one. */
 async function takeOver(cluster: Cluster): Promise<void> {
@@ -24,7 +24,7 @@ function dropHeartbeats(cluster: Cluster, one: TestNode, other: TestNode): void 
 }
 
 const timeoutAfter = (ms: number, words = ''): object =>
-  failure('TIMEOUT', new RegExp(`waited ${ms} ms .*${words}`));
+  errorMatching('TIMEOUT', new RegExp(`waited ${ms} ms .*${words}`));
 
 describe('a wait while gossip spreads a change', () => {
   it('outlasts the default timeout, and ends at the same time as with a long timeout', SLOW, async () => {
@@ -47,12 +47,12 @@ describe('a wait while gossip spreads a change', () => {
     const cluster = await start();
     const master = cluster.nodeForKey('cart');
     await takeOver(cluster);
-    expect(cluster.parts.topology.longerLimitMs('ok')).toBe(0);
+    expect(cluster.kit.topology.longerLimitMs('ok')).toBe(0);
     await cluster.waitFor('in-sync');
     master.replicas[0]!.lag('5ms');
     await master.command('SET', 'cart', 'book');
     expect(cluster.problem('ok')).toContain('as an online replica');
-    expect(cluster.parts.topology.longerLimitMs('ok')).toBe(330_000);
+    expect(cluster.kit.topology.longerLimitMs('ok')).toBe(330_000);
   });
 
   it('ends at the limit that the caller gave', async () => {

@@ -1,7 +1,7 @@
 /** addNode(), removeNode(), reshard(), rebalance(), and reset() after them. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, keyForSlot, type TestNode } from '../../../src/index.js';
-import { failure, isListening, startStill } from '../testkit/testkit.js';
+import { errorMatching, isListening, startWithManualClock } from '../testkit/testkit.js';
 
 function countOf({ slots }: TestNode): number {
   return slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
@@ -23,7 +23,7 @@ async function expectAllThere(cluster: Cluster, keys: readonly string[]): Promis
 
 describe('a node that joins', () => {
   it('is a master without slots that all nodes know, and gets slots from rebalance()', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const keys = await fill(cluster);
     const node = await cluster.addNode();
     expect(cluster.nodes.at(-1)).toBe(node);
@@ -41,7 +41,7 @@ describe('a node that joins', () => {
   });
 
   it('is a replica that is in sync and listed', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [master] = cluster.masters;
     const key = keyForNode(master!);
     await master!.command('SET', key, 'value');
@@ -58,7 +58,7 @@ describe('a node that joins', () => {
 
 describe('addNode({ functions: true })', () => {
   async function startWithFunction(): Promise<Cluster> {
-    const cluster = await startStill({ masters: 2, replicas: 0, version: '8.8' });
+    const cluster = await startWithManualClock({ masters: 2, replicas: 0, version: '8.8' });
     // The byte is not valid UTF-8, so a copy by way of text would change its length.
     const code = Buffer.from(
       '#!lua name=shop\nredis.register_function("one", function() return #"\xff" end)',
@@ -85,24 +85,24 @@ describe('addNode({ functions: true })', () => {
   it('adds no node if it cannot copy them', async () => {
     const cluster = await startWithFunction();
     await expect(cluster.addNode({ functions: true, version: '6.2' })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', /needs version '7.0'/),
+      errorMatching('INVALID_ARGUMENT', /needs version '7.0'/),
     );
     for (const node of cluster.nodes) await node.kill();
     await expect(cluster.addNode({ functions: true })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', /needs a running master/),
+      errorMatching('INVALID_ARGUMENT', /needs a running master/),
     );
     expect(cluster.nodes).toHaveLength(2);
   });
 
   it('has nothing to copy in a cluster of Redis 6.2', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0, version: '6.2' });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0, version: '6.2' });
     expect((await cluster.addNode({ functions: true })).role).toBe('master');
   });
 });
 
 describe('a node that leaves', () => {
   it('gives its slots and its replica to the other masters, and all nodes forget it', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const keys = await fill(cluster);
     const leaving = await cluster.addNode();
     const replica = await cluster.addNode({ replicaOf: leaving });
@@ -121,7 +121,7 @@ describe('a node that leaves', () => {
   });
 
   it('can be a replica, or a dead master after its failover', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [master] = cluster.masters;
     const { demoted } = await cluster.failover(master!, { mode: 'takeover', oldMaster: 'dead' });
     await cluster.removeNode(demoted);
@@ -141,7 +141,7 @@ describe.each([20, 3000])('a Valkey master with a replica, over a bus that takes
   ])(
     'gives up its last slot in $call(), where a key in that slot has the value $value',
     async ({ call, value }) => {
-      const cluster = await startStill({ masters: 2, replicas: 0, version: 'valkey-9.0' });
+      const cluster = await startWithManualClock({ masters: 2, replicas: 0, version: 'valkey-9.0' });
       const node = await cluster.addNode();
       await cluster.migrateSlot({ key: 'cart', to: node });
       const replica = await cluster.addNode({ replicaOf: node });
@@ -162,7 +162,7 @@ describe.each([20, 3000])('a Valkey master with a replica, over a bus that takes
 
 describe('a reshard', () => {
   it('takes slots from all masters in proportion, or from the given master', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const keys = await fill(cluster);
     const [first, second] = cluster.masters as [TestNode, TestNode];
     expect(await cluster.reshard({ to: first, slots: 1001 })).toEqual({ moved: 1001 });
@@ -175,7 +175,7 @@ describe('a reshard', () => {
 });
 
 it('by rebalance() follows the weights, and the weight 0 empties a master', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
   const [first] = cluster.masters as [TestNode];
   await cluster.rebalance({ weights: new Map([[first, 1.1]]) });
   expect(slotCounts(cluster)).toEqual([5813, 5286, 5285].map((count) => expect.closeTo(count, -1)));
@@ -189,7 +189,7 @@ it('by rebalance() follows the weights, and the weight 0 empties a master', asyn
 });
 
 it('reset() brings the nodes, their slots and their roles back', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 1, nodeTimeout: '5s' });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 1, nodeTimeout: '5s' });
   const before = cluster.nodes.map((node) => [node.id, node.name, node.role, node.slots]);
   const added = await cluster.addNode();
   await cluster.reshard({ to: added, slots: 10 });
@@ -204,10 +204,10 @@ it('reset() brings the nodes, their slots and their roles back', async () => {
 });
 
 it('explains invalid arguments', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 1 });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
   const [master] = cluster.masters as [TestNode];
   const [replica] = master.replicas as [TestNode];
-  const refuses = (words: string): object => failure('INVALID_ARGUMENT', words);
+  const refuses = (words: string): object => errorMatching('INVALID_ARGUMENT', words);
   await expect(cluster.addNode({ replicaOf: replica })).rejects.toMatchObject(refuses('must be a master'));
   await expect(cluster.removeNode('x' as never)).rejects.toMatchObject(
     refuses('must be a node of this cluster'),
@@ -232,11 +232,11 @@ it('explains invalid arguments', async () => {
 });
 
 it('does not remove the last master while it is stopped', async () => {
-  const cluster = await startStill({ masters: 1, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const master = cluster.nodeForSlot(0);
   await master.kill();
   await expect(cluster.removeNode(master)).rejects.toMatchObject(
-    failure('INVALID_ARGUMENT', 'no node is running'),
+    errorMatching('INVALID_ARGUMENT', 'no node is running'),
   );
   expect(cluster.nodes).toEqual([master]);
 });

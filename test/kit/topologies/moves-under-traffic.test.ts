@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { type Cluster, keysForSlot, type TestNode } from '../../../src/index.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
-import { failure, startStill } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
 
 const KEYS = keysForSlot(0, 200);
 const MOVES: Record<string, (cluster: Cluster) => Promise<unknown>> = {
@@ -14,7 +14,7 @@ const MOVES: Record<string, (cluster: Cluster) => Promise<unknown>> = {
 };
 
 async function startFilled(): Promise<Cluster> {
-  const cluster = await startStill({ replicas: 0 });
+  const cluster = await startWithManualClock({ replicas: 0 });
   await cluster.nodeForSlot(0).command('MSET', ...KEYS.flatMap((key) => [key, 0]));
   return cluster;
 }
@@ -74,7 +74,7 @@ describe.each(Object.entries(MOVES))('%s', (_name, move) => {
     await cluster.inVirtualTime(async () => {
       await ioredis(cluster).ping();
       const crash = sleep(5).then(() => source!.kill());
-      await expect(move(cluster)).rejects.toMatchObject(failure('STOPPED'));
+      await expect(move(cluster)).rejects.toMatchObject(errorMatching('STOPPED'));
       await crash;
     });
     expect(target!.slots[0]![0]).not.toBe(0);
@@ -83,16 +83,16 @@ describe.each(Object.entries(MOVES))('%s', (_name, move) => {
 
 describe.each(['7.2', 'valkey-9.0'] as const)('the handover of empty slots in %s', (version) => {
   it('never lets two masters serve a slot at once, or a heartbeat take the slot back', async () => {
-    const cluster = await startStill({ version, nodeTimeout: '2s' });
+    const cluster = await startWithManualClock({ version, nodeTimeout: '2s' });
     const [to, from] = cluster.masters as [TestNode, TestNode];
     cluster.delayMessages(20, { scope: ['bus', 'replication'] });
     let slotsOfSource: TestNode['slots'] | undefined;
-    const { pump } = cluster.parts;
-    const input = pump.input.bind(pump);
-    vi.spyOn(pump, 'input').mockImplementation((run) => {
-      if (!pump.isHandling && slotsOfSource === undefined && to.slots[0]![1] > 5460) {
+    const { clockController } = cluster.kit;
+    const input = clockController.input.bind(clockController);
+    vi.spyOn(clockController, 'input').mockImplementation((run) => {
+      if (!clockController.isHandling && slotsOfSource === undefined && to.slots[0]![1] > 5460) {
         slotsOfSource = from.slots;
-        pump.jumpTo(pump.clock.nowMs() + 1500);
+        clockController.jumpTo(clockController.clock.nowMs() + 1500);
       }
       input(run);
     });

@@ -1,22 +1,22 @@
 /** A cluster that starts preconfigured must equal one that CLUSTER MEET and heartbeats have formed from empty nodes. */
 import { describe, expect, it } from 'vitest';
 import type { Cluster, RedisVersion, TestNode } from '../../../src/index.js';
-import { slotRanges } from '../../../src/kit/topologies/cluster/formation.js';
+import { evenSlotRanges } from '../../../src/kit/topologies/cluster/formation.js';
 import { SLOW } from '../../support/slow.js';
-import { startStill } from '../testkit/testkit.js';
+import { startWithManualClock } from '../testkit/testkit.js';
 
 const MASTERS = 3;
 
 /** Forms a cluster as `redis-cli --cluster create` does. */
 async function meet(version: RedisVersion): Promise<Cluster> {
-  const cluster = await startStill({ masters: MASTERS, replicas: 1, version, formed: false });
+  const cluster = await startWithManualClock({ masters: MASTERS, replicas: 1, version, formed: false });
   const { nodes } = cluster;
   const [first] = nodes as [TestNode, ...TestNode[]];
   for (const [index, node] of nodes.entries()) {
     await node.command('CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
     if (node !== first) await node.command('CLUSTER', 'MEET', first.host, first.port, first.busPort);
   }
-  for (const [index, [from, to]] of slotRanges(MASTERS).entries())
+  for (const [index, [from, to]] of evenSlotRanges(MASTERS).entries())
     await nodes[index]?.command('CLUSTER', 'ADDSLOTSRANGE', from, to);
   await cluster.advance('5s');
   for (const [index, node] of nodes.slice(MASTERS).entries())
@@ -86,7 +86,7 @@ describe.each<RedisVersion>(['7.0', '7.2', '8.6', 'valkey-9.1'])(
   'a cluster of %s that starts preconfigured',
   (version) => {
     it('behaves and fails over like one formed by CLUSTER MEET', SLOW, async () => {
-      const born = await startStill({ masters: MASTERS, replicas: 1, version });
+      const born = await startWithManualClock({ masters: MASTERS, replicas: 1, version });
       const met = await meet(version);
       expect(await views(born)).toEqual(await views(met));
 

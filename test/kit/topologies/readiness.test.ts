@@ -5,11 +5,11 @@ import { okApartFromLag, problemApartFromLag } from '../../../src/kit/topologies
 import { Random } from '../../../src/server/time/random.js';
 import { seeds } from '../../support/seed.js';
 import { SLOW } from '../../support/slow.js';
-import { startStill } from '../testkit/testkit.js';
+import { startWithManualClock } from '../testkit/testkit.js';
 
 it("the quick check of 'ok' agrees with the full check while partitions and nodes change", async () => {
-  const cluster = await startStill({ masters: 5, replicas: 1, nodeTimeout: 1000 });
-  const { topology } = cluster.parts;
+  const cluster = await startWithManualClock({ masters: 5, replicas: 1, nodeTimeout: 1000 });
+  const { topology } = cluster.kit;
   const isOk = (): boolean => {
     const problem = topology.problem('ok');
     if (topology.holds?.('ok') !== (problem === null)) expect.fail(`The full search says: ${problem}`);
@@ -46,18 +46,18 @@ it.each(seeds(3))(
   'the quick check of every condition agrees with the full check through random faults and resets, seed %i',
   SLOW,
   async (seed) => {
-    const cluster = await startStill({ masters: 3, replicas: 2, nodeTimeout: 1000, seed });
-    const { parts } = cluster;
+    const cluster = await startWithManualClock({ masters: 3, replicas: 2, nodeTimeout: 1000, seed });
+    const { kit } = cluster;
     const random = new Random(seed);
     const anyNode = (): TestNode => cluster.nodes[random.below(cluster.nodes.length)]!;
-    const apartFromLag = okApartFromLag(parts);
+    const apartFromLag = okApartFromLag(kit);
     const checks = [
       ...(['ok', 'converged', 'in-sync'] as const).map((name) => ({
         name,
-        holds: () => parts.topology.holds(name),
-        problem: () => parts.topology.problem(name),
+        holds: () => kit.topology.holds(name),
+        problem: () => kit.topology.problem(name),
       })),
-      { name: 'ok apart from lag', holds: apartFromLag.holds, problem: () => problemApartFromLag(parts) },
+      { name: 'ok apart from lag', holds: apartFromLag.holds, problem: () => problemApartFromLag(kit) },
     ];
     const answers = new Set<string>();
     const compare = (): boolean => {
@@ -103,13 +103,13 @@ it.each(seeds(3))(
 );
 
 it('the quick check forgets its cached problem once that node is paused or has a stale view', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 2 });
-  const { holds } = okApartFromLag(cluster.parts);
+  const cluster = await startWithManualClock({ masters: 3, replicas: 2 });
+  const { holds } = okApartFromLag(cluster.kit);
   const replica = cluster.nodeForSlot(0).replicas[0]!;
   const expectToLeaveOut = (node: TestNode, problem: string): void => {
-    expect([holds(), problemApartFromLag(cluster.parts)]).toEqual([false, expect.stringContaining(problem)]);
+    expect([holds(), problemApartFromLag(cluster.kit)]).toEqual([false, expect.stringContaining(problem)]);
     using _ = cluster.staleView(node);
-    expect([holds(), problemApartFromLag(cluster.parts)]).toEqual([true, null]);
+    expect([holds(), problemApartFromLag(cluster.kit)]).toEqual([true, null]);
   };
 
   await replica.restart();
@@ -124,5 +124,5 @@ it('the quick check forgets its cached problem once that node is paused or has a
   expectToLeaveOut(viewer, `${viewer.name} does not know the role or the slots of ${replica.name}`);
   expect(holds()).toBe(false);
   viewer.pause();
-  expect([holds(), problemApartFromLag(cluster.parts)]).toEqual([true, null]);
+  expect([holds(), problemApartFromLag(cluster.kit)]).toEqual([true, null]);
 });

@@ -236,7 +236,7 @@ it('has Sentinel correct a wrong master at the first INFO after the failover tim
   await using group = await startSentinel({ ...OPTIONS, failoverTimeout: 10_000 });
   const [replica, other] = group.replicas as Pair;
   await group.advance('5s');
-  await replica.command('REPLICAOF', other.instance.addressForNodes.ip, other.port);
+  await replica.command('REPLICAOF', other.backendNode.addressForNodes.ip, other.port);
   await group.advance('21s');
   expect(replica.master?.name).toBe(group.primary.name);
 });

@@ -7,7 +7,7 @@ import {
   type SlotMovePoint,
   type TestNode,
 } from '../../../src/index.js';
-import { failure, startStill } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
 
 const SLOT = 42;
 const KEYS = keysForSlot(SLOT, 25);
@@ -20,7 +20,7 @@ interface Started {
 }
 
 async function start(options: ClusterOptions = {}): Promise<Started> {
-  const cluster = await startStill(options);
+  const cluster = await startWithManualClock(options);
   const [source, target] = cluster.masters as [TestNode, TestNode];
   for (const key of KEYS) await source.command('SET', key, `value of ${key}`);
   return { cluster, source, target };
@@ -57,7 +57,7 @@ describe('a complete slot migration', () => {
     await move.step();
     expect(move.state).toBe('done');
     await expect(move.abort()).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'move it back with migrateSlot()'),
+      errorMatching('INVALID_ARGUMENT', 'move it back with migrateSlot()'),
     );
   });
 
@@ -72,7 +72,7 @@ describe('a complete slot migration', () => {
   });
 
   it('logs in where the target wants a password', async () => {
-    const cluster = await startStill({ config: { requirepass: 'secret', masterauth: 'secret' } });
+    const cluster = await startWithManualClock({ config: { requirepass: 'secret', masterauth: 'secret' } });
     const [source, target] = cluster.masters;
     await source!.command('SET', first, 'value');
     await cluster.migrateSlot({ slot: SLOT, to: target! });
@@ -180,7 +180,7 @@ describe('an aborted slot migration', () => {
     expect(await target.command('EXISTS', ...KEYS)).toBe(25);
     await using late = await cluster.migrateSlot({ slot: SLOT, to: source, pauseAt: 'migrating' });
     await cluster.stop();
-    await expect(late.step()).rejects.toMatchObject(failure('STOPPED'));
+    await expect(late.step()).rejects.toMatchObject(errorMatching('STOPPED'));
   });
 });
 
@@ -192,7 +192,7 @@ it('a migration that a node refuses is rolled back', async () => {
   await target.command('SET', first, 'in the way');
   await target.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE');
   await expect(cluster.migrateSlot({ slot: SLOT, to: target })).rejects.toMatchObject(
-    failure('COMMAND_FAILED', 'BUSYKEY'),
+    errorMatching('COMMAND_FAILED', 'BUSYKEY'),
   );
   expect(await source.command('CLUSTER', 'NODES')).not.toContain('[42');
 });
@@ -200,14 +200,14 @@ it('a migration that a node refuses is rolled back', async () => {
 it('explains invalid arguments', async () => {
   const { cluster, source, target } = await start();
   const bad = (options: object): Promise<unknown> => cluster.migrateSlot(options as never);
-  const refuses = (words: string): object => failure('INVALID_ARGUMENT', words);
+  const refuses = (words: string): object => errorMatching('INVALID_ARGUMENT', words);
   await expect(bad({ to: target })).rejects.toMatchObject(refuses('takes either a slot or a key'));
   await expect(bad({ slot: 1, to: source })).rejects.toMatchObject(refuses('already owns slot 1'));
   await expect(bad({ slot: 1, to: 'a' })).rejects.toMatchObject(refuses('to must be a node of this cluster'));
   await expect(bad({ slot: 1, to: source.replicas[0] })).rejects.toMatchObject(
     refuses('to must be a master'),
   );
-  await expect(bad({ slot: 16384, to: target })).rejects.toMatchObject(failure('INVALID_SLOT'));
+  await expect(bad({ slot: 16384, to: target })).rejects.toMatchObject(errorMatching('INVALID_SLOT'));
   await expect(bad({ slot: 1, to: target, pauseAt: 'keys' })).rejects.toMatchObject(
     refuses('pauseAt must be'),
   );
@@ -226,13 +226,13 @@ it('prints a missing key of pauseAt as UTF-8', async () => {
   const { cluster, target } = await start();
   await expect(
     cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: ['größe'] } }),
-  ).rejects.toMatchObject(failure('INVALID_ARGUMENT', `has no key größe in slot ${SLOT}`));
+  ).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', `has no key größe in slot ${SLOT}`));
 });
 
 it.each(['default off', 'default on >secret ~* &* +@all', 'default on nopass ~app:* +@read'])(
   'migrates keys in several batches with the ACL rule %s',
   async (rule) => {
-    const cluster = await startStill({ masters: 2, replicas: 0, config: { user: [rule] } });
+    const cluster = await startWithManualClock({ masters: 2, replicas: 0, config: { user: [rule] } });
     await cluster.nodeForKey('a').command('MSET', '{a}1', 1, '{a}2', 2);
     const to = cluster.nodeForSlot(0);
     await cluster.migrateSlot({ key: 'a', to, batch: 1 });
@@ -253,9 +253,9 @@ describe('a paused migration whose nodes fail', () => {
   it('keeps its state while the source is stopped or loading, and then moves all keys', async () => {
     const { cluster, source, target, move } = await paused({ keys: 2 });
     await source.kill();
-    await expect(move.continue()).rejects.toMatchObject(failure('STOPPED', 'restart() it first'));
+    await expect(move.continue()).rejects.toMatchObject(errorMatching('STOPPED', 'restart() it first'));
     await expect(move.continueTo({ keys: 5 })).rejects.toMatchObject(
-      failure('STOPPED', 'restart() it first'),
+      errorMatching('STOPPED', 'restart() it first'),
     );
     await source.restart({ data: 'kept', loadingFor: '1s' });
     await expect(move.step()).rejects.toThrow('is loading its data');
@@ -302,7 +302,7 @@ describe('a paused migration whose nodes fail', () => {
   it('is refused by Valkey while a replica does not acknowledge CLUSTER SETSLOT', async () => {
     const { source, move } = await paused('importing', 'valkey-9.0');
     const hold = source.replicas[0]?.pauseReplication();
-    await expect(move.continue()).rejects.toMatchObject(failure('COMMAND_FAILED', 'NOREPLICAS'));
+    await expect(move.continue()).rejects.toMatchObject(errorMatching('COMMAND_FAILED', 'NOREPLICAS'));
     hold?.dispose();
     await move.continue();
     expect(await move.target.command('MGET', ...KEYS)).toEqual(VALUES);

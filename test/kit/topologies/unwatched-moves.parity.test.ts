@@ -1,14 +1,17 @@
 import { describe, it } from 'vitest';
-import { needs, redisServer, server } from '../../support/needs.js';
-import { startFor } from '../testkit/testkit.js';
+import { downloadedServer, needs, redisServer } from '../../support/needs.js';
+import { startTestCluster } from '../testkit/testkit.js';
 import { expectCancelledMoveToCloseItsSlots, expectLateWriterToLoseNothing } from './unwatched-moves.js';
 
-for (const [name, real] of Object.entries({ Redis: redisServer(), Valkey: server('valkey-server-9.1') }))
+for (const [name, real] of Object.entries({
+  Redis: redisServer(),
+  Valkey: downloadedServer('valkey-server-9.1'),
+}))
   describe(`a batch of slots that migrate together on real ${name} servers`, {
     ...needs(real),
     timeout: 120_000,
   }, () => {
-    const start = () => startFor({ engine: real.path, masters: 2, replicas: 1 });
+    const start = () => startTestCluster({ engine: real.path, masters: 2, replicas: 1 });
 
     it('leaves no slot open when the move is cancelled', async () => {
       await expectCancelledMoveToCloseItsSlots(await start());

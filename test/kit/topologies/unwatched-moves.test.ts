@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../src/index.js';
-import { stateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
 import { nextLoopTurn } from '../../../src/runtime/natives.js';
 import { ioredis } from '../../scenarios/cookbook/cookbook.js';
 import { SLOW } from '../../support/slow.js';
 import { attach } from '../backends/relay.js';
-import { startFor, startStill } from '../testkit/testkit.js';
+import { startTestCluster, startWithManualClock } from '../testkit/testkit.js';
 import {
   afterEachStep,
   expectCancelledMoveToCloseItsSlots,
@@ -34,7 +34,7 @@ describe('a long move of scattered keys', () => {
     'opens one slot at a time for 100 steps, and then 16 at a time if no client or call can observe it',
     SLOW,
     async () => {
-      const sizes = await groupSizes(await startStill({ replicas: 0 }));
+      const sizes = await groupSizes(await startWithManualClock({ replicas: 0 }));
       expect(Math.max(...sizes.slice(0, 101))).toBe(1);
       expect(Math.max(...sizes)).toBe(16);
     },
@@ -44,7 +44,7 @@ describe('a long move of scattered keys', () => {
     'pauses for an idle client in only one of its five large groups, where a crash would leave them open',
     SLOW,
     async () => {
-      const cluster = await startStill({ replicas: 0 });
+      const cluster = await startWithManualClock({ replicas: 0 });
       await ioredis(cluster).ping();
       const { from, move } = await prepareMove(cluster);
       const seenGroups = new Set<string>();
@@ -53,7 +53,7 @@ describe('a long move of scattered keys', () => {
         isMoving = false;
       });
       while (isMoving) {
-        const open = [...(stateOf(from)?.slots.migratingTo.keys() ?? [])];
+        const open = [...(clusterStateOf(from)?.slots.migratingTo.keys() ?? [])];
         if (open.length > 1) seenGroups.add(open.join());
         await nextLoopTurn();
       }
@@ -63,14 +63,14 @@ describe('a long move of scattered keys', () => {
   );
 
   it('keeps opening one slot at a time while a client sends a command every 50 steps', SLOW, async () => {
-    const cluster = await startStill({ replicas: 0 });
+    const cluster = await startWithManualClock({ replicas: 0 });
     const redis = ioredis(cluster);
     let steps = 0;
     expect(Math.max(...(await groupSizes(cluster, () => steps++ % 50 === 0 && redis.ping())))).toBe(1);
   });
 
   it('keeps opening one slot at a time while another call is pending', SLOW, async () => {
-    const cluster = await startStill({ replicas: 0 });
+    const cluster = await startWithManualClock({ replicas: 0 });
     const waiting = cluster.whenCommand('GET', { timeout: '1m' });
     expect(Math.max(...(await groupSizes(cluster)))).toBe(1);
     await ioredis(cluster).get('a');
@@ -81,7 +81,7 @@ describe('a long move of scattered keys', () => {
     'keeps opening one slot at a time on an attached cluster, which can have unseen clients',
     SLOW,
     async () => {
-      const theirs = await startFor({ masters: 2, replicas: 0 });
+      const theirs = await startTestCluster({ masters: 2, replicas: 0 });
       const cluster = await attach(theirs.seeds, { allow: ['flush', 'move'] });
       expect(Math.max(...(await groupSizes(cluster)))).toBe(1);
     },
@@ -93,15 +93,15 @@ describe.each(['6.2', '7.2', '8.8', 'valkey-8.0', 'valkey-9.1'] as const)(
   SLOW,
   (version) => {
     it('leaves no slot open when the move is cancelled', async () => {
-      await expectCancelledMoveToCloseItsSlots(await startStill({ version }));
+      await expectCancelledMoveToCloseItsSlots(await startWithManualClock({ version }));
     });
 
     it('loses no write of a client that starts writing during the move', async () => {
-      await expectLateWriterToLoseNothing(await startStill({ version }));
+      await expectLateWriterToLoseNothing(await startWithManualClock({ version }));
     });
 
     it('has reached the replicas, which serve its keys after a failover', async () => {
-      const cluster = await startStill({ version });
+      const cluster = await startWithManualClock({ version });
       const { to, move } = await prepareMove(cluster);
       await move();
       await expectNoOpenSlot(cluster);

@@ -2,7 +2,7 @@
 import { Cluster as IoRedis } from 'ioredis';
 import { expect, onTestFinished, vi } from 'vitest';
 import { type Cluster, keysForSlot, type TestNode } from '../../../src/index.js';
-import { Pace } from '../../../src/kit/topologies/cluster/moves/pace.js';
+import { MigrationPacer } from '../../../src/kit/topologies/cluster/moves/pace.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
 
 export const SLOT_COUNT = 240;
@@ -26,8 +26,11 @@ export async function prepareMove(cluster: Cluster) {
  * so the move still counts as unwatched.
  */
 export function afterEachStep(from: TestNode, onStep: (open: number[]) => unknown): void {
-  const { afterStep } = Pace.prototype;
-  vi.spyOn(Pace.prototype, 'afterStep').mockImplementation(async function (this: Pace, isMixed) {
+  const { afterStep } = MigrationPacer.prototype;
+  vi.spyOn(MigrationPacer.prototype, 'afterStep').mockImplementation(async function (
+    this: MigrationPacer,
+    isMixed,
+  ) {
     const hasPaused = await afterStep.call(this, isMixed);
     await onStep(await openSlotsOf(from));
     return hasPaused;
@@ -53,7 +56,7 @@ export async function expectCancelledMoveToCloseItsSlots(cluster: Cluster): Prom
   });
   await expect(test.run(move)).rejects.toMatchObject({ code: 'CANCELLED' });
   await ending;
-  await cluster.parts.calls.unwinding();
+  await cluster.kit.calls.unwinding();
   await expectNoOpenSlot(cluster);
   expect(group.map((slot) => cluster.nodeForSlot(slot))).toEqual(group.map(() => to));
   expect(cluster.nodeForSlot(SLOT_COUNT - 2)).toBe(from);

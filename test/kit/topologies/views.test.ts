@@ -8,7 +8,7 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { failure, isListening, startStill } from '../testkit/testkit.js';
+import { errorMatching, isListening, startWithManualClock } from '../testkit/testkit.js';
 
 function ownerBy(cluster: Cluster, viewer: TestNode, slot: number): TestNode {
   return cluster.node(viewer.process.node.cluster!.state.slots.ownerOf(slot)!.id);
@@ -23,7 +23,7 @@ function refusal(promise: Promise<unknown>): Promise<string> {
 
 describe('unusual announced endpoints', () => {
   it('announces a hostname, an empty one, and an unknown endpoint', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [first, second] = cluster.masters as [TestNode, TestNode, TestNode];
     await cluster.announce(second, { hostname: 'nowhere.invalid' });
     await cluster.announce(cluster.nodes, { preferredEndpointType: 'hostname' });
@@ -36,7 +36,7 @@ describe('unusual announced endpoints', () => {
   });
 
   it('announces a port that it does not listen on, until reset()', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [first, second] = cluster.masters as [TestNode, TestNode];
     await cluster.announce(second, { port: 1 });
     expect(await refusal(first.command('GET', keyForNode(second)))).toMatch('127.0.0.1:1');
@@ -49,7 +49,7 @@ describe('a node that changes its address', () => {
   it.each(['master', 'replica'] as const)(
     'keeps its data and its role as a %s, and the other nodes find it',
     async (role) => {
-      const cluster = await startStill();
+      const cluster = await startWithManualClock();
       const master = cluster.nodeForSlot(0);
       const node = role === 'master' ? master : master.replicas[0]!;
       const key = keyForNode(master);
@@ -74,7 +74,7 @@ describe('a node that changes its address', () => {
   );
 
   it('in rollingReplace() is replaced by a new node, as are all others, and no data is lost', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const keys = cluster.masters.map((master) => keyForNode(master));
     for (const key of keys) await cluster.nodeForKey(key).command('SET', key, 'value');
     const before = [...cluster.nodes];
@@ -100,7 +100,7 @@ describe('a stale view', () => {
   it.each(['graceful', 'force', 'takeover', 'crash'] as const)(
     'leaves two masters after a failover in mode %s',
     async (mode) => {
-      const cluster = await startStill();
+      const cluster = await startWithManualClock();
       const master = cluster.nodeForSlot(0);
       const stale = cluster.staleView(master);
       const { promoted } = await cluster.failover(master, { mode, oldMaster: 'replica' });
@@ -113,14 +113,14 @@ describe('a stale view', () => {
   );
 
   it('does not delay the failover of another shard', async () => {
-    const cluster = await startStill({ nodeTimeout: '15s' });
+    const cluster = await startWithManualClock({ nodeTimeout: '15s' });
     cluster.staleView(cluster.nodeForSlot(16383));
     const { ms } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'takeover' });
     expect(ms).toBeLessThan(1000);
   });
 
   it('stays as it is through a failover and a slot move, and catches up in the end', async () => {
-    const cluster = await startStill({ nodeTimeout: '5s' });
+    const cluster = await startWithManualClock({ nodeTimeout: '5s' });
     const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];
     const slot = second.slots[0]![0];
     const stale = cluster.staleView(third);
@@ -141,7 +141,7 @@ describe('a stale view', () => {
 });
 
 it('two staleView() calls on one node keep its view stale until both handles end', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
   const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];
   const one = cluster.staleView(third);
   const other = cluster.staleView(third);
@@ -162,7 +162,7 @@ describe('a disputed slot', () => {
   ] as const)(
     'is served by both masters with the epochs %j, and the greater epoch wins',
     async (epochs, winner) => {
-      const cluster = await startStill({ masters: 3, replicas: 0 });
+      const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
       const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];
       const dispute = await cluster.disputeSlot(0, [first, second], { epochs });
       expect(ownerBy(cluster, first, 0)).toBe(first);
@@ -183,7 +183,7 @@ it.each<ClusterOptions>([{ version: '7.0' }, { tls: true }, { bus: 'tcp' }, { cl
   'all topology changes also work with the options %j',
   SLOW,
   async (options) => {
-    const cluster = await startStill({ nodeTimeout: '5s', ...options });
+    const cluster = await startWithManualClock({ nodeTimeout: '5s', ...options });
     const master = cluster.nodeForSlot(0);
     const key = keyForSlot(0);
     await master.command('SET', key, 'value');
@@ -208,21 +208,23 @@ it.each<ClusterOptions>([{ version: '7.0' }, { tls: true }, { bus: 'tcp' }, { cl
 );
 
 it('explains invalid arguments', async () => {
-  const cluster = await startStill({ masters: 3, replicas: 1 });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
   const [first, second] = cluster.masters as [TestNode, TestNode];
-  const refuses = (words: string): object => failure('INVALID_ARGUMENT', words);
+  const refuses = (words: string): object => errorMatching('INVALID_ARGUMENT', words);
   await expect(cluster.announce(first, {})).rejects.toMatchObject(refuses('needs one of'));
   await expect(cluster.announce(first, { preferredEndpointType: 'dns' as never })).rejects.toMatchObject(
     refuses('preferredEndpointType must be'),
   );
-  await expect(cluster.announce(first, { port: 70000 })).rejects.toMatchObject(failure('COMMAND_FAILED'));
+  await expect(cluster.announce(first, { port: 70000 })).rejects.toMatchObject(
+    errorMatching('COMMAND_FAILED'),
+  );
   await expect(cluster.changeAddress('x' as never)).rejects.toMatchObject(refuses('must be a node'));
   await expect(cluster.rollingReplace({ onStep: 1 as never })).rejects.toMatchObject(refuses('onStep'));
   expect(() => cluster.staleView('x' as never)).toThrow(expect.objectContaining(refuses('must be a node')));
   await expect(cluster.disputeSlot(0, [first, first])).rejects.toMatchObject(
     refuses('two different masters'),
   );
-  await expect(cluster.disputeSlot(-1, [first, second])).rejects.toMatchObject(failure('INVALID_SLOT'));
+  await expect(cluster.disputeSlot(-1, [first, second])).rejects.toMatchObject(errorMatching('INVALID_SLOT'));
   await expect(cluster.disputeSlot(0, [first, second], { epochs: [0, 1] })).rejects.toMatchObject(
     refuses('epochs[0] must be'),
   );
@@ -232,7 +234,7 @@ it.each(['7.2', 'valkey-9.0'] as const)(
   'replaces a master without slots and its replica on %s',
   SLOW,
   async (version) => {
-    const cluster = await startStill({ version });
+    const cluster = await startWithManualClock({ version });
     const empty = await cluster.addNode();
     await cluster.addNode({ replicaOf: empty });
     if (version === '7.2') await expect(cluster.failover(empty)).rejects.toThrow('has no slots');
@@ -243,14 +245,14 @@ it.each(['7.2', 'valkey-9.0'] as const)(
 );
 
 it('adds a node beside one that has lost its nodes.conf', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   const master = cluster.masters[0]!;
   await master.replicas[0]!.restart({ nodesConf: 'lost' });
   expect((await cluster.addNode({ replicaOf: master })).master).toBe(master);
 });
 
 it('serves keys after changeAddress() right after a failover, beside an isolated replica', async () => {
-  const cluster = await startStill();
+  const cluster = await startWithManualClock();
   cluster.isolate(cluster.masters[2]!.replicas[0]!);
   const { promoted } = await cluster.failover(cluster.nodeForSlot(0));
   await cluster.changeAddress(promoted);
@@ -259,7 +261,7 @@ it('serves keys after changeAddress() right after a failover, beside an isolated
 });
 
 it('changeAddress() keeps the keys right after the AOF has been turned on', async () => {
-  const cluster = await startStill({});
+  const cluster = await startWithManualClock({});
   const master = cluster.nodeForKey('k');
   await master.command('SET', 'k', 1);
   await master.command('CONFIG', 'SET', 'appendonly', 'yes');

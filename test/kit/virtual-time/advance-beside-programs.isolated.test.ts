@@ -4,15 +4,15 @@ import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../../src/index.js';
 import { realNowMs } from '../../../src/runtime/natives.js';
-import { FileTime } from '../../../src/session/file-time.js';
-import { pausingDatabase, session } from './databases/fake-database.js';
-import { client, listening, server, sleep, timed } from './helpers.js';
+import { FileVirtualTime } from '../../../src/session/file-time.js';
+import { openDatabaseSession, pausingDatabase } from './databases/fake-database.js';
+import { client, listenOnFreePort, measureMs, server, sleep } from './helpers.js';
 
 const HOUR_MS = 3_600_000;
 const BRIEF = { maxHold: 10 };
 
 function slowService(): Promise<number> {
-  return listening(
+  return listenOnFreePort(
     createServer((socket) => socket.on('data', () => setTimeout(() => socket.write('reply'), 50))),
   );
 }
@@ -55,7 +55,7 @@ describe('advance() after maxHold', () => {
   it('skips time beside a child process, unlike a sleep', () => inside(advanceBesideChild));
 
   it('skips time beside a child and an idle socket in a whole file', async () => {
-    const [nodes, port, file] = [await server(), await pausingDatabase(), new FileTime(BRIEF)];
+    const [nodes, port, file] = [await server(), await pausingDatabase(), new FileVirtualTime(BRIEF)];
     await file.open([nodes]);
     try {
       await nodes.inVirtualTime(async () => {
@@ -124,15 +124,18 @@ describe('advance() after maxHold', () => {
   it('skips time beside an idle database', async () => {
     const port = await pausingDatabase();
     await inside(async (nodes) => {
-      await session(port, 'SELECT 1');
-      expect(await timed(() => nodes.advance('1h'))).toBeGreaterThanOrEqual(HOUR_MS);
+      await openDatabaseSession(port, 'SELECT 1');
+      expect(await measureMs(() => nodes.advance('1h'))).toBeGreaterThanOrEqual(HOUR_MS);
     });
   });
 
   it('takes real time once a statement has used the clock of a database', async () => {
     const port = await pausingDatabase();
     await inside(async (nodes) => {
-      await expectRealSpeed((ms) => nodes.advance(ms), session(port, 'SELECT 1 FROM jobs WHERE due < now()'));
+      await expectRealSpeed(
+        (ms) => nodes.advance(ms),
+        openDatabaseSession(port, 'SELECT 1 FROM jobs WHERE due < now()'),
+      );
     });
   });
 });

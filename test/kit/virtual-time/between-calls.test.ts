@@ -6,7 +6,7 @@ import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { client, cluster, server, sleep, timed } from './helpers.js';
+import { client, cluster, measureMs, server, sleep } from './helpers.js';
 
 describe('a client from an earlier call of inVirtualTime()', () => {
   it('works in the next call after it has reconnected in between', async () => {
@@ -41,7 +41,7 @@ describe('a client from an earlier call of inVirtualTime()', () => {
     const isWaiting = new Promise((resolve) => app.once('reconnecting', resolve));
     redis.resetConnections();
     await isWaiting;
-    expect(await redis.inVirtualTime(() => timed(() => app.ping()))).toBe(600_000);
+    expect(await redis.inVirtualTime(() => measureMs(() => app.ping()))).toBe(600_000);
   });
 
   it('works in the next call after a hook has made it connect to another master', async () => {
@@ -68,7 +68,7 @@ it('runs a lazyConnect client in virtual time although it was created before the
   const redis = await server();
   const app = new Redis(redis.url, { lazyConnect: true });
   onTestFinished(() => app.disconnect());
-  expect(await redis.inVirtualTime(() => timed(() => app.blpop('jobs', 600)))).toBeGreaterThanOrEqual(
+  expect(await redis.inVirtualTime(() => measureMs(() => app.blpop('jobs', 600)))).toBeGreaterThanOrEqual(
     600_000,
   );
 });
@@ -119,7 +119,7 @@ describe('a client from before the call that is waiting to reconnect', () => {
       onTestFinished(() => app.disconnect());
       await app.ping();
       await redis.resetConnections();
-      return await timed(() => app.ping());
+      return await measureMs(() => app.ping());
     });
     expect(tookMs).toBeGreaterThan(599_000);
   });
@@ -227,7 +227,7 @@ describe('random values without the option seed', () => {
 
 describe('roundTrip', () => {
   const pings = (app: Redis, count: number) =>
-    timed(async () => {
+    measureMs(async () => {
       for (let sent = 0; sent < count; sent++) await app.ping();
     });
 
@@ -253,8 +253,8 @@ describe('roundTrip', () => {
       async () => {
         const [one, other] = [client(redis), client(redis)];
         await Promise.all([one.ping(), other.ping()]);
-        expect(await timed(() => one.pipeline().ping().ping().exec())).toBe(100);
-        const times = [pings(one, 1), sleep(30).then(() => pings(other, 1)), timed(() => sleep(70))];
+        expect(await measureMs(() => one.pipeline().ping().ping().exec())).toBe(100);
+        const times = [pings(one, 1), sleep(30).then(() => pings(other, 1)), measureMs(() => sleep(70))];
         expect(await Promise.all(times)).toEqual([100, 100, 70]);
       },
       { roundTrip: 100 },
@@ -268,7 +268,7 @@ describe('roundTrip', () => {
         const app = client(redis);
         await app.ping();
         const reply = app.set('key', 'value');
-        expect(await timed(() => redis.advance(10))).toBe(10);
+        expect(await measureMs(() => redis.advance(10))).toBe(10);
         expect([await redis.primary.command('GET', 'key'), await reply]).toEqual(['value', 'OK']);
       },
       { roundTrip: 100 },
@@ -303,7 +303,7 @@ describe('roundTrip', () => {
       async () => {
         const app = client(redis);
         await app.ping();
-        expect(await Promise.all([pings(app, 20), timed(() => redis.advance(zero))])).toEqual([0, 0]);
+        expect(await Promise.all([pings(app, 20), measureMs(() => redis.advance(zero))])).toEqual([0, 0]);
       },
       { roundTrip: 4 },
     );

@@ -4,7 +4,7 @@ import { Queue, Worker } from 'bullmq';
 import { Cluster, Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { client, cluster, PATIENT, retry, server, sleep, timed } from './helpers.js';
+import { client, cluster, LONG_MAX_HOLD, measureMs, retry, server, sleep } from './helpers.js';
 
 const ignore = (): void => undefined;
 
@@ -19,12 +19,12 @@ describe('clients inside inVirtualTime()', () => {
           .on('error', ignore)
           .connect();
         await nodes.nodeForKey('cart').kill();
-        const elapsedMs = await timed(() => retry(() => redis.set('cart', 'book')));
+        const elapsedMs = await measureMs(() => retry(() => redis.set('cart', 'book')));
         expect(elapsedMs).toBeGreaterThan(15_000);
         expect(elapsedMs).toBeLessThan(60_000);
         expect(await nodes.nodeForKey('cart').command('GET', 'cart')).toBe('book');
         redis.destroy();
-      }, PATIENT);
+      }, LONG_MAX_HOLD);
     },
   );
 
@@ -46,11 +46,11 @@ describe('clients inside inVirtualTime()', () => {
       expect(Math.floor((await nodes.waitFor('ok')) / 1000)).toBe(ticks);
       clearInterval(timer);
       expect(ticks).toBeGreaterThanOrEqual(15);
-      expect(await timed(() => nodes.advance('30d'))).toBe(30 * 86_400_000);
+      expect(await measureMs(() => nodes.advance('30d'))).toBe(30 * 86_400_000);
       expect(await redis.get('key')).toBeNull();
       await nodes.reset();
       expect(await retry(() => redis.set('key', 'again'))).toBe('OK');
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('BullMQ runs backoffs and a delayed job at their times', async () => {
@@ -74,7 +74,7 @@ describe('clients inside inVirtualTime()', () => {
       await Promise.all([worker.close(), queue.close()]);
       connection.disconnect();
       return seconds;
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
     expect(times).toEqual([60, 70, 90]);
   });
 
@@ -84,18 +84,18 @@ describe('clients inside inVirtualTime()', () => {
       const app = new Redis({ port: redis.port, commandTimeout: 4000 }).on('error', ignore);
       await app.ping();
       redis.inject({ delay: '3s' }, { command: 'GET', times: 1 });
-      expect(await timed(() => app.get('key'))).toBe(3000);
+      expect(await measureMs(() => app.get('key'))).toBe(3000);
       redis.inject({ reset: 'reply' }, { command: 'INCR', times: 1 });
       expect(await app.incr('counter')).toBe(2);
       redis.primary.pause();
-      expect(await timed(() => expect(app.get('key')).rejects.toThrow('Command timed out'))).toBe(4000);
+      expect(await measureMs(() => expect(app.get('key')).rejects.toThrow('Command timed out'))).toBe(4000);
       redis.primary.resume();
       const job = app.blpop('jobs', 2);
       expect(await redis.whenBlocked('jobs')).toHaveLength(1);
       expect(await job).toBeNull();
       await expect(redis.whenCommand('SET')).rejects.toThrow('waited 5000 ms of virtual time');
       app.disconnect();
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('reports refused and reset connections as TCP does', async () => {
@@ -145,7 +145,7 @@ describe('clients inside inVirtualTime()', () => {
       const app = new Redis({ port: redis.port, tls: { ca: redis.tls?.ca } });
       expect(await app.client('INFO')).toContain(`addr=127.0.0.1:${app.stream.localPort} `);
       expect(await app.quit()).toBe('OK');
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('connects to a host name that resolves to a node', async () => {
@@ -157,7 +157,7 @@ describe('clients inside inVirtualTime()', () => {
         lookup: (_name, _options, done) => done(null, [{ address: redis.host, family: 4 }]),
       });
       socket.write('BLPOP jobs 600\r\n');
-      expect(await timed(() => once(socket, 'data'))).toBeGreaterThanOrEqual(600_000);
+      expect(await measureMs(() => once(socket, 'data'))).toBeGreaterThanOrEqual(600_000);
       socket.destroy();
     });
   });
@@ -174,7 +174,7 @@ describe('clients inside inVirtualTime()', () => {
     await redis.inVirtualTime(async () => {
       await redis.primary.kill();
       setTimeout(() => redis.primary.restart(), 5000);
-      expect(await timed(() => app.ping())).toBeGreaterThanOrEqual(5000);
+      expect(await measureMs(() => app.ping())).toBeGreaterThanOrEqual(5000);
     });
     expect(await app.quit()).toBe('OK');
   });
@@ -182,8 +182,8 @@ describe('clients inside inVirtualTime()', () => {
   it('lets overlapping and nested calls share the clock', async () => {
     const redis = await server({ clock: 'manual' });
     const startMs = redis.now();
-    const nested = () => redis.inVirtualTime(() => redis.inVirtualTime(() => timed(() => sleep(7000))));
-    expect(await Promise.all([nested(), redis.inVirtualTime(() => timed(() => sleep(3000)))])).toEqual([
+    const nested = () => redis.inVirtualTime(() => redis.inVirtualTime(() => measureMs(() => sleep(7000))));
+    expect(await Promise.all([nested(), redis.inVirtualTime(() => measureMs(() => sleep(3000)))])).toEqual([
       7000, 3000,
     ]);
     expect(redis.now() - startMs).toBe(7000);
@@ -193,13 +193,13 @@ describe('clients inside inVirtualTime()', () => {
     'returns to the clock mode %s',
     async (clock) => {
       const redis = await server({ clock });
-      const { mode } = redis.parts.pump;
+      const { mode } = redis.kit.clockController;
       await redis.inVirtualTime(async () => {
         redis.pause();
         if (clock !== 'manual') redis.resume();
-        expect(await timed(() => client(redis).blpop('jobs', 30))).toBeGreaterThanOrEqual(30_000);
+        expect(await measureMs(() => client(redis).blpop('jobs', 30))).toBeGreaterThanOrEqual(30_000);
       });
-      expect(redis.parts.pump.mode).toBe(mode);
+      expect(redis.kit.clockController.mode).toBe(mode);
     },
   );
 });

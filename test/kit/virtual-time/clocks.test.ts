@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { connect, createServer as createHttp2Server } from 'node:http2';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SLOW } from '../../support/slow.js';
-import { client, listening, PATIENT, server, sleep, timed } from './helpers.js';
+import { client, LONG_MAX_HOLD, listenOnFreePort, measureMs, server, sleep } from './helpers.js';
 
 const START = { clock: 'manual', startTime: new Date('2030-01-01') } as const;
 
@@ -47,8 +47,8 @@ describe('the other clocks inside inVirtualTime()', () => {
         if (url === '/own') response.setHeader('date', 'mine');
         response.end();
       };
-      const url = `http://127.0.0.1:${await listening(createServer(respond))}`;
-      const session = connect(`http://127.0.0.1:${await listening(createHttp2Server(respond))}`);
+      const url = `http://127.0.0.1:${await listenOnFreePort(createServer(respond))}`;
+      const session = connect(`http://127.0.0.1:${await listenOnFreePort(createHttp2Server(respond))}`);
       const dates: unknown[] = [];
       for (const path of ['/', '/own']) {
         dates.push((await fetch(url + path)).headers.get('date'));
@@ -57,7 +57,7 @@ describe('the other clocks inside inVirtualTime()', () => {
       session.destroy();
       const now = 'Tue, 01 Jan 2030 00:00:00 GMT';
       expect(dates).toEqual([now, now, 'mine', 'mine']);
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('show the same values in each run with a seed, a start time and a manual clock', async () => {
@@ -139,7 +139,7 @@ describe('an HTTP server of the same thread', () => {
     const redis = await server(START);
     const app = client(redis);
     await app.ping();
-    const port = await listening(
+    const port = await listenOnFreePort(
       createServer((request, response) => {
         request.resume().on('end', async () => {
           await app.set('session', Date.now(), 'EX', 60, 'NX');
@@ -153,7 +153,7 @@ describe('an HTTP server of the same thread', () => {
       expect(await post()).toBe('5000');
       await sleep(61_000);
       expect(await post()).toBe('5000');
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('stays in virtual time after it has read the body of an HTTP/2 request', async () => {
@@ -161,10 +161,10 @@ describe('an HTTP server of the same thread', () => {
       const listener = createHttp2Server((request, response) => {
         request.resume().on('end', () => setTimeout(() => response.end(), 600_000));
       });
-      const session = connect(`http://127.0.0.1:${await listening(listener)}`);
-      expect(await timed(() => session.request({ ':method': 'POST' }).end('{}').toArray())).toBe(600_000);
+      const session = connect(`http://127.0.0.1:${await listenOnFreePort(listener)}`);
+      expect(await measureMs(() => session.request({ ':method': 'POST' }).end('{}').toArray())).toBe(600_000);
       session.destroy();
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 });
 

@@ -2,7 +2,7 @@ import type { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import type { Server } from '../../../src/index.js';
 import { realMonotonicMs } from '../../../src/runtime/natives.js';
-import { client, server, timed } from './helpers.js';
+import { client, measureMs, server } from './helpers.js';
 
 /** Takes 40 ms without reading the application's clock. */
 function compute(): void {
@@ -39,7 +39,7 @@ describe('a synchronous computation at real speed', () => {
   it.for(['kill', 'pause', 'blackhole'] as const)('lets an earlier command run before %s()', (fault) =>
     atRealSpeed(async (redis, app) => {
       app.set('order', 1).catch(String);
-      const { keyspace } = redis.parts.builtIn[0]!.node;
+      const { keyspace } = redis.kit.builtIn[0]!.node;
       compute();
       const outcome = redis.primary[fault]();
       expect(keyspace.totalKeys).toBe(1);
@@ -61,6 +61,6 @@ describe('a synchronous computation at real speed', () => {
       compute();
       expect(Date.now()).toBeLessThanOrEqual(redis.now());
       compute();
-      expect(await timed(() => redis.advance(30))).toBeGreaterThanOrEqual(30);
+      expect(await measureMs(() => redis.advance(30))).toBeGreaterThanOrEqual(30);
     }));
 });

@@ -6,7 +6,7 @@ import { connectCluster, shareCluster } from '../../../src/index.js';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
 import { glide, needs } from '../../support/needs.js';
 import { SLOW } from '../../support/slow.js';
-import { client, cluster, PATIENT, server, sleep, timed } from './helpers.js';
+import { client, cluster, LONG_MAX_HOLD, measureMs, server, sleep } from './helpers.js';
 
 describe('the failures of inVirtualTime()', () => {
   it('a timeout lists the pending timers with their lines, and the blocked commands', async () => {
@@ -16,7 +16,7 @@ describe('the failures of inVirtualTime()', () => {
         setInterval(() => undefined, 7000).unref();
         return client(redis).blpop('jobs', 0);
       },
-      { timeout: '1m', ...PATIENT },
+      { timeout: '1m', ...LONG_MAX_HOLD },
     );
     await expect(waiting).rejects.toMatchObject({ code: 'TIMEOUT' });
     await expect(waiting).rejects.toThrow(
@@ -28,7 +28,7 @@ describe('the failures of inVirtualTime()', () => {
     const http = createServer();
     onTestFinished(() => void http.close());
     const hangs = () => once(http.listen(0, '127.0.0.1'), 'never');
-    await expect((await server()).inVirtualTime(hangs, { timeout: '1m', ...PATIENT })).rejects.toThrow(
+    await expect((await server()).inVirtualTime(hangs, { timeout: '1m', ...LONG_MAX_HOLD })).rejects.toThrow(
       '(interval of 30000 ms, unref), set by Node.js',
     );
   });
@@ -48,8 +48,8 @@ describe('the failures of inVirtualTime()', () => {
       const subscriber = client(redis);
       await subscriber.subscribe('__keyevent@0__:expired');
       await redis.primary.command('SET', 'key', 'value', 'EX', 1800);
-      expect(Math.round((await timed(() => once(subscriber, 'message'))) / 1000)).toBe(1800);
-    }, PATIENT);
+      expect(Math.round((await measureMs(() => once(subscriber, 'message'))) / 1000)).toBe(1800);
+    }, LONG_MAX_HOLD);
   });
 
   it('refuses a client that connected outside, without running its command', async () => {
@@ -81,7 +81,7 @@ describe('the failures of inVirtualTime()', () => {
       }),
     );
     const connectAndWait = () => connectGlide().then(() => sleep(1000));
-    await expect(redis.inVirtualTime(connectAndWait, PATIENT)).rejects.toMatchObject(refusal);
+    await expect(redis.inVirtualTime(connectAndWait, LONG_MAX_HOLD)).rejects.toMatchObject(refusal);
     const glide = (await connectGlide.mock.results[0]?.value) as { close(): void };
     onTestFinished(() => glide.close());
     await expect(redis.inVirtualTime(connectAndWait)).rejects.toMatchObject(refusal);

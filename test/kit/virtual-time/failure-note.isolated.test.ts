@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
-import { FileScope } from '../../../src/kit/virtual-time/file-scope.js';
-import { pausingDatabase, session } from './databases/fake-database.js';
-import { client, listening, sleep } from './helpers.js';
+import { FileScope } from '../../../src/kit/virtual-time/runners/file-scope.js';
+import { openDatabaseSession, pausingDatabase } from './databases/fake-database.js';
+import { client, listenOnFreePort, sleep } from './helpers.js';
 
 const server = await startServer();
-const file = await FileScope.open([server.parts], { outsidePeers: 'databases' });
+const file = await FileScope.open([server.kit], { outsidePeers: 'databases' });
 
 beforeAll(() => file.beginTests());
 afterAll(async () => {
@@ -21,9 +21,9 @@ it("tells a failed test how far the database's clock is behind, once the test ha
   await sleep(3_600_000);
   expect(file.noteOnFailure()).toBe('');
   const port = await pausingDatabase();
-  await session(port, 'select 1');
+  await openDatabaseSession(port, 'select 1');
   expect(file.noteOnFailure()).toBe('');
-  await session(port, "insert into orders values (1, '2030-01-01')");
+  await openDatabaseSession(port, "insert into orders values (1, '2030-01-01')");
   expect(file.noteOnFailure()).toMatch(
     new RegExp(`^The clock of PostgreSQL at 127.0.0.1:${port} is 3[56]\\d\\d s behind .*'always-real-time'`),
   );
@@ -35,7 +35,7 @@ it("tells a failed test how far the database's clock is behind, once the test ha
   for (const other of ["expected 'BUSY now' to be 'idle'", 'ERROR: no such order', 'no order\nlog: ERR none'])
     expect(file.noteOnFailure(other)).toContain('PostgreSQL');
   file.beginTest('with only a login');
-  await session(port);
+  await openDatabaseSession(port);
   expect(file.noteOnFailure()).toBe('');
 });
 
@@ -53,7 +53,7 @@ it.each([
   async (statement, isBlamed) => {
     file.beginTest(statement);
     await sleep(60_000);
-    await session(await pausingDatabase(), 'insert into orders values (1)', statement);
+    await openDatabaseSession(await pausingDatabase(), 'insert into orders values (1)', statement);
     expect(file.noteOnFailure().includes('The clock of PostgreSQL')).toBe(isBlamed);
     file.beginTest('the next');
   },
@@ -74,7 +74,7 @@ it('tells a failed test of a sleep that was skipped after a request to a service
   const code = `http.createServer((_, reply) => reply.end()).listen(0, '127.0.0.1', function () { process.stdout.write(String(this.address().port)) })`;
   const ask = async (port: unknown) => (await fetch(`http://127.0.0.1:${port}`)).text();
   file.beginTest('with its own server');
-  await ask(await listening(createServer((_, reply) => reply.end())));
+  await ask(await listenOnFreePort(createServer((_, reply) => reply.end())));
   await sleep(60_000);
   expect(file.noteOnFailure()).not.toContain('contact');
 
@@ -94,13 +94,13 @@ it('tells a failed test of a sleep that was skipped after a request to a service
 it("warns that clock: 'follow' has no effect in a file", async () => {
   await using following = await startServer({ clock: 'follow' });
   const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  await (await FileScope.open([following.parts])).close();
+  await (await FileScope.open([following.kit])).close();
   expect(String(warnings.mock.calls[0]?.[0])).toMatch(/clock: 'follow' has no effect .* virtualTime: false/);
 });
 
 it('does not tell a failed test of keys that expired in the round trips of an earlier hook', async () => {
   await using own = await startServer();
-  const inner = await FileScope.open([own.parts]);
+  const inner = await FileScope.open([own.kit]);
   onTestFinished(() => inner.close());
   inner.beginTests();
   const redis = client(own);
@@ -115,7 +115,7 @@ it('warns when an inner suite skips the time in which a key of this file would h
   await server.primary.command('SET', 'lock', 1, 'EX', 3600);
   await using other = await startServer();
   const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  const inner = await FileScope.open([other.parts]);
+  const inner = await FileScope.open([other.kit]);
   inner.beginTests();
   await sleep(1_800_000);
   expect(warnings).not.toHaveBeenCalled();

@@ -27,14 +27,14 @@ export function client({ host, port }: { readonly host: string; readonly port: n
 }
 
 /** The milliseconds of `Date.now()` that `work` takes. */
-export async function timed(work: () => unknown): Promise<number> {
+export async function measureMs(work: () => unknown): Promise<number> {
   const startMs = Date.now();
   await work();
   return Date.now() - startMs;
 }
 
 /** With these options, real work never exceeds maxHold, however busy the machine is. */
-export const PATIENT = { maxHold: '1m' } as const;
+export const LONG_MAX_HOLD = { maxHold: '1m' } as const;
 
 /** Fails if a timeout of one millisecond beats the work. */
 export function beforeTimeout(work: PromiseLike<unknown>): Promise<unknown> {
@@ -42,7 +42,7 @@ export function beforeTimeout(work: PromiseLike<unknown>): Promise<unknown> {
 }
 
 /** Starts listening. @returns the port. */
-export async function listening(listener: Listener): Promise<number> {
+export async function listenOnFreePort(listener: Listener): Promise<number> {
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void listener.close());
   return (listener.address() as AddressInfo).port;

@@ -4,7 +4,7 @@ import { Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { TestNode } from '../../../src/index.js';
 import { fieldsOf } from '../testkit/idle-states.js';
-import { client, cluster, server, sleep, timed } from './helpers.js';
+import { client, cluster, measureMs, server, sleep } from './helpers.js';
 
 const REPLICATION_PING_BYTES = 14;
 
@@ -39,7 +39,7 @@ describe('the time between the commands of a client', () => {
       expect(JSON.stringify(shards).split(`"replication-offset",${offset},`)).toHaveLength(3);
 
       await master.kill();
-      const failoverMs = await timed(() => nodes.waitFor(() => replica.role === 'master'));
+      const failoverMs = await measureMs(() => nodes.waitFor(() => replica.role === 'master'));
       expect(failoverMs).toBeGreaterThan(15_000);
       expect(failoverMs).toBeLessThan(25_000);
       expect(await replica.command('GET', 'polls')).toBe('100');
@@ -82,7 +82,7 @@ describe('the time between the commands of a client', () => {
       await subscriber.subscribe('__keyevent@0__:expired');
       await sleep(5000);
       await redis.set('key', 'value', 'PX', 7250);
-      expect(await timed(() => once(subscriber, 'message'))).toBe(7250);
+      expect(await measureMs(() => once(subscriber, 'message'))).toBe(7250);
     });
   });
 
@@ -120,7 +120,7 @@ describe('the time between the commands of a client', () => {
       await sleep(5000);
       await redis.set('key', 'value');
       await redis.set('key', 'other');
-      expect(await timed(() => redis.call('WAITAOF', 1, 0, 60_000))).toBeLessThan(2000);
+      expect(await measureMs(() => redis.call('WAITAOF', 1, 0, 60_000))).toBeLessThan(2000);
     });
   });
 });

@@ -3,11 +3,11 @@ import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ApplicationClock } from '../../../src/kit/virtual-time/application-clock.js';
+import { RealWorkHold } from '../../../src/kit/virtual-time/real-work/work-hold.js';
 import { describeRealSpeed, type SlowCause } from '../../../src/kit/virtual-time/speed/causes.js';
-import { ExpiryPolls } from '../../../src/kit/virtual-time/speed/expiry-polls.js';
-import { SlowClock } from '../../../src/kit/virtual-time/speed/slow-clock.js';
-import { SlowReplies, SlowSleeps, Stalls } from '../../../src/kit/virtual-time/speed/totals.js';
-import { WorkHold } from '../../../src/kit/virtual-time/work-hold.js';
+import { ExpiryPollDetector } from '../../../src/kit/virtual-time/speed/expiry-polls.js';
+import { SlowClockMeter } from '../../../src/kit/virtual-time/speed/slow-clock.js';
+import { SlowReplyTotal, SlowSleepTotals, StallTotal } from '../../../src/kit/virtual-time/speed/totals.js';
 import { realMonotonicMs } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
 import { client, server, sleep } from './helpers.js';
@@ -38,7 +38,7 @@ describe('the warning about real speed', () => {
 
   it('adds up short periods at real speed, but not those before a timer that is cleared', () => {
     const totals: number[] = [];
-    const sleeps = new SlowSleeps((_reason, totalMs) => totals.push(totalMs));
+    const sleeps = new SlowSleepTotals((_reason, totalMs) => totals.push(totalMs));
     sleeps.onRound(named('port 1'), 0, 1000);
     sleeps.onRound(undefined, 400, 600);
     sleeps.onRound(undefined, 1000, 0);
@@ -51,7 +51,7 @@ describe('the warning about real speed', () => {
 
   it('adds up the periods at real speed after which the nodes have woken a client', () => {
     const totals: number[] = [];
-    const replies = new SlowReplies((_reason, totalMs) => totals.push(totalMs));
+    const replies = new SlowReplyTotal((_reason, totalMs) => totals.push(totalMs));
     for (const hasWoken of [true, false, true]) {
       replies.onRound(named('port 1'));
       replies.onAdvanced(400, hasWoken);
@@ -62,7 +62,7 @@ describe('the warning about real speed', () => {
   });
 
   it('measures waits at about real speed whatever their causes, but little of one long computation', () => {
-    const clock = new SlowClock();
+    const clock = new SlowClockMeter();
     for (const [pass, cause] of ['a query', 'a child', 'a child', 'a file'].entries()) {
       clock.onWait(pass * 110, 1, pass * 100);
       clock.onRound(named(cause), pass * 100);
@@ -75,7 +75,7 @@ describe('the warning about real speed', () => {
   });
 
   it('adds up the time for which real work has delayed commands until maxHold ran out', () => {
-    const [hold, stalls] = [new WorkHold(), new Stalls()];
+    const [hold, stalls] = [new RealWorkHold(), new StallTotal()];
     const work = [{ ...named('a request'), isSelfContained: true }];
     const totals = [0, Number.POSITIVE_INFINITY, 0].map((maxHoldMs) => {
       hold.end();
@@ -87,7 +87,7 @@ describe('the warning about real speed', () => {
   });
 
   it('stops blaming real work that ended a while ago, even if the process was never idle since', () => {
-    const hold = new WorkHold();
+    const hold = new RealWorkHold();
     const work = [{ ...named('a crypto operation'), isSelfContained: true }];
     hold.onRound(work, false, 0, () => 0);
     const blamed = [100, 1000].map((realMs) => {
@@ -98,7 +98,7 @@ describe('the warning about real speed', () => {
   });
 
   it('notices a timer that would have fired in real time', () => {
-    const clock = new SlowClock();
+    const clock = new SlowClockMeter();
     expect([clock.isLate(0, 100, 0), clock.isLate(5, 95, 101), clock.isLate(100, 50, 900)]).toEqual([
       false,
       true,
@@ -160,7 +160,7 @@ describe('the warning about real speed', () => {
     ['renews a TTL', false, () => ({ keyCount: 1, msToNextExpiry: 5000 })],
     ['uses no TTL', false, () => ({ keyCount: 1, msToNextExpiry: Number.POSITIVE_INFINITY })],
   ] as const)('counts the time of a loop that %s: %s', ([, isCounted, keysAt]) => {
-    const polls = new ExpiryPolls();
+    const polls = new ExpiryPollDetector();
     const times = Array.from({ length: 500 }, (_, step) =>
       polls.onExchange({ steadyMs: step, ...keysAt(step) }),
     );

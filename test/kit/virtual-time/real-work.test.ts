@@ -12,7 +12,15 @@ import { createGunzip, gunzip, gzip, gzipSync } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
 import { realMonotonicMs } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
-import { beforeTimeout, client, listening, PATIENT, server, sleep, timed } from './helpers.js';
+import {
+  beforeTimeout,
+  client,
+  LONG_MAX_HOLD,
+  listenOnFreePort,
+  measureMs,
+  server,
+  sleep,
+} from './helpers.js';
 
 const EMPTY_WASM = new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]);
 
@@ -50,17 +58,17 @@ describe('real work inside inVirtualTime()', () => {
     ['messages within the thread', pingPong],
   ])('%s holds the clock, and lets it jump afterwards', async ([, work]) => {
     await (await server()).inVirtualTime(async () => {
-      expect(await timed(() => beforeTimeout(work()))).toBe(0);
+      expect(await measureMs(() => beforeTimeout(work()))).toBe(0);
       await sleep(86_400_000);
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   const sqlite = Object(process.getBuiltinModule('node:sqlite'));
   it.runIf('backup' in sqlite)('holds the clock during a backup of SQLite', async () => {
     await (await server()).inVirtualTime(async () => {
       const backup = sqlite.backup(new sqlite.DatabaseSync(':memory:'), ':memory:');
-      expect(await timed(() => beforeTimeout(backup))).toBe(0);
-    }, PATIENT);
+      expect(await measureMs(() => beforeTimeout(backup))).toBe(0);
+    }, LONG_MAX_HOLD);
   });
 
   it.for<[string, () => unknown]>([
@@ -75,8 +83,8 @@ describe('real work inside inVirtualTime()', () => {
   ])('lets the clock jump after %s has failed', async ([, work]) => {
     await (await server()).inVirtualTime(async () => {
       await expect(Promise.resolve().then(work)).rejects.toThrow();
-      expect(await timed(() => sleep(86_400_000))).toBe(86_400_000);
-    }, PATIENT);
+      expect(await measureMs(() => sleep(86_400_000))).toBe(86_400_000);
+    }, LONG_MAX_HOLD);
   });
 
   it('is not held by a gunzip stream that waits for its reader', async () => {
@@ -84,7 +92,7 @@ describe('real work inside inVirtualTime()', () => {
       const stream = createGunzip().end(gzipSync(Buffer.alloc(1_000_000)));
       await sleep(86_400_000);
       await beforeTimeout(stream.toArray());
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('orders the commands of two clients in the same way, however long a file operation takes', async () => {
@@ -102,7 +110,7 @@ describe('real work inside inVirtualTime()', () => {
         seen.add(String(await first.lpop('list', 2)));
       }
       return [...seen];
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
     expect(orders).toEqual(['second,first']);
   });
 
@@ -122,25 +130,29 @@ describe('real work inside inVirtualTime()', () => {
         await Promise.all(pushes);
         expect(await clients[0]!.lpop('list', 2)).toEqual(['0', '1']);
       }
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('is not held by synchronous crypto', async () => {
     await (await server()).inVirtualTime(async () => {
       crypto.pbkdf2Sync('password', 'salt', 1, 32, 'sha256');
-      expect(await timed(() => sleep(1000))).toBe(1000);
-    }, PATIENT);
+      expect(await measureMs(() => sleep(1000))).toBe(1000);
+    }, LONG_MAX_HOLD);
   });
 
   it('waits for a promise from outside that is passed to hold()', async () => {
     const redis = await server();
     const outside = sleep(50, 'result');
-    expect(await redis.inVirtualTime(({ hold }) => beforeTimeout(hold(outside)), PATIENT)).toBe('result');
+    expect(await redis.inVirtualTime(({ hold }) => beforeTimeout(hold(outside)), LONG_MAX_HOLD)).toBe(
+      'result',
+    );
   });
 
   it('lets time pass at real speed after maxHold, so that held work can wait for a timer', async () => {
     const redis = await server();
-    expect(await redis.inVirtualTime(({ hold }) => timed(() => hold(sleep(20))), { maxHold: 5 })).toBe(20);
+    expect(await redis.inVirtualTime(({ hold }) => measureMs(() => hold(sleep(20))), { maxHold: 5 })).toBe(
+      20,
+    );
   });
 
   it('counts real work with only setImmediate() in between as one hold', SLOW, async () => {
@@ -153,7 +165,7 @@ describe('real work inside inVirtualTime()', () => {
           await readdir('.');
           for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
         }
-        expect(await timed(() => sleep(3_600_000))).toBe(3_600_000);
+        expect(await measureMs(() => sleep(3_600_000))).toBe(3_600_000);
       },
       { maxHold: 50 },
     );
@@ -163,57 +175,57 @@ describe('real work inside inVirtualTime()', () => {
     const redis = await server();
     await redis.inVirtualTime(async () => {
       const app = client(redis);
-      const port = await listening(
+      const port = await listenOnFreePort(
         createHttpServer(async (_request, response) => {
           await sleep(60_000);
           response.end(String(await app.incr('hits')).padEnd(3_000_000));
         }),
       );
       for (const expected of ['1', '2']) {
-        const elapsedMs = await timed(async () => {
+        const elapsedMs = await measureMs(async () => {
           const response = await fetch(`http://127.0.0.1:${port}`, { signal: AbortSignal.timeout(60_001) });
           expect((await response.text()).trim()).toBe(expected);
         });
         expect(elapsedMs).toBe(60_000);
       }
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('puts a TCP server that listens inside on the virtual clock', async () => {
     await (await server()).inVirtualTime(async () => {
-      const socket = connect(await listening(slowServer()), '127.0.0.1');
+      const socket = connect(await listenOnFreePort(slowServer()), '127.0.0.1');
       socket.write('request');
-      expect(await timed(() => once(socket, 'data'))).toBe(30);
+      expect(await measureMs(() => once(socket, 'data'))).toBe(30);
       await sleep(86_400_000);
       socket.destroy();
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('tracks both ends of a connection whose server sends first, and waits for it to close', async () => {
     await (await server()).inVirtualTime(async () => {
-      const port = await listening(createServer((socket) => socket.resume().write('hello')));
+      const port = await listenOnFreePort(createServer((socket) => socket.resume().write('hello')));
       const socket = connect(port, '127.0.0.1');
       await beforeTimeout(once(socket, 'data'));
       await sleep(86_400_000);
       await beforeTimeout(once(socket.end(), 'close'));
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it('flows at real speed while a socket to a peer outside is open', async () => {
-    const [redis, port] = [await server(), await listening(slowServer())];
+    const [redis, port] = [await server(), await listenOnFreePort(slowServer())];
     await redis.inVirtualTime(async () => {
       const socket = connect(port, '127.0.0.1');
       await once(socket, 'connect');
       const realStartMs = realMonotonicMs();
-      expect(await timed(() => sleep(60))).toBe(60);
+      expect(await measureMs(() => sleep(60))).toBe(60);
       expect(realMonotonicMs() - realStartMs).toBeGreaterThanOrEqual(55);
       socket.destroy();
       await sleep(86_400_000);
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 
   it("waits only for replies with outsidePeers: 'replies-only', also on a socket from outside", async () => {
-    const socket = connect(await listening(slowServer()), '127.0.0.1');
+    const socket = connect(await listenOnFreePort(slowServer()), '127.0.0.1');
     await once(socket, 'connect');
     await (await server()).inVirtualTime(
       async () => {
@@ -221,7 +233,7 @@ describe('real work inside inVirtualTime()', () => {
         await beforeTimeout(once(socket, 'data'));
         await sleep(86_400_000);
       },
-      { ...PATIENT, outsidePeers: 'replies-only' },
+      { ...LONG_MAX_HOLD, outsidePeers: 'replies-only' },
     );
     socket.destroy();
   });
@@ -231,6 +243,6 @@ describe('real work inside inVirtualTime()', () => {
       const app = client(await server());
       const timeout = sleep(600_000, 'false timeout', { ref: false });
       expect(await Promise.race([app.blpop('jobs', 0.05), timeout])).toBeNull();
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Cluster, startSentinel } from '../../../src/index.js';
-import { wireStateOf } from '../../../src/runtime/internals/sockets.js';
+import { socketIoStateOf } from '../../../src/runtime/internals/sockets.js';
 import { SLOW } from '../../support/slow.js';
 import { cluster, sleep } from './helpers.js';
 
@@ -15,7 +15,7 @@ interface Address {
 /** Sends PING on a new connection. @returns the reply or the error's code, and whether a real socket was opened. */
 async function ping({ host, port }: Address): Promise<{ outcome: string; isReal: boolean }> {
   const socket = connect(port, host);
-  const isReal = wireStateOf(socket) !== null;
+  const isReal = socketIoStateOf(socket) !== null;
   socket.write('PING\r\n');
   const outcome = await once(socket, 'data').then(String, ({ code }) => code as string);
   socket.destroy();

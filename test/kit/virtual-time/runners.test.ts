@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { RunnerTimer } from '../../../src/runners/adapter.js';
-import { runnerTimerOf } from '../../../src/runners/runners.js';
+import type { RunnerTimerKind } from '../../../src/runners/adapter.js';
+import { runnerTimerKindOf } from '../../../src/runners/runners.js';
 import type { CallSites } from '../../../src/runtime/call-sites.js';
 
 const CHUNKS = '/app/node_modules/vitest/dist/chunks';
@@ -16,7 +16,7 @@ function sitesOf(frames: readonly string[]): CallSites {
 }
 
 // These are the stack traces of runner releases that this repository does not install.
-it.for<[string, RunnerTimer | null, string[]]>([
+it.for<[string, RunnerTimerKind | null, string[]]>([
   [
     'the timeout of vitest 5',
     'timeout',
@@ -68,5 +68,5 @@ it.for<[string, RunnerTimer | null, string[]]>([
   ['the wait of t.plan()', null, [`#createTimeout@${NODE_TEST}`, `check@${NODE_TEST}`]],
   ['a timer of a package with a similar name', null, ['@/app/node_modules/workerpool-redis/index.js']],
 ])('classifies a timer from %s as %s', ([, kind, frames]) => {
-  expect(runnerTimerOf(sitesOf(frames))).toBe(kind);
+  expect(runnerTimerKindOf(sitesOf(frames))).toBe(kind);
 });

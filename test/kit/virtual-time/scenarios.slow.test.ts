@@ -5,7 +5,7 @@ import { describe, it } from 'vitest';
 import { SCENARIOS } from '../../../scripts/long-runs/virtual-time/scenarios.js';
 import { startCluster } from '../../../src/index.js';
 import { freePorts } from '../../support/ports.js';
-import { PATIENT } from './helpers.js';
+import { LONG_MAX_HOLD } from './helpers.js';
 
 type Name = keyof typeof SCENARIOS;
 
@@ -25,7 +25,7 @@ async function measure(name: Name, isVirtual: boolean) {
     const outcome: unknown = await SCENARIOS[name](cluster);
     return { outcome, ms: Date.now() - startMs, busyMs: performance.eventLoopUtilization(before).active };
   };
-  return await (isVirtual ? cluster.inVirtualTime(run, PATIENT) : run());
+  return await (isVirtual ? cluster.inVirtualTime(run, LONG_MAX_HOLD) : run());
 }
 
 describe('inVirtualTime()', () => {

@@ -7,14 +7,14 @@ import net, { type Socket } from 'node:net';
 import tls from 'node:tls';
 import { describe, expect, it } from 'vitest';
 import { type Server, type ServerOptions, startServer } from '../../../src/index.js';
-import { PATIENT, sleep } from './helpers.js';
+import { LONG_MAX_HOLD, sleep } from './helpers.js';
 
 const NAMED = { host: 'redis.test', port: 6379 };
 
 async function withServer(options: ServerOptions, run: (server: Server) => Promise<void>): Promise<void> {
   await using server = await startServer({ clock: 'manual', seed: 1, ...options });
   server.pointHostname(NAMED.host, server.nodes);
-  await server.inVirtualTime(() => run(server), PATIENT);
+  await server.inVirtualTime(() => run(server), LONG_MAX_HOLD);
 }
 
 function connect(server: Server, options: object = {}): Socket {

@@ -6,7 +6,7 @@ import { connect, createServer } from 'node:net';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { outsideVirtualTime } from '../../../src/runtime/natives.js';
-import { beforeTimeout, listening, PATIENT, server, sleep } from './helpers.js';
+import { beforeTimeout, LONG_MAX_HOLD, listenOnFreePort, server, sleep } from './helpers.js';
 
 type Prepared = () => PromiseLike<unknown>;
 
@@ -81,7 +81,7 @@ describe('inVirtualTime() with threads and processes that were started outside',
     await redis.inVirtualTime(async () => {
       await beforeTimeout(work());
       await sleep(DAY);
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 });
 
@@ -90,7 +90,7 @@ describe('inVirtualTime() with connections that were opened outside', () => {
     [
       'fetch() with a pooled connection',
       async () => {
-        const url = `http://127.0.0.1:${await listening(createHttpServer(slowly))}`;
+        const url = `http://127.0.0.1:${await listenOnFreePort(createHttpServer(slowly))}`;
         const get = async () => (await fetch(url)).text();
         await get();
         return get;
@@ -99,7 +99,7 @@ describe('inVirtualTime() with connections that were opened outside', () => {
     [
       'a pool that replaces its socket',
       async () => {
-        const port = await listening(createServer((peer) => slowly(null, peer)));
+        const port = await listenOnFreePort(createServer((peer) => slowly(null, peer)));
         const old = connect(port, '127.0.0.1');
         await once(old, 'connect');
         const reply = new Promise((resolve) => {
@@ -114,7 +114,7 @@ describe('inVirtualTime() with connections that were opened outside', () => {
     [
       'a request on an HTTP/2 session',
       async () => {
-        const session = connectHttp2(`http://127.0.0.1:${await listening(createHttp2Server(slowly))}`);
+        const session = connectHttp2(`http://127.0.0.1:${await listenOnFreePort(createHttp2Server(slowly))}`);
         onTestFinished(() => session.destroy());
         await once(session, 'remoteSettings');
         return async () => (await session.request().end().toArray()).join('');
@@ -123,7 +123,9 @@ describe('inVirtualTime() with connections that were opened outside', () => {
     [
       'a socket that is still connecting',
       async () => {
-        const port = await listening(createServer((peer) => peer.on('data', () => slowly(null, peer))));
+        const port = await listenOnFreePort(
+          createServer((peer) => peer.on('data', () => slowly(null, peer))),
+        );
         const addresses = [{ address: '127.0.0.1', family: 4 }];
         const socket = connect({
           port,
@@ -139,7 +141,10 @@ describe('inVirtualTime() with connections that were opened outside', () => {
     [
       'a socket that is only read',
       async () => {
-        const socket = connect(await listening(createServer((peer) => slowly(null, peer))), '127.0.0.1');
+        const socket = connect(
+          await listenOnFreePort(createServer((peer) => slowly(null, peer))),
+          '127.0.0.1',
+        );
         await once(socket, 'connect');
         return async () => (await socket.toArray()).join('');
       },
@@ -147,6 +152,6 @@ describe('inVirtualTime() with connections that were opened outside', () => {
   ])('does not jump over %s', async ([, prepare]) => {
     const [redis, work] = [await server(), await prepare()];
     const timeout = () => sleep(DAY, 'false timeout', { ref: false });
-    expect(await redis.inVirtualTime(() => Promise.race([work(), timeout()]), PATIENT)).toBe('reply');
+    expect(await redis.inVirtualTime(() => Promise.race([work(), timeout()]), LONG_MAX_HOLD)).toBe('reply');
   });
 });

@@ -1,7 +1,7 @@
 import { Queue, Worker } from 'bullmq';
 import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { client, cluster, server, sleep, timed } from './helpers.js';
+import { client, cluster, measureMs, server, sleep } from './helpers.js';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
@@ -90,7 +90,7 @@ it('lets a short job finish that begins at the end of the first minute', async (
   const nodes = await server();
   await nodes.inVirtualTime(async () => {
     const durations: number[] = [];
-    const interval = setInterval(async () => durations.push(await timed(() => sleep(200))), MINUTE_MS);
+    const interval = setInterval(async () => durations.push(await measureMs(() => sleep(200))), MINUTE_MS);
     await nodes.advance('1d', suspend);
     clearInterval(interval);
     expect(durations).toEqual([200, 200]);
@@ -115,7 +115,7 @@ it('suspends nothing in an advance of two minutes', async () => {
   await nodes.inVirtualTime(async () => {
     let ticks = 0;
     const interval = setInterval(() => ticks++, 1000);
-    expect([await timed(() => nodes.advance('2m', suspend)), ticks]).toEqual([2 * MINUTE_MS, 120]);
+    expect([await measureMs(() => nodes.advance('2m', suspend)), ticks]).toEqual([2 * MINUTE_MS, 120]);
     clearInterval(interval);
   });
 });

@@ -1,6 +1,6 @@
 import { Cluster } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { cluster, PATIENT, retry } from './helpers.js';
+import { cluster, LONG_MAX_HOLD, retry } from './helpers.js';
 
 describe('inVirtualTime()', () => {
   it('works when the nodes talk over TCP', async () => {
@@ -12,6 +12,6 @@ describe('inVirtualTime()', () => {
       await nodes.nodeForKey('key').kill();
       expect(await retry(() => redis.get('key'))).toBe('value');
       redis.disconnect();
-    }, PATIENT);
+    }, LONG_MAX_HOLD);
   });
 });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, unwatchFile, watchFile, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { PATIENT, server, sleep, timed } from './helpers.js';
+import { LONG_MAX_HOLD, measureMs, server, sleep } from './helpers.js';
 
 const HOUR = 3_600_000;
 
@@ -17,9 +17,9 @@ it('waits until fs.watchFile() has reported a change, and jumps while the file s
   await (await server()).inVirtualTime(async () => {
     const sizes: number[] = [];
     watchFile(path, { interval: 20 }, ({ size }) => sizes.push(size));
-    expect(await timed(() => sleep(HOUR))).toBe(HOUR);
+    expect(await measureMs(() => sleep(HOUR))).toBe(HOUR);
     writeFileSync(path, '{}');
     await sleep(HOUR);
     expect(sizes.at(-1)).toBe(2);
-  }, PATIENT);
+  }, LONG_MAX_HOLD);
 });

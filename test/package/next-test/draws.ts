@@ -1,7 +1,7 @@
 import { Random } from '../../../src/server/time/random.js';
 
 /** The random choices of one generated file. */
-export function drawsOf(seed: number) {
+export function randomChoicesOf(seed: number) {
   const random = new Random(seed);
   return {
     oneOf: <const T>(values: readonly T[]): T => values[random.below(values.length)] as T,
@@ -12,4 +12,4 @@ export function drawsOf(seed: number) {
   };
 }
 
-export type Draws = ReturnType<typeof drawsOf>;
+export type RandomChoices = ReturnType<typeof randomChoicesOf>;

@@ -1,6 +1,6 @@
-import type { Need } from '../../support/needs.js';
+import type { Prerequisite } from '../../support/needs.js';
 
-export interface Verdict {
+export interface SeedVerdict {
   readonly seed: number;
   /** Empty if the file has passed. */
   readonly problems: readonly string[];
@@ -9,11 +9,11 @@ export interface Verdict {
 }
 
 /** One generator of test files. */
-export interface Family {
+export interface TestFileGenerator {
   readonly name: string;
-  readonly needs?: Need;
+  readonly needs?: Prerequisite;
   /** Seeds and ranges, as in NEXT_TEST_SEEDS. */
   readonly seedsOfCi: string;
   /** Runs the files in an empty folder, from which the package under test can be imported. */
-  run(seeds: readonly number[], folder: string): Promise<Verdict[]>;
+  run(seeds: readonly number[], folder: string): Promise<SeedVerdict[]>;
 }

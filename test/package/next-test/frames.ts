@@ -1,9 +1,9 @@
 /** The common parts of a generated test file: its runner, and how it gets its nodes. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { installed, runNode } from './processes.js';
+import { installedPath, runNode } from './processes.js';
 
-export interface Frame {
+export interface FileSetup {
   readonly seed: number;
   readonly runner: 'vitest' | 'jest' | 'mocha' | 'node:test';
   readonly way: 'hook' | 'fixture' | 'entry';
@@ -20,9 +20,9 @@ export interface Frame {
 }
 
 /** A frame that may leave options at their defaults. With the way `start`, the file starts and resets a cluster itself. */
-export interface PlainFrame extends Omit<Frame, 'way' | 'options'> {
-  readonly way: Frame['way'] | 'start';
-  readonly options: Partial<Frame['options']>;
+export interface PlainFileSetup extends Omit<FileSetup, 'way' | 'options'> {
+  readonly way: FileSetup['way'] | 'start';
+  readonly options: Partial<FileSetup['options']>;
 }
 
 const RUNNERS_AND_WAYS = [
@@ -41,7 +41,7 @@ const RUNNERS_AND_WAYS = [
 ] as const;
 
 /** Any twelve consecutive seeds cover every runner in every way. */
-export function runnerAndWayOf(seed: number): Pick<Frame, 'runner' | 'way'> {
+export function runnerAndEntryOf(seed: number): Pick<FileSetup, 'runner' | 'way'> {
   const [runner, way] = RUNNERS_AND_WAYS[seed % RUNNERS_AND_WAYS.length]!;
   return { runner, way };
 }
@@ -66,12 +66,12 @@ const IMPORTS = {
   ],
 };
 
-export function importOf({ runner }: PlainFrame, name: string, path: string): string {
+export function importOf({ runner }: PlainFileSetup, name: string, path: string): string {
   return runner === 'vitest' ? `import ${name} from '${path}';` : `const ${name} = require('${path}');`;
 }
 
 /** The first lines of a file. They define `test`, the hooks under vitest's names, and `nodes` unless a fixture has them. */
-export function headOf({ runner, way, topology, replicas, seed, options }: PlainFrame): string[] {
+export function fileHeaderOf({ runner, way, topology, replicas, seed, options }: PlainFileSetup): string[] {
   const settings = JSON.stringify({ ...options, replicas, seed });
   if (way === 'fixture') return [...IMPORTS[runner], `const test = kit.${topology}Test(${settings});`];
   const main = runner === 'vitest' ? 'kit' : "require('redis-test-cluster')";
@@ -92,18 +92,18 @@ export function headOf({ runner, way, topology, replicas, seed, options }: Plain
   ];
 }
 
-function commandOf({ runner, way, isShuffled, seed }: PlainFrame): string[] {
+function commandOf({ runner, way, isShuffled, seed }: PlainFileSetup): string[] {
   const entry = (flag: string, path = 'setup') =>
     way === 'entry' ? [`${flag}=redis-test-cluster/${path}`] : [];
   return {
     vitest: [
-      installed('vitest/vitest.mjs'),
+      installedPath('vitest/vitest.mjs'),
       'run',
       '--configLoader=native',
       ...(isShuffled ? ['--sequence.shuffle.tests', `--sequence.seed=${seed}`] : []),
     ],
     jest: [
-      installed('jest/bin/jest.js'),
+      installedPath('jest/bin/jest.js'),
       ...entry('--setupFilesAfterEnv', 'setup/jest'),
       ...(isShuffled ? ['--randomize', `--seed=${seed}`] : []),
       '--transform={}',
@@ -112,7 +112,7 @@ function commandOf({ runner, way, isShuffled, seed }: PlainFrame): string[] {
     ],
     // Mocha would look for the package beside its own files.
     mocha: [
-      installed('mocha/bin/mocha.js'),
+      installedPath('mocha/bin/mocha.js'),
       ...(way === 'entry' ? ['--require=./setup.mjs'] : []),
       `--timeout=${TIMEOUT_MS}`,
     ],
@@ -121,7 +121,7 @@ function commandOf({ runner, way, isShuffled, seed }: PlainFrame): string[] {
 }
 
 /** Whether a runner's output tells of so many failed tests, and of no failure outside of the tests. */
-function hasFailures({ runner }: PlainFrame, output: string, count: number): boolean {
+function hasFailures({ runner }: PlainFileSetup, output: string, count: number): boolean {
   const summary = {
     vitest: `Tests +${count} failed`,
     jest: `Tests: +${count} failed`,
@@ -139,7 +139,7 @@ function hasFailures({ runner }: PlainFrame, output: string, count: number): boo
  *   else has failed.
  */
 export async function runFile<Line>(
-  frame: PlainFrame,
+  frame: PlainFileSetup,
   folder: string,
   source: string,
   modules: Readonly<Record<string, string>>,

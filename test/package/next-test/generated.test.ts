@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { Project } from '../../run/project.js';
 import { needs } from '../../support/needs.js';
 import { disturbances } from './disturbances/family.js';
-import type { Verdict } from './family.js';
+import type { SeedVerdict } from './family.js';
 import { neighbours } from './neighbours/family.js';
 import { plain } from './plain/family.js';
 import { shapes } from './shapes/family.js';
@@ -40,13 +40,13 @@ function folderFor(tarball: string | undefined): string {
   return folder;
 }
 
-const failedSeeds = (verdicts: readonly Verdict[]): number[] =>
+const failedSeeds = (verdicts: readonly SeedVerdict[]): number[] =>
   verdicts.filter(({ problems }) => problems.length > 0).map(({ seed }) => seed);
 
 for (const family of [disturbances, shapes, neighbours, plain])
   describe(family.name, family.needs ? needs(family.needs) : {}, () => {
     const seeds = parseSeeds(NEXT_TEST_SEEDS ?? family.seedsOfCi);
-    let verdicts: Verdict[];
+    let verdicts: SeedVerdict[];
     let failedBefore: number[] = [];
 
     beforeAll(async () => {

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { SEED_ENV } from '../../support/seed.js';
 import { PROGRAM_TIMEOUT_MS } from '../runners.js';
 
-export const installed = (path: string): string =>
+export const installedPath = (path: string): string =>
   resolve(import.meta.dirname, '../../../node_modules', path);
 
 /** Writes the files into `cwd`, and runs Node.js there. */

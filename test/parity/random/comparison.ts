@@ -27,7 +27,7 @@ const NEAR = 20_000;
 /** Payloads whose order is that of a hash table or may come from one (sets, hashes), and streams, which hold times. */
 const UNSTABLE_PAYLOADS = new Set([2, 4, 15, 19, 20, 21, 22, 23, 24, 25, 26, 27]);
 
-export function alike(comparison: Comparison, theirs: TypedReply, ours: TypedReply): boolean {
+export function repliesMatch(comparison: Comparison, theirs: TypedReply, ours: TypedReply): boolean {
   switch (comparison) {
     case 'exact':
     case 'rare':
@@ -76,7 +76,7 @@ export function isStablePayload(reply: TypedReply): boolean {
 function nearOneByOne(theirs: readonly TypedReply[], ours: readonly TypedReply[]): boolean {
   return (
     theirs.length === ours.length &&
-    theirs.every((reply, index) => alike('near', reply, ours[index] as TypedReply))
+    theirs.every((reply, index) => repliesMatch('near', reply, ours[index] as TypedReply))
   );
 }
 

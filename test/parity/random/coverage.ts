@@ -3,12 +3,12 @@
  * whatever the option does, so it proves nothing about it. A form is a command, a command with one option, or a
  * command with one option and without another, such as `XREADGROUP CLAIM without COUNT`.
  */
-import { argumentsOf } from '../../../src/server/commands/arguments/index.js';
+import { argumentDocsOf } from '../../../src/server/commands/arguments/index.js';
 import type { ArgumentDoc } from '../../../src/server/commands/arguments/notation.js';
 import type { ResolvedCommand } from '../../../src/server/commands/table.js';
 import { parseTypedReply, type TypedReply } from '../typed-reply.js';
 
-export interface Form {
+export interface CommandForm {
   readonly command: ResolvedCommand;
   readonly option?: string;
   readonly without?: string;
@@ -27,7 +27,7 @@ const UNREACHABLE = [
 export class Coverage {
   readonly total: number;
   /** By the lower-case name of the command. */
-  readonly #open = new Map<string, Form[]>();
+  readonly #open = new Map<string, CommandForm[]>();
 
   constructor(commands: readonly ResolvedCommand[], isCluster: boolean) {
     // In cluster mode these options are refused, at least by some releases.
@@ -35,12 +35,12 @@ export class Coverage {
     for (const command of commands)
       this.#open.set(
         command.fullName,
-        formsOf(command).filter((form) => !skipped.some((pattern) => pattern.test(nameOf(form)))),
+        formsOf(command).filter((form) => !skipped.some((pattern) => pattern.test(formNameOf(form)))),
       );
     this.total = this.holes.length;
   }
 
-  get holes(): Form[] {
+  get holes(): CommandForm[] {
     return [...this.#open.values()].flat();
   }
 
@@ -57,22 +57,22 @@ export class Coverage {
   }
 }
 
-export function hasForm(call: readonly string[], { option, without }: Form): boolean {
+export function hasForm(call: readonly string[], { option, without }: CommandForm): boolean {
   const words = call.slice(1).map((word) => word.toUpperCase());
   return (
     (option === undefined || words.includes(option)) && (without === undefined || !words.includes(without))
   );
 }
 
-export function nameOf({ command, option, without }: Form): string {
+export function formNameOf({ command, option, without }: CommandForm): string {
   return [command.fullName.replace('|', ' ').toUpperCase(), option, without && `without ${without}`]
     .filter(Boolean)
     .join(' ');
 }
 
-function formsOf(command: ResolvedCommand): Form[] {
-  const all = argumentsOf(command);
-  const forms: Form[] = [{ command }];
+function formsOf(command: ResolvedCommand): CommandForm[] {
+  const all = argumentDocsOf(command);
+  const forms: CommandForm[] = [{ command }];
   for (const argument of all) {
     const others = all.filter((other) => other !== argument && other.isOptional).flatMap(tokensOf);
     for (const option of new Set(tokensOf(argument)))

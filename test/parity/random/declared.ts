@@ -2,18 +2,18 @@
  * Generates data commands from a release's declarations. Each gets the arguments that COMMAND DOCS describes, with
  * values that suit their names. A new command of a release is therefore compared without further work.
  */
-import { argumentsOf } from '../../../src/server/commands/arguments/index.js';
+import { argumentDocsOf } from '../../../src/server/commands/arguments/index.js';
 import type { ArgumentDoc } from '../../../src/server/commands/arguments/notation.js';
-import type { CommandGroup } from '../../../src/server/commands/command-facts.js';
+import type { CommandGroup } from '../../../src/server/commands/command-metadata.js';
 import type { ResolvedCommand } from '../../../src/server/commands/table.js';
 import { commandTableOf } from '../../../src/server/modules/command-table.js';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
-import { truncatesHpersist } from '../valkey-faults.js';
+import { truncatesHpersist } from '../valkey-bugs.js';
 import type { Comparison } from './comparison.js';
-import { type Form, hasForm } from './coverage.js';
+import { type CommandForm, hasForm } from './coverage.js';
 import type { Dice } from './dice.js';
-import { fittingValues, preparation } from './prepared.js';
-import { speak } from './vocabulary.js';
+import { fittingValues, setUpCommands } from './prepared.js';
+import { expandPlaceholder } from './vocabulary.js';
 
 /** The keys of each group, in the words of the vocabulary. */
 const KEYS_OF: Partial<Record<CommandGroup, string>> = {
@@ -151,25 +151,25 @@ export class DeclaredCommands {
     let words: string[];
     do {
       words = command.fullName.toUpperCase().split('|');
-      new Speaker(dice, command).say(argumentsOf(command), words);
+      new Speaker(dice, command).say(argumentDocsOf(command), words);
     } while ((CRASHES_ON_REPEATED.has(command.fullName) && hasRepeated(words)) || racesTheClock(words));
     return { call: words, comparison: comparisonOf(command) };
   }
 
   /** A call of that form with arguments that fit, the commands that prepare its keys, and those keys. */
-  prepared(dice: Dice, form: Form): DeclaredCommand & { setup: string[][]; keys: string[] } {
+  prepared(dice: Dice, form: CommandForm): DeclaredCommand & { setup: string[][]; keys: string[] } {
     const { command } = form;
     const { group } = command.declaration;
     const keys = [0, 1, 2].map((index) => `{t}prepared${index}`);
     let call: string[];
     do {
       call = command.fullName.toUpperCase().split('|');
-      new Speaker(dice, command, keys).say(argumentsOf(command), call);
+      new Speaker(dice, command, keys).say(argumentDocsOf(command), call);
     } while (!hasForm(call, form) || (CRASHES_ON_REPEATED.has(command.fullName) && hasRepeated(call)));
     // Redis 6.2 takes units only in lower case.
     if (command.version === '6.2')
       call = call.map((word) => (/^(M|KM|FT|MI)$/.test(word) ? word.toLowerCase() : word));
-    return { call, comparison: comparisonOf(command), setup: preparation(group, keys), keys };
+    return { call, comparison: comparisonOf(command), setup: setUpCommands(group, keys), keys };
   }
 }
 
@@ -255,6 +255,6 @@ class Speaker {
   }
 
   #speak(word: string, words: string[]): void {
-    speak(word, this.#dice, words);
+    expandPlaceholder(word, this.#dice, words);
   }
 }

@@ -3,20 +3,20 @@
  * databases: each has a seed of its own, from which it can be repeated, and is what a failure is shrunk from.
  */
 import { Random } from '../../../src/server/time/random.js';
-import { Pair, show, TELLS_ALL, type Version } from '../compare.js';
+import { formatCall, REPORTS_ALL_DIFFERENCES, ServerPair, type Version } from '../compare.js';
 import { parseTypedReply } from '../typed-reply.js';
 import { isStablePayload } from './comparison.js';
 import { Coverage } from './coverage.js';
 import { DeclaredCommands } from './declared.js';
 import { Dice } from './dice.js';
-import { preparedStep, RandomSteps, type Step, wholeKeySpace } from './steps.js';
+import { preparedStep, RandomSteps, readAllKeysSteps, type Step } from './steps.js';
 
 const STEPS_OF_A_ROUND = 1200;
 /** Steps between two comparisons of the whole key space. */
 const STEPS_OF_A_BATCH = 200;
 const ATTEMPTS_PER_HOLE = 5000;
 const MAX_PAYLOADS = 40;
-const MAX_DIFFERENCES = TELLS_ALL ? 12 : 1;
+const MAX_DIFFERENCES = REPORTS_ALL_DIFFERENCES ? 12 : 1;
 
 /**
  * Settings that make encodings change early. Both servers use them for a round. Every release knows the `ziplist`
@@ -51,13 +51,13 @@ export interface RunOptions {
 
 export class Lockstep {
   readonly version: Version;
-  readonly #pair: Pair;
+  readonly #pair: ServerPair;
   readonly #options: RunOptions;
   readonly #declared: DeclaredCommands;
   readonly coverage: Coverage;
   #commands = 0;
 
-  private constructor(pair: Pair, options: RunOptions) {
+  private constructor(pair: ServerPair, options: RunOptions) {
     this.version = pair.version;
     this.#pair = pair;
     this.#options = options;
@@ -68,7 +68,10 @@ export class Lockstep {
   static async start(options: RunOptions): Promise<Lockstep> {
     const config = { 'enable-debug-command': 'yes', databases: '2' };
     const { cluster } = options;
-    const pair = await Pair.start({ cluster, config: cluster ? { 'enable-debug-command': 'yes' } : config });
+    const pair = await ServerPair.start({
+      cluster,
+      config: cluster ? { 'enable-debug-command': 'yes' } : config,
+    });
     return new Lockstep(pair, options);
   }
 
@@ -114,7 +117,7 @@ export class Lockstep {
     await this.#begin(settings);
     for (let done = 0; done < STEPS_OF_A_ROUND; done += STEPS_OF_A_BATCH) {
       const steps = Array.from({ length: STEPS_OF_A_BATCH }, () => source.next());
-      const seen = wholeKeySpace();
+      const seen = readAllKeysSteps();
       const batch = [...steps, ...seen];
       const { difference, replies } = await this.#play(batch);
       history.push(...batch);
@@ -181,7 +184,7 @@ export class Lockstep {
           ? failing
           : await shrink(failing, fails);
     const text = (await fails(shortest)) ?? 'did not fail again from empty databases';
-    const lines = shortest.flatMap((step) => step.calls).map((call) => `  ${show(call)}`);
+    const lines = shortest.flatMap((step) => step.calls).map((call) => `  ${formatCall(call)}`);
     const shown = lines.length > MAX_SHOWN ? ['  ...', ...lines.slice(-MAX_SHOWN)] : lines;
     return [
       `redis-server ${this.#pair.release} answers differently (seed ${seed}, ${JSON.stringify(settings)})`,
@@ -228,7 +231,9 @@ function keepPayloads(payloads: string[], steps: readonly Step[], replies: reado
 function describeStep(step: Step, theirs: readonly Buffer[], ours: readonly Buffer[]): string {
   const differing = step.calls.flatMap((call, index) => {
     const [their, our] = [theirs[index] as Buffer, ours[index] as Buffer];
-    return their.equals(our) ? [] : [`${show(call)}\n  theirs: ${shorten(their)}\n  ours:   ${shorten(our)}`];
+    return their.equals(our)
+      ? []
+      : [`${formatCall(call)}\n  theirs: ${shorten(their)}\n  ours:   ${shorten(our)}`];
   });
   return differing.join('\n');
 }

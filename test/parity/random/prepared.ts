@@ -1,5 +1,5 @@
 /** Known data of each type, and arguments that fit it: with random ones, many options never find anything to work on. */
-import type { CommandGroup } from '../../../src/server/commands/command-facts.js';
+import type { CommandGroup } from '../../../src/server/commands/command-metadata.js';
 import { createDumpPayload } from '../../../src/server/rdb/dump-payload.js';
 
 interface Prepared {
@@ -94,7 +94,7 @@ const COMMON: Readonly<Record<string, string>> = {
 };
 
 /** The first key gets a TTL, the second has none, and the third is missing. */
-export function preparation(group: CommandGroup, keys: readonly string[]): string[][] {
+export function setUpCommands(group: CommandGroup, keys: readonly string[]): string[][] {
   const lines = PREPARED[group]?.fill.split('; ') ?? [];
   return [
     ['DEL', ...keys],

@@ -4,7 +4,7 @@
  */
 import type { TypedReply } from '../typed-reply.js';
 import type { Dice } from './dice.js';
-import { speak } from './vocabulary.js';
+import { expandPlaceholder } from './vocabulary.js';
 
 export interface Choice {
   readonly calls: readonly (readonly string[])[];
@@ -15,7 +15,7 @@ export interface Choice {
 export function randomChoice(dice: Dice): Choice {
   const word = (name: string): string => {
     const words: string[] = [];
-    speak(name, dice, words);
+    expandPlaceholder(name, dice, words);
     return words[0] as string;
   };
   // The count is never large and negative, because redis-server would begin to write that many members.

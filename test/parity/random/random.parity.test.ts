@@ -5,8 +5,8 @@
 import { expect, it } from 'vitest';
 import { describeParity } from '../../support/real-redis.js';
 import { SEED } from '../../support/seed.js';
-import { TELLS_ALL } from '../compare.js';
-import { nameOf } from './coverage.js';
+import { REPORTS_ALL_DIFFERENCES } from '../compare.js';
+import { formNameOf } from './coverage.js';
 import { Lockstep } from './lockstep.js';
 
 const ROUNDS = Number(process.env['PARITY_ROUNDS'] ?? 4);
@@ -29,8 +29,8 @@ describeParity('random commands', () => {
       const { coverage } = lockstep;
       const missed = coverage.holes.length;
       await lockstep.closeHoles();
-      const holes = coverage.holes.map(nameOf);
-      if (TELLS_ALL)
+      const holes = coverage.holes.map(formNameOf);
+      if (REPORTS_ALL_DIFFERENCES)
         process.stdout.write(
           `${name}: ${coverage.total} forms of commands; without a reply with data: ${missed} after the random rounds, ${holes.length} after aiming at them\n`,
         );

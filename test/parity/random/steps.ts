@@ -3,14 +3,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
 import type { TypedReply } from '../typed-reply.js';
 import { hitsBugOfRedis6 } from './bugs-of-redis-6.js';
-import { alike, type Comparison } from './comparison.js';
-import type { Form } from './coverage.js';
+import { type Comparison, repliesMatch } from './comparison.js';
+import type { CommandForm } from './coverage.js';
 import { DeclaredCommands } from './declared.js';
 import type { Dice } from './dice.js';
 import { BLOCKING, FAMILIES, type Family } from './families.js';
 import { randomChoice } from './random-choice.js';
 import { type Template, templatesOf } from './template.js';
-import { KEYS, speak } from './vocabulary.js';
+import { expandPlaceholder, KEYS } from './vocabulary.js';
 
 export interface Step {
   readonly calls: readonly (readonly string[])[];
@@ -23,7 +23,7 @@ export function stepOf(comparison: Comparison, ...calls: readonly (readonly stri
   return {
     calls,
     isSame: (theirs, ours) =>
-      theirs.every((reply, index) => alike(comparison, reply, ours[index] as TypedReply)),
+      theirs.every((reply, index) => repliesMatch(comparison, reply, ours[index] as TypedReply)),
   };
 }
 
@@ -173,7 +173,7 @@ export class RandomSteps {
 
   #word(name: string): string {
     const words: string[] = [];
-    speak(name, this.#dice, words);
+    expandPlaceholder(name, this.#dice, words);
     return words[0] as string;
   }
 }
@@ -190,13 +190,13 @@ function sameResults(
   return (
     theirResult.value.length === ourResult.value.length &&
     theirResult.value.every((result, index) =>
-      alike(comparisons[index] ?? 'exact', result, ourResult.value[index] as TypedReply),
+      repliesMatch(comparisons[index] ?? 'exact', result, ourResult.value[index] as TypedReply),
     )
   );
 }
 
 /** A command on prepared keys. What it did to them is compared too, and then they are deleted. */
-export function preparedStep(declared: DeclaredCommands, dice: Dice, form: Form): Step {
+export function preparedStep(declared: DeclaredCommands, dice: Dice, form: CommandForm): Step {
   const { call, comparison, setup, keys } = declared.prepared(dice, form);
   // A real server forgets the producer of an old entry only at its next cron.
   const isStream = form.command.declaration.group === 'stream' && call[0] !== 'XIDMPRECORD';
@@ -211,7 +211,7 @@ export function preparedStep(declared: DeclaredCommands, dice: Dice, form: Form)
     calls: [...setup, call, ...checks, ['DEL', ...keys]],
     isSame: (theirs, ours) =>
       theirs.every((reply, index) =>
-        alike(index === setup.length ? comparison : 'times', reply, ours[index] as TypedReply),
+        repliesMatch(index === setup.length ? comparison : 'times', reply, ours[index] as TypedReply),
       ),
   };
 }
@@ -222,7 +222,7 @@ function choiceStep(dice: Dice): Step {
 }
 
 /** What each key holds, and all that can be seen of it. */
-export function wholeKeySpace(): Step[] {
+export function readAllKeysSteps(): Step[] {
   return [
     stepOf('exact', ['DEBUG', 'DIGEST']),
     stepOf('items', ['KEYS', '*']),

@@ -4,7 +4,7 @@
  * Brackets, bars and words stand apart. A number in front says how often the line is chosen.
  */
 import type { Dice } from './dice.js';
-import { speak } from './vocabulary.js';
+import { expandPlaceholder } from './vocabulary.js';
 
 type Part = (dice: Dice, words: string[]) => void;
 
@@ -85,7 +85,7 @@ class PatternReader {
     }
     if (token.startsWith('$') && token !== '$') {
       const name = token.slice(1);
-      return (dice, words) => speak(name, dice, words);
+      return (dice, words) => expandPlaceholder(name, dice, words);
     }
     return (_dice, words) => words.push(token === "''" ? '' : token);
   }

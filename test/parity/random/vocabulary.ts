@@ -248,7 +248,7 @@ const WORDS: Readonly<Record<string, Word>> = {
 };
 
 /** Appends what the word stands for. */
-export function speak(name: string, dice: Dice, words: string[]): void {
+export function expandPlaceholder(name: string, dice: Dice, words: string[]): void {
   const word = WORDS[name];
   if (word === undefined) throw new Error(`the vocabulary has no ${name}`);
   const spoken = word(dice);

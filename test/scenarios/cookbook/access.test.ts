@@ -1,7 +1,7 @@
 // Recipes: passwords, users and certificates, on all nodes and on one of them.
 import { describe, expect, it } from 'vitest';
 import { keyForSlot, type TestNode } from '../../../src/index.js';
-import { ioredis, nodeRedis, rejection, start } from './cookbook.js';
+import { ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 const key = keyForSlot(0);
 const secured = { config: { requirepass: 'secret', masterauth: 'secret' } };
@@ -14,8 +14,10 @@ describe('21. AUTH, ACL and TLS', () => {
     expect(await redis.set(key, 1)).toBe('OK');
     expect(await client.incr(keyForSlot(16_383))).toBe(1);
     const stranger = ioredis(cluster, { clusterRetryStrategy: () => null });
-    expect(await rejection(stranger.get(key))).toMatch(/None of startup nodes|Failed to refresh slots cache/);
-    expect(await rejection(nodeRedis(cluster))).toContain('All the root nodes are unavailable');
+    expect(await rejectionMessage(stranger.get(key))).toMatch(
+      /None of startup nodes|Failed to refresh slots cache/,
+    );
+    expect(await rejectionMessage(nodeRedis(cluster))).toContain('All the root nodes are unavailable');
     expect(cluster.counters.commands('AUTH')).toBeGreaterThan(0);
   });
 
@@ -29,7 +31,7 @@ describe('21. AUTH, ACL and TLS', () => {
     const refused = cluster.whenCommand('HELLO', { node });
     await node.command('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes');
     await refused;
-    expect(await rejection(client.incr(key))).toMatch(/offline|closed|WRONGPASS/i);
+    expect(await rejectionMessage(client.incr(key))).toMatch(/offline|closed|WRONGPASS/i);
     expect(await client.set(keyForSlot(16_383), 1)).toBe('OK');
   });
 
@@ -40,12 +42,14 @@ describe('21. AUTH, ACL and TLS', () => {
     const [mine, foreign] = [keyForSlot(0, { prefix: 'app:' }), keyForSlot(0)];
     const redis = ioredis(cluster, { redisOptions: { username: 'app', password: 'secret' } });
     expect(await redis.set(mine, 1)).toBe('OK');
-    expect(await rejection(redis.set(foreign, 1))).toMatch(/^NOPERM .*permissions to access .*key/i);
-    expect(await rejection(redis.flushall())).toContain("has no permissions to run the 'flushall' command");
+    expect(await rejectionMessage(redis.set(foreign, 1))).toMatch(/^NOPERM .*permissions to access .*key/i);
+    expect(await rejectionMessage(redis.flushall())).toContain(
+      "has no permissions to run the 'flushall' command",
+    );
     // ACL rules are not replicated, and not gossiped: each node has its own.
     await cluster.nodeForSlot(16_383).command('ACL', 'SETUSER', 'app', '-@write');
     expect(await redis.incr(mine)).toBe(2);
-    expect(await rejection(redis.incr(keyForSlot(16_383, { prefix: 'app:' })))).toContain('NOPERM');
+    expect(await rejectionMessage(redis.incr(keyForSlot(16_383, { prefix: 'app:' })))).toContain('NOPERM');
   });
 
   it('TLS clients verify the certificate against its CA', async () => {
@@ -56,7 +60,9 @@ describe('21. AUTH, ACL and TLS', () => {
     expect(await redis.set(key, 1)).toBe('OK');
     expect(await client.incr(key)).toBe(2);
     expect(
-      await rejection(nodeRedis(cluster, { defaults: { socket: { tls: true, reconnectStrategy: false } } })),
+      await rejectionMessage(
+        nodeRedis(cluster, { defaults: { socket: { tls: true, reconnectStrategy: false } } }),
+      ),
     ).toBe('All the root nodes are unavailable');
     const { promoted } = await cluster.failover(cluster.nodeForSlot(0));
     expect(await redis.incr(key)).toBe(3);
@@ -71,7 +77,9 @@ describe('21. AUTH, ACL and TLS', () => {
       redisOptions: { tls: { ca, servername: 'wrong.test' } },
       clusterRetryStrategy: () => null,
     });
-    expect(await rejection(strict.get(key))).toMatch(/None of startup nodes|Failed to refresh slots cache/);
+    expect(await rejectionMessage(strict.get(key))).toMatch(
+      /None of startup nodes|Failed to refresh slots cache/,
+    );
     const named = ioredis(cluster, { redisOptions: { tls: { ca, servername: 'localhost' } } });
     expect(await named.set(key, 1)).toBe('OK');
   });
@@ -81,7 +89,7 @@ describe('21. AUTH, ACL and TLS', () => {
     const redis = ioredis(cluster);
     const node = cluster.nodeForSlot(0) as TestNode;
     node.inject({ error: 'NOAUTH' }, { command: 'GET', times: 1 });
-    expect(await rejection(redis.get(key))).toBe('NOAUTH Authentication required.');
+    expect(await rejectionMessage(redis.get(key))).toBe('NOAUTH Authentication required.');
     expect(await redis.get(key)).toBeNull();
   });
 });

@@ -1,14 +1,14 @@
 // Recipes: nodes whose addresses change or are unreachable.
 import { describe, expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
-import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import { inVirtualTimeIfBuiltIn, ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 const key = keyForSlot(0);
 
 describe('8. addresses change', () => {
   it('ioredis needs natMap for a node that announces an unreachable address', async () => {
     const cluster = await start({ replicas: 0 });
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const master = cluster.nodeForSlot(0);
       await cluster.announce(master, { port: 1 });
       const lost = ioredis(cluster);
@@ -31,7 +31,7 @@ describe('8. addresses change', () => {
     expect(master.port).not.toBe(before);
     expect(await redis.incr(key)).toBe(2);
     // With its offline queue, which it has by default, the command would wait for ever.
-    expect(await rejection(client.incr(key))).toMatch(/offline|closed/);
+    expect(await rejectionMessage(client.incr(key))).toMatch(/offline|closed/);
     const fresh = await nodeRedis(cluster);
     expect(await fresh.incr(key)).toBe(3);
   });

@@ -6,7 +6,7 @@ import { type Cluster as IoRedis, Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Cluster, ClusterOptions, TestNode } from '../../../src/index.js';
-import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import { inVirtualTimeIfBuiltIn, ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 /** Starts the code under test, and returns the function that the steps call. */
 type Code<Call> = (cluster: Cluster) => Call | Promise<Call>;
@@ -26,10 +26,10 @@ const LIMIT = { timeout: 180_000 };
 
 function prove<Call>(name: string, steps: Steps<Call>, versions: Versions<Call>, options?: ClusterOptions) {
   const run = (cluster: Cluster, code: Code<Call>) =>
-    withoutWaiting(cluster, async () => steps(cluster, await code(cluster)));
+    inVirtualTimeIfBuiltIn(cluster, async () => steps(cluster, await code(cluster)));
 
   it(`${name}: the steps fail on the bug`, LIMIT, async () => {
-    expect(await rejection(run(await start(options), versions.buggy))).toMatch(versions.reason);
+    expect(await rejectionMessage(run(await start(options), versions.buggy))).toMatch(versions.reason);
   });
   it(`${name}: the steps pass on the corrected code`, LIMIT, async () => {
     await run(await start(options), versions.corrected);

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { keyForSlot, keysForSlot, type TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import { inVirtualTimeIfBuiltIn, ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 const key = keyForSlot(0);
 
@@ -60,7 +60,7 @@ describe('15. executed, but the reply is lost', () => {
     const client = await nodeRedis(cluster);
     await client.set(key, 0);
     cluster.inject({ reset: 'reply' }, { command: 'INCR', times: 1 });
-    expect(await rejection(client.incr(key))).toMatch(/closed|ECONNRESET/i);
+    expect(await rejectionMessage(client.incr(key))).toMatch(/closed|ECONNRESET/i);
     expect(await cluster.nodeForSlot(0).command('GET', key)).toBe('1');
   });
 });
@@ -68,7 +68,7 @@ describe('15. executed, but the reply is lost', () => {
 describe('20. faults while connecting', () => {
   it('ioredis connects although one startup node refuses connections and another resets them', async () => {
     const cluster = await start();
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const [a, b, c] = cluster.nodes;
       a!.refuseConnections();
       b!.refuseConnections({ how: 'reset', times: 2 });

@@ -30,7 +30,7 @@ export async function start(options: ClusterOptions = {}): Promise<Cluster> {
 }
 
 /** Runs the clients' retries and timeouts in virtual time. On real servers they take real time. */
-export function withoutWaiting(cluster: Cluster, recipe: () => Promise<void>): Promise<void> {
+export function inVirtualTimeIfBuiltIn(cluster: Cluster, recipe: () => Promise<void>): Promise<void> {
   return cluster.hasVirtualTime ? cluster.inVirtualTime(recipe, { maxHold: '1m' }) : recipe();
 }
 
@@ -69,7 +69,7 @@ export function otherMaster(cluster: Cluster): TestNode {
 }
 
 /** The message of the error with which a promise rejects. */
-export async function rejection(promise: Promise<unknown>): Promise<string> {
+export async function rejectionMessage(promise: Promise<unknown>): Promise<string> {
   try {
     await promise;
   } catch (error) {

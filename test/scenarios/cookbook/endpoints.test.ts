@@ -2,7 +2,7 @@
 import type { LookupFunction } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { keyForSlot, type TestNode } from '../../../src/index.js';
-import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import { inVirtualTimeIfBuiltIn, ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 const key = keyForSlot(0);
 /** Resolves every hostname to this machine. Your own test can return a different address for each name. */
@@ -23,11 +23,11 @@ describe('17. unusual endpoints in CLUSTER SLOTS', () => {
     await cluster.announce(cluster.nodes, { preferredEndpointType: 'unknown-endpoint' });
     const [node, other] = cluster.masters as [TestNode, TestNode];
     expect(await firstEndpoint(node)).toBeNull();
-    expect(await rejection(other.command('GET', key))).toBe(`MOVED 0 :${node.port}`);
+    expect(await rejectionMessage(other.command('GET', key))).toBe(`MOVED 0 :${node.port}`);
     const client = await nodeRedis(cluster);
     expect(await client.set(key, 1)).toBe('OK');
     const redis = ioredis(cluster, { clusterRetryStrategy: () => null });
-    expect(await rejection(redis.set(key, 1))).toContain('None of startup nodes is available');
+    expect(await rejectionMessage(redis.set(key, 1))).toContain('None of startup nodes is available');
   });
 
   it('a single node reports an empty endpoint before any CLUSTER MEET', async () => {
@@ -42,7 +42,7 @@ describe('17. unusual endpoints in CLUSTER SLOTS', () => {
 
   it('a node without a hostname is listed as "?", and only its slots fail', async () => {
     const cluster = await start({ replicas: 0 });
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const [nameless, ...named] = cluster.masters as [TestNode, ...TestNode[]];
       await cluster.announce(named, { hostname: 'localhost' });
       await cluster.announce(cluster.nodes, { preferredEndpointType: 'hostname' });
@@ -50,7 +50,7 @@ describe('17. unusual endpoints in CLUSTER SLOTS', () => {
       // Each attempt is a DNS query, which takes real time.
       const redis = ioredis(cluster, { maxRedirections: 2 });
       expect(await redis.set(keyForSlot(16_383), 1)).toBe('OK');
-      expect(await rejection(redis.set(key, 1))).toMatch(/redirections|closed/);
+      expect(await rejectionMessage(redis.set(key, 1))).toMatch(/redirections|closed/);
     });
   });
 
@@ -94,7 +94,7 @@ describe('8. hostnames and changing addresses', () => {
     );
     const redis = ioredis(cluster, { natMap });
     expect(await redis.incr(key)).toBe(2);
-    expect(await rejection(cluster.masters[1]!.command('GET', key))).toBe(`MOVED 0 ${host}:${port}`);
+    expect(await rejectionMessage(cluster.masters[1]!.command('GET', key))).toBe(`MOVED 0 ${host}:${port}`);
   });
 
   it('all addresses change at once: a client with the new ones finds the data', async () => {

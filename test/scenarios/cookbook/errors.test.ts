@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import { inVirtualTimeIfBuiltIn, ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 const key = keyForSlot(0);
 
@@ -28,7 +28,7 @@ describe('10. transactions and redirections', () => {
     const cluster = await start();
     const client = await nodeRedis(cluster);
     cluster.inject({ error: 'OOM' }, { command: 'LPUSH', times: 1 });
-    const failure = await rejection(client.multi().set(key, 1).lPush(`{${key}}list`, 'x').exec());
+    const failure = await rejectionMessage(client.multi().set(key, 1).lPush(`{${key}}list`, 'x').exec());
     expect(failure).toMatch(/OOM|EXECABORT/);
     expect(await client.get(key)).toBeNull();
   });
@@ -40,10 +40,10 @@ describe('11. READONLY from a master that was demoted', () => {
     const redis = ioredis(cluster);
     const client = await nodeRedis(cluster);
     cluster.inject({ error: 'READONLY' }, { command: 'SET', times: 2 });
-    expect(await rejection(redis.set(key, 1))).toContain(
+    expect(await rejectionMessage(redis.set(key, 1))).toContain(
       "READONLY You can't write against a read only replica.",
     );
-    expect(await rejection(client.set(key, 1))).toContain('READONLY');
+    expect(await rejectionMessage(client.set(key, 1))).toContain('READONLY');
     expect(await redis.set(key, 1)).toBe('OK');
   });
 
@@ -64,8 +64,8 @@ describe('13. LOADING', () => {
     const redis = ioredis(cluster);
     const client = await nodeRedis(cluster);
     const loading = cluster.inject({ error: 'LOADING' }, { command: 'GET' });
-    expect(await rejection(redis.get(key))).toMatch(/LOADING \w+ is loading the dataset in memory/);
-    expect(await rejection(client.get(key))).toContain('LOADING');
+    expect(await rejectionMessage(redis.get(key))).toMatch(/LOADING \w+ is loading the dataset in memory/);
+    expect(await rejectionMessage(client.get(key))).toContain('LOADING');
     loading.dispose();
     expect(await redis.get(key)).toBeNull();
     expect(loading.hits).toBe(2);
@@ -73,7 +73,7 @@ describe('13. LOADING', () => {
 
   it('a node that loads its data for 5 s is used again afterwards', SLOW, async () => {
     const cluster = await start({ nodeTimeout: '15s' });
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const redis = ioredis(cluster);
       await redis.set(key, 1);
       const master = cluster.nodeForSlot(0);
@@ -91,7 +91,7 @@ describe('13. LOADING', () => {
 describe('16. TRYAGAIN and CLUSTERDOWN', () => {
   it('ioredis retries after TRYAGAIN and CLUSTERDOWN, node-redis does not', async () => {
     const cluster = await start();
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const redis = ioredis(cluster);
       const client = await nodeRedis(cluster);
       cluster.inject({ error: 'TRYAGAIN' }, { command: 'SET', times: 3 });
@@ -99,7 +99,7 @@ describe('16. TRYAGAIN and CLUSTERDOWN', () => {
       cluster.inject({ error: 'CLUSTERDOWN' }, { command: 'SET', times: 2 });
       expect(await redis.set(key, 1)).toBe('OK');
       cluster.inject({ error: 'TRYAGAIN' }, { command: 'SET', times: 1 });
-      expect(await rejection(client.set(key, 1))).toContain('TRYAGAIN');
+      expect(await rejectionMessage(client.set(key, 1))).toContain('TRYAGAIN');
     });
   });
 });
@@ -112,7 +112,7 @@ describe('18. redirection loops', () => {
     const [a, b] = cluster.masters;
     a!.inject({ moved: b!, slot: 0 }, { command: 'GET' });
     b!.inject({ moved: a!, slot: 0 }, { command: 'GET' });
-    expect(await rejection(redis.get(key))).toContain('Too many Cluster redirections');
+    expect(await rejectionMessage(redis.get(key))).toContain('Too many Cluster redirections');
     expect(cluster.counters.redirects.moved).toBe(6);
   });
 });
@@ -125,7 +125,7 @@ describe('18. redirection loops with node-redis', () => {
     const [a, b] = cluster.masters;
     a!.inject({ moved: b!, slot: 0 }, { command: 'GET' });
     b!.inject({ moved: a!, slot: 0 }, { command: 'GET' });
-    expect(await rejection(client.get(key))).toBe('Too many Cluster redirections');
+    expect(await rejectionMessage(client.get(key))).toBe('Too many Cluster redirections');
     expect(cluster.counters.redirects.moved).toBe(5);
   });
 });
@@ -134,7 +134,7 @@ describe('24. CROSSSLOT', () => {
   it('keys of one command have to be in one slot; a hash tag puts them there', async () => {
     const cluster = await start();
     const redis = ioredis(cluster);
-    expect(await rejection(redis.rename('one', 'two'))).toContain(
+    expect(await rejectionMessage(redis.rename('one', 'two'))).toContain(
       "CROSSSLOT Keys in request don't hash to the same slot",
     );
     await redis.set('{user:1}:a', 1);

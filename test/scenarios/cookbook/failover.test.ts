@@ -1,14 +1,21 @@
 // Recipes: failovers while clients are connected.
 import { describe, expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
-import { ioredis, needsVirtualTime, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import {
+  inVirtualTimeIfBuiltIn,
+  ioredis,
+  needsVirtualTime,
+  nodeRedis,
+  rejectionMessage,
+  start,
+} from './cookbook.js';
 
 const key = keyForSlot(0);
 
 describe('1. a failover while the client has the old slot map', () => {
   it('the old master is dead: ioredis gives up before the replica takes over, unless it may retry for longer', async () => {
     const cluster = await start({ nodeTimeout: 5000 });
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const usual = ioredis(cluster);
       const patient = ioredis(cluster, { maxRedirections: 1000 });
       await usual.set(key, 0);
@@ -16,7 +23,7 @@ describe('1. a failover while the client has the old slot map', () => {
       await cluster.waitFor('in-sync');
       await cluster.nodeForSlot(0).kill();
       const incremented = patient.incr(key);
-      expect(await rejection(usual.incr(key))).toContain('Too many Cluster redirections');
+      expect(await rejectionMessage(usual.incr(key))).toContain('Too many Cluster redirections');
       expect(await incremented).toBe(2);
     });
   });
@@ -95,7 +102,7 @@ describe('19. scripts on a promoted node', () => {
     expect(await redis.evalsha(digest, 1, key)).toBe('x');
     await cluster.nodeForSlot(0).kill();
     await cluster.waitFor('ok');
-    expect(await rejection(redis.evalsha(digest, 1, key))).toContain('NOSCRIPT');
+    expect(await rejectionMessage(redis.evalsha(digest, 1, key))).toContain('NOSCRIPT');
   });
 });
 
@@ -119,9 +126,9 @@ describe('11. replies of a demoted master', () => {
   it('MOVED for a key; READONLY for a script that writes without naming its keys', async () => {
     const cluster = await start();
     const { demoted, promoted } = await cluster.failover(cluster.nodeForSlot(0));
-    expect(await rejection(demoted.command('SET', key, 1))).toBe(`MOVED 0 ${promoted.name}`);
+    expect(await rejectionMessage(demoted.command('SET', key, 1))).toBe(`MOVED 0 ${promoted.name}`);
     const script = "return redis.call('SET', 'x', 1)";
-    expect(await rejection(demoted.command('EVAL', script, 0))).toMatch(
+    expect(await rejectionMessage(demoted.command('EVAL', script, 0))).toMatch(
       /READONLY You can't write against a read only replica|non local key/,
     );
   });

@@ -2,7 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { ioredis, needsVirtualTime, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import {
+  inVirtualTimeIfBuiltIn,
+  ioredis,
+  needsVirtualTime,
+  nodeRedis,
+  rejectionMessage,
+  start,
+} from './cookbook.js';
 
 const key = keyForSlot(0);
 
@@ -79,7 +86,7 @@ describe('16. CLUSTERDOWN windows', () => {
     await cluster.waitFor(
       () => cluster.eventsWith({ kind: 'state-changed', node: master, since }).length > 0,
     );
-    expect(await rejection(master.command('GET', key))).toContain('CLUSTERDOWN The cluster is down');
+    expect(await rejectionMessage(master.command('GET', key))).toContain('CLUSTERDOWN The cluster is down');
     cut.heal();
     await cluster.waitFor('ok');
   });
@@ -91,7 +98,9 @@ describe('16. CLUSTERDOWN windows', () => {
     const since = cluster.now();
     await victim.kill();
     await cluster.waitFor(() => cluster.eventsWith({ kind: 'state-changed', node: other, since }).length > 0);
-    expect(await rejection(other.command('GET', keyForSlot(16_383)))).toBe('CLUSTERDOWN The cluster is down');
+    expect(await rejectionMessage(other.command('GET', keyForSlot(16_383)))).toBe(
+      'CLUSTERDOWN The cluster is down',
+    );
     await victim.restart({ data: 'kept' });
     await cluster.waitFor('ok');
     expect(await victim.command('GET', key)).toBe('1');
@@ -105,17 +114,17 @@ describe('16. CLUSTERDOWN windows', () => {
     SLOW,
     async (coverage, elsewhere) => {
       const cluster = await start({ config: { 'cluster-require-full-coverage': coverage } });
-      await withoutWaiting(cluster, async () => {
+      await inVirtualTimeIfBuiltIn(cluster, async () => {
         const redis = ioredis(cluster);
         const client = await nodeRedis(cluster);
         await Promise.all([redis.get(key), client.get(key)]);
         for (const node of cluster.nodes) await node.command('CLUSTER', 'DELSLOTS', 0);
         await cluster.advance('1s');
-        expect(await rejection(redis.get(key))).toContain('CLUSTERDOWN Hash slot not served');
-        expect(await rejection(client.get(key))).toBe('CLUSTERDOWN Hash slot not served');
+        expect(await rejectionMessage(redis.get(key))).toContain('CLUSTERDOWN Hash slot not served');
+        expect(await rejectionMessage(client.get(key))).toBe('CLUSTERDOWN Hash slot not served');
         const other = client.get(keyForSlot(16_383));
         if (elsewhere === null) expect(await other).toBeNull();
-        else expect(await rejection(other)).toBe(elsewhere);
+        else expect(await rejectionMessage(other)).toBe(elsewhere);
         // An operator gives it to a node again, and the next retry of ioredis succeeds.
         const value = redis.set(key, 1);
         await cluster.whenCommand('SET');
@@ -139,7 +148,7 @@ describe('16. CLUSTERDOWN windows', () => {
     await victim.kill();
     await cluster.waitFor(() => cluster.eventsWith({ kind: 'state-changed', node: other, since }).length > 0);
     expect(await redis.get(keyForSlot(16_383))).toBe('1');
-    expect(await rejection(other.command('INCR', keyForSlot(16_383)))).toBe(
+    expect(await rejectionMessage(other.command('INCR', keyForSlot(16_383)))).toBe(
       'CLUSTERDOWN The cluster is down and only accepts read commands',
     );
   });

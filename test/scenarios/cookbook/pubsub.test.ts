@@ -1,7 +1,7 @@
 // Recipes: subscriptions that get lost, and clients that do or do not notice.
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForSlot, type TestNode } from '../../../src/index.js';
-import { ioredis, nodeRedis, otherMaster, rejection, start } from './cookbook.js';
+import { ioredis, nodeRedis, otherMaster, rejectionMessage, start } from './cookbook.js';
 
 const channel = keyForSlot(0);
 
@@ -49,7 +49,9 @@ describe('7. subscriptions that get lost', () => {
     // Both clients got sunsubscribe.
     expect(await subscribed(cluster, 'SHARDNUMSUB')).toEqual([]);
     expect(await target.command('SPUBLISH', channel, 'lost')).toBe(0);
-    expect(await rejection(source.command('SPUBLISH', channel, 'lost'))).toBe(`MOVED 0 ${target.name}`);
+    expect(await rejectionMessage(source.command('SPUBLISH', channel, 'lost'))).toBe(
+      `MOVED 0 ${target.name}`,
+    );
     again.release();
     expect(await target.command('SPUBLISH', channel, 'heard')).toBe(2);
     await cluster.when(() => heard.length === 2);
@@ -75,8 +77,10 @@ describe('7. subscriptions that get lost', () => {
     const cluster = await start();
     const redis = ioredis(cluster, { shardedSubscribers: true });
     const other = keyForSlot(16_383);
-    expect(await rejection(redis.ssubscribe(channel, other))).toContain('same slot');
-    expect(await rejection(cluster.nodeForSlot(0).command('SPUBLISH', other, 'x'))).toContain('MOVED 16383');
+    expect(await rejectionMessage(redis.ssubscribe(channel, other))).toContain('same slot');
+    expect(await rejectionMessage(cluster.nodeForSlot(0).command('SPUBLISH', other, 'x'))).toContain(
+      'MOVED 16383',
+    );
     await redis.ssubscribe(channel);
     await redis.ssubscribe(other);
     expect(await subscribed(cluster, 'SHARDNUMSUB')).toEqual([cluster.nodeForSlot(0)]);

@@ -3,7 +3,14 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Cluster, keyForSlot, type TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { ioredis, nodeRedis, otherMaster, rejection, start, withoutWaiting } from './cookbook.js';
+import {
+  inVirtualTimeIfBuiltIn,
+  ioredis,
+  nodeRedis,
+  otherMaster,
+  rejectionMessage,
+  start,
+} from './cookbook.js';
 
 const key = keyForSlot(0);
 const here = `{${key}}:stays`;
@@ -35,11 +42,11 @@ describe('9. a slot migrates', () => {
 
   it('TRYAGAIN: ioredis retries until the keys are on one node, node-redis rejects', async () => {
     const cluster = await start();
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const redis = ioredis(cluster);
       const client = await nodeRedis(cluster);
       await using move = await halfMoved(cluster);
-      expect(await rejection(client.mGet([here, gone]))).toContain('TRYAGAIN');
+      expect(await rejectionMessage(client.mGet([here, gone]))).toContain('TRYAGAIN');
       const values = redis.mget(here, gone);
       await cluster.whenCommand('MGET', { node: move.source, times: 2 });
       await move.continue();
@@ -67,7 +74,7 @@ describe('9. ASK and ASKING', () => {
     const added = await cluster.addNode();
     await using move = await cluster.migrateSlot({ key, to: added, pauseAt: 'migrating' });
     expect(await redis.set(gone, 'a')).toBe('OK');
-    expect(await rejection(client.get(gone))).toBe(`Cannot find node ${added.name}`);
+    expect(await rejectionMessage(client.get(gone))).toBe(`Cannot find node ${added.name}`);
     expect(await added.command('DBSIZE')).toBe(1);
     await move.continue();
     // MOVED makes it refresh its slot map.
@@ -90,7 +97,7 @@ describe('9. ASK and ASKING', () => {
     expect(await Promise.all([client.get(gone), client.strLen(gone)])).toEqual(['b', 1]);
     expect(move.target.counters.commands('ASKING') - before).toBe(5);
     // Without it the target, which does not own the slot yet, sends clients back.
-    expect(await rejection(move.target.command('GET', gone))).toBe(`MOVED 0 ${move.source.name}`);
+    expect(await rejectionMessage(move.target.command('GET', gone))).toBe(`MOVED 0 ${move.source.name}`);
   });
 });
 
@@ -109,7 +116,7 @@ describe('10. a transaction in the middle of a migration', () => {
     held.release();
     await Promise.all(outcomes);
     expect(await target.command('GET', key)).toBe('4');
-    expect(await rejection(source.command('GET', key))).toBe(`MOVED 0 ${target.name}`);
+    expect(await rejectionMessage(source.command('GET', key))).toBe(`MOVED 0 ${target.name}`);
   });
 
   it('the old owner replies MOVED to a queued command, and EXECABORT to EXEC', async () => {
@@ -117,8 +124,8 @@ describe('10. a transaction in the middle of a migration', () => {
     const source = cluster.nodeForSlot(0);
     await cluster.migrateSlot({ slot: 0, to: otherMaster(cluster) });
     await source.command('MULTI');
-    expect(await rejection(source.command('INCR', key))).toMatch(/^MOVED 0/);
-    expect(await rejection(source.command('EXEC'))).toBe(
+    expect(await rejectionMessage(source.command('INCR', key))).toMatch(/^MOVED 0/);
+    expect(await rejectionMessage(source.command('EXEC'))).toBe(
       'EXECABORT Transaction discarded because of previous errors.',
     );
   });
@@ -134,7 +141,7 @@ describe('10. a transaction in the middle of a migration', () => {
     onTestFinished(() => alone.destroy());
     await alone.watch(key);
     await redis.incr(key);
-    expect(await rejection(alone.multi().incr(key).exec())).toContain(
+    expect(await rejectionMessage(alone.multi().incr(key).exec())).toContain(
       'One (or more) of the watched keys has been changed',
     );
     expect(await redis.get(key)).toBe('2');
@@ -175,7 +182,7 @@ describe('5. a pipeline in the middle of a failover', () => {
     '%s, after 37 commands: every INCR is counted once',
     async (mode) => {
       const cluster = await start();
-      await withoutWaiting(cluster, async () => {
+      await inVirtualTimeIfBuiltIn(cluster, async () => {
         const redis = ioredis(cluster, { redisOptions: { autoResendUnfulfilledCommands: false } });
         await redis.set(key, 0);
         await cluster.waitFor('in-sync');

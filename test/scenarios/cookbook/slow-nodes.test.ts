@@ -1,19 +1,19 @@
 // Recipes: nodes that accept and do not answer, or answer late.
 import { describe, expect, it } from 'vitest';
 import { keyForSlot, keysForSlot } from '../../../src/index.js';
-import { ioredis, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
+import { inVirtualTimeIfBuiltIn, ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 const key = keyForSlot(0);
 
 describe('3. half-open connections and frozen nodes', () => {
   it('a command to a paused node times out in ioredis, and still runs when the node resumes', async () => {
     const cluster = await start();
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const redis = ioredis(cluster, { redisOptions: { commandTimeout: 500 } });
       await redis.set(key, 1);
       const master = cluster.nodeForSlot(0);
       master.pause();
-      expect(await rejection(redis.incr(key))).toContain('Command timed out');
+      expect(await rejectionMessage(redis.incr(key))).toContain('Command timed out');
       master.resume();
       // The node executed what it found in its sockets: the client could not know.
       expect(await redis.get(key)).toBe('2');
@@ -22,13 +22,13 @@ describe('3. half-open connections and frozen nodes', () => {
 
   it('a black hole drops all traffic: the command times out, and the node fails over', async () => {
     const cluster = await start();
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const redis = ioredis(cluster, { redisOptions: { commandTimeout: 500 } });
       await redis.set(key, 1);
       await cluster.waitFor('in-sync');
       const master = cluster.nodeForSlot(0);
       using _hole = master.blackhole();
-      expect(await rejection(redis.incr(key))).toContain('Command timed out');
+      expect(await rejectionMessage(redis.incr(key))).toContain('Command timed out');
       await cluster.waitFor(() => cluster.nodeForSlot(0) !== master);
       expect(await cluster.nodeForSlot(0).command('GET', key)).toBe('1');
     });
@@ -36,11 +36,11 @@ describe('3. half-open connections and frozen nodes', () => {
 
   it('socketTimeout makes node-redis give up on a stalled connection', async () => {
     const cluster = await start();
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const client = await nodeRedis(cluster, { defaults: { socket: { socketTimeout: 500 } } });
       await client.set(key, 1);
       const stalled = cluster.inject({ stall: 'command' }, { command: 'GET', times: 1 });
-      expect(await rejection(client.get(key))).toMatch(/timeout|closed|disconnect/i);
+      expect(await rejectionMessage(client.get(key))).toMatch(/timeout|closed|disconnect/i);
       expect(stalled.hits).toBe(1);
     });
   });
@@ -49,12 +49,12 @@ describe('3. half-open connections and frozen nodes', () => {
 describe('4. late replies', () => {
   it("a reply after the client's timeout is not taken for that of the next command", async () => {
     const cluster = await start();
-    await withoutWaiting(cluster, async () => {
+    await inVirtualTimeIfBuiltIn(cluster, async () => {
       const redis = ioredis(cluster, { redisOptions: { commandTimeout: 500 } });
       const [first, second] = keysForSlot(0, 2);
       await redis.mset(first!, 'one', second!, 'two');
       const late = cluster.inject({ hold: 'reply' }, { key: first!, command: 'GET' });
-      expect(await rejection(redis.get(first!))).toContain('Command timed out');
+      expect(await rejectionMessage(redis.get(first!))).toContain('Command timed out');
       late.release();
       expect(await redis.get(second!)).toBe('two');
     });

@@ -3,7 +3,7 @@
 import { Cluster as IoRedis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type CommandReply, keyForSlot, type TestNode } from '../../../src/index.js';
-import { ioredis, nodeRedis, rejection, start } from './cookbook.js';
+import { ioredis, nodeRedis, rejectionMessage, start } from './cookbook.js';
 
 const key = keyForSlot(0);
 
@@ -51,13 +51,13 @@ describe('2. views that are stale or partial', () => {
     const view = cluster.staleView(stale);
     await cluster.migrateSlot({ slot: 0, to: target, pauseAt: 'node-src' });
     await cluster.advance('5s');
-    expect(await rejection(stale.command('GET', key))).toBe(`MOVED 0 ${owner.name}`);
-    expect(await rejection(owner.command('GET', key))).toBe(`MOVED 0 ${target.name}`);
+    expect(await rejectionMessage(stale.command('GET', key))).toBe(`MOVED 0 ${owner.name}`);
+    expect(await rejectionMessage(owner.command('GET', key))).toBe(`MOVED 0 ${target.name}`);
     const redis = ioredis(cluster);
     expect(await redis.set(key, 1)).toBe('OK');
     view.dispose();
     await cluster.waitFor('converged');
-    expect(await rejection(stale.command('GET', key))).toBe(`MOVED 0 ${target.name}`);
+    expect(await rejectionMessage(stale.command('GET', key))).toBe(`MOVED 0 ${target.name}`);
   });
 
   it('a slot missing from the map: ioredis finds its master, node-redis throws a TypeError', async () => {
@@ -118,12 +118,14 @@ describe('12. reads from replicas', () => {
     master.inject({ error: 'ERR not here' }, { command: 'GET' });
     await master.kill();
     await cluster.advance(100);
-    expect(await rejection(redis.get(key))).toContain('MASTERDOWN Link with MASTER is down');
+    expect(await rejectionMessage(redis.get(key))).toContain('MASTERDOWN Link with MASTER is down');
   });
 
   it('without READONLY a replica redirects reads to its master', async () => {
     const cluster = await start();
     const [replica] = cluster.nodeForSlot(0).replicas;
-    expect(await rejection(replica!.command('GET', key))).toBe(`MOVED 0 ${cluster.nodeForSlot(0).name}`);
+    expect(await rejectionMessage(replica!.command('GET', key))).toBe(
+      `MOVED 0 ${cluster.nodeForSlot(0).name}`,
+    );
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { CheckSchedule } from '../../../src/server/cluster/periodic/check-schedule.js';
+import { NodeCheckSchedule } from '../../../src/server/cluster/periodic/check-schedule.js';
 import { Random } from '../../../src/server/time/random.js';
 
 const PLACES = 8;
@@ -8,7 +8,7 @@ describe("the schedule of the cron's node checks", () => {
   it('returns the same due nodes as a full scan, in order', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = new Random(seed);
-      const schedule = new CheckSchedule();
+      const schedule = new NodeCheckSchedule();
       schedule.begin(PLACES);
       const dueAtMs = new Array<number>(PLACES).fill(0);
       const set = (place: number, timeMs: number): void => {

@@ -10,15 +10,15 @@ import {
 } from '../../../src/server/cluster/describe/describe-nodes.js';
 import { describeShards } from '../../../src/server/cluster/describe/describe-shards.js';
 import { describeSlots } from '../../../src/server/cluster/describe/describe-slots.js';
-import type { ClusterAudience } from '../../../src/server/cluster/describe/endpoint.js';
+import type { AskingClient } from '../../../src/server/cluster/describe/endpoint.js';
 import type { ClusterNode } from '../../../src/server/cluster/membership/cluster-node.js';
 import { NodeFlag } from '../../../src/server/cluster/membership/node-flags.js';
 import type { Reply } from '../../../src/server/resp/reply.js';
 import { encodeReply } from '../../../src/server/resp/reply-encoder.js';
 import { addNode, assignRange, becomeReplicaOf, FakeHost, fakeLink, fakeState, NOW_MS } from './fake-host.js';
 
-const IN_72: ClusterAudience = { version: '7.2', tls: false };
-const IN_70: ClusterAudience = { version: '7.0', tls: false };
+const IN_72: AskingClient = { version: '7.2', tls: false };
+const IN_70: AskingClient = { version: '7.0', tls: false };
 const ME = '0'.repeat(40);
 const ONE = '1'.repeat(40);
 const TWO = '2'.repeat(40);
@@ -172,8 +172,8 @@ describe('CLUSTER SHARDS', () => {
     replica.replicas = [other];
     state.slots.unassign(9);
     assignRange(state, replica, 9, 9);
-    const order = (audience: ClusterAudience) =>
-      [...resp(describeShards(state, audience)).matchAll(/id \$40 (\d)/g)].map(([, digit]) => digit);
+    const order = (askingClient: AskingClient) =>
+      [...resp(describeShards(state, askingClient)).matchAll(/id \$40 (\d)/g)].map(([, digit]) => digit);
     expect(order(IN_72)).toEqual(['0', '1', '2']);
     expect(order(IN_70)).toEqual(['0', '2', '1']);
     expect(resp(describeShards(state, IN_72))).toContain('slots *2 :9 :9');

@@ -1,15 +1,15 @@
 // A ClusterHost without anything behind it, for tests of single functions on a state made by hand.
 import { hashSlotOfBytes } from '../../../fixtures/index.js';
 import type { BusLink } from '../../../src/server/cluster/bus/bus-link.js';
+import type { ClusterConfig, ClusterHost } from '../../../src/server/cluster/cluster-host.js';
 import { ClusterState } from '../../../src/server/cluster/cluster-state.js';
 import type { ClusterEvent } from '../../../src/server/cluster/events.js';
 import { ClusterNode } from '../../../src/server/cluster/membership/cluster-node.js';
 import {
-  describeNode,
+  createNodeDescription,
   type NodeDescription,
 } from '../../../src/server/cluster/membership/node-description.js';
 import { NodeFlag } from '../../../src/server/cluster/membership/node-flags.js';
-import type { ClusterConfig, ClusterHost } from '../../../src/server/cluster/ports.js';
 import { addReplica } from '../../../src/server/cluster/shards/replica-list.js';
 import { joinShard } from '../../../src/server/cluster/shards/shards.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -143,7 +143,7 @@ function shardIdOf(digit: number): string {
 }
 
 function describedAt(port: number, shardId: string): NodeDescription {
-  return describeNode({ shardId, ip: '127.0.0.1', port, busPort: port + 10000 });
+  return createNodeDescription({ shardId, ip: '127.0.0.1', port, busPort: port + 10000 });
 }
 
 const DEFAULTS: FakeConfig = {

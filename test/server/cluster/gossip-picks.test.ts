@@ -3,20 +3,20 @@
  * full entries.
  */
 import { describe, expect, it } from 'vitest';
+import { CompactGossip } from '../../../src/server/cluster/bus/compact-gossip.js';
 import { chooseGossip } from '../../../src/server/cluster/bus/gossip.js';
-import { GossipPicks } from '../../../src/server/cluster/bus/gossip-picks.js';
 import type { GossipEntry } from '../../../src/server/cluster/bus/message.js';
 import { processGossip } from '../../../src/server/cluster/bus/receive-gossip.js';
 import type { ClusterState } from '../../../src/server/cluster/cluster-state.js';
 import type { ClusterNode } from '../../../src/server/cluster/membership/cluster-node.js';
-import { FormedView } from '../../../src/server/cluster/membership/formed-view.js';
 import { NodeFlag } from '../../../src/server/cluster/membership/node-flags.js';
+import { PreconfiguredView } from '../../../src/server/cluster/membership/preconfigured-view.js';
 import { Random } from '../../../src/server/time/random.js';
 import { FakeHost, fakeLink, NOW_MS } from './fake-host.js';
 
 const MASTERS = 20;
 
-const view = new FormedView(
+const view = new PreconfiguredView(
   Array.from({ length: MASTERS }, (_, index) => ({
     id: index.toString(16).padStart(40, '0'),
     shardId: index.toString(16).padStart(40, 'f'),
@@ -81,7 +81,7 @@ describe('gossip between preconfigured nodes', () => {
         node.port += 1;
       }
       const entries = [...gossip];
-      expect(gossip).toBeInstanceOf(GossipPicks);
+      expect(gossip).toBeInstanceOf(CompactGossip);
       expect(entries.length).toBe(gossip.length);
       expect(entries.length).toBeGreaterThanOrEqual(3);
       for (const entry of entries) expect(entry, `seed ${seed}`).toEqual(expected.get(entry.id));

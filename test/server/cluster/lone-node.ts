@@ -1,5 +1,6 @@
 // One node whose view of the cluster is made by hand. Nobody answers it, so a test decides each flag, offset and millisecond.
 import type { BusLink } from '../../../src/server/cluster/bus/bus-link.js';
+import type { ClusterHost } from '../../../src/server/cluster/cluster-host.js';
 import type { ClusterState } from '../../../src/server/cluster/cluster-state.js';
 import { WRITABLE_DELAY_MS } from '../../../src/server/cluster/constants.js';
 import type { ClusterEvent } from '../../../src/server/cluster/events.js';
@@ -7,7 +8,6 @@ import { setFailing } from '../../../src/server/cluster/failover/failure-detecti
 import { updateClusterState } from '../../../src/server/cluster/health.js';
 import type { ClusterNode } from '../../../src/server/cluster/membership/cluster-node.js';
 import { runBeforeSleep } from '../../../src/server/cluster/periodic/before-sleep.js';
-import type { ClusterHost } from '../../../src/server/cluster/ports.js';
 import { addSlotRange, deleteSlotRange } from '../../../src/server/cluster/slots/slot-assignment.js';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
 import { RecordingLink } from './crafted-messages.js';

@@ -1,6 +1,6 @@
 // When nodes.conf is written; cluster.c, clusterSaveConfig and clusterBeforeSleep.
 import { describe, expect, it } from 'vitest';
-import { Todo } from '../../../src/server/cluster/cluster-state.js';
+import { BeforeSleepFlag } from '../../../src/server/cluster/cluster-state.js';
 import { HarnessCluster } from './state-machine-harness.js';
 
 describe('nodes.conf', () => {
@@ -71,8 +71,8 @@ describe('the work before sleep', () => {
     const [, , , replica] = cluster.formed(3, 1);
     replica.state.manualFailover.endMs = cluster.nowMs + 5000;
     replica.state.manualFailover.masterOffset = replica.offset + 1;
-    replica.state.doBeforeSleep(Todo.HANDLE_MANUAL_FAILOVER);
+    replica.state.doBeforeSleep(BeforeSleepFlag.HANDLE_MANUAL_FAILOVER);
     replica.machine.beforeSleep();
-    expect(replica.state.todo).toBe(Todo.HANDLE_MANUAL_FAILOVER);
+    expect(replica.state.todo).toBe(BeforeSleepFlag.HANDLE_MANUAL_FAILOVER);
   });
 });

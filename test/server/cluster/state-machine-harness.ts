@@ -3,11 +3,11 @@
 
 import type { BusLink } from '../../../src/server/cluster/bus/bus-link.js';
 import type { BusMessage } from '../../../src/server/cluster/bus/message.js';
+import type { ClusterConfig, ClusterHost } from '../../../src/server/cluster/cluster-host.js';
 import type { ClusterState } from '../../../src/server/cluster/cluster-state.js';
 import { CRON_PERIOD_MS, SLOT_COUNT } from '../../../src/server/cluster/constants.js';
 import type { ClusterEvent } from '../../../src/server/cluster/events.js';
 import type { ClusterNode } from '../../../src/server/cluster/membership/cluster-node.js';
-import type { ClusterConfig, ClusterHost } from '../../../src/server/cluster/ports.js';
 import { ClusterStateMachine } from '../../../src/server/cluster/state-machine.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../../../src/server/releases/releases.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -92,7 +92,7 @@ class TestLink implements BusLink {
 }
 
 /** What the fakes around a state machine have recorded. */
-export interface Seen {
+export interface RecordedEffects {
   readonly deliveries: string[];
   readonly droppedChannelSlots: number[];
   pausedUntilMs: number;
@@ -111,7 +111,7 @@ export class TestNode {
   readonly pendingLinks = new Set<TestLink>();
   readonly logs: string[] = [];
   readonly keys = new Map<number, number>();
-  seen: Seen = newSeen();
+  seen: RecordedEffects = newSeen();
   alive = true;
   life = 0;
   nodesConf: string | null = null;
@@ -554,7 +554,7 @@ export function slotRange(start: number, end: number): number[] {
   return Array.from({ length: end - start + 1 }, (_, index) => start + index);
 }
 
-function newSeen(): Seen {
+function newSeen(): RecordedEffects {
   return {
     deliveries: [],
     droppedChannelSlots: [],

@@ -2,7 +2,7 @@
 // redis-server. Summaries and remarks are in our own words, so of those only the presence is compared.
 
 import { expect, it } from 'vitest';
-import type { KeySpec } from '../../../src/server/commands/command-facts.js';
+import type { KeySpec } from '../../../src/server/commands/command-metadata.js';
 import { genericCommands } from '../../../src/server/commands/generic/index.js';
 import { geoCommands } from '../../../src/server/commands/geo/index.js';
 import { hashCommands } from '../../../src/server/commands/hash/index.js';
@@ -13,7 +13,7 @@ import { sortedSetCommands } from '../../../src/server/commands/sorted-set/index
 import { stringCommands } from '../../../src/server/commands/string/index.js';
 import { CommandTable, type ResolvedCommand } from '../../../src/server/commands/table.js';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
-import { firstNumberFor, isSince } from '../../../src/server/releases/since.js';
+import { firstVersionFor, isSince } from '../../../src/server/releases/since.js';
 import { describeParity, type RealRedis, type Reply, startRealRedis } from '../../support/real-redis.js';
 
 interface Facts {
@@ -67,7 +67,7 @@ function declared(command: ResolvedCommand, version: RedisVersion): Facts {
     hasComplexity: declaration.complexity !== undefined,
     deprecated: deprecationOf(command),
     history: (declaration.history ?? [])
-      .map(([release]) => (isSince(version, release) ? firstNumberFor(version, release) : null))
+      .map(([release]) => (isSince(version, release) ? firstVersionFor(version, release) : null))
       .filter((release) => release !== null),
     subcommands: byName([...command.subcommands.values()].map((each) => declared(each, version))),
   };

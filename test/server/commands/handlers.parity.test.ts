@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { Random } from '../../../src/server/time/random.js';
-import { show } from '../../parity/compare.js';
+import { formatCall } from '../../parity/compare.js';
 import { Dice } from '../../parity/random/dice.js';
 import { RandomSteps } from '../../parity/random/steps.js';
 import { startStandaloneNode } from '../../parity/standalone-node.js';
@@ -79,14 +79,14 @@ describeParity('random commands', () => {
     for (const [index, call] of calls.entries()) {
       const before = calls
         .slice(Math.max(0, index - 3), index)
-        .map(show)
+        .map(formatCall)
         .join('; ');
       expect(
         {
           events: comparable(call, ourEvents[index]!),
           replicated: withTheirTimes(ours[index]!, theirs[index]!),
         },
-        `seed ${SEED}, command ${index}: ${show(call)} (after ${before})`,
+        `seed ${SEED}, command ${index}: ${formatCall(call)} (after ${before})`,
       ).toEqual({ events: comparable(call, theirEvents[index]!), replicated: theirs[index] });
     }
   });

@@ -1,6 +1,6 @@
 /** The main commands of the groups that otherwise only parity tests check. A real server confirms the expected replies. */
 import { describe, expect, it } from 'vitest';
-import { startStill } from '../../kit/testkit/testkit.js';
+import { startWithManualClock } from '../../kit/testkit/testkit.js';
 import { needs, redisServer } from '../../support/needs.js';
 import { type Reply, startRealRedis } from '../../support/real-redis.js';
 
@@ -61,7 +61,7 @@ describe.each(Object.entries(GROUPS))('%s', (_, steps) => {
   }
 
   it('a built-in node returns the expected replies', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     await check(cluster.nodeForKey('k'));
   });
 

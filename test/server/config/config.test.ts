@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ClusterConfig } from '../../../src/server/cluster/ports.js';
+import type { ClusterConfig } from '../../../src/server/cluster/cluster-host.js';
 import { Config } from '../../../src/server/config/config.js';
 import { ConfigError } from '../../../src/server/config/config-error.js';
 import { parseConfigFile } from '../../../src/server/config/config-file.js';

@@ -17,7 +17,7 @@ import type { BusTcpLink } from '../../../src/server/io/bus-tcp-link.js';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
 import { describeParity, type RealRedis, startRealRedis } from '../../support/real-redis.js';
 import { BusRecorder } from './bus-recorder.js';
-import { HandDrivenPeer } from './hand-driven-peer.js';
+import { ManualPeer } from './manual-peer.js';
 
 const HOST = '127.0.0.1';
 const EPOCH = 5;
@@ -26,8 +26,8 @@ describeParity('a real redis-server on the cluster bus', () => {
   let real: RealRedis;
   let version: RedisVersion;
   /** A master without slots, and a replica of the real server. */
-  let master: HandDrivenPeer;
-  let replica: HandDrivenPeer;
+  let master: ManualPeer;
+  let replica: ManualPeer;
   let myId: string;
 
   beforeAll(async () => {
@@ -35,8 +35,8 @@ describeParity('a real redis-server on the cluster bus', () => {
     const cluster = ['--cluster-enabled', 'yes', '--cluster-node-timeout', '5000'];
     real = await startRealRedis({ args: [...cluster, ...names] });
     version = real.ours;
-    master = await HandDrivenPeer.listen('e', version);
-    replica = await HandDrivenPeer.listen('f', version);
+    master = await ManualPeer.listen('e', version);
+    replica = await ManualPeer.listen('f', version);
     if (version === '7.2') await real.command('CONFIG', 'SET', 'cluster-announce-human-nodename', 'nameA');
     myId = String(await real.command('CLUSTER', 'MYID'));
     await real.command('CLUSTER', 'SET-CONFIG-EPOCH', EPOCH);
@@ -55,7 +55,7 @@ describeParity('a real redis-server on the cluster bus', () => {
     return found.replace(/ \d+ \d+ (\d+) /, ' $1 ');
   }
 
-  async function dialled(peer: HandDrivenPeer): Promise<Socket> {
+  async function dialled(peer: ManualPeer): Promise<Socket> {
     const socket = connect({ host: HOST, port: real.port + 10_000, noDelay: true });
     peer.use(socket);
     await once(socket, 'connect');

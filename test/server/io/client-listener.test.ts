@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, type ClusterOptions, startCluster, type TestNode } from '../../../src/index.js';
-import { closed, openSocket, read } from '../../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed } from '../../kit/testkit/testkit.js';
 import { RealConnection } from '../../support/real-redis.js';
 import { SLOW } from '../../support/slow.js';
 
@@ -34,7 +34,7 @@ async function untilClosed(port: number, bytes: string): Promise<string> {
     text += chunk.toString('latin1');
   });
   socket.write(Buffer.from(bytes, 'latin1'));
-  await closed(socket);
+  await socketClosed(socket);
   return text;
 }
 
@@ -44,10 +44,10 @@ describe('requests', () => {
     const writes = watchWrites(node.port);
     const socket = await openSocket(node.port);
     socket.write('PING\r\n'.repeat(1000));
-    await read(socket, 7000);
+    await readFromSocket(socket, 7000);
     expect(writes).toEqual(['+PONG\r\n'.repeat(1000)]);
     socket.write('PING\r\nSET key value\r\nNOSUCH\r\nGET key\r\n');
-    await read(socket, 60);
+    await readFromSocket(socket, 60);
     expect(writes).toHaveLength(2);
   });
 
@@ -58,7 +58,7 @@ describe('requests', () => {
     const inputs = vi.spyOn(node.process, 'deliver');
     const request = `*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$1000\r\n${'x'.repeat(1000)}\r\n`;
     socket.write(request.repeat(1000));
-    await read(socket, 5000);
+    await readFromSocket(socket, 5000);
     expect(writes.join('')).toBe('+OK\r\n'.repeat(1000));
     expect(writes.length).toBeLessThanOrEqual(inputs.mock.calls.length);
     expect(writes.length).toBeLessThan(100);
@@ -89,9 +89,9 @@ describe('requests', () => {
     slow.write('*2\r\n$4\r\nECHO\r\n$5\r\nhel');
     await cluster.advance(0);
     quick.write('PING\r\n');
-    expect(await read(quick, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(quick, 7)).toBe('+PONG\r\n');
     slow.write('lo\r\n');
-    expect(await read(slow, 11)).toBe('$5\r\nhello\r\n');
+    expect(await readFromSocket(slow, 11)).toBe('$5\r\nhello\r\n');
   });
 
   it('carry values of 20 MB in and out', SLOW, async () => {
@@ -126,7 +126,7 @@ describe('a client', () => {
       text += chunk.toString();
     });
     socket.end('SET key value\r\nGET key\r\n');
-    await closed(socket);
+    await socketClosed(socket);
     expect(text).toBe('+OK\r\n$5\r\nvalue\r\n');
   });
 
@@ -140,7 +140,7 @@ describe('a client', () => {
       count += chunk.length;
     });
     socket.end('GET key\r\n');
-    await closed(socket);
+    await socketClosed(socket);
     expect(count).toBeGreaterThan(1000);
     expect(count).toBeLessThan(size);
   });
@@ -180,7 +180,7 @@ describe('a client', () => {
     const socket = await openSocket(node.port);
     socket.write('GET key\r\n'.repeat(5));
     socket.once('data', () => socket.resetAndDestroy());
-    await closed(socket);
+    await socketClosed(socket);
     await cluster.waitFor(() => node.connectionCount === 0);
     expect(await node.command('PING')).toBe('PONG');
   });
@@ -195,9 +195,9 @@ describe('a client', () => {
     await cluster.advance('1s');
     const quick = await openSocket(node.port);
     quick.write('PING\r\n');
-    expect(await read(quick, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(quick, 7)).toBe('+PONG\r\n');
     await cluster.advance('1m');
-    const reply = read(slow, 10 * (value.length + 12));
+    const reply = readFromSocket(slow, 10 * (value.length + 12));
     slow.resume();
     expect((await reply).length).toBe(10 * ('$4000000\r\n'.length + value.length + 2));
   });
@@ -206,7 +206,7 @@ describe('a client', () => {
     const { node } = await startOne();
     const socket = await openSocket(node.port);
     socket.write('CLIENT INFO\r\n');
-    expect(await read(socket, 60)).toContain(
+    expect(await readFromSocket(socket, 60)).toContain(
       ` addr=127.0.0.1:${socket.localPort} laddr=127.0.0.1:${node.port} `,
     );
   });
@@ -240,9 +240,9 @@ describe('a client', () => {
     const { node } = await startOne();
     const socket = await openSocket(node.port);
     socket.write('CLIENT ID\r\n');
-    const id = (await read(socket, 4)).slice(1).trim();
+    const id = (await readFromSocket(socket, 4)).slice(1).trim();
     expect(await node.command('CLIENT', 'KILL', 'ID', id)).toBe(1);
-    await closed(socket);
+    await socketClosed(socket);
   });
 });
 
@@ -272,7 +272,7 @@ describe('a node closes a connection', () => {
     expect(await untilClosed(node.port, request)).toBe('');
     const socket = await openSocket(node.port);
     socket.write(`*2\r\n$4\r\nECHO\r\n$1000000\r\n${'x'.repeat(1_000_000)}\r\n`);
-    expect(await read(socket, 1_000_012)).toMatch(/^\$1000000\r\n/);
+    expect(await readFromSocket(socket, 1_000_012)).toMatch(/^\$1000000\r\n/);
   });
 
   it('when a blocked client sends too much', async () => {
@@ -291,11 +291,11 @@ describe('a node closes a connection', () => {
     expect(node.connectionCount).toBe(3);
     active.write('PING\r\n');
     await cluster.advance('5s');
-    await closed(idle);
+    await socketClosed(idle);
     expect(node.connectionCount).toBe(2);
     expect(active.destroyed).toBe(false);
     await cluster.advance('8s');
-    await closed(active);
+    await socketClosed(active);
     await cluster.advance('1h');
     expect(node.connectionCount).toBe(1);
     expect(waiting.destroyed).toBe(false);
@@ -306,7 +306,7 @@ describe('a node closes a connection', () => {
     const idle = await openSocket(node.port);
     await cluster.advance('1d');
     idle.write('PING\r\n');
-    expect(await read(idle, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(idle, 7)).toBe('+PONG\r\n');
   });
 });
 
@@ -321,13 +321,13 @@ describe('maxclients', () => {
     );
     for (const socket of inside) {
       socket.write('PING\r\n');
-      expect(await read(socket, 7)).toBe('+PONG\r\n');
+      expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
     }
     inside[0]!.destroy();
     await cluster.waitFor(() => node.connectionCount === 1);
     const next = await openSocket(node.port);
     next.write('PING\r\n');
-    expect(await read(next, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(next, 7)).toBe('+PONG\r\n');
   });
 
   it('counts refused clients as rejected connections, not as received ones', async () => {
@@ -355,7 +355,7 @@ describe('maxclients', () => {
     await node!.command('CONFIG', 'SET', 'maxclients', 6);
     const socket = await openSocket(node!.port);
     socket.write('PING\r\n');
-    expect(await read(socket, 7)).toBe('+PONG\r\n');
+    expect(await readFromSocket(socket, 7)).toBe('+PONG\r\n');
   });
 });
 

@@ -3,7 +3,7 @@
  * a real server.
  */
 import type { Socket } from 'node:net';
-import { closed, openSocket, read } from '../../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed } from '../../kit/testkit/testkit.js';
 import { RealConnection, type Reply } from '../../support/real-redis.js';
 
 export interface Scenario {
@@ -75,12 +75,12 @@ export async function play(
     const socket = await openSocket(port);
     if (!isNew) {
       socket.write('PING\r\n');
-      await read(socket, 7);
+      await readFromSocket(socket, 7);
     }
     socket.write(`${sends}\r\n`);
     leave(socket);
     // After a half-close, 'close' would wait for the server.
-    await Promise.race([closed(socket), new Promise((resolve) => socket.once('finish', resolve))]);
+    await Promise.race([socketClosed(socket), new Promise((resolve) => socket.once('finish', resolve))]);
     await meanwhile?.(other);
     const replies: Record<string, Reply> = {};
     for (const line of Object.keys(expected)) replies[line] = await other.command(...line.split(' '));

@@ -1,7 +1,7 @@
 /** The order in which a node sees the data and the ends of several sockets. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Server, startServer } from '../../../src/index.js';
-import { closed, openSocket, read } from '../../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed } from '../../kit/testkit/testkit.js';
 import { play, SCENARIOS, WAYS_TO_LEAVE } from './closing-clients.js';
 
 async function start(): Promise<Server> {
@@ -33,7 +33,7 @@ it('blocked workers that close in the same tick as a push leave the job to the w
   }
   stays!.write('BLPOP jobs 0\r\n');
   producer!.write('LPUSH jobs job\r\n');
-  expect(await read(stays!, 23)).toBe('*2\r\n$4\r\njobs\r\n$3\r\njob\r\n');
+  expect(await readFromSocket(stays!, 23)).toBe('*2\r\n$4\r\njobs\r\n$3\r\njob\r\n');
 });
 
 it('commands of many clients run in the order sent, also of those that close, before advance() moves time', async () => {
@@ -57,6 +57,6 @@ it('a client that half-closes while another one sends still gets its replies', a
   await server.advance(0);
   first.write('SET key value\r\n');
   second.end('GET key\r\n');
-  expect(await read(second, 11)).toBe('$5\r\nvalue\r\n');
-  await closed(second);
+  expect(await readFromSocket(second, 11)).toBe('$5\r\nvalue\r\n');
+  await socketClosed(second);
 });

@@ -10,7 +10,7 @@ it('a warm-up leaves no trace in the data, scripts or statistics of a node', asy
     /used_memory_lua:\d+/.exec(String(await primary.command('INFO', 'memory')))?.[0];
   const before = await luaMemory();
 
-  warmUpFully(primary.version, [(primary.instance as unknown as NodeProcess).node]);
+  warmUpFully(primary.version, [(primary.backendNode as unknown as NodeProcess).node]);
 
   expect(before).toBeDefined();
   expect(await luaMemory()).toBe(before);
@@ -23,7 +23,7 @@ it('a warm-up leaves no trace in the data, scripts or statistics of a node', asy
 
 it('a failure to preload code for a command does not fail the request', async () => {
   await using server = await startServer();
-  const { scripting } = (server.primary.instance as unknown as NodeProcess).node;
+  const { scripting } = (server.primary.backendNode as unknown as NodeProcess).node;
   const warmUp = vi.spyOn(scripting!, 'warmUp').mockImplementation(() => {
     throw new Error('cannot load');
   });

@@ -7,7 +7,7 @@ import {
   isStringValue,
   typeOfValue,
 } from '../../../src/server/keyspace/values/stored-value.js';
-import { isSharedInteger, textValue } from '../../../src/server/keyspace/values/string-value.js';
+import { isSharedInteger, nonIntStringValue } from '../../../src/server/keyspace/values/string-value.js';
 
 describe('RawString', () => {
   it('supports appending and overwriting a range', () => {
@@ -62,10 +62,10 @@ describe('encodings of strings', () => {
 
   it('changes in place give raw, and INCRBYFLOAT gives embstr', () => {
     expect(encodingOfValue(new RawString('1'))).toBe('raw');
-    expect(encodingOfValue(textValue('3'))).toBe('embstr');
-    expect(encodingOfValue(copyOfValue(textValue('3')))).toBe('embstr');
-    expect(textValue('3.5')).toBe('3.5');
-    expect(textValue('3').toString()).toBe('3');
+    expect(encodingOfValue(nonIntStringValue('3'))).toBe('embstr');
+    expect(encodingOfValue(copyOfValue(nonIntStringValue('3')))).toBe('embstr');
+    expect(nonIntStringValue('3.5')).toBe('3.5');
+    expect(nonIntStringValue('3').toString()).toBe('3');
   });
 
   it('small integers are shared until they are copied', () => {

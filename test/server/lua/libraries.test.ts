@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { luaEngine } from '../../../src/server/io/lua-interpreter.js';
 import { openRedisLibraries } from '../../../src/server/lua/libraries/open-libraries.js';
-import { GLOBALS, type LuaState, LuaStatus } from '../../../src/server/lua/state.js';
+import { GLOBALS_INDEX, type LuaState, LuaStatus } from '../../../src/server/lua/state.js';
 import { SLOW } from '../../support/slow.js';
 
 let lua: LuaState;
@@ -52,7 +52,7 @@ describe('cjson', () => {
   it('keeps working when the Lua memory grows while it decodes', SLOW, () => {
     const json = `[${Array.from({ length: 40_000 }, (_, index) => `{"n":${index},"s":"\\n${index}"}`)}]`;
     lua.pushBytes(json);
-    lua.setField(GLOBALS, 'json');
+    lua.setField(GLOBALS_INDEX, 'json');
     expect(run('local t = cjson.decode(json) return #t .. t[40000].s')).toBe('40000\n39999');
     expect(run('return tostring(#cjson.encode(cjson.decode(json)) == #json)')).toBe('true');
     run('json = nil');

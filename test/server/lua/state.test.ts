@@ -4,7 +4,7 @@ import { luaEngine, readInterpreter } from '../../../src/server/io/lua-interpret
 import { LuaEngine, LuaError, LuaErrorValue } from '../../../src/server/lua/engine.js';
 import {
   ALL_RESULTS,
-  GLOBALS,
+  GLOBALS_INDEX,
   HookMask,
   type LuaState,
   LuaStatus,
@@ -38,7 +38,7 @@ describe('values', () => {
     const lua = newState();
     const bytes = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join('');
     lua.pushBytes(bytes);
-    lua.setField(GLOBALS, 'given');
+    lua.setField(GLOBALS_INDEX, 'given');
     expect(run(lua, 'return #given .. given')).toBe(`256${bytes}`);
   });
 
@@ -82,7 +82,7 @@ describe('host functions', () => {
       state.pushBytes(state.checkBytes(2));
       return 2;
     });
-    lua.setField(GLOBALS, 'host');
+    lua.setField(GLOBALS_INDEX, 'host');
     expect(run(lua, 'local a, b = host(41, "x") return a .. b')).toBe('42x');
     expect(run(lua, 'return host("a")')).toBe(
       "chunk:1: bad argument #1 to 'host' (number expected, got string)",
@@ -94,14 +94,14 @@ describe('host functions', () => {
     lua.pushFunction(() => {
       throw new LuaError('no luck');
     });
-    lua.setField(GLOBALS, 'fail');
+    lua.setField(GLOBALS_INDEX, 'fail');
     lua.pushFunction((state) => {
       state.newTable();
       state.pushBytes('in a table');
       state.setField(-2, 'err');
       throw new LuaErrorValue();
     });
-    lua.setField(GLOBALS, 'failWithTable');
+    lua.setField(GLOBALS_INDEX, 'failWithTable');
     expect(run(lua, '\nreturn fail()')).toBe('chunk:2: no luck');
     expect(
       run(
@@ -118,7 +118,7 @@ describe('host functions', () => {
       state.call(0, ALL_RESULTS);
       return state.top;
     });
-    lua.setField(GLOBALS, 'call');
+    lua.setField(GLOBALS_INDEX, 'call');
     expect(run(lua, 'return call(function() return "back" end)')).toBe('back');
     expect(run(lua, 'return call(function() error("through") end)')).toBe('chunk:1: through');
     expect(run(lua, 'return select(2, pcall(call, function() error({}) end)) ~= nil and "caught"')).toBe(
@@ -132,7 +132,7 @@ describe('host functions', () => {
       state.pushBytes(`<${state.checkBytes(1)}>`);
       return 1;
     });
-    lua.setField(GLOBALS, 'host');
+    lua.setField(GLOBALS_INDEX, 'host');
     expect(run(lua, 'return coroutine.wrap(function() return host("inside") end)() .. host("out")')).toBe(
       '<inside><out>',
     );

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readSnapshot, startServer } from '../../../src/index.js';
 import { differences } from './replay/play.js';
-import { type Reply, recorded, type Step } from './replay/recording.js';
+import { type Reply, readRecording, type Step } from './replay/recording.js';
 
 const OPTIONS = { version: '8.8', modules: true } as const;
 
@@ -19,7 +19,7 @@ interface Dump {
   readonly reads: readonly Step[];
 }
 
-const readDumps = (): Dump[] => JSON.parse(recorded('dumps.json.gz').toString());
+const readDumps = (): Dump[] => JSON.parse(readRecording('dumps.json.gz').toString());
 const writesOf = ({ commands, replies }: Dump): Step[] =>
   commands.map((cmd, at) => ({ cmd, reply: replies[at]! }));
 const dumpOf = ({ key, dump, dumpVaries }: Dump): Step[] =>
@@ -50,13 +50,13 @@ describe('values recorded from Redis 8.8', () => {
   });
 
   it('the RDB file loads', async () => {
-    await using server = await startServer({ ...OPTIONS, files: { 'dump.rdb': recorded('dump.rdb') } });
+    await using server = await startServer({ ...OPTIONS, files: { 'dump.rdb': readRecording('dump.rdb') } });
     await expectReplies(server.url, ({ reads }) => reads);
   });
 
   it('readSnapshot() reads the RDB file', async () => {
     await using server = await startServer(OPTIONS);
-    await server.restore(await readSnapshot(recorded('dump.rdb')));
+    await server.restore(await readSnapshot(readRecording('dump.rdb')));
     await expectReplies(server.url, ({ reads }) => reads);
   });
 

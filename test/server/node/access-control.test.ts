@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
-import { type Machine, START_MS, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest, START_MS } from './world.js';
 
 const ALICE = 'user alice on nopass sanitize-payload ~* resetchannels -@all +get';
 const DEFAULT = 'user default on nopass sanitize-payload ~* &* +@all';
@@ -98,7 +98,7 @@ describe('users', () => {
   it('come from an ACL file with comments, which only Redis 8.8 skips', () => {
     const files = { 'u.acl': '# The shop\n \t#user old on\nuser shop on\n' };
     const startAs = (version: RedisVersion) =>
-      new World().start({ version, config: { aclfile: 'u.acl' }, files });
+      new NodeEnvironment().start({ version, config: { aclfile: 'u.acl' }, files });
     expect(bulksOf(startAs('8.8').ask('ACL USERS'))).toEqual(['default', 'shop']);
     for (const version of ['8.6', 'valkey-9.1'] as const)
       expect(() => startAs(version)).toThrow('u.acl:1 should start with user keyword');
@@ -220,21 +220,21 @@ const BAD_FILE_ERRORS = [
 function start(
   config: Readonly<Record<string, string | number | readonly string[]>> = {},
   files: Readonly<Record<string, string>> = {},
-): { world: World; machine: Machine } {
-  const world = new World();
+): { world: NodeEnvironment; machine: NodeUnderTest } {
+  const world = new NodeEnvironment();
   return { world, machine: world.start({ config, files }) };
 }
 
-function listOf(machine: Machine): string[] {
+function listOf(machine: NodeUnderTest): string[] {
   return bulksOf(machine.ask('ACL LIST'));
 }
 
-function fileOf(machine: Machine): string {
+function fileOf(machine: NodeUnderTest): string {
   return Buffer.from(machine.storage.read('users.acl') ?? []).toString('latin1');
 }
 
 /** Formats each ACL LOG entry as count, reason, context, object, user, age, id, and its times since the test's start. */
-function logOf(machine: Machine): string[] {
+function logOf(machine: NodeUnderTest): string[] {
   return machine.node.acl.log.entries.map((entry) => {
     const [created, updated] = [entry.createdAtMs, entry.updatedAtMs].map((ms) => ms - START_MS);
     const age = (machine.world.clock.nowMs() - entry.updatedAtMs) / 1000;

@@ -4,9 +4,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../../src/index.js';
 import type { BusMessage } from '../../../src/server/cluster/bus/message.js';
-import type { NodeStorage } from '../../../src/server/node/ports.js';
-import { startStill } from '../../kit/testkit/testkit.js';
-import { type Client, World } from './world.js';
+import type { NodeStorage } from '../../../src/server/node/node-host.js';
+import { startWithManualClock } from '../../kit/testkit/testkit.js';
+import { type Client, NodeEnvironment } from './world.js';
 
 /** Calls back before each write of nodes.conf. */
 function onSave(storage: NodeStorage, saved: (text: string) => void): void {
@@ -28,7 +28,7 @@ function onSend(cluster: Cluster, sent: (from: string, message: BusMessage) => v
 
 describe('at the end of an event loop cycle (beforeSleep), a node', () => {
   it('saves nodes.conf before it replies to the change', () => {
-    const machine = new World().start({ cluster: true });
+    const machine = new NodeEnvironment().start({ cluster: true });
     const order: string[] = [];
     onSave(machine.storage, () => order.push('saved'));
     const client = machine.connect();
@@ -42,7 +42,7 @@ describe('at the end of an event loop cycle (beforeSleep), a node', () => {
   });
 
   it('saves nodes.conf once for all changes in one chunk of input', () => {
-    const machine = new World().start({ cluster: true });
+    const machine = new NodeEnvironment().start({ cluster: true });
     const texts: string[] = [];
     onSave(machine.storage, (text) => texts.push(text));
     machine.ask('CLUSTER DELSLOTS 1', 'CLUSTER DELSLOTS 2', 'CLUSTER DELSLOTS 3');
@@ -51,7 +51,7 @@ describe('at the end of an event loop cycle (beforeSleep), a node', () => {
   });
 
   it('saves its failover vote to disk before it sends it', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const order: string[] = [];
     for (const node of cluster.nodes) {
       onSave(node.process.storage, (text) =>
@@ -75,7 +75,7 @@ describe('at the end of an event loop cycle (beforeSleep), a node', () => {
   });
 
   it('keeps its vote when it is killed right after voting', async () => {
-    const cluster = await startStill();
+    const cluster = await startWithManualClock();
     const [victim, voter] = cluster.masters as [TestNode, TestNode];
     await victim.kill();
     let votedIn = 0;
@@ -89,7 +89,7 @@ describe('at the end of an event loop cycle (beforeSleep), a node', () => {
   });
 
   it('sends its replies to clients before its bus messages', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [node] = cluster.nodes;
     const order: string[] = [];
     onSend(cluster, (from) => {
@@ -102,7 +102,7 @@ describe('at the end of an event loop cycle (beforeSleep), a node', () => {
       end: () => undefined,
       destroy: () => undefined,
     });
-    cluster.parts.pump.input(() => {
+    cluster.kit.clockController.input(() => {
       node!.process.deliver(() =>
         session.receive(Buffer.from('CLUSTER BUMPEPOCH\r\nPUBLISH channel text\r\n')),
       );
@@ -114,7 +114,7 @@ describe('at the end of an event loop cycle (beforeSleep), a node', () => {
 
 describe('a node that cannot save nodes.conf', () => {
   it('exits, because it could forget its vote', () => {
-    const machine = new World().start({ cluster: true });
+    const machine = new NodeEnvironment().start({ cluster: true });
     machine.storage.write = () => {
       throw new Error('No space left on device');
     };
@@ -135,7 +135,7 @@ describe('replies of one command on several connections', () => {
   }
 
   it('reach the publisher before the subscribers', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const [subscriber, publisher] = [machine.connect(), machine.connect()];
     subscriber.send('SUBSCRIBE news');
     const order = orderOfWrites({ subscriber, publisher });
@@ -152,7 +152,7 @@ describe('replies of one command on several connections', () => {
     ['7.2', 'MONITOR', 'GET key', 'listener'],
     ['7.2', 'MONITOR', 'EVAL return 0', 'writer'],
   ] as const)('on %s, after %s and %s, reach the %s first', (version, listen, command, first) => {
-    const machine = new World().start({ version, config: { 'notify-keyspace-events': 'EA' } });
+    const machine = new NodeEnvironment().start({ version, config: { 'notify-keyspace-events': 'EA' } });
     const [listener, writer] = [machine.connect(), machine.connect()];
     listener.send(listen);
     const order = orderOfWrites({ listener, writer });
@@ -161,7 +161,7 @@ describe('replies of one command on several connections', () => {
   });
 
   it('reach a blocked client before the client that pushed', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const [worker, producer] = [machine.connect(), machine.connect()];
     worker.send('BLPOP jobs 0');
     const order = orderOfWrites({ worker, producer });

@@ -1,22 +1,24 @@
 /** Limits on the buffers of clients: https://redis.io/docs/latest/develop/reference/clients/ */
 import { describe, expect, it } from 'vitest';
-import { type Client, type Machine, World } from './world.js';
+import { type Client, NodeEnvironment, type NodeUnderTest } from './world.js';
 
 const MB = 1024 * 1024;
 
 /** One field of a client in CLIENT LIST; undefined: there is no such client. */
-function field(machine: Machine, client: Client, name: string): string | undefined {
+function field(machine: NodeUnderTest, client: Client, name: string): string | undefined {
   const list = machine.ask(`CLIENT LIST ID ${client.session.id}`);
   return new RegExp(` ${name}=(\\S*)`).exec(list)?.[1];
 }
 
-function info(machine: Machine, name: string): string {
+function info(machine: NodeUnderTest, name: string): string {
   return new RegExp(`^${name}:(.*)\\r`, 'm').exec(machine.ask('INFO everything'))?.[1] ?? '';
 }
 
 describe('client-output-buffer-limit', () => {
   it('closes a subscriber that does not read, at the hard limit', () => {
-    const machine = new World().start({ config: { 'client-output-buffer-limit': 'pubsub 100000 0 0' } });
+    const machine = new NodeEnvironment().start({
+      config: { 'client-output-buffer-limit': 'pubsub 100000 0 0' },
+    });
     const subscriber = machine.connect();
     subscriber.ask('SUBSCRIBE news');
     subscriber.reads = false;
@@ -36,7 +38,7 @@ describe('client-output-buffer-limit', () => {
   });
 
   it('the soft limit has to be exceeded for some seconds', () => {
-    const machine = new World().start({
+    const machine = new NodeEnvironment().start({
       config: { 'client-output-buffer-limit': 'pubsub 0 50000 3' },
     });
     const subscriber = machine.connect();
@@ -51,7 +53,9 @@ describe('client-output-buffer-limit', () => {
   });
 
   it('one reply that is too long closes the connection without a byte of it', () => {
-    const machine = new World().start({ config: { 'client-output-buffer-limit': 'normal 100000 0 0' } });
+    const machine = new NodeEnvironment().start({
+      config: { 'client-output-buffer-limit': 'normal 100000 0 0' },
+    });
     const client = machine.connect();
     client.ask(`SETRANGE key ${MB} v`);
     expect(client.ask('GET key', 'SET after x')).toBe('');
@@ -62,7 +66,7 @@ describe('client-output-buffer-limit', () => {
   it.each(['HRANDFIELD hash', 'SRANDMEMBER set', 'ZRANDMEMBER zset'])(
     '%s with an endless count closes the connection at once',
     (command) => {
-      const machine = new World().start();
+      const machine = new NodeEnvironment().start();
       const client = machine.connect();
       client.ask('HSET hash a b', 'SADD set a', 'ZADD zset 1 a');
       expect(client.ask(`${command} -9223372036854775`)).toBe('');
@@ -72,7 +76,9 @@ describe('client-output-buffer-limit', () => {
   );
 
   it('a transaction runs even if its reply exceeds the limit', () => {
-    const machine = new World().start({ config: { 'client-output-buffer-limit': 'normal 100000 0 0' } });
+    const machine = new NodeEnvironment().start({
+      config: { 'client-output-buffer-limit': 'normal 100000 0 0' },
+    });
     machine.ask(`SETRANGE key ${MB} v`);
     const client = machine.connect();
     client.ask('MULTI', 'SET one 1', 'GET key', 'SET two 2', 'EXEC');
@@ -81,7 +87,7 @@ describe('client-output-buffer-limit', () => {
   });
 
   it('closes a replica that does not read, but never at a limit below the backlog size', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const master = world.start({
       config: { 'client-output-buffer-limit': 'replica 100000 0 0', 'repl-backlog-size': '1mb' },
     });
@@ -106,7 +112,7 @@ describe('client-output-buffer-limit', () => {
 
 describe('client-query-buffer-limit', () => {
   it('closes a client whose incomplete request exceeds the limit', () => {
-    const machine = new World().start({ config: { 'client-query-buffer-limit': '1mb' } });
+    const machine = new NodeEnvironment().start({ config: { 'client-query-buffer-limit': '1mb' } });
     const client = machine.connect();
     client.sendBytes(`*2\r\n$3\r\nGET\r\n$${3 * MB}\r\n`);
     client.sendBytes('x'.repeat(MB + 100));
@@ -119,7 +125,7 @@ describe('client-query-buffer-limit', () => {
 
 describe('maxmemory-clients', () => {
   it('closes the largest client first, until the others fit', () => {
-    const machine = new World().start({ config: { 'maxmemory-clients': '3mb' } });
+    const machine = new NodeEnvironment().start({ config: { 'maxmemory-clients': '3mb' } });
     const sizes = [200_000, 1_500_000, 600_000];
     const clients = sizes.map((size) => {
       const client = machine.connect();
@@ -136,7 +142,7 @@ describe('maxmemory-clients', () => {
   });
 
   it('spares NO-EVICT clients, but still counts them', () => {
-    const machine = new World().start({ config: { 'maxmemory-clients': '1mb' } });
+    const machine = new NodeEnvironment().start({ config: { 'maxmemory-clients': '1mb' } });
     const spared = machine.connect();
     spared.ask('CLIENT NO-EVICT ON');
     spared.sendBytes(`*1\r\n$2000000\r\n${'x'.repeat(2_000_000)}`);
@@ -186,14 +192,14 @@ describe('maxmemory-clients', () => {
       },
     ],
   ])('counts %s', (_what, use) => {
-    const machine = new World().start({ config: { 'maxmemory-clients': '500000' } });
+    const machine = new NodeEnvironment().start({ config: { 'maxmemory-clients': '500000' } });
     const client = machine.connect();
     use(client);
     expect(client.closed).toBe('destroyed');
   });
 
   it('may be a percentage of maxmemory, and is at least 128 KB', () => {
-    const machine = new World().start({ config: { maxmemory: '20mb', 'maxmemory-clients': '5%' } });
+    const machine = new NodeEnvironment().start({ config: { maxmemory: '20mb', 'maxmemory-clients': '5%' } });
     const client = machine.connect();
     client.sendBytes(`*1\r\n$700000\r\n${'x'.repeat(700_000)}`);
     expect(client.closed).toBe('no');
@@ -205,7 +211,7 @@ describe('maxmemory-clients', () => {
 
 describe('the buffers of a client', () => {
   it('shrink with time', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     client.ask('PING');
     expect([field(machine, client, 'qbuf-free'), field(machine, client, 'rbs')]).toEqual(['16386', '16392']);
@@ -217,7 +223,7 @@ describe('the buffers of a client', () => {
   });
 
   it('hold unread output, and appear in INFO', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     client.reads = false;
     client.send(`ECHO ${'x'.repeat(100_000)}`);
@@ -235,7 +241,7 @@ describe('the buffers of a client', () => {
 
 describe('timeout', () => {
   it('closes a client that is idle for that many seconds', () => {
-    const machine = new World().start({ config: { timeout: 5, loglevel: 'verbose' } });
+    const machine = new NodeEnvironment().start({ config: { timeout: 5, loglevel: 'verbose' } });
     const [idle, blocked, subscriber] = [machine.connect(), machine.connect(), machine.connect()];
     idle.ask('PING');
     blocked.send('BLPOP list 0');
@@ -250,7 +256,7 @@ describe('timeout', () => {
 
 describe('a replica that sends its master a command which gets a reply', () => {
   it.each(['PING', 'XINFO HELP', 'NOSUCH'])('is disconnected: %s', (command) => {
-    const machine = new World().start({ config: { 'repl-diskless-sync-delay': 0 } });
+    const machine = new NodeEnvironment().start({ config: { 'repl-diskless-sync-delay': 0 } });
     const replica = machine.connect();
     replica.ask('PSYNC ? -1');
     replica.ask('REPLCONF ACK 0');

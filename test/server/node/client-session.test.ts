@@ -1,8 +1,8 @@
 /** One client of a node: requests in, replies out, CLIENT REPLY, waits and ends. */
 import { describe, expect, it } from 'vitest';
-import { type Client, type Machine, World } from './world.js';
+import { type Client, NodeEnvironment, type NodeUnderTest } from './world.js';
 
-const start = (): Machine => new World().start();
+const start = (): NodeUnderTest => new NodeEnvironment().start();
 const connect = (): Client => start().connect();
 
 describe('replies', () => {

@@ -1,6 +1,6 @@
 /** The checks that a command passes before it runs, in the order of processCommand (server.c). */
 import { describe, expect, it } from 'vitest';
-import { type Machine, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest } from './world.js';
 
 const NOAUTH = '-NOAUTH Authentication required.\r\n';
 const READONLY = "-READONLY You can't write against a read only replica.\r\n";
@@ -8,16 +8,16 @@ const MASTERDOWN = "-MASTERDOWN Link with MASTER is down and replica-serve-stale
 const LOADING = '-LOADING Redis is loading the dataset in memory\r\n';
 const NOREPLICAS = '-NOREPLICAS Not enough good replicas to write.\r\n';
 
-function alone(config: Record<string, string> = {}): Machine {
-  return new World().start({ config });
+function alone(config: Record<string, string> = {}): NodeUnderTest {
+  return new NodeEnvironment().start({ config });
 }
 
 /** Starts a replica whose master is either reachable or not. */
 function replicaOf(
-  master: Machine | null,
+  master: NodeUnderTest | null,
   config: Record<string, string> = {},
-  world = master?.world ?? new World(),
-): Machine {
+  world = master?.world ?? new NodeEnvironment(),
+): NodeUnderTest {
   const replica = world.start({ config });
   replica.ask(`REPLICAOF 127.0.0.1 ${master?.port ?? 1}`);
   world.pass(10_000);
@@ -67,7 +67,7 @@ describe('the order of checks before a command', () => {
   });
 
   it('MOVED is reported before NOREPLICAS', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const machine = world.start({
       cluster: true,
       config: { 'min-replicas-to-write': '1', 'cluster-require-full-coverage': 'no' },
@@ -177,7 +177,7 @@ describe('a transaction', () => {
     ['keys of two slots', 'MGET a b'],
     ['a key of a slot that nobody serves', 'GET key'],
   ])('is aborted by %s', (_fault, command) => {
-    const machine = new World().start({
+    const machine = new NodeEnvironment().start({
       cluster: true,
       config: { 'enable-debug-command': 'no', 'cluster-require-full-coverage': 'no' },
     });
@@ -200,14 +200,14 @@ describe('a transaction', () => {
   });
 
   it('is not redirected once it is aborted, whatever is queued afterwards', () => {
-    const client = new World().start({ cluster: true }).connect();
+    const client = new NodeEnvironment().start({ cluster: true }).connect();
     expect(client.ask('MULTI', 'NOSUCH', 'GET a', 'GET b', 'EXEC')).toMatch(
       /^\+OK\r\n-ERR unknown.*\r\n\+QUEUED\r\n\+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors\.\r\n$/,
     );
   });
 
   it('is not redirected when its watched key has changed', () => {
-    const machine = new World().start({ cluster: true });
+    const machine = new NodeEnvironment().start({ cluster: true });
     const client = machine.connect();
     client.ask('WATCH key');
     machine.ask('SET key value');
@@ -215,7 +215,7 @@ describe('a transaction', () => {
   });
 
   it('is refused at EXEC and discarded when its keys are in two slots', () => {
-    const client = new World().start({ cluster: true }).connect();
+    const client = new NodeEnvironment().start({ cluster: true }).connect();
     expect(client.ask('WATCH {a}1', 'MULTI', 'GET a', 'GET b', 'EXEC')).toBe(
       "+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n-CROSSSLOT Keys in request don't hash to the same slot\r\n",
     );
@@ -246,8 +246,11 @@ describe('a transaction', () => {
 
 describe('ASKING', () => {
   /** A node in cluster mode that does not serve the slot of `key`. */
-  function clustered(): Machine {
-    const machine = new World().start({ cluster: true, config: { 'cluster-require-full-coverage': 'no' } });
+  function clustered(): NodeUnderTest {
+    const machine = new NodeEnvironment().start({
+      cluster: true,
+      config: { 'cluster-require-full-coverage': 'no' },
+    });
     machine.ask('CLUSTER DELSLOTS 12539');
     return machine;
   }

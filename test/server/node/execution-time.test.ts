@@ -2,11 +2,11 @@
 
 import { expect, it } from 'vitest';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
-import { World } from './world.js';
+import { NodeEnvironment } from './world.js';
 
 /** The microseconds that two TIMEs in one transaction tell. */
 function timesInTransaction(version: RedisVersion): [string, string] {
-  const machine = new World().start({ version });
+  const machine = new NodeEnvironment().start({ version });
   const reply = machine.ask('MULTI', 'TIME', 'TIME', 'EXEC');
   const [first = '', second = ''] = [...reply.matchAll(/\$\d+\r\n(\d+)\r\n\$\d+\r\n(\d+)/g)].map(
     ([, , microseconds]) => microseconds,

@@ -4,7 +4,7 @@ import type { Command } from '../../../src/server/commands/command.js';
 import { CommandTable } from '../../../src/server/commands/table.js';
 import { commandTableOf } from '../../../src/server/modules/command-table.js';
 import { OK } from '../../../src/server/resp/reply.js';
-import { type Machine, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest } from './world.js';
 
 const declare = (name: string, run: NonNullable<Command['run']>, more: Partial<Command> = {}): Command => ({
   name,
@@ -28,8 +28,8 @@ const BROKEN: readonly Command[] = [
   }),
 ];
 
-function start(cluster = false): Machine {
-  const machine = new World().start({ cluster });
+function start(cluster = false): NodeUnderTest {
+  const machine = new NodeEnvironment().start({ cluster });
   const groups = [[...commandTableOf('7.2').commands.values()].map(({ declaration }) => declaration), BROKEN];
   Object.assign(machine.node, { commands: new CommandTable('7.2', groups) });
   return machine;

@@ -1,14 +1,14 @@
 /** What INFO and LATENCY tell of durations and rates, on a clock on which only sleeping takes time. */
 import { describe, expect, it } from 'vitest';
-import { type Machine, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest } from './world.js';
 
-function info(machine: Machine, name: string): string {
+function info(machine: NodeUnderTest, name: string): string {
   return new RegExp(`^${name}:(.*)\\r`, 'm').exec(machine.ask('INFO everything'))?.[1] ?? '';
 }
 
 describe('LATENCY', () => {
-  function sleeper(): Machine {
-    const machine = new World().start({ config: { 'latency-monitor-threshold': 200 } });
+  function sleeper(): NodeUnderTest {
+    const machine = new NodeEnvironment().start({ config: { 'latency-monitor-threshold': 200 } });
     for (const seconds of [0.3, 0.1, 0.5, 0.4]) {
       machine.ask(`DEBUG SLEEP ${seconds}`);
       machine.world.pass(2000);
@@ -53,7 +53,7 @@ describe('LATENCY', () => {
   });
 
   it('records the expiry of a large value, unless it is freed lazily', () => {
-    const machine = new World().start({ config: { 'latency-monitor-threshold': 1 } });
+    const machine = new NodeEnvironment().start({ config: { 'latency-monitor-threshold': 1 } });
     const members = Array.from({ length: 20_000 }, (_, index) => `member${index}`).join(' ');
     const expire = (): void => {
       machine.ask(`SADD set ${members}`, 'PEXPIRE set 50');
@@ -84,7 +84,7 @@ describe('LATENCY', () => {
 
 describe('INFO stats', () => {
   it('reports the instantaneous rates', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     for (let tenth = 0; tenth < 20; tenth++) {
       client.ask(...Array.from({ length: 10 }, () => 'PING'));
@@ -100,7 +100,7 @@ describe('INFO stats', () => {
   });
 
   it('counts reads, writes and the network bytes of replication', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const master = world.start();
     const replica = world.start();
     replica.ask(`REPLICAOF 127.0.0.1 ${master.port}`);
@@ -118,7 +118,7 @@ describe('INFO stats', () => {
   });
 
   it('counts lazy frees, and the commands of one event loop cycle', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     const members = Array.from({ length: 200 }, (_, index) => `member${index}`).join(' ');
     client.ask(`SADD set ${members}`, 'SADD small a', 'SET string x', 'UNLINK set small string');
@@ -132,7 +132,7 @@ describe('INFO stats', () => {
   });
 
   it('reports the average TTL', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     machine.ask('SETEX a 100 x', 'SETEX b 200 x', 'SET c x');
     expect(info(machine, 'db0')).toBe('keys=3,expires=2,avg_ttl=150000');
     machine.world.pass(10_000);

@@ -1,9 +1,9 @@
 /** What list-compress-depth saves. */
 import { expect, it } from 'vitest';
-import { World } from './world.js';
+import { NodeEnvironment } from './world.js';
 
 function memoryUsage(depth: number): number {
-  const machine = new World().start({
+  const machine = new NodeEnvironment().start({
     config: { 'list-compress-depth': depth, 'list-max-listpack-size': 2 },
   });
   for (let element = 0; element < 10; element++) machine.ask(`RPUSH list ${'x'.repeat(500)}`);

@@ -8,14 +8,14 @@ import type { Reply } from '../../../src/server/resp/reply.js';
 import { encodeReply } from '../../../src/server/resp/reply-encoder.js';
 import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
 import { SLOW } from '../../support/slow.js';
-import { type Client, World } from './world.js';
+import { type Client, NodeEnvironment } from './world.js';
 
 const ENDLESS = 'while true do end';
 const COUNTING = 'local n = 0 for i = 1, 3000000 do n = n + 1 end return n';
 
 /** Starts a node on which a second of real time passes each time a script checks the clock. */
 function start(config: Record<string, string | number> = {}) {
-  const world = new World();
+  const world = new NodeEnvironment();
   const node = world.start({ config });
   world.lookMs = 1000;
   return { world, node, script: node.connect(), other: node.connect() };
@@ -41,7 +41,7 @@ describe('a long script', () => {
   });
 
   it('sees TIME move on after the threshold, as in Redis 8.8', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const script = world.start({ version: '8.8', config: { 'busy-reply-threshold': 1 } }).connect();
     world.lookMs = 1000;
     evaluate(script, 'local s = redis.call("TIME")[1] while redis.call("TIME")[1] == s do end return 1');
@@ -198,7 +198,7 @@ it('nodes that end leave no Lua state behind', () => {
   const engine = luaEngine();
   const before = engine.stateCount;
   for (let round = 0; round < 50; round++) {
-    const world = new World();
+    const world = new NodeEnvironment();
     const node = world.start();
     expect(evaluate(node.connect(), 'return redis.call("SET", KEYS[1], 1)', 'key')).toBe('+OK\r\n');
     expect(engine.stateCount).toBe(before + 1);

@@ -1,8 +1,8 @@
 /** The link to the master as a client of the replica: https://redis.io/docs/latest/commands/client-list/ */
 import { describe, expect, it } from 'vitest';
-import { type Machine, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest } from './world.js';
 
-function replicaOf(world: World, master: Machine): Machine {
+function replicaOf(world: NodeEnvironment, master: NodeUnderTest): NodeUnderTest {
   const replica = world.start();
   replica.ask(`REPLICAOF 127.0.0.1 ${master.port}`);
   world.pass(10_000);
@@ -11,7 +11,7 @@ function replicaOf(world: World, master: Machine): Machine {
 
 describe('the link to the master', () => {
   it('is listed as a client of its own while it is up', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const master = world.start();
     expect(master.ask('CLIENT LIST TYPE master')).toBe('$0\r\n\r\n');
     const replica = replicaOf(world, master);
@@ -31,7 +31,7 @@ describe('the link to the master', () => {
   });
 
   it('comes back after CLIENT KILL, with what was written meanwhile', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const master = world.start();
     const replica = replicaOf(world, master);
     expect(replica.ask('CLIENT KILL TYPE master')).toBe(':1\r\n');

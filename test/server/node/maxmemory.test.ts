@@ -1,14 +1,18 @@
 /** maxmemory: https://redis.io/docs/latest/develop/reference/eviction/ What a real server says is in test/parity. */
 import { describe, expect, it } from 'vitest';
 import type { EvictionPolicy } from '../../../src/server/keyspace/eviction.js';
-import { type Client, type Machine, World } from './world.js';
+import { type Client, NodeEnvironment, type NodeUnderTest } from './world.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 const VALUE = 'x'.repeat(1000);
 
 /** Starts a node whose maxmemory is this many bytes above its current usage. */
-function nodeWithRoom(bytes: number, policy: EvictionPolicy, config: Record<string, string> = {}): Machine {
-  const machine = new World().start({ config });
+function nodeWithRoom(
+  bytes: number,
+  policy: EvictionPolicy,
+  config: Record<string, string> = {},
+): NodeUnderTest {
+  const machine = new NodeEnvironment().start({ config });
   machine.ask(
     `CONFIG SET maxmemory-policy ${policy}`,
     `CONFIG SET maxmemory ${machine.node.memory.usedBytes + 40_000 + bytes}`,
@@ -22,13 +26,13 @@ function fill(client: Client, count: number, key = (number: number) => `key:${nu
   return answers;
 }
 
-function info(machine: Machine, field: string): string {
+function info(machine: NodeUnderTest, field: string): string {
   return new RegExp(`^${field}:(.*)\r`, 'm').exec(machine.ask('INFO everything'))?.[1] ?? '';
 }
 
 describe('used_memory', () => {
   it('grows with each type of value and shrinks to what it was', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     const empty = machine.node.keyspace.memoryBytes;
     for (const write of [
@@ -55,7 +59,7 @@ describe('used_memory', () => {
   });
 
   it('tracks collections that change in place, and returns to its old value when they are emptied', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     const numbers = Array.from({ length: 300 }, (_, number) => number);
     const value = (number: number): string => `${'v'.repeat(number % 90)}${number}`;
@@ -99,7 +103,7 @@ describe('used_memory', () => {
   });
 
   it('includes TTLs, and used_memory_peak does not fall', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     fill(machine.connect(), 100);
     const used = machine.node.memory.usedBytes;
     machine.ask('EXPIRE key:1 100');
@@ -234,7 +238,7 @@ describe('maxmemory', () => {
   });
 
   it('is applied when it is set at run time, with a warning', () => {
-    const machine = new World().start({ config: { 'maxmemory-policy': 'allkeys-random' } });
+    const machine = new NodeEnvironment().start({ config: { 'maxmemory-policy': 'allkeys-random' } });
     fill(machine.connect(), 200);
     machine.world.pass(5000);
     const limit = machine.node.memory.usedBytes - 100_000;
@@ -287,7 +291,7 @@ describe('maxmemory', () => {
   });
 
   it('is ignored on a replica, unless replica-ignore-maxmemory is off', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const master = world.start();
     const replica = world.start();
     replica.ask(`REPLICAOF 127.0.0.1 ${master.port}`);

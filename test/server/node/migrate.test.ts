@@ -1,15 +1,15 @@
 /** MIGRATE between nodes of one network: what arrives, what stays, what is replicated, and what happens when the target cannot be reached. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type Machine, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest } from './world.js';
 
 const TARGET_FAILED = '-IOERR error or timeout reading to target instance\r\n';
 const CANNOT_CONNECT = '-IOERR error or timeout connecting to the client\r\n';
 
-let world: World;
-let source: Machine;
-let target: Machine;
+let world: NodeEnvironment;
+let source: NodeUnderTest;
+let target: NodeUnderTest;
 beforeEach(() => {
-  world = new World();
+  world = new NodeEnvironment();
   source = world.start();
   target = world.start();
 });
@@ -157,7 +157,7 @@ describe('MIGRATE', () => {
 
 describe('a slot between two masters', () => {
   it('is moved key by key; the importing node takes them without ASKING', () => {
-    const cluster = new World();
+    const cluster = new NodeEnvironment();
     const from = cluster.start({ cluster: true });
     const to = cluster.start({ cluster: true });
     from.ask('SET {t}a 1', 'SET {t}b 2');

@@ -1,8 +1,8 @@
 /** CLIENT PAUSE, and the pause of a manual failover beside it. */
 import { describe, expect, it } from 'vitest';
-import { type Machine, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest } from './world.js';
 
-const start = (config: Record<string, string> = {}): Machine => new World().start({ config });
+const start = (config: Record<string, string> = {}): NodeUnderTest => new NodeEnvironment().start({ config });
 
 describe('CLIENT PAUSE', () => {
   it('WRITE holds back only commands that may be replicated', () => {

@@ -1,10 +1,10 @@
 /** The process around a node: what waits while it is paused or asleep, and in which order it goes on. */
 import { describe, expect, it } from 'vitest';
-import { World } from './world.js';
+import { NodeEnvironment } from './world.js';
 
 describe('input that arrives at a paused node', () => {
   it('is handled in order on resume', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const clients = [machine.connect(), machine.connect()];
     machine.process.pause();
     clients[0]!.send('APPEND key a');
@@ -17,7 +17,7 @@ describe('input that arrives at a paused node', () => {
   });
 
   it('includes the timers that became due', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     client.send('WAIT 1 100');
     machine.process.pause();
@@ -28,7 +28,7 @@ describe('input that arrives at a paused node', () => {
   });
 
   it('is lost when it is killed, and does not run after a restart', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     machine.process.pause();
     client.send('SET key value');
@@ -41,7 +41,7 @@ describe('input that arrives at a paused node', () => {
   });
 
   it('keeps waiting after resume() if one of its commands is DEBUG SLEEP', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     const other = machine.connect();
     machine.process.pause();
@@ -56,7 +56,7 @@ describe('input that arrives at a paused node', () => {
 
 describe('a node in DEBUG SLEEP', () => {
   it('handles input that arrived during the sleep before input that arrives as it wakes', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const { world } = machine;
     const [client, early, late] = [machine.connect(), machine.connect(), machine.connect()];
     // Comes at the very time of waking up, and is scheduled before the sleep begins.
@@ -68,7 +68,7 @@ describe('a node in DEBUG SLEEP', () => {
   });
 
   it('runs no timer and no cron meanwhile', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const stream = machine.watchStream();
     machine.ask('SET key value PX 100');
     stream.length = 0;
@@ -80,7 +80,7 @@ describe('a node in DEBUG SLEEP', () => {
   });
 
   it('does not save or send before it wakes', () => {
-    const machine = new World().start({ cluster: true });
+    const machine = new NodeEnvironment().start({ cluster: true });
     let saves = 0;
     const write = machine.storage.write.bind(machine.storage);
     machine.storage.write = (...args) => {
@@ -95,7 +95,7 @@ describe('a node in DEBUG SLEEP', () => {
   });
 
   it('sleeps again for a second pipelined DEBUG SLEEP', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const client = machine.connect();
     client.send('DEBUG SLEEP 1', 'DEBUG SLEEP 0.5', 'PING');
     machine.world.pass(1499);
@@ -105,7 +105,7 @@ describe('a node in DEBUG SLEEP', () => {
   });
 
   it('does not sleep for 0 seconds or for a value that is no number', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     expect(machine.ask('DEBUG SLEEP 0', 'DEBUG SLEEP long', 'DEBUG SLEEP -1', 'PING')).toBe(
       '+OK\r\n+OK\r\n+OK\r\n+PONG\r\n',
     );
@@ -114,7 +114,7 @@ describe('a node in DEBUG SLEEP', () => {
 
 describe('a node that a command shuts down', () => {
   it('sends no more replies, not even to earlier commands in the pipeline', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     const [client, other] = [machine.connect(), machine.connect()];
     client.send('SET key value', 'SHUTDOWN NOSAVE', 'PING');
     expect([client.take(), client.closed, other.closed]).toEqual(['', 'destroyed', 'destroyed']);
@@ -123,7 +123,7 @@ describe('a node that a command shuts down', () => {
   });
 
   it('runs no later commands', () => {
-    const machine = new World().start({ cluster: true });
+    const machine = new NodeEnvironment().start({ cluster: true });
     machine.connect().send('SHUTDOWN NOSAVE', 'CLUSTER DELSLOTS 1');
     machine.process.start();
     machine.world.pass(3000);
@@ -133,7 +133,7 @@ describe('a node that a command shuts down', () => {
 
 describe('a node that simulates loading without a file', () => {
   it('estimates the remaining time in INFO, which clients wait for', () => {
-    const machine = new World().start();
+    const machine = new NodeEnvironment().start();
     machine.process.kill();
     machine.process.start(6000);
     machine.world.pass(2000);

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/server/commands/command.js';
 import { CommandTable } from '../../../src/server/commands/table.js';
 import { OK } from '../../../src/server/resp/reply.js';
-import { type Machine, START_MS, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest, START_MS } from './world.js';
 
-function start(): { machine: Machine; stream: string[] } {
-  const machine = new World().start();
+function start(): { machine: NodeUnderTest; stream: string[] } {
+  const machine = new NodeEnvironment().start();
   return { machine, stream: machine.watchStream() };
 }
 
@@ -65,7 +65,7 @@ describe('the replication stream', () => {
   });
 
   it('gets, in 7.0, the database of a transaction before it', () => {
-    const machine = new World().start({ version: '7.0' });
+    const machine = new NodeEnvironment().start({ version: '7.0' });
     const stream = machine.watchStream();
     machine.ask('SELECT 2', 'MULTI', 'SET a 1', 'SELECT 3', 'SET b 2', 'EXEC');
     expect(stream).toEqual(['2 MULTI', '2 SET a 1', '3 SET b 2', '-1 EXEC']);

@@ -1,12 +1,12 @@
 /** The counters that commands leave: commandstats, errorstats and the totals (call() and rejectCommand() of server.c). */
 import { describe, expect, it } from 'vitest';
 import { ErrorReply } from '../../../src/server/resp/reply.js';
-import { type Machine, World } from './world.js';
+import { NodeEnvironment, type NodeUnderTest } from './world.js';
 
-const start = (config: Record<string, string> = {}): Machine => new World().start({ config });
+const start = (config: Record<string, string> = {}): NodeUnderTest => new NodeEnvironment().start({ config });
 
 /** INFO commandstats, `calls/rejected/failed` by name. */
-function commandsOf(machine: Machine): Record<string, string> {
+function commandsOf(machine: NodeUnderTest): Record<string, string> {
   const found: Record<string, string> = {};
   const line =
     /^cmdstat_([^:]+):calls=(\d+),usec=\d+,usec_per_call=[\d.]+,rejected_calls=(\d+),failed_calls=(\d+)/gm;
@@ -17,7 +17,7 @@ function commandsOf(machine: Machine): Record<string, string> {
 }
 
 /** INFO errorstats, by code. */
-function errorsOf(machine: Machine): Record<string, number> {
+function errorsOf(machine: NodeUnderTest): Record<string, number> {
   const found = machine.ask('INFO errorstats').matchAll(/^errorstat_([^:]+):count=(\d+)/gm);
   return Object.fromEntries([...found].map(([, code, count]) => [code, Number(count)]));
 }
@@ -73,7 +73,10 @@ describe('commandstats', () => {
   });
 
   it('count redirections as rejected', () => {
-    const machine = new World().start({ cluster: true, config: { 'cluster-require-full-coverage': 'no' } });
+    const machine = new NodeEnvironment().start({
+      cluster: true,
+      config: { 'cluster-require-full-coverage': 'no' },
+    });
     machine.ask('CLUSTER DELSLOTS 12539', 'GET key', 'MGET a b', 'MULTI', 'GET a', 'GET b', 'EXEC');
     expect(commandsOf(machine)).toMatchObject({ get: '0/1/0', mget: '0/1/0', exec: '0/1/0' });
   });
@@ -110,7 +113,10 @@ describe('errorstats', () => {
   });
 
   it('count redirections', () => {
-    const machine = new World().start({ cluster: true, config: { 'cluster-require-full-coverage': 'no' } });
+    const machine = new NodeEnvironment().start({
+      cluster: true,
+      config: { 'cluster-require-full-coverage': 'no' },
+    });
     machine.ask('CLUSTER DELSLOTS 12539', 'GET key', 'MGET a b');
     expect(errorsOf(machine)).toEqual({ CLUSTERDOWN: 1, CROSSSLOT: 1 });
   });
@@ -138,7 +144,7 @@ describe('errorstats', () => {
 });
 
 describe('the totals', () => {
-  const totalOf = (machine: Machine, name: string): number =>
+  const totalOf = (machine: NodeUnderTest, name: string): number =>
     Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(machine.ask('INFO stats'))?.[1]);
 
   it('count commands that ran, those of transactions too', () => {

@@ -1,12 +1,12 @@
 /** Node processes on virtual time without sockets, and clients whose bytes go straight in and out. */
 
-import { nodesConfsOf, planCluster } from '../../../src/kit/topologies/cluster/formation.js';
+import { planCluster, renderNodesConfs } from '../../../src/kit/topologies/cluster/formation.js';
 import type { ConfigValue } from '../../../src/server/config/config.js';
 import { luaEngine } from '../../../src/server/io/lua-interpreter.js';
 import type { ModuleName } from '../../../src/server/modules/index.js';
 import type { ClientSession } from '../../../src/server/node/clients/client-session.js';
 import type { Node, SentinelMode } from '../../../src/server/node/node.js';
-import type { NodeEvent, ScriptingHost } from '../../../src/server/node/ports.js';
+import type { NodeEvent, ScriptingHost } from '../../../src/server/node/node-host.js';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
 import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -31,7 +31,7 @@ export interface NodeSettings {
 }
 
 /** The time and the network that the nodes of a test share. */
-export class World {
+export class NodeEnvironment {
   readonly clock = new VirtualClock(START_MS);
   readonly network = new Network(this.clock);
   readonly random = new Random(1);
@@ -64,16 +64,16 @@ export class World {
     files = {},
     sentinel,
     modules = [],
-  }: NodeSettings = {}): Machine {
+  }: NodeSettings = {}): NodeUnderTest {
     const port = ++this.#lastPort;
     const address = { ip: '127.0.0.1', port, busPort: port + 10_000 };
     const storage = new MemoryStorage();
     for (const [file, text] of Object.entries(files)) storage.write(file, Buffer.from(text, 'latin1'), true);
     if (cluster) {
       const plan = planCluster([address], [{ replicas: 0 }], this.random);
-      storage.write('nodes.conf', Buffer.from(nodesConfsOf(plan, { version })[0] ?? ''), false);
+      storage.write('nodes.conf', Buffer.from(renderNodesConfs(plan, { version })[0] ?? ''), false);
     }
-    const machine = new Machine(
+    const machine = new NodeUnderTest(
       this,
       storage,
       version,
@@ -96,8 +96,8 @@ export class World {
 }
 
 /** One node with its process, and the logs and events that it has emitted. */
-export class Machine {
-  readonly world: World;
+export class NodeUnderTest {
+  readonly world: NodeEnvironment;
   readonly port: number;
   readonly storage: MemoryStorage;
   readonly process: NodeProcess;
@@ -106,7 +106,7 @@ export class Machine {
   #clients = 0;
 
   constructor(
-    world: World,
+    world: NodeEnvironment,
     storage: MemoryStorage,
     version: RedisVersion,
     address: { readonly ip: string; readonly port: number; readonly busPort: number },
@@ -180,9 +180,9 @@ export class Client {
   closed: 'no' | 'end' | 'destroyed' = 'no';
   /** False: what the node writes stays in the socket. */
   reads = true;
-  readonly #machine: Machine;
+  readonly #machine: NodeUnderTest;
 
-  constructor(machine: Machine, address: string) {
+  constructor(machine: NodeUnderTest, address: string) {
     this.#machine = machine;
     const pending = (): number => (this.reads ? 0 : this.writes.reduce((sum, { length }) => sum + length, 0));
     this.session = machine.process.acceptClient({

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { StartError } from '../../../src/server/persistence/start-error.js';
 import { Random } from '../../../src/server/time/random.js';
 import { SLOW } from '../../support/slow.js';
-import type { Machine } from '../node/world.js';
-import { World } from '../node/world.js';
+import type { NodeUnderTest } from '../node/world.js';
+import { NodeEnvironment } from '../node/world.js';
 import { startWith, textOf } from './machine.js';
 
 const ROUNDS = 150;
@@ -26,7 +26,7 @@ const TARGETS = [
   ['appendonlydir/appendonly.aof.2.base.aof', { save: '', appendonly: true, 'aof-use-rdb-preamble': false }],
 ] as const;
 
-function fill(machine: Machine): void {
+function fill(machine: NodeUnderTest): void {
   const client = machine.connect();
   for (const command of COMMANDS) client.ask(command);
   client.ask('SAVE', 'BGREWRITEAOF');
@@ -35,7 +35,7 @@ function fill(machine: Machine): void {
 }
 
 /** Starts with the file as it was damaged. @returns keys, or null: it did not start, and said why. */
-function startDamaged(machine: Machine, file: string, content: Buffer): number | null {
+function startDamaged(machine: NodeUnderTest, file: string, content: Buffer): number | null {
   machine.process.kill();
   machine.storage.write(file, content, true);
   machine.logs.length = 0;
@@ -51,13 +51,13 @@ function startDamaged(machine: Machine, file: string, content: Buffer): number |
   return Number(machine.ask('DBSIZE').slice(1));
 }
 
-function restore(machine: Machine, files: ReadonlyMap<string, Uint8Array>): void {
+function restore(machine: NodeUnderTest, files: ReadonlyMap<string, Uint8Array>): void {
   machine.process.kill();
   machine.storage.erase();
   for (const [path, content] of files) machine.storage.write(path, content, true);
 }
 
-function filesOf({ storage }: Machine): Map<string, Uint8Array> {
+function filesOf({ storage }: NodeUnderTest): Map<string, Uint8Array> {
   return new Map(storage.files.map((path) => [path, Buffer.from(storage.read(path) ?? [])]));
 }
 
@@ -99,7 +99,7 @@ describe.each(TARGETS)('%s', (file, config) => {
 describe('nodes.conf', () => {
   it("loads a damaged nodes.conf, or rejects it with Redis's message", () => {
     const random = new Random(9);
-    const world = new World();
+    const world = new NodeEnvironment();
     const machine = world.start({ cluster: true });
     const whole = Buffer.from(textOf(machine, 'nodes.conf'), 'latin1');
     for (let round = 0; round < ROUNDS; round++) {

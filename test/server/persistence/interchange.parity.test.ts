@@ -4,8 +4,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it, vi } from 'vitest';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
-import { describeParity, findRedisServer, versionLike } from '../../support/real-redis.js';
-import type { Machine } from '../node/world.js';
+import { describeParity, findRedisServer, nearestBuiltInVersion } from '../../support/real-redis.js';
+import type { NodeUnderTest } from '../node/world.js';
 import { ServerProcess } from '../redis-server/server-process.js';
 import { killAndRestart, startWith } from './machine.js';
 
@@ -145,7 +145,7 @@ describeParity('the idle time of a key', () => {
 function releaseFrom(executable: string): RedisVersion {
   const text = execFileSync(executable, ['--version'], { encoding: 'latin1' });
   const [, family = '', number = ''] = /(\w+) server v=([\d.]+)/i.exec(text) ?? [];
-  return versionLike(number, family === 'Valkey' ? 'valkey' : 'redis');
+  return nearestBuiltInVersion(number, family === 'Valkey' ? 'valkey' : 'redis');
 }
 
 async function rewritten(server: ServerProcess): Promise<void> {
@@ -159,7 +159,7 @@ function directives(lines: readonly string[]): Record<string, string> {
   return Object.fromEntries(lines.map((line) => line.split(' ') as [string, string]));
 }
 
-function copyToMemory(directory: string, { storage }: Machine): void {
+function copyToMemory(directory: string, { storage }: NodeUnderTest): void {
   for (const entry of readdirSync(directory, { withFileTypes: true, recursive: true })) {
     const folder = entry.parentPath.slice(directory.length + 1);
     if (entry.isDirectory()) storage.makeDirectory(entry.name);
@@ -168,7 +168,7 @@ function copyToMemory(directory: string, { storage }: Machine): void {
   }
 }
 
-function copyToDisk({ storage }: Machine, directory: string): void {
+function copyToDisk({ storage }: NodeUnderTest, directory: string): void {
   for (const path of storage.files) {
     const target = join(directory, path.replace(/^\/data\//, ''));
     mkdirSync(join(target, '..'), { recursive: true });

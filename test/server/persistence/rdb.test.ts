@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { World } from '../node/world.js';
+import { NodeEnvironment } from '../node/world.js';
 import { infoOf, killAndRestart, startWith } from './machine.js';
 
 const OFF = { save: '' };
@@ -187,7 +187,7 @@ describe('the snapshot of a disk-based full sync', () => {
     [{ save: '' }, ':1'],
     [{ save: '', 'rdb-del-sync-files': true }, ':0'],
   ])('stays as the RDB file of both nodes, unless %j deletes it', (config, left) => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const settings = { config: { ...config, 'repl-diskless-sync': false } };
     const master = world.start(settings);
     const replica = world.start(settings);

@@ -7,7 +7,7 @@ import {
 } from '../../../src/server/rdb/dump-payload.js';
 import { RdbFormatError } from '../../../src/server/rdb/rdb-format-error.js';
 import { Random } from '../../../src/server/time/random.js';
-import { hashOf, hex, LIMITS, plain } from './rdb-fixtures.js';
+import { comparableValue, hashOf, hex, LIMITS } from './rdb-fixtures.js';
 
 const HELLO_70 = '000568656c6c6f0a006372df766534200a';
 const HELLO_72 = '000568656c6c6f0b000aad620598abc983';
@@ -30,7 +30,7 @@ describe('a DUMP payload', () => {
     for (const value of ['', '12', 'text', 'ab'.repeat(5000), hashOf({ a: '1', b: 'x' }), big, longValue]) {
       const payload = createDumpPayload(value, 10);
       expect(verifyDumpPayload(payload, 10)).toBe(true);
-      expect(plain(readDumpPayload(payload, LIMITS))).toEqual(plain(value));
+      expect(comparableValue(readDumpPayload(payload, LIMITS))).toEqual(comparableValue(value));
     }
   });
 

@@ -8,10 +8,10 @@ import {
   readDumpPayload,
   verifyDumpPayload,
 } from '../../../src/server/rdb/dump-payload.js';
-import { releaseOf, wordsOf } from '../../../src/server/releases/releases.js';
+import { releaseOf, termsFor } from '../../../src/server/releases/releases.js';
 import { Random } from '../../../src/server/time/random.js';
 import { describeParity, type RealRedis, startRealRedis } from '../../support/real-redis.js';
-import { hashOf, LIMITS, load, plain } from './rdb-fixtures.js';
+import { comparableValue, hashOf, LIMITS, loadTestRdb } from './rdb-fixtures.js';
 
 const words = ['redis', 'cluster', 'replica', 'a', '0', '-17', ' ', '\xff\xfe', 'the quick brown fox '];
 
@@ -119,7 +119,7 @@ describeParity('DUMP and RDB files', () => {
     await storeHash('read', fields);
     const payload = await dump('read');
     expect(verifyDumpPayload(payload, rdbVersion)).toBe(true);
-    expect(plain(readDumpPayload(payload, LIMITS))).toEqual({ encoding: 'hashtable', fields });
+    expect(comparableValue(readDumpPayload(payload, LIMITS))).toEqual({ encoding: 'hashtable', fields });
   });
 
   it('reads the files of the server', async () => {
@@ -137,7 +137,7 @@ describeParity('DUMP and RDB files', () => {
     await connection.command('SET', 'other', 12345);
     await real.command('SAVE');
     const file = readFileSync(join(real.directory, 'dump.rdb'));
-    const { functions, info, keys } = load(file, { rdbVersion });
+    const { functions, info, keys } = loadTestRdb(file, { rdbVersion });
     expect(Object.fromEntries(keys)).toEqual({
       '0:text': { value: 'hello', expiresAtMs: 4_000_000_000_123 },
       '0:long': { value: 'abc'.repeat(1000), expiresAtMs: null },
@@ -145,7 +145,7 @@ describeParity('DUMP and RDB files', () => {
       '5:other': { value: '12345', expiresAtMs: null },
     });
     expect(info.rdbVersion).toBe(rdbVersion);
-    expect(info.aux.get(`${wordsOf(real.ours).name}-ver`)).toBe(real.version);
+    expect(info.aux.get(`${termsFor(real.ours).name}-ver`)).toBe(real.version);
     expect(functions).toHaveLength(1);
   });
 });

@@ -4,7 +4,7 @@ import { RdbFormatError } from '../../../src/server/rdb/rdb-format-error.js';
 import { writeRdb } from '../../../src/server/rdb/write-rdb.js';
 import { Random } from '../../../src/server/time/random.js';
 import { SLOW } from '../../support/slow.js';
-import { databaseOf, hashOf, hex, load, plain, WRITE_OPTIONS } from './rdb-fixtures.js';
+import { comparableValue, databaseOf, hashOf, hex, loadTestRdb, WRITE_OPTIONS } from './rdb-fixtures.js';
 
 const big = hashOf(
   Object.fromEntries(Array.from({ length: 300 }, (_, index) => [`f${index}`, String(index)])),
@@ -26,18 +26,18 @@ const file = writeRdb(databases, { ...WRITE_OPTIONS, replication, functions: ['#
 
 describe('an RDB file', () => {
   it('gives back keys of every database with their expiry', () => {
-    const { keys } = load(file);
+    const { keys } = loadTestRdb(file);
     const expected = databases.flatMap((database) =>
       [...database.entries()].map(([key, value]) => [
         `${database.index}:${key}`,
-        { value: plain(value), expiresAtMs: database.exactExpiry(key) },
+        { value: comparableValue(value), expiresAtMs: database.exactExpiry(key) },
       ]),
     );
     expect([...keys]).toEqual(expected);
   });
 
   it('records the server that wrote it, and the replication id and offset', () => {
-    const { info, functions } = load(file);
+    const { info, functions } = loadTestRdb(file);
     expect(info).toMatchObject({ rdbVersion: 10, keys: 7, emptyKeysSkipped: 0, ...replication });
     expect([...info.aux.keys()]).toEqual([
       ...[
@@ -59,13 +59,13 @@ describe('an RDB file', () => {
     expect(Buffer.from(file.subarray(0, 9)).toString()).toBe('REDIS0010');
     const later = writeRdb([], { ...WRITE_OPTIONS, rdbVersion: 11 });
     expect(Buffer.from(later.subarray(0, 9)).toString()).toBe('REDIS0011');
-    expect(() => load(later, { rdbVersion: 10 })).toThrow(
+    expect(() => loadTestRdb(later, { rdbVersion: 10 })).toThrow(
       new RdbFormatError("Can't handle RDB format version 11"),
     );
   });
 
   it('may consist of only a header and an end marker, as in Redis', () => {
-    const { info } = load(hex('524544495330303130 ff 0000000000000000'));
+    const { info } = loadTestRdb(hex('524544495330303130 ff 0000000000000000'));
     expect(info).toMatchObject({
       keys: 0,
       streamDbIndex: null,
@@ -77,19 +77,19 @@ describe('an RDB file', () => {
   it('is not checked when it has no checksum', () => {
     const unchecked = Uint8Array.from(writeRdb(databases, { ...WRITE_OPTIONS, checksum: false }));
     expect(unchecked.subarray(-8)).toEqual(new Uint8Array(8));
-    expect(load(unchecked).info.keys).toBe(7);
+    expect(loadTestRdb(unchecked).info.keys).toBe(7);
   });
 
   it('is refused for a wrong checksum, unless checksums are off', () => {
     const damaged = Uint8Array.from(file);
     damaged[damaged.length - 1]! ^= 1;
-    expect(() => load(damaged)).toThrow(new RdbFormatError('RDB CRC error'));
-    expect(load(damaged, { checksum: false }).info.keys).toBe(7);
+    expect(() => loadTestRdb(damaged)).toThrow(new RdbFormatError('RDB CRC error'));
+    expect(loadTestRdb(damaged, { checksum: false }).info.keys).toBe(7);
   });
 
   it('is refused when it is truncated anywhere', () => {
     for (let length = 0; length < file.length; length += length < 600 ? 1 : 13) {
-      expect(() => load(file.subarray(0, length))).toThrow(RdbFormatError);
+      expect(() => loadTestRdb(file.subarray(0, length))).toThrow(RdbFormatError);
     }
   });
 
@@ -114,15 +114,15 @@ describe('an RDB file', () => {
       "RDB has duplicated key 'k' in DB 0",
     ],
   ])('%s is refused', (_what, bytes, text) => {
-    expect(() => load(hex(bytes))).toThrow(new RdbFormatError(text));
+    expect(() => loadTestRdb(hex(bytes))).toThrow(new RdbFormatError(text));
   });
 
   it('is refused when it has more databases than the server', () => {
-    expect(() => load(file, { databaseCount: 9 })).toThrow(/more than 9 databases/);
+    expect(() => loadTestRdb(file, { databaseCount: 9 })).toThrow(/more than 9 databases/);
   });
 
   it('may hold what other servers write: idle times, frequencies, expiry in seconds, empty hashes, unknown AUX fields', () => {
-    const { keys, info } = load(
+    const { keys, info } = loadTestRdb(
       hex(
         '524544495330303130' +
           'fa 0378797a 03616263' + // AUX
@@ -151,7 +151,7 @@ describe('an RDB file', () => {
         damaged[9 + random.below(Math.min(damaged.length - 9, 600))] = random.below(256);
       }
       try {
-        load(damaged, { checksum: false });
+        loadTestRdb(damaged, { checksum: false });
       } catch (error) {
         expect(error).toBeInstanceOf(RdbFormatError);
       }

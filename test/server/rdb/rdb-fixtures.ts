@@ -48,7 +48,7 @@ export function hashOf(fields: Readonly<Record<string, string>>): HashValue {
 }
 
 /** A value as data that can be compared. */
-export function plain(value: StoredValue): unknown {
+export function comparableValue(value: StoredValue): unknown {
   if (value instanceof HashValue)
     return { encoding: value.encoding, fields: Object.fromEntries(value.entries()) };
   return value.toString();
@@ -61,14 +61,14 @@ export interface LoadedRdb {
   readonly functions: string[];
 }
 
-export function load(file: Uint8Array, options: Partial<ReadRdbOptions> = {}): LoadedRdb {
+export function loadTestRdb(file: Uint8Array, options: Partial<ReadRdbOptions> = {}): LoadedRdb {
   const keys: LoadedRdb['keys'] = new Map();
   const functions: string[] = [];
   const sink = {
     onKey(dbIndex: number, key: string, value: StoredValue, expiresAtMs: bigint | number | null): boolean {
       const name = `${dbIndex}:${key}`;
       if (keys.has(name)) return false;
-      keys.set(name, { value: plain(value), expiresAtMs });
+      keys.set(name, { value: comparableValue(value), expiresAtMs });
       return true;
     },
     onFunction: (code: string): void => void functions.push(code),

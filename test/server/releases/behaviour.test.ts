@@ -2,10 +2,10 @@
 import { describe, expect, it, vi } from 'vitest';
 import { slotForKey, startCluster, startServer } from '../../../src/index.js';
 import { REDIS_VERSIONS, type RedisVersion } from '../../../src/server/releases/releases.js';
-import { type Machine, World } from '../node/world.js';
+import { NodeEnvironment, type NodeUnderTest } from '../node/world.js';
 
-function nodeOf(version: RedisVersion, cluster = false, config: Record<string, string> = {}): Machine {
-  return new World().start({ version, cluster, config });
+function nodeOf(version: RedisVersion, cluster = false, config: Record<string, string> = {}): NodeUnderTest {
+  return new NodeEnvironment().start({ version, cluster, config });
 }
 
 const on = (versions: readonly RedisVersion[], reply: string) =>

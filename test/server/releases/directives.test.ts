@@ -3,8 +3,8 @@ import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { startCluster } from '../../../src/index.js';
 import { logLine } from '../../../src/server/redis-server/log-line.js';
-import { inLogWordsOf } from '../../../src/server/releases/log-words.js';
-import { World } from '../node/world.js';
+import { adaptLogTerms } from '../../../src/server/releases/log-terms.js';
+import { NodeEnvironment } from '../node/world.js';
 
 const ENTRY = {
   pid: 7,
@@ -36,8 +36,8 @@ it.each([
   ["Master said '-ERR no master here'", "Primary said '-ERR no master here'"],
   ['Master is unable: -NOMASTERLINK with my master', 'Primary is unable: -NOMASTERLINK with my master'],
 ])("Valkey's log wording leaves names and quoted text unchanged: %s", (line, reworded) => {
-  expect(inLogWordsOf('valkey-8.1', line)).toBe(reworded);
-  expect(inLogWordsOf('8.6', line)).toBe(line);
+  expect(adaptLogTerms('valkey-8.1', line)).toBe(reworded);
+  expect(adaptLogTerms('8.6', line)).toBe(line);
 });
 
 it.each([
@@ -47,7 +47,7 @@ it.each([
   'with aof-load-corrupt-tail-max-size %i and a corrupt tail of 9 bytes, the node starts: %s',
   (most, starts) => {
     const config = { appendonly: 'yes', 'aof-load-corrupt-tail-max-size': String(most) };
-    const machine = new World().start({ version: '8.6', config });
+    const machine = new NodeEnvironment().start({ version: '8.6', config });
     machine.ask('SET k v');
     machine.process.kill();
     machine.storage.append('appendonlydir/appendonly.aof.1.incr.aof', Buffer.from('garbage\r\n'));

@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { startCluster, type TestNode } from '../../../src/index.js';
-import { World } from '../node/world.js';
+import { NodeEnvironment } from '../node/world.js';
 
 /** @returns a function that gives the keyspace events of the key so far. */
 async function eventsOf({ host, port }: TestNode, key: string): Promise<() => Promise<string[]>> {
@@ -66,7 +66,7 @@ it('an atomic migration on Redis copies functions, sends small values by RESTORE
 it.each(['yes', 'no'])(
   'arrays and released entries survive an AOF rewrite with aof-use-rdb-preamble %s',
   (preamble) => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const machine = world.start({
       version: '8.8',
       config: { appendonly: 'yes', 'aof-use-rdb-preamble': preamble },
@@ -83,7 +83,10 @@ it.each(['yes', 'no'])(
 );
 
 it('8.8 publishes the names of changed hash fields', () => {
-  const machine = new World().start({ version: '8.8', config: { 'notify-keyspace-events': 'hSTIV' } });
+  const machine = new NodeEnvironment().start({
+    version: '8.8',
+    config: { 'notify-keyspace-events': 'hSTIV' },
+  });
   const subscriber = machine.connect();
   subscriber.ask('PSUBSCRIBE *');
   machine.ask('HSET h a 1 bb 2');
@@ -100,7 +103,7 @@ it('8.8 publishes the names of changed hash fields', () => {
 });
 
 it('ARGREP refuses an expression that expands beyond its limit, and takes the deepest nesting', () => {
-  const machine = new World().start({ version: '8.8' });
+  const machine = new NodeEnvironment().start({ version: '8.8' });
   machine.ask('ARSET a 0 a');
   expect(machine.ask('ARGREP a - + RE ((a{255}){255}){255}')).toBe(
     '-ERR invalid regular expression: Out of memory\r\n',
@@ -110,7 +113,7 @@ it('ARGREP refuses an expression that expands beyond its limit, and takes the de
 });
 
 it('HOTKEYS lists the slots of the node, and the slow log hides user names', () => {
-  const machine = new World().start({
+  const machine = new NodeEnvironment().start({
     version: '8.6',
     cluster: true,
     config: { 'slowlog-log-slower-than': '0' },
@@ -135,7 +138,7 @@ it.each([
     level,
     level,
   ]);
-  const machine = new World().start({ version, cluster: true });
+  const machine = new NodeEnvironment().start({ version, cluster: true });
   machine.process.kill();
   machine.storage.write('nodes.conf', Buffer.from('bad'), true);
   expect(() => machine.process.start()).toThrow(corrupt);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readVersion, servingVersion, versionProblem } from '../../../src/server/releases/read-version.js';
+import { readVersion, resolveVersion, versionProblem } from '../../../src/server/releases/read-version.js';
 
 it.each([
   ['7.2', '7.2'],
@@ -43,7 +43,7 @@ it.each([
   ['valkey-10.0', 'valkey-9.1'],
 ])('runs the newer release %s as %s', (input, version) => {
   expect(readVersion(input)).toBeUndefined();
-  expect(servingVersion(input)).toBe(version);
+  expect(resolveVersion(input)).toBe(version);
 });
 
 it.each([
@@ -56,14 +56,14 @@ it.each([
   ['valkey-7.0', 'valkey-7.2'],
   ['9.2', 'valkey-9.1'],
 ])('refuses the version %s, and suggests %s', (input, nearest) => {
-  expect(servingVersion(input)).toBeUndefined();
+  expect(resolveVersion(input)).toBeUndefined();
   expect(versionProblem(input)).toContain(`got '${input}'. The nearest release is '${nearest}'`);
 });
 
 it.each(['redis/redis-stack:6.2.6-v10', 'redis/redis-stack-server:edge'])(
   'answers the version %s with a hint about the modules option',
   (input) => {
-    expect(servingVersion(input)).toBeUndefined();
+    expect(resolveVersion(input)).toBeUndefined();
     expect(versionProblem(input)).toContain("use version '8.8' with modules: true");
   },
 );
@@ -71,7 +71,7 @@ it.each(['redis/redis-stack:6.2.6-v10', 'redis/redis-stack-server:edge'])(
 it.each(['', 'redis:', 'postgres:7', `redis@sha256:${'0a'.repeat(32)}`, '7.2\nforged', null, Number.NaN, {}])(
   'refuses %j and lists the releases in one line',
   (input) => {
-    expect(servingVersion(input)).toBeUndefined();
+    expect(resolveVersion(input)).toBeUndefined();
     expect(versionProblem(input)).toMatch(/^must be one of 6\.2, .*valkey-9\.1, got \S+$/);
   },
 );

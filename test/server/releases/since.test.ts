@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { readVersion } from '../../../src/server/releases/read-version.js';
-import { compatibleNumberOf, REDIS_VERSIONS } from '../../../src/server/releases/releases.js';
+import { REDIS_VERSIONS, reportedRedisVersion } from '../../../src/server/releases/releases.js';
 import {
   allOf,
-  firstNumberFor,
+  firstVersionFor,
   inRedis,
   inValkey,
   isSince,
   perRelease,
-  type ReleaseTrait,
+  type ReleasePredicate,
   since,
   until,
 } from '../../../src/server/releases/since.js';
 
-const where = (trait: ReleaseTrait): string[] => REDIS_VERSIONS.filter(trait);
+const where = (trait: ReleasePredicate): string[] => REDIS_VERSIONS.filter(trait);
 
 describe('since()', () => {
   it('a version from before the fork applies to Redis and Valkey', () => {
@@ -71,10 +71,10 @@ describe('since()', () => {
 
   it('firstNumberFor() returns the first version in the family of a release, Redis or Valkey', () => {
     const first = { redis: '8.4.0', valkey: '9.1.0' };
-    expect(firstNumberFor('8.6', first)).toBe('8.4.0');
-    expect(firstNumberFor('valkey-8.1', first)).toBe('9.1.0');
-    expect(firstNumberFor('valkey-8.1', { redis: '8.4.0' })).toBeNull();
-    expect(firstNumberFor('valkey-8.1', '6.2.0')).toBe('6.2.0');
+    expect(firstVersionFor('8.6', first)).toBe('8.4.0');
+    expect(firstVersionFor('valkey-8.1', first)).toBe('9.1.0');
+    expect(firstVersionFor('valkey-8.1', { redis: '8.4.0' })).toBeNull();
+    expect(firstVersionFor('valkey-8.1', '6.2.0')).toBe('6.2.0');
   });
 });
 
@@ -127,7 +127,7 @@ describe('release predicates', () => {
 });
 
 it('Valkey tells clients that it has the commands of Redis 7.2.4', () => {
-  expect(REDIS_VERSIONS.map(compatibleNumberOf)).toEqual([
+  expect(REDIS_VERSIONS.map(reportedRedisVersion)).toEqual([
     '6.2.6',
     '7.0.15',
     '7.2.4',

@@ -1,7 +1,7 @@
 /** A few short stories of `npm run stories`. Their steps cause no race on a real cluster, and they mostly wait. */
 import { it } from 'vitest';
 import { runStory } from '../../../scripts/long-runs/stories/story.js';
-import { ServerGuard } from '../../../src/kit/backends/process/server-guard.js';
+import { ServerReaper } from '../../../src/kit/backends/process/server-reaper.js';
 import { needs } from '../../support/needs.js';
 import { serverOfRelease } from '../../support/newer-servers.js';
 
@@ -15,7 +15,7 @@ for (const [version, seed] of [
     ...needs(server),
     timeout: 120_000,
   }, async ({ expect }) => {
-    const guard = new ServerGuard();
+    const guard = new ServerReaper();
     const options = { version, seed, guard, server: server.path, steps: 2, nodeTimeoutMs: 5000 };
     const { steps, differences } = await runStory(options).finally(() => guard.end());
     expect(differences, steps.join('; ')).toEqual([]);

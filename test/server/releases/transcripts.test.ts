@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
-import { World } from '../node/world.js';
+import { NodeEnvironment } from '../node/world.js';
 import { replay, TRANSCRIPTS } from './transcripts.js';
 
 for (const { name, versions, lines } of TRANSCRIPTS)
   it.each(versions)(`${name} on %s`, async (version) => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const client = world
       .start({ version, cluster: true, config: { 'enable-debug-command': 'yes' } })
       .connect();

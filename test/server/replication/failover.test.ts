@@ -1,13 +1,13 @@
 /** FAILOVER outside of cluster mode. */
 import { describe, expect, it } from 'vitest';
-import { TestWorld } from './test-world.js';
+import { ReplicationHarness } from './test-world.js';
 
 const NOW = { 'repl-diskless-sync-delay': 0 };
 
-type Node = ReturnType<TestWorld['node']>;
+type Node = ReturnType<ReplicationHarness['node']>;
 
-function shard(): { world: TestWorld; master: Node; first: Node; second: Node } {
-  const world = new TestWorld();
+function shard(): { world: ReplicationHarness; master: Node; first: Node; second: Node } {
+  const world = new ReplicationHarness();
   const [master, first, second] = [7001, 7002, 7003].map((port) => world.node(port, NOW)) as [
     Node,
     Node,

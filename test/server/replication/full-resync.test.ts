@@ -1,7 +1,7 @@
 /** Full resynchronization with both forms of the snapshot, however the bytes are split. */
 import { describe, expect, it } from 'vitest';
 import { SnapshotReceiver } from '../../../src/server/replication/snapshot-receiver.js';
-import { kinds, TestWorld } from './test-world.js';
+import { eventKinds, ReplicationHarness } from './test-world.js';
 
 const FORMS = [
   ['with an end mark', { 'repl-diskless-sync': true, 'repl-diskless-sync-delay': 0 }],
@@ -14,11 +14,11 @@ function text(chunks: readonly Uint8Array[]): string {
 
 describe.each(FORMS)('a snapshot %s', (_form, config) => {
   function synchronized(chunkSize = 0): {
-    world: TestWorld;
-    master: ReturnType<TestWorld['node']>;
-    replica: ReturnType<TestWorld['node']>;
+    world: ReplicationHarness;
+    master: ReturnType<ReplicationHarness['node']>;
+    replica: ReturnType<ReplicationHarness['node']>;
   } {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     world.chunkSize = chunkSize;
     const master = world.node(7001, config);
     master.write(0, 'SET', 'a', '1');
@@ -35,8 +35,8 @@ describe.each(FORMS)('a snapshot %s', (_form, config) => {
     expect(replica.replication.isMasterLinkUp()).toBe(true);
     expect(replica.dataset).toEqual({ '0:a': '1', '3:b': 'x'.repeat(200) });
     expect(replica.dataset).toEqual(master.dataset);
-    expect(kinds(replica.events)).toEqual(['sync-started', 'full-resync', 'in-sync']);
-    expect(kinds(master.events)).toEqual(['replica-online']);
+    expect(eventKinds(replica.events)).toEqual(['sync-started', 'full-resync', 'in-sync']);
+    expect(eventKinds(master.events)).toEqual(['replica-online']);
     // A node that was a master asks first whether its own history can go on.
     expect(master.stats).toEqual({ syncFull: 1, syncPartialOk: 0, syncPartialError: 1 });
   });
@@ -78,7 +78,7 @@ describe.each(FORMS)('a snapshot %s', (_form, config) => {
   });
 
   it('serves a replica that knows only SYNC', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { ...config, 'repl-diskless-sync': false });
     master.write(0, 'SET', 'a', '1');
     const received: Buffer[] = [];
@@ -97,7 +97,7 @@ describe.each(FORMS)('a snapshot %s', (_form, config) => {
 
 describe('a full resynchronization', () => {
   it('sends nothing after an end mark until the replica has acknowledged', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync-delay': 0 });
     const received: Buffer[] = [];
     const pipe = world.connect(7001, {
@@ -121,7 +121,7 @@ describe('a full resynchronization', () => {
   });
 
   it('waits for other replicas before it makes the snapshot, and keeps the connection alive meanwhile', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync-delay': 5 });
     const first = world.node(7002);
     first.follow(master);
@@ -139,7 +139,7 @@ describe('a full resynchronization', () => {
   });
 
   it('does not wait when enough replicas are there', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync-max-replicas': 1 });
     const replica = world.node(7002);
     replica.follow(master);
@@ -148,7 +148,7 @@ describe('a full resynchronization', () => {
   });
 
   it('generates a new replication id when it creates the backlog', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync': false });
     const idBefore = master.replication.replicationId;
     world.node(7002).follow(master);
@@ -159,7 +159,7 @@ describe('a full resynchronization', () => {
   });
 
   it('tells the replica of a failure, and the replica tries again', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync': false });
     master.snapshotFails = true;
     const replica = world.node(7002);
@@ -173,7 +173,7 @@ describe('a full resynchronization', () => {
   });
 
   it('ends with the snapshot for an rdb-only client', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync': false });
     master.write(0, 'SET', 'a', '1');
     const received: Buffer[] = [];
@@ -192,7 +192,7 @@ describe('a full resynchronization', () => {
   });
 
   it('is requested again if the snapshot is corrupt', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync': false });
     const replica = world.node(7002);
     const damaged = world.node(7003);

@@ -1,8 +1,8 @@
 /** The replica's link to its master: the handshake, refusals and timeouts. */
 import { describe, expect, it } from 'vitest';
 import { acceptsPingAnswer, parsePsyncAnswer } from '../../../src/server/replication/handshake.js';
-import { World } from '../node/world.js';
-import { type Pipe, TestWorld } from './test-world.js';
+import { NodeEnvironment } from '../node/world.js';
+import { type Pipe, ReplicationHarness } from './test-world.js';
 
 const NOW = { 'repl-diskless-sync-delay': 0 };
 
@@ -12,7 +12,7 @@ function sent(pipe: Pipe): string {
 
 describe('the handshake', () => {
   it('sends the same commands as a real replica', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, NOW);
     const replica = world.node(7002);
     replica.follow(master);
@@ -33,7 +33,7 @@ describe('the handshake', () => {
   });
 
   it('sends the user, the password and the announced address', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, NOW);
     const replica = world.node(7002, {
       masterauth: 'secret',
@@ -77,7 +77,7 @@ describe('the handshake', () => {
     ['7.2', 'at once', 200],
     ['valkey-9.0', 'once a second', 1],
   ] as const)('is retried without masterauth on %s %s', (version, _, attempts) => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const { port } = world.start({ version, config: { requirepass: 'secret' } });
     const { logs } = world.start({ version, config: { replicaof: ['127.0.0.1', port] } });
     world.pass(150);
@@ -89,7 +89,7 @@ describe('the handshake', () => {
   });
 
   it('ends when the password is wrong, and is tried again every second', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, NOW);
     const replica = world.node(7002, { masterauth: 'wrong' });
     const serve = master.serve.bind(master);
@@ -109,7 +109,7 @@ describe('the handshake', () => {
 
 describe('the link', () => {
   it('is tried once a second while nobody listens', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, NOW);
     const replica = world.node(7002);
     master.isReachable = false;
@@ -125,7 +125,7 @@ describe('the link', () => {
   });
 
   it('times out when the master is silent for repl-timeout', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, NOW);
     const replica = world.node(7002, { 'repl-timeout': 20 });
     replica.follow(master);
@@ -142,7 +142,7 @@ describe('the link', () => {
   });
 
   it('is given up when the master does not finish the handshake', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, NOW);
     const replica = world.node(7002, { 'repl-timeout': 20 });
     master.serve = () => {
@@ -156,11 +156,11 @@ describe('the link', () => {
   });
 
   it('is given up when the snapshot stops coming', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, NOW);
     const replica = world.node(7002, { 'repl-timeout': 20 });
     master.serve = (session, argv) => {
-      if (argv[0] !== 'PSYNC') return new TestWorld().node(1).serve(session, ['PING']);
+      if (argv[0] !== 'PSYNC') return new ReplicationHarness().node(1).serve(session, ['PING']);
       session.sendRaw(`+FULLRESYNC ${'a'.repeat(40)} 5\r\n$1000\r\nREDIS`);
       return replica.replication.onReplconf(session, ['REPLCONF', 'GETACK', '*']);
     };
@@ -176,7 +176,7 @@ describe('the link', () => {
   });
 
   it('falls back to SYNC where PSYNC is not known, and sends no acknowledgements then', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { 'repl-diskless-sync': false });
     master.write(0, 'SET', 'a', '1');
     const replica = world.node(7002);
@@ -197,7 +197,7 @@ describe('the link', () => {
 
 describe('a replica that is silent for repl-timeout', () => {
   it('is disconnected by its master', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { ...NOW, 'repl-timeout': 15 });
     const replica = world.node(7002);
     replica.follow(master);
@@ -209,7 +209,7 @@ describe('a replica that is silent for repl-timeout', () => {
   });
 
   it('stays connected if it sends newlines while loading', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001, { ...NOW, 'repl-timeout': 15 });
     const pipe = world.connect(7001, {
       onConnected: () => pipe.write('REPLCONF capa eof\r\nPSYNC ? -1\r\n'),
@@ -237,7 +237,7 @@ describe('REPLCONF', () => {
       'ERR REPLCONF ip-address provided by replica instance is too long: 256 bytes',
     ],
   ])('%j is refused', (argv, text) => {
-    const master = new TestWorld().node(7001);
+    const master = new ReplicationHarness().node(7001);
     const session = {
       id: 1,
       address: '1.2.3.4:5',

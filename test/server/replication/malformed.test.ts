@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/server/time/random.js';
-import { TestWorld } from './test-world.js';
+import { ReplicationHarness } from './test-world.js';
 
 const NOW = { 'repl-diskless-sync-delay': 0 };
 const PIECES = [
@@ -42,7 +42,7 @@ describe('malformed input from a master', () => {
   it.each([1, 2, 3, 4])('does no harm, seed %d', (seed) => {
     const random = new Random(seed);
     for (let round = 0; round < 60; round++) {
-      const world = new TestWorld(seed);
+      const world = new ReplicationHarness(seed);
       world.chunkSize = random.below(3) * 7;
       const master = world.node(7001, NOW);
       master.write(0, 'SET', 'sane', 'yes');
@@ -94,7 +94,7 @@ describe('malformed input from a replica', () => {
       'FAILOVER',
     );
     for (let round = 0; round < 150; round++) {
-      const world = new TestWorld(round);
+      const world = new ReplicationHarness(round);
       const master = world.node(7001, NOW);
       const good = world.node(7002, NOW);
       good.follow(master);

@@ -1,17 +1,17 @@
 /** Partial resynchronization after a lost connection, and after a change of master. */
 import { describe, expect, it } from 'vitest';
-import { kinds, TestWorld } from './test-world.js';
+import { eventKinds, ReplicationHarness } from './test-world.js';
 
 const NOW = { 'repl-diskless-sync-delay': 0 };
 
-type Node = ReturnType<TestWorld['node']>;
+type Node = ReturnType<ReplicationHarness['node']>;
 
-function pair(config: Parameters<TestWorld['node']>[1] = {}): {
-  world: TestWorld;
+function pair(config: Parameters<ReplicationHarness['node']>[1] = {}): {
+  world: ReplicationHarness;
   master: Node;
   replica: Node;
 } {
-  const world = new TestWorld();
+  const world = new ReplicationHarness();
   const master = world.node(7001, { ...NOW, ...config });
   const replica = world.node(7002, { ...NOW, ...config });
   replica.follow(master);
@@ -34,10 +34,10 @@ describe('after the connection broke', () => {
     expect(replica.dataset).toEqual(master.dataset);
     expect(replica.replication.offset()).toBe(master.replication.offset());
     expect(master.stats).toMatchObject({ syncFull: 1, syncPartialOk: 1 });
-    expect(kinds(replica.events)).toEqual([
+    expect(eventKinds(replica.events)).toEqual([
       ...['sync-started', 'full-resync', 'in-sync', 'link-down', 'sync-started', 'partial-resync', 'in-sync'],
     ]);
-    expect(kinds(master.events)).toEqual(['replica-online', 'replica-gone', 'replica-online']);
+    expect(eventKinds(master.events)).toEqual(['replica-online', 'replica-gone', 'replica-online']);
   });
 
   it('a command or transaction that was cut in the middle comes again as a whole', () => {
@@ -139,8 +139,8 @@ describe('after the connection broke', () => {
 
 describe('after a promotion', () => {
   /** A master with two replicas; the first one is promoted. */
-  function failover(): { world: TestWorld; old: Node; promoted: Node; other: Node } {
-    const world = new TestWorld();
+  function failover(): { world: ReplicationHarness; old: Node; promoted: Node; other: Node } {
+    const world = new ReplicationHarness();
     const old = world.node(7001, NOW);
     const promoted = world.node(7002, NOW);
     const other = world.node(7003, NOW);
@@ -191,7 +191,7 @@ describe('after a promotion', () => {
   });
 
   it('replicas of a replica are told of a new id, and go on without a snapshot as well', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const [top, middle, bottom] = [7001, 7002, 7003].map((port) => world.node(port, NOW)) as [
       Node,
       Node,

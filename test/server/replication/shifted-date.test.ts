@@ -1,12 +1,12 @@
 /** A shift of the date, as by reset({ rewind: true }), neither causes nor delays a timeout of replication. */
 import { describe, expect, it } from 'vitest';
 import { SimpleString } from '../../../src/server/resp/reply.js';
-import { World } from '../node/world.js';
-import { TestWorld } from './test-world.js';
+import { NodeEnvironment } from '../node/world.js';
+import { ReplicationHarness } from './test-world.js';
 
 describe.each([3_600_000, -3_600_000])('after a shift of the date by %i ms', (byMs) => {
   it('a replica still waits 5 seconds for the rest of a line of the handshake', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const [master, replica] = [world.node(7001), world.node(7002)];
     master.serve = () => {
       world.pipe.writeBack('+PO');
@@ -27,7 +27,7 @@ describe.each([3_600_000, -3_600_000])('after a shift of the date by %i ms', (by
   });
 
   it('a master still waits repl-timeout for a replica that does not read its snapshot', () => {
-    const world = new World();
+    const world = new NodeEnvironment();
     const master = world.start({
       config: { 'repl-diskless-sync-delay': 0, 'repl-timeout': 10, rdbcompression: false },
     });

@@ -2,17 +2,17 @@
 import { describe, expect, it } from 'vitest';
 import { MasterStream } from '../../../src/server/replication/master-stream.js';
 import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
-import { TestWorld } from './test-world.js';
+import { ReplicationHarness } from './test-world.js';
 
 const NOW = { 'repl-diskless-sync-delay': 0 };
 
 function chain(): {
-  world: TestWorld;
-  master: ReturnType<TestWorld['node']>;
-  replica: ReturnType<TestWorld['node']>;
-  subReplica: ReturnType<TestWorld['node']>;
+  world: ReplicationHarness;
+  master: ReturnType<ReplicationHarness['node']>;
+  replica: ReturnType<ReplicationHarness['node']>;
+  subReplica: ReturnType<ReplicationHarness['node']>;
 } {
-  const world = new TestWorld();
+  const world = new ReplicationHarness();
   const master = world.node(7001, NOW);
   const replica = world.node(7002, NOW);
   const subReplica = world.node(7003, NOW);
@@ -93,7 +93,7 @@ describe('the stream', () => {
   });
 
   it('does not advance its offset without a replica, except by one for each command if the AOF is on', () => {
-    const world = new TestWorld();
+    const world = new ReplicationHarness();
     const master = world.node(7001);
     master.write(0, 'SET', 'k', 'v');
     expect(master.replication.offset()).toBe(0);

@@ -3,14 +3,14 @@
 import { readRdb } from '../../../src/server/rdb/read-rdb.js';
 import { writeRdb } from '../../../src/server/rdb/write-rdb.js';
 import type { ReplicationEvent } from '../../../src/server/replication/events.js';
+import { Replication } from '../../../src/server/replication/replication.js';
 import type {
   ByteStream,
   ByteStreamHandlers,
   ReplicaSession,
   ReplicationConfig,
   ReplicationHost,
-} from '../../../src/server/replication/ports.js';
-import { Replication } from '../../../src/server/replication/replication.js';
+} from '../../../src/server/replication/replication-host.js';
 import { NO_REPLY, type Reply, SimpleString } from '../../../src/server/resp/reply.js';
 import { encodeReply } from '../../../src/server/resp/reply-encoder.js';
 import { RequestDecoder } from '../../../src/server/resp/request-decoder.js';

@@ -1,6 +1,6 @@
 /** Nodes that only replicate, over in-memory pipes and in virtual time: what tests of src/server/replication need and no more. */
 import type { ReplicationEvent } from '../../../src/server/replication/events.js';
-import type { ByteStream, ByteStreamHandlers } from '../../../src/server/replication/ports.js';
+import type { ByteStream, ByteStreamHandlers } from '../../../src/server/replication/replication-host.js';
 import { Random } from '../../../src/server/time/random.js';
 import { VirtualClock } from '../../../src/server/time/virtual-clock.js';
 import type { TestConfig, TestNode } from './test-node.js';
@@ -11,7 +11,7 @@ const LATENCY_MS = 1;
 
 /** One connection of a replica to its master. */
 export class Pipe implements ByteStream {
-  readonly #world: TestWorld;
+  readonly #world: ReplicationHarness;
   readonly #handlers: ByteStreamHandlers;
   #session: TestSession | null = null;
   #closed = false;
@@ -19,7 +19,7 @@ export class Pipe implements ByteStream {
   readonly toMaster: Buffer[] = [];
   readonly toReplica: Buffer[] = [];
 
-  constructor(world: TestWorld, handlers: ByteStreamHandlers) {
+  constructor(world: ReplicationHarness, handlers: ByteStreamHandlers) {
     this.#world = world;
     this.#handlers = handlers;
   }
@@ -89,7 +89,7 @@ export class Pipe implements ByteStream {
   }
 }
 
-export class TestWorld {
+export class ReplicationHarness {
   readonly clock = new VirtualClock(START_MS);
   readonly random: Random;
   readonly pipes: Pipe[] = [];
@@ -136,7 +136,7 @@ export class TestWorld {
   }
 }
 
-export function kinds(events: readonly ReplicationEvent[]): string[] {
+export function eventKinds(events: readonly ReplicationEvent[]): string[] {
   return events.map(({ kind }) => kind);
 }
 

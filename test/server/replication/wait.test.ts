@@ -1,17 +1,17 @@
 /** Acknowledgements of replicas: WAIT, WAITAOF, GETACK and good replicas. */
 import { describe, expect, it } from 'vitest';
 import type { AckWaiter } from '../../../src/server/replication/acknowledgements.js';
-import { TestWorld } from './test-world.js';
+import { ReplicationHarness } from './test-world.js';
 
 const NOW = { 'repl-diskless-sync-delay': 0 };
 
-type Node = ReturnType<TestWorld['node']>;
+type Node = ReturnType<ReplicationHarness['node']>;
 
 function withReplicas(
   count: number,
-  config: Parameters<TestWorld['node']>[1] = {},
-): { world: TestWorld; master: Node; replicas: Node[] } {
-  const world = new TestWorld();
+  config: Parameters<ReplicationHarness['node']>[1] = {},
+): { world: ReplicationHarness; master: Node; replicas: Node[] } {
+  const world = new ReplicationHarness();
   const master = world.node(7001, { ...NOW, ...config });
   const replicas = Array.from({ length: count }, (_, index) => world.node(7002 + index, NOW));
   for (const replica of replicas) replica.follow(master);

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  decodeItem,
-  encodeItem,
+  decodeReplyItem,
+  encodeReplyItem,
   type ReplyBuilder,
   ReplyDecoder,
 } from '../../../src/server/resp/reply-decoder.js';
@@ -55,7 +55,7 @@ it('builds nested values', () => {
 });
 
 it.each(REPLIES)('encodes %j as it was', (reply) => {
-  expect(encodeItem(decodeItem([reply]))).toBe(reply);
+  expect(encodeReplyItem(decodeReplyItem([reply]))).toBe(reply);
 });
 
 it('splits deeply nested replies without recursion', () => {

@@ -15,7 +15,7 @@ import {
   TRUE,
   VerbatimReply,
 } from '../../../src/server/resp/reply.js';
-import { encodeReply, type Protocol } from '../../../src/server/resp/reply-encoder.js';
+import { encodeReply, type RespVersion } from '../../../src/server/resp/reply-encoder.js';
 import { Random } from '../../../src/server/time/random.js';
 import { describeParity, type RealRedis, startRealRedis } from '../../support/real-redis.js';
 import { rawExchange } from './raw-exchange.js';
@@ -52,7 +52,7 @@ describeParity('the reply encoder against redis-server', () => {
 
   afterAll(() => server?.stop());
 
-  async function ask(protocol: Protocol, commands: string): Promise<string> {
+  async function ask(protocol: RespVersion, commands: string): Promise<string> {
     const quiet = `CLIENT REPLY OFF\r\nHELLO ${protocol}\r\nCLIENT REPLY ON\r\n`;
     const received = await rawExchange(server.port, quiet + commands);
     return received.slice('+OK\r\n'.length);

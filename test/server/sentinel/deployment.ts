@@ -1,7 +1,7 @@
 /** A primary, two replicas and their Sentinels on virtual time, without sockets. */
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
 import { sentinelMode } from '../../../src/server/sentinel/index.js';
-import { type Machine, type NodeSettings, World } from '../node/world.js';
+import { NodeEnvironment, type NodeSettings, type NodeUnderTest } from '../node/world.js';
 
 export interface DeploymentOptions {
   readonly version?: RedisVersion;
@@ -20,10 +20,10 @@ export function deploy({
   dataConfig,
   sentinelConfig,
 }: DeploymentOptions = {}) {
-  const world = new World();
+  const world = new NodeEnvironment();
   const config = { 'repl-diskless-sync-delay': 0, ...dataConfig };
   const primary = world.start({ version, config });
-  const startReplica = (priority: number): Machine =>
+  const startReplica = (priority: number): NodeUnderTest =>
     world.start({
       version,
       config: { ...config, replicaof: ['127.0.0.1', primary.port], 'replica-priority': priority },
@@ -43,6 +43,6 @@ export function deploy({
 }
 
 /** The events that a Sentinel has published, as `channel message`. */
-export function eventsOf({ events }: Machine): string[] {
+export function eventsOf({ events }: NodeUnderTest): string[] {
   return events.flatMap((event) => (event.kind === 'sentinel' ? [`${event.event} ${event.text}`] : []));
 }

@@ -4,13 +4,13 @@ import { inValkey, since } from '../../../src/server/releases/since.js';
 import { formatCtime } from '../../../src/server/sentinel/ctime.js';
 import { sentinelIdleUntilMs } from '../../../src/server/sentinel/idle.js';
 import { sentinelMode, sentinelOf } from '../../../src/server/sentinel/index.js';
-import { type Machine, World } from '../node/world.js';
+import { NodeEnvironment, type NodeUnderTest } from '../node/world.js';
 import { deploy, eventsOf } from './deployment.js';
 
-const primaryOf = ({ node }: Machine) => sentinelOf(node).primaries.get('mymaster')!;
-const portsOf = (sentinels: readonly Machine[]): number[] =>
+const primaryOf = ({ node }: NodeUnderTest) => sentinelOf(node).primaries.get('mymaster')!;
+const portsOf = (sentinels: readonly NodeUnderTest[]): number[] =>
   sentinels.map((sentinel) => primaryOf(sentinel).currentAddress.port);
-const count = (sentinels: readonly Machine[], event: string): number =>
+const count = (sentinels: readonly NodeUnderTest[], event: string): number =>
   sentinels.flatMap(eventsOf).filter((line) => line.startsWith(`${event} `)).length;
 
 describe('Sentinel', () => {
@@ -110,7 +110,7 @@ describe('Sentinel', () => {
   );
 
   test('reports the IP address that a hostname resolved to, and does not list that node twice', () => {
-    const sentinel = new World().start({
+    const sentinel = new NodeEnvironment().start({
       sentinel: sentinelMode,
       config: { sentinel: ['resolve-hostnames yes', 'monitor mymaster Primary.test 7000 1'] },
     });
@@ -158,7 +158,7 @@ describe('Sentinel', () => {
   test('rewrites each directive of its file in place, and removes those that no longer apply', () => {
     const kept =
       '# timeout\nsentinel down-after-milliseconds a 500\n# primary\nsentinel monitor a 127.0.0.1 1 2\n';
-    const sentinel = new World().start({
+    const sentinel = new NodeEnvironment().start({
       sentinel: sentinelMode,
       files: { '/redis.conf': `${kept}sentinel auth-user a old\n` },
     });
@@ -194,7 +194,7 @@ describe('Sentinel', () => {
   test.each(REDIS_VERSIONS.filter(since('7.0')))(
     'describes the arguments of SENTINEL in COMMAND DOCS on %s',
     (version) => {
-      const docs = new World()
+      const docs = new NodeEnvironment()
         .start({ version, sentinel: sentinelMode })
         .ask('COMMAND DOCS sentinel|failover sentinel|master');
       expect(docs).toContain(inValkey(version) ? 'primary-name' : 'master-name');
@@ -219,7 +219,9 @@ describe('Sentinel', () => {
     ['myid short', 'Malformed Sentinel id'],
     ['nonsense 1', 'Unrecognized sentinel configuration statement.'],
   ])('refuses to start with the directive `sentinel %s`', (line, reason) => {
-    expect(() => new World().start({ sentinel: sentinelMode, config: { sentinel: [line] } })).toThrow(reason);
+    expect(() =>
+      new NodeEnvironment().start({ sentinel: sentinelMode, config: { sentinel: [line] } }),
+    ).toThrow(reason);
   });
 
   test('logs times in the format of ctime()', () => {

@@ -5,9 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 import { freePort } from '../../support/ports.js';
-import { RealConnection, type RealRedis, startRealRedis, untilAnswer } from '../../support/real-redis.js';
+import {
+  RealConnection,
+  type RealRedis,
+  startRealRedis,
+  untilReplyContains,
+} from '../../support/real-redis.js';
 
-export const PATIENTLY = { timeout: 45_000, interval: 50 };
+export const SLOW_POLL_OPTIONS = { timeout: 45_000, interval: 50 };
 
 export interface SentinelProcess {
   readonly port: number;
@@ -28,7 +33,8 @@ export async function startDataNodes(
   const primary = await start();
   const replicaof = ['--replicaof', '127.0.0.1', String(primary.port), '--replica-priority'];
   const replicas = await Promise.all([start(...replicaof, '100'), start(...replicaof, '10')]);
-  for (const replica of replicas) await untilAnswer(replica, 'master_link_status:up', 'INFO', 'replication');
+  for (const replica of replicas)
+    await untilReplyContains(replica, 'master_link_status:up', 'INFO', 'replication');
   return [primary, ...replicas];
 }
 
@@ -55,7 +61,7 @@ export async function startSentinelProcess(
   child.stdout.on('data', (chunk: Buffer) => {
     log += chunk.toString('latin1');
   });
-  await vi.waitFor(() => expect(log).toContain('Sentinel ID is'), PATIENTLY);
+  await vi.waitFor(() => expect(log).toContain('Sentinel ID is'), SLOW_POLL_OPTIONS);
   const connection = await RealConnection.open(port);
   await connection.command('SENTINEL', 'DEBUG', 'tilt-trigger', 600_000);
   return {

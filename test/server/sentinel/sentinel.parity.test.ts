@@ -3,7 +3,7 @@ import { needs, redisServer } from '../../support/needs.js';
 import { everyServer } from '../../support/newer-servers.js';
 import { COMMAND_LINE } from '../redis-server/server-process.js';
 import { deploy, eventsOf } from './deployment.js';
-import { PATIENTLY, startDataNodes, startSentinelProcess } from './real-sentinel.js';
+import { SLOW_POLL_OPTIONS, startDataNodes, startSentinelProcess } from './real-sentinel.js';
 
 /** Separated by `;`. Ports are those of `deploy()`. */
 const COMMANDS =
@@ -69,7 +69,7 @@ for (const server of everyServer()) {
         );
       await vi.waitFor(
         async () => expect((await ask('SENTINEL REPLICAS mymaster')).match(/\nok\r/g)).toHaveLength(2),
-        PATIENTLY,
+        SLOW_POLL_OPTIONS,
       );
       const {
         world,
@@ -94,7 +94,7 @@ for (const server of everyServer()) {
       expect(expected).toContain('+switch-master mymaster 127.0.0.1 7000 127.0.0.1 7002');
       await vi.waitFor(
         () => expect(real.events().filter((event) => event.startsWith('+slave '))).toHaveLength(4),
-        PATIENTLY,
+        SLOW_POLL_OPTIONS,
       );
       expect(comparableEvents(real.events().map(withOurPorts))).toEqual(expected);
     });
@@ -120,7 +120,7 @@ describe('`server --sentinel` beside two real Sentinels', needs(redisServer()), 
       vi.waitFor(async () => {
         for (const { connection } of all)
           expect(await connection.command('INFO', 'sentinel')).toContain(text);
-      }, PATIENTLY);
+      }, SLOW_POLL_OPTIONS);
     await untilAllSay('slaves=2,sentinels=3');
     await primary.stop();
     for (const { connection } of all)
@@ -134,10 +134,13 @@ describe('`server --sentinel` beside two real Sentinels', needs(redisServer()), 
         expect(await (await other.connect()).command('INFO', 'replication')).toContain(
           `master_port:${preferred.port}\r\nmaster_link_status:up`,
         ),
-      PATIENTLY,
+      SLOW_POLL_OPTIONS,
     );
-    await vi.waitFor(() => real.connection.command('SENTINEL', 'FAILOVER', 'mymaster'), PATIENTLY);
+    await vi.waitFor(() => real.connection.command('SENTINEL', 'FAILOVER', 'mymaster'), SLOW_POLL_OPTIONS);
     await untilAllSay(`address=127.0.0.1:${other.port},`);
-    await vi.waitFor(() => expect(ours.events().join()).toContain('+config-update-from sentinel'), PATIENTLY);
+    await vi.waitFor(
+      () => expect(ours.events().join()).toContain('+config-update-from sentinel'),
+      SLOW_POLL_OPTIONS,
+    );
   });
 });

@@ -18,7 +18,7 @@ async function run() {
   cluster.replicas[1]?.resume();
   await cluster.waitFor('ok');
   const view = await cluster.masters[1]?.command('CLUSTER', 'NODES');
-  return { story: [cluster.timeline(), view], connections: cluster.parts.network.connectionCount };
+  return { story: [cluster.timeline(), view], connections: cluster.kit.network.connectionCount };
 }
 
 it('a failover among 66 nodes is the same with bus links opened on demand as with all links kept open', async () => {

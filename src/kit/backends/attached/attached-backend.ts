@@ -1,29 +1,29 @@
 /** The nodes of a cluster that runs elsewhere: discovered and proxied, never started or stopped. */
 
 import { type AttachPermission, CAPABILITIES } from '../../../api/capabilities.js';
-import { lacking } from '../../../api/refusals.js';
+import { missingCapabilityError } from '../../../api/refusals.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { holdProcessFor, realNowMs } from '../../../runtime/natives.js';
+import { keepProcessAliveUntil, realNowMs } from '../../../runtime/natives.js';
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import { TcpConnector } from '../../../server/io/outside-connector.js';
 import { type ByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply } from '../../../server/resp/reply.js';
-import type { Backend, Baseline, BaselineHost, Instance, NodeObserver } from '../backend.js';
+import type { Backend, BackendNode, BaselineHost, NodeObserver, ResetBaseline } from '../backend.js';
 import { ServerBackend } from '../process/server-backend.js';
 import type { ServerOwner } from '../process/server-process.js';
-import { nodesConfOfNew } from '../process/server-view.js';
+import { nodesConfOfNewNode } from '../process/server-view.js';
 import { AttachedServer } from './attached-server.js';
-import { refusalOf } from './command-guard.js';
-import type { AttachSettings, ListedNode, Listing } from './first-contact.js';
-import { type Announced, placeOf } from './node-place.js';
+import { commandRefusalOf } from './command-guard.js';
+import type { AttachSettings, DiscoveredCluster, DiscoveredNode } from './discovery.js';
+import { type AnnouncedAddress, resolveEndpoint } from './node-endpoint.js';
 
 /** Real time between background polls. */
 const POLL_MS = 1000;
 
 interface MemberListener {
-  onAdded(instance: Instance): void;
-  onRemoved(instance: Instance): void;
+  onAdded(backendNode: BackendNode): void;
+  onRemoved(backendNode: BackendNode): void;
 }
 
 export class AttachedBackend extends ServerBackend<AttachedServer> implements Backend, ServerOwner {
@@ -33,8 +33,8 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
   readonly login: readonly ByteString[];
   readonly peerSource = null;
   readonly hidesAddresses = true;
-  readonly #cluster: AttachSettings & Listing;
-  readonly #connector = new TcpConnector(this.pump, this.version, false, this.tls);
+  readonly #cluster: AttachSettings & DiscoveredCluster;
+  readonly #connector = new TcpConnector(this.clockController, this.version, false, this.tls);
   readonly #byId = new Map<string, AttachedServer>();
   /** The listener for nodes that join or leave. Null before discover() has succeeded, and after close(). */
   #listener: MemberListener | null = null;
@@ -42,7 +42,7 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
   #nextTryMs = 0;
   #following: Promise<void> = Promise.resolve();
 
-  constructor(settings: AttachSettings, listing: Listing, observer: NodeObserver) {
+  constructor(settings: AttachSettings, listing: DiscoveredCluster, observer: NodeObserver) {
     const { host, tls, allowed, login } = settings;
     super(
       { topology: 'cluster', version: listing.version, host, tls: tls !== null, seed: 0, config: {} },
@@ -77,15 +77,15 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
   }
 
   refusalOf(argv: readonly ByteString[]): ErrorReply | null {
-    return refusalOf(argv, this.#cluster.catalog, this.permissions);
+    return commandRefusalOf(argv, this.#cluster.catalog, this.permissions);
   }
 
   createNodes(): never {
-    throw lacking('addNode()', this.kind, 'start-nodes');
+    throw missingCapabilityError('addNode()', this.kind, 'start-nodes');
   }
 
   /** reset() deletes what tests left. Roles, slots and directives stay as they are. */
-  captureBaseline(host: BaselineHost): Promise<Baseline> {
+  captureBaseline(host: BaselineHost): Promise<ResetBaseline> {
     // Some managed services have no functions.
     const commands = [
       ['FLUSHALL'],
@@ -105,19 +105,19 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
   async close(): Promise<void> {
     this.time.stopPolling();
     this.#listener = null;
-    await holdProcessFor(this.#following).catch(() => undefined);
+    await keepProcessAliveUntil(this.#following).catch(() => undefined);
     for (const server of this.#byId.values()) server.kill();
-    this.pump.stop();
+    this.clockController.stop();
     await Promise.all(this.ports.map((ports) => ports.giveBack()));
   }
 
-  async #createServer(node: ListedNode): Promise<AttachedServer> {
+  async #createServer(node: DiscoveredNode): Promise<AttachedServer> {
     const ports = await this.openPorts(this.#connector, null);
     const config = { 'cluster-node-timeout': this.#cluster.nodeTimeoutMs };
     const server = new AttachedServer(
       this,
       ports,
-      await placeOf(node, this.#cluster),
+      await resolveEndpoint(node, this.#cluster),
       config,
       node.nodesConf,
     );
@@ -132,15 +132,15 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
     this.servers.delete(server);
     try {
       await server.ports.reopen();
-      this.pump.input(() => server.start());
+      this.clockController.input(() => server.start());
       await server.settled();
       if (server.node.refusal?.message.startsWith('NOPERM') === true) throw server.node.refusal;
       return null;
     } catch (error) {
-      const { host, port } = server.place;
+      const { host, port } = server.endpoint;
       const problem = `${host}:${port}: ${(error as Error).message}`;
       server.log('warning', problem);
-      this.pump.input(() => server.kill());
+      this.clockController.input(() => server.kill());
       return problem;
     } finally {
       this.servers.add(server);
@@ -162,7 +162,11 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
     );
     for (const [id, seen] of known) {
       if (this.#byId.has(id) || seen.ip === '') continue;
-      const added = await this.#createServer({ id, nodesConf: nodesConfOfNew(seen), ...announcedBy(seen) });
+      const added = await this.#createServer({
+        id,
+        nodesConf: nodesConfOfNewNode(seen),
+        ...announcedBy(seen),
+      });
       await this.#connect(added);
       listener.onAdded(added);
     }
@@ -170,7 +174,7 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
       if (views.length === 0 || known.has(id)) continue;
       this.#byId.delete(id);
       this.servers.delete(server);
-      this.pump.input(() => server.kill());
+      this.clockController.input(() => server.kill());
       listener.onRemoved(server);
     }
     // The reconnect is not awaited, because a frozen node takes the whole timeout every time.
@@ -183,7 +187,7 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
       if (server.isRunning) return;
       const seen = known.get(id);
       if (seen !== undefined && seen.ip !== '')
-        server.place = await placeOf(announcedBy(seen), this.#cluster);
+        server.endpoint = await resolveEndpoint(announcedBy(seen), this.#cluster);
       if ((await server.replies()) && this.#listener !== null && this.#byId.has(id))
         await this.#connect(server);
     });
@@ -192,6 +196,6 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
   }
 }
 
-function announcedBy({ ip, port, tlsPort, hostname }: ClusterNode): Announced {
+function announcedBy({ ip, port, tlsPort, hostname }: ClusterNode): AnnouncedAddress {
   return { host: ip, port: port || tlsPort, hostname };
 }

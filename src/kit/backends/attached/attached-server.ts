@@ -1,16 +1,16 @@
 /** A server that runs elsewhere. start() and kill() only connect to it and disconnect from it. */
 import { RedisTestClusterError } from '../../../base/error.js';
-import { holdProcessFor } from '../../../runtime/natives.js';
+import { keepProcessAliveUntil } from '../../../runtime/natives.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import type { ProcessState } from '../../../server/virtual-network/node-process.js';
-import type { BackendOptions, Disk, Instance, NodeAddress } from '../backend.js';
-import type { Place } from '../process/place.js';
-import { within } from '../process/real-time.js';
-import { ServerCommands } from '../process/server-commands.js';
+import type { BackendNode, BackendOptions, Disk, NodeAddress } from '../backend.js';
+import { withRealTimeout } from '../process/real-time.js';
+import { CommandConnection } from '../process/server-commands.js';
+import type { ServerEndpoint } from '../process/server-endpoint.js';
 import { type ServerOwner, ServerProcess } from '../process/server-process.js';
 import { untilServing } from '../process/server-start.js';
 
-export class AttachedServer extends ServerProcess implements Instance {
+export class AttachedServer extends ServerProcess implements BackendNode {
   readonly disk: Disk = { files: [], erase: () => undefined };
   protected readonly replyTimeoutMs = 2000;
   protected readonly isAlive = false;
@@ -19,11 +19,11 @@ export class AttachedServer extends ServerProcess implements Instance {
   constructor(
     backend: ServerOwner,
     ports: NodePorts,
-    place: Place,
+    endpoint: ServerEndpoint,
     config: BackendOptions['config'],
     nodesConf: string,
   ) {
-    super(backend, ports, place, config);
+    super(backend, ports, endpoint, config);
     this.nodesConf = () => nodesConf;
   }
 
@@ -35,12 +35,16 @@ export class AttachedServer extends ServerProcess implements Instance {
 
   get addressForNodes(): NodeAddress {
     const { ip = '', port = 0, tlsPort = 0, busPort = 0 } = this.node.cluster?.state.myself ?? {};
-    return { ip: ip || this.place.host, port: (this.place.tls === null ? port : tlsPort) || port, busPort };
+    return {
+      ip: ip || this.endpoint.host,
+      port: (this.endpoint.tls === null ? port : tlsPort) || port,
+      busPort,
+    };
   }
 
   async replies(): Promise<boolean> {
-    const probe = new ServerCommands(this.place);
-    const reply = await within(this.replyTimeoutMs, probe.run('PING')).catch(() => undefined);
+    const probe = new CommandConnection(this.endpoint);
+    const reply = await withRealTimeout(this.replyTimeoutMs, probe.run('PING')).catch(() => undefined);
     probe.close();
     return reply !== undefined;
   }
@@ -48,7 +52,9 @@ export class AttachedServer extends ServerProcess implements Instance {
   /** Sends SHUTDOWN. On success the server closes the connection instead of replying. */
   async shutDown(): Promise<void> {
     if (!this.isConnected) return;
-    const reply = await holdProcessFor(this.control.run('SHUTDOWN', 'NOSAVE', 'NOW')).catch(() => null);
+    const reply = await keepProcessAliveUntil(this.control.run('SHUTDOWN', 'NOSAVE', 'NOW')).catch(
+      () => null,
+    );
     if (reply instanceof Error) throw new RedisTestClusterError('COMMAND_FAILED', reply.message);
   }
 
@@ -67,7 +73,7 @@ export class AttachedServer extends ServerProcess implements Instance {
   saveData(): void {}
   loseIdentity(): void {}
 
-  protected async launch(control: ServerCommands): Promise<void> {
+  protected async launch(control: CommandConnection): Promise<void> {
     const problem = await untilServing({ startLimitMs: this.replyTimeoutMs }, control, true);
     if (problem !== null) throw new RedisTestClusterError('START_FAILED', problem);
   }

@@ -5,7 +5,7 @@ import { NOT_ALLOWED } from '../../../api/refusals.js';
 import type { KnownCommands } from '../../../server/commands/known-command.js';
 import { type ByteString, toLowerAscii } from '../../../server/resp/byte-string.js';
 import { ErrorReply } from '../../../server/resp/reply.js';
-import { type ServerReply, stringsOf } from '../process/server-commands.js';
+import { type ServerReply, stringsOfReply } from '../process/server-commands.js';
 
 interface CommandFacts {
   /** The command's flags, and its ACL categories with their `@`. */
@@ -60,7 +60,7 @@ export function catalogOfReply(reply: readonly ServerReply[]): CommandCatalog {
   const add = (entry: ServerReply): void => {
     const [name, , flags, firstKey, , , categories, , keySpecs, subcommands] = listOf(entry);
     catalog.set(toLowerAscii(String(name)), {
-      traits: new Set([...stringsOf(flags), ...stringsOf(categories)]),
+      traits: new Set([...stringsOfReply(flags), ...stringsOfReply(categories)]),
       hasKeys: Number(firstKey) > 0 || listOf(keySpecs).length > 0,
       hasSubcommands: listOf(subcommands).length > 0,
     });
@@ -87,7 +87,7 @@ export function catalogOfTable({ commands }: KnownCommands): CommandCatalog {
 }
 
 /** The error for a command that must not reach the server; null if it may. */
-export function refusalOf(
+export function commandRefusalOf(
   argv: readonly ByteString[],
   catalog: CommandCatalog,
   allowed: ReadonlySet<AttachPermission>,

@@ -9,10 +9,10 @@ import type { Network } from '../../../server/virtual-network/network.js';
 import type { ProcessObserver } from '../../../server/virtual-network/node-process.js';
 import { NodeProcess } from '../../../server/virtual-network/node-process.js';
 import type { NodeProcessOptions } from '../../../server/virtual-network/process-options.js';
-import type { Instance, NodeAddress } from '../backend.js';
+import type { BackendNode, NodeAddress } from '../backend.js';
 import { explainFailedStart } from './failed-start.js';
 
-export class BuiltInProcess extends NodeProcess implements Instance {
+export class BuiltInProcess extends NodeProcess implements BackendNode {
   readonly builtIn = this;
   readonly hasAnswered = true;
   readonly ports: NodePorts;

@@ -2,13 +2,13 @@
  * Explains why a built-in node does not start. To find a `version` or `modules` that loads its files, other
  * nodes are started on copies of its disk, each with a network and a clock of its own.
  */
-import { escaped } from '../../../base/arguments.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
 import { redactText } from '../../../base/secrets.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../../../server/modules/index.js';
 import { StartError } from '../../../server/persistence/start-error.js';
 import {
-  newestFilesOf,
+  newestLoadableRelease,
   REDIS_VERSIONS,
   type RedisVersion,
   releaseOf,
@@ -37,7 +37,10 @@ export function explainFailedStart(error: unknown, failed: FailedProcess, warnin
   const lines = warnings
     .filter((line) => !ROUTINE_WARNING.test(line) && !error.message.includes(line.trim()))
     .slice(-SHOWN_LINES)
-    .map((line) => `\n  ${escaped(redactText(fromByteString(line)).trim().slice(0, SHOWN_CHARS))}`);
+    .map(
+      (line) =>
+        `\n  ${escapeControlCharacters(redactText(fromByteString(line)).trim().slice(0, SHOWN_CHARS))}`,
+    );
   error.message += (lines.length === 0 ? '' : `\nThe node logged:${lines.join('')}`) + remedy;
 }
 
@@ -57,7 +60,7 @@ function remedyFor(failed: FailedProcess, isDataFile: boolean): string {
   for (const version of releasesNearestTo(own)) {
     // Do not suggest a release whose built-in node loads newer data files than the real server of that
     // release.
-    if (isDataFile && version !== own && newestFilesOf(version) !== version) continue;
+    if (isDataFile && version !== own && newestLoadableRelease(version) !== version) continue;
     if (modulesProblem(given, version) !== null) continue;
     const takesModules = sentinel === undefined && modulesProblem(MODULE_NAMES, version) === null;
     const outcome = tryStart(failed, version, takesModules ? MODULE_NAMES : given);

@@ -1,8 +1,8 @@
 /** The TLS settings of one node's client port. They follow its directives, as in applyTlsCfg of config.c. */
 import type { TLSSocket } from 'node:tls';
-import type { Identity } from '../../../server/io/certificate.js';
+import type { TlsIdentity } from '../../../server/io/certificate.js';
 import {
-  followTlsDirectives,
+  reloadTlsOnConfigSet,
   type TlsSettings,
   usableTlsSettingsOf,
 } from '../../../server/io/tls-settings.js';
@@ -11,7 +11,7 @@ import type { NodeProcess } from '../../../server/virtual-network/node-process.j
 
 export class NodeTls implements TlsSettings {
   server: TlsSettings['server'];
-  readonly #identity: Identity;
+  readonly #identity: TlsIdentity;
   #current: TlsSettings;
   /** The generated certificate with this node's names. It is used unless the directives name a file. */
   #issued: string;
@@ -19,7 +19,7 @@ export class NodeTls implements TlsSettings {
   #reload: Timer | null = null;
 
   /** @param first the settings from the start options. */
-  constructor(first: TlsSettings, identity: Identity) {
+  constructor(first: TlsSettings, identity: TlsIdentity) {
     this.#identity = identity;
     this.#current = first;
     this.server = first.server;
@@ -44,7 +44,7 @@ export class NodeTls implements TlsSettings {
     this.#reload?.cancel();
     if (!process.isRunning) return;
     this.#load(process);
-    followTlsDirectives(process.node.config, () => this.#load(process));
+    reloadTlsOnConfigSet(process.node.config, () => this.#load(process));
   }
 
   /**

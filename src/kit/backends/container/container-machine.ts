@@ -8,10 +8,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { idleScript, PRINT_VERSION } from '../../../shell/container-scripts.js';
-import { type EngineRelease, releaseOfText } from '../process/engine.js';
-import { type InnerPorts, Machine } from '../process/machine.js';
+import { type EngineRelease, releaseOfVersionOutput } from '../process/engine.js';
+import { Machine, type ServerPorts } from '../process/machine.js';
 import type { ServerDisk } from '../process/server-disk.js';
-import { ContainerServer, MOUNT } from './container-server.js';
+import { ContainerServer, MOUNT_PATH } from './container-server.js';
 import { PortPool, SPARE_SERVERS } from './port-pool.js';
 import { askForRealContainer } from './real-container.js';
 
@@ -66,9 +66,9 @@ export class ContainerMachine extends Machine {
     const user = process.getuid === undefined ? null : `${process.getuid()}:${process.getgid?.() ?? 0}`;
     const container = new GenericContainer(this.#image)
       .withEntrypoint(['sh', '-c'])
-      .withCommand([idleScript(`${MOUNT}/${KEEP_RUNNING}`)])
+      .withCommand([idleScript(`${MOUNT_PATH}/${KEEP_RUNNING}`)])
       .withExposedPorts(...this.#pool.all.map(({ port }) => ({ container: port, host: port })))
-      .withBindMounts([{ source: this.guard.directory, target: MOUNT, mode: 'rw' }])
+      .withBindMounts([{ source: this.guard.directory, target: MOUNT_PATH, mode: 'rw' }])
       .withWaitStrategy(Wait.forLogMessage('ready') as never);
     bindToLoopback(container);
     askForRealContainer(container);
@@ -77,10 +77,10 @@ export class ContainerMachine extends Machine {
     } catch (error) {
       throw failed(`the container of ${this.#image} did not start: ${(error as Error).message}`, error);
     }
-    return releaseOfText(this.#image, await this.#run(PRINT_VERSION));
+    return releaseOfVersionOutput(this.#image, await this.#run(PRINT_VERSION));
   }
 
-  override takePorts(): Promise<InnerPorts> {
+  override takePorts(): Promise<ServerPorts> {
     return Promise.resolve().then(() => this.#pool.take());
   }
 
@@ -88,7 +88,7 @@ export class ContainerMachine extends Machine {
     this.#pool.keepOnly(ports);
   }
 
-  runnerOf(disk: ServerDisk, { port }: InnerPorts): ContainerServer {
+  runnerOf(disk: ServerDisk, { port }: ServerPorts): ContainerServer {
     return new ContainerServer(
       disk,
       (script) => this.#run(script),

@@ -7,7 +7,7 @@ import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from '../
 import { LogFile } from './log-file.js';
 
 /** Where the container sees the cluster's directory. */
-export const MOUNT = '/mnt/redis-test-cluster';
+export const MOUNT_PATH = '/mnt/redis-test-cluster';
 const LOG_FILE = 'server.log';
 
 export class ContainerServer implements ServerRunner {
@@ -28,7 +28,7 @@ export class ContainerServer implements ServerRunner {
    */
   constructor(disk: ServerDisk, run: (script: string) => Promise<string>, occupyPort: () => () => void) {
     this.disk = disk;
-    this.#folder = `${MOUNT}/${basename(disk.path)}`;
+    this.#folder = `${MOUNT_PATH}/${basename(disk.path)}`;
     this.#run = run;
     this.#occupyPort = occupyPort;
     this.#log = new LogFile(join(disk.path, LOG_FILE));

@@ -3,30 +3,30 @@
  * includes those of the first nodes, because reset() stops the added nodes before it starts the first ones again.
  */
 import { RedisTestClusterError } from '../../../base/error.js';
-import type { InnerPorts } from '../process/machine.js';
+import type { ServerPorts } from '../process/machine.js';
 
 /** Ports are mapped in advance for this many more nodes than there are at the start. */
 export const SPARE_SERVERS = 4;
 
 export class PortPool {
   /** All ports, beginning with those that were taken longest ago, which other nodes are least likely to remember. */
-  readonly #all = new Set<InnerPorts>();
+  readonly #all = new Set<ServerPorts>();
   /** The ports of new servers that have not started yet. */
   readonly #reserved = new Set<number>();
   /** The ports of the nodes, which a stopped node keeps for its restart. */
   #kept = new Set<number>();
   readonly #listening = new Set<number>();
 
-  get all(): readonly InnerPorts[] {
+  get all(): readonly ServerPorts[] {
     return [...this.#all];
   }
 
-  add(ports: InnerPorts): void {
+  add(ports: ServerPorts): void {
     this.#all.add(ports);
   }
 
   /** Reserves ports for a new server. @throws RedisTestClusterError START_FAILED if none are free. */
-  take(): InnerPorts {
+  take(): ServerPorts {
     const inUse = [this.#reserved, this.#kept, this.#listening];
     const ports = this.all.find(({ port }) => !inUse.some((set) => set.has(port)));
     if (ports === undefined)

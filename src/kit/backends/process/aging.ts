@@ -1,8 +1,8 @@
 /** Ages the data of real servers without moving their clocks: TTLs decrease, and pending stream entries have been idle for longer. */
 import { realNowMs } from '../../../runtime/natives.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { pause, within } from './real-time.js';
-import type { ServerCommands } from './server-commands.js';
+import { sleepInRealTime, withRealTimeout } from './real-time.js';
+import type { CommandConnection } from './server-commands.js';
 import type { ServerProcess } from './server-process.js';
 
 /**
@@ -87,14 +87,14 @@ export async function ageData(servers: readonly ServerProcess[], byMs: number): 
   try {
     await Promise.all(jobs.map((job) => job()));
     await Promise.all(masters.map(untilReplicated));
-    await within(CATCH_UP_MS, Promise.all(nodes.map(({ relay }) => relay.drainNotifications())));
+    await withRealTimeout(CATCH_UP_MS, Promise.all(nodes.map(({ relay }) => relay.drainNotifications())));
   } finally {
     for (const { relay } of nodes) relay.observers.isRewritingTtls = false;
   }
 }
 
 async function prepare(
-  control: ServerCommands,
+  control: CommandConnection,
   database: number,
   byMs: number,
 ): Promise<() => Promise<void>> {
@@ -113,11 +113,11 @@ async function prepare(
  * Waits until the due keys and hash fields are gone. Reading a key expires it, while fields wait for the
  * server's next expiry cycle.
  */
-async function untilExpired(control: ServerCommands, database: number, all: Due[]): Promise<void> {
+async function untilExpired(control: CommandConnection, database: number, all: Due[]): Promise<void> {
   const endMs = realNowMs() + CATCH_UP_MS;
   let due = all.sort((one, other) => one[1] - other[1]);
   while (due.length > 0 && realNowMs() < endMs) {
-    await pause(2 * LAST_TTL_MS);
+    await sleepInRealTime(2 * LAST_TTL_MS);
     const sizes = await control.runAll(
       due.map(([key, , fields]) => [fields < 0 ? 'TYPE' : 'HLEN', key]),
       database,
@@ -135,7 +135,7 @@ async function untilReplicated({ control, node }: ServerProcess): Promise<void> 
  * advance() cannot move a real server's clock, and shortens its TTLs instead. Returns why a test would notice
  * the difference, such as "a client is blocked in BLPOP"; null if it would not.
  */
-export function agingObstacle({ node, config }: ServerProcess): string | null {
+export function whyDataCannotAge({ node, config }: ServerProcess): string | null {
   const { relay, view } = node;
   const { blockingCommand, observers } = relay;
   if (blockingCommand !== undefined) return `a client is blocked in ${blockingCommand.toUpperCase()}`;

@@ -4,11 +4,11 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve as resolvePath } from 'node:path';
 import { promisify } from 'node:util';
-import { variable } from '../../../base/environment.js';
+import { readEnvVariable } from '../../../base/environment.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nearestVersion } from '../../../server/releases/read-version.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
-import { numberOf } from '../../../server/releases/since.js';
+import { versionToNumber } from '../../../server/releases/since.js';
 import { WANTS_REAL_SERVER } from './real-server.js';
 
 /**
@@ -31,9 +31,9 @@ export type EngineOption =
       readonly image: string;
     };
 
-export type Engine = Program | { readonly image: string };
+export type Engine = ServerProgram | { readonly image: string };
 
-export interface Program {
+export interface ServerProgram {
   /** The program and its first arguments; a configuration file follows. */
   readonly command: readonly [string, ...string[]];
   readonly env: Readonly<Record<string, string>>;
@@ -49,14 +49,14 @@ const IN_CONTAINER = 'docker:';
  * @param option the start option `engine`, already validated. Default: REDIS_TEST_CLUSTER_ENGINE.
  */
 export function engineOf(option: EngineOption | undefined): Engine | null {
-  const given = option ?? variable(ENGINE_VARIABLE) ?? '';
+  const given = option ?? readEnvVariable(ENGINE_VARIABLE) ?? '';
   if (typeof given === 'string') {
     if (/^(?:built-?in)?$/i.test(given)) return null;
     return given.startsWith(IN_CONTAINER)
       ? { image: given.slice(IN_CONTAINER.length) }
       : { command: [absolute(given)], env: {} };
   }
-  const { command, env = {}, image = '' } = given as Partial<Program & { image: string }>;
+  const { command, env = {}, image = '' } = given as Partial<ServerProgram & { image: string }>;
   return command === undefined ? { image } : { command: command.map(absolute) as [string, ...string[]], env };
 }
 
@@ -84,7 +84,7 @@ const releases = new Map<string, EngineRelease>();
  * Runs a server program, such as redis-server, with `--version`, and returns its release.
  * @throws RedisTestClusterError START_FAILED
  */
-export async function releaseOfEngine(engine: Program): Promise<EngineRelease> {
+export async function releaseOfEngine(engine: ServerProgram): Promise<EngineRelease> {
   const known = releases.get(JSON.stringify(engine));
   if (known !== undefined) return known;
   const [program, ...args] = engine.command;
@@ -98,13 +98,13 @@ export async function releaseOfEngine(engine: Program): Promise<EngineRelease> {
       throw new RedisTestClusterError('START_FAILED', message, { cause });
     },
   );
-  const release = releaseOfText(program, stdout);
+  const release = releaseOfVersionOutput(program, stdout);
   releases.set(JSON.stringify(engine), release);
   return release;
 }
 
 /** @param text what the server prints for --version. @throws RedisTestClusterError START_FAILED */
-export function releaseOfText(program: string, text: string): EngineRelease {
+export function releaseOfVersionOutput(program: string, text: string): EngineRelease {
   const found = /^(?:(\w+) )?server v=(\d+\.[\d.]+)/im.exec(text);
   if (found === null)
     throw new RedisTestClusterError(
@@ -114,7 +114,7 @@ export function releaseOfText(program: string, text: string): EngineRelease {
   // The family defaults to Valkey, because Valkey 7.2 omits its name from the output of --version.
   const [, family = 'valkey', version = ''] = found;
   return {
-    version: releaseOf(family, version),
+    version: nearestRelease(family, version),
     protectsBusPort: family.toLowerCase() === 'redis' && protectsBusPort(version),
   };
 }
@@ -124,11 +124,11 @@ export function releaseOfText(program: string, text: string): EngineRelease {
  * of the branch `unstable` is 255.255.255, so it may be one that refuses the directive.
  */
 function protectsBusPort(version: string): boolean {
-  return !version.startsWith('255.') && numberOf(version) >= numberOf('8.11.240');
+  return !version.startsWith('255.') && versionToNumber(version) >= versionToNumber('8.11.240');
 }
 
 /** The nearest built-in release. @param version such as `9.1.2`. @throws RedisTestClusterError START_FAILED if it is too old. */
-export function releaseOf(family: string, version: string): RedisVersion {
+export function nearestRelease(family: string, version: string): RedisVersion {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major < 7)
     throw new RedisTestClusterError(

@@ -4,10 +4,10 @@ import { readlinkSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { realNowMs } from '../../../runtime/natives.js';
-import type { Program } from './engine.js';
-import { pause, within } from './real-time.js';
+import type { ServerProgram } from './engine.js';
+import { sleepInRealTime, withRealTimeout } from './real-time.js';
 import type { ServerDisk } from './server-disk.js';
-import type { ServerGuard } from './server-guard.js';
+import type { ServerReaper } from './server-reaper.js';
 import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from './server-runner.js';
 
 /** How long a server that has detached from its wrapper may take to write its pid file, or to exit. */
@@ -17,8 +17,8 @@ export class LocalServer implements ServerRunner {
   readonly replyTimeoutMs = 5000;
   readonly startLimitMs = 30_000;
   readonly disk: ServerDisk;
-  readonly #engine: Program;
-  readonly #guard: ServerGuard;
+  readonly #engine: ServerProgram;
+  readonly #guard: ServerReaper;
   #child: ChildProcess | null = null;
   #exited: Promise<unknown> = Promise.resolve();
   #problem: string | null = null;
@@ -27,7 +27,7 @@ export class LocalServer implements ServerRunner {
   #isServing = false;
   #unguard: () => void = () => undefined;
 
-  constructor(disk: ServerDisk, engine: Program, guard: ServerGuard) {
+  constructor(disk: ServerDisk, engine: ServerProgram, guard: ServerReaper) {
     this.disk = disk;
     this.#engine = engine;
     this.#guard = guard;
@@ -88,9 +88,9 @@ export class LocalServer implements ServerRunner {
   async end(): Promise<void> {
     this.signal('SIGKILL');
     this.#child = null;
-    await within(this.replyTimeoutMs, this.#exited);
+    await withRealTimeout(this.replyTimeoutMs, this.#exited);
     for (const endMs = realNowMs() + DAEMON_MS; this.#serverPid() !== null && realNowMs() < endMs; )
-      await pause(10);
+      await sleepInRealTime(10);
     this.#unguard();
   }
 

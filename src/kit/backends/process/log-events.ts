@@ -1,6 +1,6 @@
 /** Events of clusters and Sentinels that are read from the logs of real servers. */
 import type { ClusterEvent } from '../../../server/cluster/events.js';
-import type { NodeEvent } from '../../../server/node/ports.js';
+import type { NodeEvent } from '../../../server/node/node-host.js';
 
 const ID = '([0-9a-f]{40})(?: \\([^)]*\\))?';
 /** Patterns of log lines, each with the event that it stands for. They match both Redis 7 and Valkey. */

@@ -1,30 +1,30 @@
 /** Where the servers of a cluster run: on this machine, or in a container. */
 
 import { choosePort, giveBackPort } from '../../../server/io/port-range.js';
-import { type EngineRelease, type Program, releaseOfEngine } from './engine.js';
+import { type EngineRelease, releaseOfEngine, type ServerProgram } from './engine.js';
 import { LocalServer } from './local-server.js';
 import type { ServerDisk } from './server-disk.js';
-import { ServerGuard } from './server-guard.js';
+import { ServerReaper } from './server-reaper.js';
 import type { ServerRunner } from './server-runner.js';
 
 /** The ports on which a server itself listens. */
-export interface InnerPorts {
+export interface ServerPorts {
   readonly port: number;
   readonly busPort: number;
 }
 
 export abstract class Machine {
-  readonly guard = new ServerGuard();
+  readonly guard = new ServerReaper();
   readonly #ports: number[] = [];
 
   /** Prepares the machine, and returns the release of its servers. */
   abstract begin(): Promise<EngineRelease>;
-  abstract runnerOf(disk: ServerDisk, ports: InnerPorts): ServerRunner;
+  abstract runnerOf(disk: ServerDisk, ports: ServerPorts): ServerRunner;
   /** Lets takePorts() return the ports of stopped servers again, except these. Only a container runs out of ports. */
   keepOnlyPorts?(ports: readonly number[]): void;
 
   /** Ports for one more server. */
-  async takePorts(host?: string): Promise<InnerPorts> {
+  async takePorts(host?: string): Promise<ServerPorts> {
     const port = await choosePort(1, host);
     const busPort = await choosePort(1, host);
     this.#ports.push(port, busPort);
@@ -39,9 +39,9 @@ export abstract class Machine {
 }
 
 export class LocalMachine extends Machine {
-  readonly #engine: Program;
+  readonly #engine: ServerProgram;
 
-  constructor(engine: Program) {
+  constructor(engine: ServerProgram) {
     super();
     this.#engine = engine;
   }

@@ -1,34 +1,34 @@
 /** A real server that this process starts, pauses and kills, on this machine or in a container. */
 
-import { unsupported } from '../../../api/refusals.js';
-import { escaped } from '../../../base/arguments.js';
+import { unsupportedError } from '../../../api/refusals.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { redactText } from '../../../base/secrets.js';
-import { holdProcessFor, realNowMs } from '../../../runtime/natives.js';
+import { keepProcessAliveUntil, realNowMs } from '../../../runtime/natives.js';
 import { NODE_ID_LENGTH } from '../../../server/cluster/constants.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import type { ProcessState } from '../../../server/virtual-network/node-process.js';
-import type { BackendOptions, Instance, NodeAddress, NodePlan } from '../backend.js';
+import type { BackendNode, BackendOptions, NewNodeOptions, NodeAddress } from '../backend.js';
 import { textWithRelayAddresses } from '../proxy/sentinel-addresses.js';
-import { restoreLastData, saveLastData } from './last-data.js';
+import { restoreKillBackup, saveKillBackup } from './kill-backup.js';
 import { eventOfLog, eventOfSentinelLog } from './log-events.js';
-import type { Place } from './place.js';
-import { within } from './real-time.js';
-import { infoField, type ServerCommands } from './server-commands.js';
+import { withRealTimeout } from './real-time.js';
+import { type CommandConnection, infoField } from './server-commands.js';
 import type { ServerDisk } from './server-disk.js';
+import type { ServerEndpoint } from './server-endpoint.js';
 import { isOwnServer, pidOf } from './server-identity.js';
 import { EXIT_PROBE_MS, type ServerOwner, ServerProcess } from './server-process.js';
 import { CONFIG_FILE, type ServerRunner } from './server-runner.js';
 import { endSlowLoading, untilServing } from './server-start.js';
-import { nodesConfOfNew } from './server-view.js';
-import { prepareLoading } from './slow-loading.js';
+import { nodesConfOfNewNode } from './server-view.js';
+import { prepareSlowLoading } from './slow-loading.js';
 
-interface ServerPlan extends Pick<NodePlan, 'sentinel' | 'monitoring'> {
+interface ServerPlan extends Pick<NewNodeOptions, 'sentinel' | 'monitoring'> {
   readonly runner: ServerRunner;
   readonly ports: NodePorts;
-  readonly place: Place;
+  readonly endpoint: ServerEndpoint;
   /** The address of the server's own cluster bus port. */
-  readonly bus: Place;
+  readonly bus: ServerEndpoint;
   readonly addressForNodes: NodeAddress;
   readonly config: BackendOptions['config'];
   /** Renders the server's configuration file for the next start. */
@@ -39,11 +39,11 @@ interface ServerPlan extends Pick<NodePlan, 'sentinel' | 'monitoring'> {
 const SHOWN_LINES = 12;
 const HAS_SAVE_POINTS = /^save +"?\d/m;
 
-export class ManagedServer extends ServerProcess implements Instance {
+export class ManagedServer extends ServerProcess implements BackendNode {
   readonly disk: ServerDisk;
-  readonly bus: Place;
+  readonly bus: ServerEndpoint;
   readonly addressForNodes: NodeAddress;
-  finishLoading: Instance['finishLoading'];
+  finishLoading: BackendNode['finishLoading'];
   /** The real time at which the server last stopped. */
   killedAtMs = 0;
   protected readonly replyTimeoutMs: number;
@@ -64,7 +64,7 @@ export class ManagedServer extends ServerProcess implements Instance {
   #lines: string[] = [];
 
   constructor(backend: ServerOwner, plan: ServerPlan) {
-    super(backend, plan.ports, plan.place, plan.config, plan);
+    super(backend, plan.ports, plan.endpoint, plan.config, plan);
     this.disk = plan.runner.disk;
     this.bus = plan.bus;
     this.addressForNodes = plan.addressForNodes;
@@ -91,8 +91,8 @@ export class ManagedServer extends ServerProcess implements Instance {
     const control = this.state === 'running' ? this.node.polling?.control : undefined;
     if (control === undefined) return;
     const ask = (...argv: string[]) =>
-      holdProcessFor(
-        within(
+      keepProcessAliveUntil(
+        withRealTimeout(
           EXIT_PROBE_MS,
           control.run(...argv).catch(() => undefined),
         ),
@@ -110,7 +110,7 @@ export class ManagedServer extends ServerProcess implements Instance {
     const data = this.#isPaused || this.#isSentinel ? 'discard' : this.#dataAtKill;
     this.#dataAtKill = 'backup';
     this.killedAtMs = realNowMs();
-    this.disconnect(data === 'discard' ? undefined : (control) => saveLastData(this.disk, control));
+    this.disconnect(data === 'discard' ? undefined : (control) => saveKillBackup(this.disk, control));
     if (data === 'keep') this.#loadLastData();
     void this.enqueue(() => this.#runner.end());
   }
@@ -122,7 +122,7 @@ export class ManagedServer extends ServerProcess implements Instance {
   saveData(isForOneStart = false): void {
     if (this.#isSentinel) return;
     if (this.#isPaused)
-      throw unsupported(
+      throw unsupportedError(
         'Keeping the data of a paused node',
         'Call resume() before the node is killed or restarted.',
       );
@@ -168,13 +168,13 @@ export class ManagedServer extends ServerProcess implements Instance {
     return this.disk.load('nodes.conf').toString('latin1') || this.#newNodesConf();
   }
 
-  protected async launch(control: ServerCommands, loadingMs: number, onExit: () => void): Promise<void> {
+  protected async launch(control: CommandConnection, loadingMs: number, onExit: () => void): Promise<void> {
     const runner = this.#runner;
-    const configuration = prepareLoading(this.disk, this.#configuration(), loadingMs);
+    const configuration = prepareSlowLoading(this.disk, this.#configuration(), loadingMs);
     const restoreRdb = HAS_SAVE_POINTS.test(configuration) ? null : this.disk.restoreRdb;
     this.disk.restoreRdb = null;
     const proof = {
-      isOwn: () => isOwnServer(control, this.disk, this.backend.ownUser),
+      isOwn: () => isOwnServer(control, this.disk, this.backend.controlUser),
       hasPidFile: () => pidOf(this.disk) !== null,
     };
     this.#lines = [];
@@ -195,7 +195,7 @@ export class ManagedServer extends ServerProcess implements Instance {
     else this.#watchLoading(control, restoreRdb);
   }
 
-  #watchLoading(control: ServerCommands, restoreRdb: (() => void) | null): void {
+  #watchLoading(control: CommandConnection, restoreRdb: (() => void) | null): void {
     const finish = async (): Promise<void> => {
       await control.run('CONFIG', 'SET', 'key-load-delay', '0').then(
         (reply) => (reply instanceof Error ? undefined : loaded),
@@ -214,7 +214,7 @@ export class ManagedServer extends ServerProcess implements Instance {
   #loadLastData(): void {
     const isForOneStart = this.#isKeptForOneStart;
     void this.enqueue(() => {
-      const restore = restoreLastData(this.disk);
+      const restore = restoreKillBackup(this.disk);
       this.disk.restoreRdb = isForOneStart ? restore : null;
     });
   }
@@ -239,11 +239,11 @@ export class ManagedServer extends ServerProcess implements Instance {
 
   #newNodesConf(): string {
     const { port, busPort } = this.ports;
-    return nodesConfOfNew({ id: this.backend.random.hex(NODE_ID_LENGTH), ip: '', port, busPort });
+    return nodesConfOfNewNode({ id: this.backend.random.hex(NODE_ID_LENGTH), ip: '', port, busPort });
   }
 
   #onLine(logged: string): void {
-    const line = escaped(redactText(logged));
+    const line = escapeControlCharacters(redactText(logged));
     this.#lines = [...this.#lines.slice(1 - SHOWN_LINES), line];
     // A log line looks like `12:M 17 Dec 2026 22:16:26.123 * Ready to accept connections`
     const [, mark = '*', text = line] = /^\d+:\w .*?\.\d{3} ([.*#-]) (.*)$/.exec(line) ?? [];

@@ -1,21 +1,21 @@
 /** The state of a real server as of the last poll. Each start of the server gets a new PolledNode. */
 
 import { realNowMs } from '../../../runtime/natives.js';
+import type { ClusterHost } from '../../../server/cluster/cluster-host.js';
 import { readNodesConf } from '../../../server/cluster/nodes-conf/nodes-conf.js';
-import type { ClusterHost } from '../../../server/cluster/ports.js';
-import { NO_MIGRATION } from '../../../server/cluster/slot-migration/holds.js';
+import { NO_MIGRATION } from '../../../server/cluster/slot-migration/pause-points.js';
 import { migrationFamilyOf } from '../../../server/cluster/slots/slot-migrations.js';
 import type { NodeView } from '../backend.js';
 import { Relay } from '../proxy/relay.js';
 import type { RelayHost } from '../proxy/relay-host.js';
-import { within } from './real-time.js';
+import { withRealTimeout } from './real-time.js';
 import { pollSentinel } from './sentinel-poll.js';
-import { infoField, type ServerCommands } from './server-commands.js';
-import { pollServer, readOnlyHost, type ServerView } from './server-view.js';
-import { changesOf } from './view-events.js';
+import { type CommandConnection, infoField } from './server-commands.js';
+import { pollServer, readOnlyClusterHost, type ServerView } from './server-view.js';
+import { eventsBetweenPolls } from './view-events.js';
 
 interface Polling {
-  readonly control: ServerCommands;
+  readonly control: CommandConnection;
   /** How long callers wait for a poll before the server counts as frozen. */
   readonly replyTimeoutMs: number;
   onUnreachable(): void;
@@ -67,7 +67,7 @@ export class PolledNode implements NodeView {
     this.blockedOnKeys = this.relay;
     this.config = host.config;
     this.commands = host.commands;
-    const clusterHost = readOnlyHost(host.version, host.config.values, (name) => this.#field(name));
+    const clusterHost = readOnlyClusterHost(host.version, host.config.values, (name) => this.#field(name));
     this.#clusterHost = nodesConf === null ? null : clusterHost;
     const state = nodesConf === null ? null : readNodesConf(nodesConf, clusterHost);
     this.view = { state, source: '', info: '', keys: new Map(), migrations: [] };
@@ -123,7 +123,8 @@ export class PolledNode implements NodeView {
     const paused = new Promise<boolean>((resolve) => {
       this.#giveUp = () => resolve(true);
     });
-    this.isFrozen = (await within(polling.replyTimeoutMs, Promise.race([poll, paused]))) === undefined;
+    this.isFrozen =
+      (await withRealTimeout(polling.replyTimeoutMs, Promise.race([poll, paused]))) === undefined;
   }
 
   async #poll({ control, onUnreachable }: Polling): Promise<void> {
@@ -147,7 +148,7 @@ export class PolledNode implements NodeView {
     this.refusal = null;
     if (!this.isReplica) this.#promotionEndMs = 0;
     if (before.info !== '' && before.state !== null && view.state !== null)
-      for (const event of changesOf(before.state, view.state)) this.#host.emit(event);
+      for (const event of eventsBetweenPolls(before.state, view.state)) this.#host.emit(event);
     this.#host.onPolled();
   }
 

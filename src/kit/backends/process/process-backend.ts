@@ -5,32 +5,32 @@ import { isAbsolute, join } from 'node:path';
 import { type BackendKind, CAPABILITIES, type Capability } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { holdProcessFor } from '../../../runtime/natives.js';
+import { keepProcessAliveUntil } from '../../../runtime/natives.js';
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import { type ByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply } from '../../../server/resp/reply.js';
 import {
   type Backend,
+  type BackendNode,
   type BackendOptions,
-  directive,
-  type Instance,
+  configuredDirective,
+  type NewNodeOptions,
   type NodeAddress,
   type NodeObserver,
-  type NodePlan,
-  onlyTls,
+  onlyTlsDirectives,
 } from '../backend.js';
 import { ContainerMachine, LOOPBACK } from '../container/container-machine.js';
 import { nextPort } from '../next-port.js';
 import { BusProxy } from '../proxy/bus-proxy.js';
 import { refusalOfTlsChange } from '../proxy/tls-changes.js';
+import { ControlUser } from './control-user.js';
 import type { Engine, EngineRelease } from './engine.js';
-import { type InnerPorts, LocalMachine, type Machine } from './machine.js';
+import { LocalMachine, type Machine, type ServerPorts } from './machine.js';
 import { ManagedServer } from './managed-server.js';
-import { OwnUser } from './own-user.js';
 import { ServerBackend } from './server-backend.js';
-import { captureServers } from './server-baseline.js';
-import { configurationOf, TLS_FILES } from './server-configuration.js';
+import { captureServerBaseline } from './server-baseline.js';
+import { serverConfigText, TLS_FILES } from './server-configuration.js';
 import { ServerDisk } from './server-disk.js';
 import type { ServerOwner } from './server-process.js';
 import { CONFIG_FILE } from './server-runner.js';
@@ -53,12 +53,12 @@ export async function openProcessBackend(
   const machine =
     'image' in engine ? new ContainerMachine(engine.image, nodeCount) : new LocalMachine(engine);
   try {
-    const release = await holdProcessFor(machine.begin());
+    const release = await keepProcessAliveUntil(machine.begin());
     // A server cannot have both an ACL file and users in its configuration.
-    const user = 'command' in engine && engine.command.includes('--aclfile') ? null : new OwnUser();
+    const user = 'command' in engine && engine.command.includes('--aclfile') ? null : new ControlUser();
     return new ProcessBackend({ ...options, ...release }, machine, user, observer);
   } catch (cause) {
-    await holdProcessFor(machine.end());
+    await keepProcessAliveUntil(machine.end());
     throw cause instanceof RedisTestClusterError
       ? cause
       : new RedisTestClusterError('START_FAILED', (cause as Error).message, { cause });
@@ -71,7 +71,7 @@ export async function openProcessBackend(
  */
 interface Site {
   readonly ports: NodePorts;
-  readonly inner: InnerPorts;
+  readonly inner: ServerPorts;
   readonly announced: NodeAddress;
 }
 
@@ -79,14 +79,14 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   readonly kind: BackendKind;
   readonly capabilities: ReadonlySet<Capability>;
   readonly permissions = null;
-  readonly captureBaseline = captureServers;
+  readonly captureBaseline = captureServerBaseline;
   readonly login: readonly ByteString[];
-  readonly ownUser: string | undefined;
+  readonly controlUser: string | undefined;
   readonly peerSource: string | null;
   readonly hidesAddresses: boolean;
   readonly #options: BackendOptions & EngineRelease;
   readonly #machine: Machine;
-  readonly #user: OwnUser | null;
+  readonly #user: ControlUser | null;
   readonly #proxy = new BusProxy(this);
   #folders = 0;
   /** The disk of the first node, which identifies that node even after changeAddress(). */
@@ -95,7 +95,7 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   constructor(
     options: BackendOptions & EngineRelease,
     machine: Machine,
-    user: OwnUser | null,
+    user: ControlUser | null,
     observer: NodeObserver,
   ) {
     super(options, observer);
@@ -104,8 +104,9 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     // Windows has no SIGSTOP.
     const canPause = inContainer || process.platform !== 'win32';
     this.capabilities = new Set(CAPABILITIES[this.kind].filter((name) => canPause || name !== 'pause-nodes'));
-    this.login = user?.login ?? [toByteString(directive(options.config, 'requirepass'))].filter(Boolean);
-    this.ownUser = user?.name;
+    this.login =
+      user?.login ?? [toByteString(configuredDirective(options.config, 'requirepass'))].filter(Boolean);
+    this.controlUser = user?.name;
     // Servers connect to each other from a second loopback address, which tells them from clients. Only Linux
     // has more than one loopback address.
     const hasPeerSource = !inContainer && process.platform === 'linux' && options.host === LOOPBACK;
@@ -125,20 +126,22 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
 
   async createNodes(
     count: number,
-    plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
+    plan: (addresses: readonly NodeAddress[]) => readonly NewNodeOptions[],
     firstPort?: number,
   ): Promise<ManagedServer[]> {
     const sites: Site[] = [];
     while (sites.length < count)
       sites.push(
-        await holdProcessFor(this.#openSite(firstPort === undefined ? undefined : firstPort + sites.length)),
+        await keepProcessAliveUntil(
+          this.#openSite(firstPort === undefined ? undefined : firstPort + sites.length),
+        ),
       );
     const plans = plan(sites.map(({ announced }) => announced));
     return sites.map((site, index) => this.#createServer(site, plans[index] ?? {}));
   }
 
-  reusePortsExcept(instances: readonly Instance[]): void {
-    this.#machine.keepOnlyPorts?.(instances.map(({ addressForNodes }) => addressForNodes.port));
+  reusePortsExcept(backendNodes: readonly BackendNode[]): void {
+    this.#machine.keepOnlyPorts?.(backendNodes.map(({ addressForNodes }) => addressForNodes.port));
   }
 
   async close(): Promise<void> {
@@ -147,10 +150,10 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
       server.discardData();
       server.kill();
     }
-    this.pump.stop();
+    this.clockController.stop();
     await Promise.allSettled([...this.servers].map((server) => server.settled()));
-    await holdProcessFor(this.#machine.end());
-    await holdProcessFor(Promise.all(this.ports.map((ports) => ports.giveBack())));
+    await keepProcessAliveUntil(this.#machine.end());
+    await keepProcessAliveUntil(Promise.all(this.ports.map((ports) => ports.giveBack())));
   }
 
   nameOfPeer(port: number): string | undefined {
@@ -236,29 +239,30 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   #userDirectives(disk: ServerDisk): BackendOptions['config'] {
     const { config } = this.#options;
     this.#firstDisk ??= disk;
-    if (disk === this.#firstDisk || !isAbsolute(directive(config, 'unixsocket'))) return config;
+    if (disk === this.#firstDisk || !isAbsolute(configuredDirective(config, 'unixsocket'))) return config;
     return Object.fromEntries(Object.entries(config).filter(([name]) => name.toLowerCase() !== 'unixsocket'));
   }
 
-  #createServer({ ports, inner, announced }: Site, plan: NodePlan): ManagedServer {
+  #createServer({ ports, inner, announced }: Site, plan: NewNodeOptions): ManagedServer {
     const disk = plan.disk instanceof ServerDisk ? plan.disk : this.#newDisk(plan.nodesConf?.() ?? '');
     const isSentinel = plan.sentinel !== undefined;
     const config = isSentinel
-      ? { ...onlyTls(this.#options.config), ...plan.config }
+      ? { ...onlyTlsDirectives(this.#options.config), ...plan.config }
       : { ...plan.config, ...this.#userDirectives(disk) };
-    if (directive(config, 'cluster-node-timeout') === '') config['cluster-node-timeout'] = NODE_TIMEOUT_MS;
-    const place = { host: announced.ip, port: inner.port, tls: this.tls?.client ?? null };
+    if (configuredDirective(config, 'cluster-node-timeout') === '')
+      config['cluster-node-timeout'] = NODE_TIMEOUT_MS;
+    const endpoint = { host: announced.ip, port: inner.port, tls: this.tls?.client ?? null };
     const server = new ManagedServer(this, {
       ...plan,
       runner: this.#machine.runnerOf(disk, inner),
       ports,
-      place,
-      bus: { ...place, port: inner.busPort },
+      endpoint,
+      bus: { ...endpoint, port: inner.busPort },
       addressForNodes: announced,
       config,
       configuration: () =>
         this.#rewrittenConfiguration(disk) ??
-        configurationOf({
+        serverConfigText({
           ...this.#options,
           config: { ...config, ...(plan.monitoring && { sentinel: plan.monitoring.directives() }) },
           isSentinel,
@@ -270,7 +274,7 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
           bind: this.kind === 'container' ? '0.0.0.0' : ports.host,
           directory: this.kind === 'container' ? '.' : disk.path,
           master: plan.replicaOf?.() ?? plan.firstMaster ?? null,
-          users: this.#user?.declareOn(disk, directive(config, 'aclfile')) ?? '',
+          users: this.#user?.declareOn(disk, configuredDirective(config, 'aclfile')) ?? '',
           peerSource: this.peerSource,
         }),
     });

@@ -1,23 +1,26 @@
 /** Reads a real Sentinel's state with commands. */
 import type { SentinelView } from '../backend.js';
-import { infoField, mapOf, type ServerCommands, stringsOf } from './server-commands.js';
+import { type CommandConnection, infoField, mapOfReply, stringsOfReply } from './server-commands.js';
 
 /**
  * @returns undefined if the Sentinel does not monitor a primary of that name. Rejects if the connection
  * fails.
  */
-export async function pollSentinel(control: ServerCommands, name: string): Promise<SentinelView | undefined> {
+export async function pollSentinel(
+  control: CommandConnection,
+  name: string,
+): Promise<SentinelView | undefined> {
   const [info, address, described, ...lists] = await Promise.all([
     control.run('INFO', 'sentinel'),
     ...['GET-MASTER-ADDR-BY-NAME', 'MASTER', 'REPLICAS', 'SENTINELS'].map((subcommand) =>
       control.run('SENTINEL', subcommand, name),
     ),
   ]);
-  const primary = mapOf(described);
+  const primary = mapOfReply(described);
   if (primary.size === 0) return undefined;
-  const peers = [primary, ...lists.flat().map(mapOf)];
+  const peers = [primary, ...lists.flat().map(mapOfReply)];
   return {
-    primaryPort: Number(stringsOf(address)[1]),
+    primaryPort: Number(stringsOfReply(address)[1]),
     configEpoch: Number(primary.get('config-epoch')),
     quorum: Number(primary.get('quorum')),
     downAfterMs: Number(primary.get('down-after-milliseconds')),

@@ -1,31 +1,31 @@
 /** What the backends of real servers share: a clock that follows real time, polling, and the ports of the relays. */
 
-import type { Abilities, TopologyKind } from '../../../api/capabilities.js';
+import type { BackendAbilities, TopologyKind } from '../../../api/capabilities.js';
 import { realNowMs } from '../../../runtime/natives.js';
-import type { Identity } from '../../../server/io/certificate.js';
+import type { TlsIdentity } from '../../../server/io/certificate.js';
+import { ClockController } from '../../../server/io/clock-controller.js';
 import { type BusPorts, NodePorts } from '../../../server/io/node-ports.js';
-import { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { TlsSettings } from '../../../server/io/tls-settings.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { Random } from '../../../server/time/random.js';
 import { VirtualClock } from '../../../server/time/virtual-clock.js';
 import { Network } from '../../../server/virtual-network/network.js';
 import type { BackendOptions, NodeObserver } from '../backend.js';
-import { identityFor, tlsFor } from '../tls.js';
+import { generateTlsIdentity, tlsSettingsFor } from '../tls.js';
 import type { ServerProcess } from './server-process.js';
 import { ServerTime } from './server-time.js';
 
-export abstract class ServerBackend<Server extends ServerProcess> implements Abilities {
-  abstract readonly kind: Abilities['kind'];
-  abstract readonly capabilities: Abilities['capabilities'];
-  abstract readonly permissions: Abilities['permissions'];
+export abstract class ServerBackend<Server extends ServerProcess> implements BackendAbilities {
+  abstract readonly kind: BackendAbilities['kind'];
+  abstract readonly capabilities: BackendAbilities['capabilities'];
+  abstract readonly permissions: BackendAbilities['permissions'];
   readonly version: RedisVersion;
   readonly topology: TopologyKind;
   readonly observer: NodeObserver;
-  readonly pump = new RealTimePump(new VirtualClock(Math.floor(realNowMs())), 'manual');
-  readonly network = new Network(this.pump.clock);
+  readonly clockController = new ClockController(new VirtualClock(Math.floor(realNowMs())), 'manual');
+  readonly network = new Network(this.clockController.clock);
   readonly random: Random;
-  readonly identity: Identity | null;
+  readonly identity: TlsIdentity | null;
   readonly tls: TlsSettings | null;
   /** The servers that are polled and waited for. */
   readonly servers = new Set<Server>();
@@ -38,14 +38,14 @@ export abstract class ServerBackend<Server extends ServerProcess> implements Abi
     this.topology = options.topology;
     this.observer = observer;
     this.random = new Random(options.seed);
-    this.identity = identityFor(options);
-    this.tls = tlsFor(options, this.identity);
+    this.identity = generateTlsIdentity(options);
+    this.tls = tlsSettingsFor(options, this.identity);
     this.#host = options.host;
-    this.pump.flowWithRealTime();
+    this.clockController.flowWithRealTime();
   }
 
-  createTime(underWay: ServerTime['underWay']): ServerTime {
-    this.time.underWay = underWay;
+  createTime(inProgress: ServerTime['inProgress']): ServerTime {
+    this.time.inProgress = inProgress;
     return this.time;
   }
 
@@ -54,7 +54,7 @@ export abstract class ServerBackend<Server extends ServerProcess> implements Abi
    * @param port the client port; null for a free one.
    */
   protected async openPorts(bus: BusPorts | null, port: number | null): Promise<NodePorts> {
-    const ports = await NodePorts.open(this.pump, bus, this.#host, port, this.tls);
+    const ports = await NodePorts.open(this.clockController, bus, this.#host, port, this.tls);
     this.ports.push(ports);
     return ports;
   }

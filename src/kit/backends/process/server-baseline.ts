@@ -1,9 +1,9 @@
 /** reset() on real servers: undoes a test's changes with commands, and restarts the servers where that is not enough. */
 
-import { holdProcessFor } from '../../../runtime/natives.js';
-import type { Baseline, BaselineHost, BaselineNode } from '../backend.js';
+import { keepProcessAliveUntil } from '../../../runtime/natives.js';
+import type { BaselineHost, BaselineNode, ResetBaseline } from '../backend.js';
 import type { ManagedServer } from './managed-server.js';
-import { infoField, mapOf, stringsOf } from './server-commands.js';
+import { infoField, mapOfReply, stringsOfReply } from './server-commands.js';
 import { DATA_FILE } from './server-disk.js';
 import { CONFIG_FILE } from './server-runner.js';
 
@@ -42,7 +42,7 @@ const CLEAR_STATISTICS = [
   'CONFIG RESETSTAT',
 ];
 
-export async function captureServers(host: BaselineHost): Promise<Baseline> {
+export async function captureServerBaseline(host: BaselineHost): Promise<ResetBaseline> {
   const states = await Promise.all(host.nodes.map(capture));
   return {
     restore: async () => {
@@ -57,7 +57,7 @@ export async function captureServers(host: BaselineHost): Promise<Baseline> {
 }
 
 async function capture(node: BaselineNode): Promise<InitialState> {
-  const server = node.instance as ManagedServer;
+  const server = node.backendNode as ManagedServer;
   const { disk } = server;
   const settings = await settingsOf(server);
   const names = disk.files.filter((name) =>
@@ -122,7 +122,7 @@ function topologyOf({ node }: ManagedServer): string {
 
 async function settingsOf({ control, monitoring }: ManagedServer): Promise<Settings> {
   if (monitoring !== undefined) {
-    const [users, periods, info] = await holdProcessFor(
+    const [users, periods, info] = await keepProcessAliveUntil(
       Promise.all([
         control.run('ACL', 'LIST'),
         control.run('SENTINEL', 'DEBUG'),
@@ -130,12 +130,12 @@ async function settingsOf({ control, monitoring }: ManagedServer): Promise<Setti
       ]),
     );
     const flags = ['sentinel_tilt', 'sentinel_simulate_failure_flags'].map((name) => infoField(info, name));
-    return { directives: new Map(), users: stringsOf(users), sentinelState: String([periods, flags]) };
+    return { directives: new Map(), users: stringsOfReply(users), sentinelState: String([periods, flags]) };
   }
-  const [directives, users] = await holdProcessFor(
+  const [directives, users] = await keepProcessAliveUntil(
     Promise.all([control.run('CONFIG', 'GET', '*'), control.run('ACL', 'LIST')]),
   );
-  return { directives: mapOf(directives), users: stringsOf(users), sentinelState: '' };
+  return { directives: mapOfReply(directives), users: stringsOfReply(users), sentinelState: '' };
 }
 
 async function clear(initial: InitialState): Promise<void> {

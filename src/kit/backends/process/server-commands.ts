@@ -4,28 +4,28 @@
  */
 import RedisParser from 'redis-parser';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { holdProcessFor } from '../../../runtime/natives.js';
+import { keepProcessAliveUntil } from '../../../runtime/natives.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
-import type { Place } from './place.js';
+import type { ServerEndpoint } from './server-endpoint.js';
 import { ServerLink } from './server-link.js';
 
 export type ServerReply = ByteString | number | null | Error | ServerReply[];
 
-export class ServerCommands {
+export class CommandConnection {
   /** The server's reply if the last login failed. */
   loginError: Error | null = null;
   /** The last connection ended before the server sent anything. */
   isUnreachable = false;
-  readonly #place: Place;
+  readonly #endpoint: ServerEndpoint;
   readonly #login: readonly ByteString[];
   readonly #waiting: { resolve(reply: ServerReply): void; reject(error: Error): void }[] = [];
   #link: ServerLink | null = null;
   #isClosed = false;
 
   /** @param login the arguments of AUTH; empty for none. */
-  constructor(place: Place, login: readonly ByteString[] = []) {
-    this.#place = place;
+  constructor(endpoint: ServerEndpoint, login: readonly ByteString[] = []) {
+    this.#endpoint = endpoint;
     this.#login = login;
   }
 
@@ -47,7 +47,7 @@ export class ServerCommands {
   async runAll(commands: readonly (readonly ByteString[])[], database = 0): Promise<ServerReply[]> {
     if (database !== 0)
       return (await this.runAll([['SELECT', String(database)], ...commands, ['SELECT', '0']])).slice(1, -1);
-    const replies = await holdProcessFor(
+    const replies = await keepProcessAliveUntil(
       Promise.all(commands.map((argv) => this.run(...argv).catch((error: Error) => error))),
     );
     for (const [index, reply] of replies.entries())
@@ -80,7 +80,7 @@ export class ServerCommands {
       returnFatalError: () => this.#disconnect('the reply is not in the Redis protocol'),
     });
     let hasReplied = false;
-    const link: ServerLink = new ServerLink(this.#place, {
+    const link: ServerLink = new ServerLink(this.#endpoint, {
       onData: (bytes) => {
         hasReplied = true;
         this.isUnreachable = false;
@@ -121,7 +121,7 @@ export function infoField(info: ServerReply | undefined, name: string): string {
 }
 
 /** A map, which RESP2 sends as a flat array. Empty for any other reply. */
-export function mapOf(reply: ServerReply | undefined): Map<string, string> {
+export function mapOfReply(reply: ServerReply | undefined): Map<string, string> {
   const map = new Map<string, string>();
   if (Array.isArray(reply))
     for (let index = 0; index < reply.length; index += 2)
@@ -130,7 +130,7 @@ export function mapOf(reply: ServerReply | undefined): Map<string, string> {
 }
 
 /** All strings of a reply, at any depth. */
-export function stringsOf(reply: ServerReply | undefined): ByteString[] {
-  if (Array.isArray(reply)) return reply.flatMap(stringsOf);
+export function stringsOfReply(reply: ServerReply | undefined): ByteString[] {
+  if (Array.isArray(reply)) return reply.flatMap(stringsOfReply);
   return typeof reply === 'string' ? [reply] : [];
 }

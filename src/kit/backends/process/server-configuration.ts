@@ -1,10 +1,10 @@
 /** The configuration file of a server that the test kit starts. */
 
 import { TOPOLOGIES } from '../../../api/topologies.js';
-import { linesOf } from '../../../server/config/config-file.js';
+import { configLinesOf } from '../../../server/config/config-file.js';
 import type { BackendOptions, NodeAddress } from '../backend.js';
 import type { EngineRelease } from './engine.js';
-import type { InnerPorts } from './machine.js';
+import type { ServerPorts } from './machine.js';
 
 interface ConfigurationOptions extends BackendOptions, EngineRelease {
   /** The configuration line that adds this package's own ACL user; empty if no user is added. */
@@ -14,7 +14,7 @@ interface ConfigurationOptions extends BackendOptions, EngineRelease {
   readonly isSentinel: boolean;
   readonly announced: NodeAddress;
   readonly bind: string;
-  readonly inner: InnerPorts;
+  readonly inner: ServerPorts;
   readonly directory: string;
   /**
    * The source address of the server's connections to other servers, which distinguishes them from clients.
@@ -25,10 +25,10 @@ interface ConfigurationOptions extends BackendOptions, EngineRelease {
 /** The generated certificate, in the server's directory. */
 export const TLS_FILES = { cert: 'test-cluster.crt', key: 'test-cluster.key' } as const;
 
-export function configurationOf(options: ConfigurationOptions): string {
+export function serverConfigText(options: ConfigurationOptions): string {
   const { announced, inner, bind, directory, peerSource, tls } = options;
   const { hasClusterMode } = TOPOLOGIES[options.topology];
-  const lines = linesOf({
+  const lines = configLinesOf({
     save: '',
     'repl-diskless-sync-delay': 0,
     // Ping replicas every second, because CLUSTER SLOTS lists a replica only once its offset is above 0.
@@ -70,12 +70,12 @@ export function configurationOf(options: ConfigurationOptions): string {
   });
   // Announce the address of our proxy, because Sentinels pass announced addresses on to clients. These lines
   // come first in the file, so that the user's directives override them.
-  lines.unshift(...linesOf({ 'replica-announce-port': announced.port }));
+  lines.unshift(...configLinesOf({ 'replica-announce-port': announced.port }));
   if (options.isSentinel)
     lines.unshift(
-      ...linesOf({ sentinel: [`announce-ip ${announced.ip}`, `announce-port ${announced.port}`] }),
+      ...configLinesOf({ sentinel: [`announce-ip ${announced.ip}`, `announce-port ${announced.port}`] }),
     );
   else if (TOPOLOGIES[options.topology].hasSentinels)
-    lines.unshift(...linesOf({ 'replica-announce-ip': announced.ip }));
+    lines.unshift(...configLinesOf({ 'replica-announce-ip': announced.ip }));
   return `${lines.map(({ text }) => text).join('\n')}\n${options.users}`;
 }

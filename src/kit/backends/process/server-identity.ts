@@ -3,7 +3,7 @@
  * port. The check sends only read-only commands.
  */
 import { join } from 'node:path';
-import { infoField, type ServerCommands } from './server-commands.js';
+import { type CommandConnection, infoField } from './server-commands.js';
 import type { ServerDisk } from './server-disk.js';
 import { CONFIG_FILE, PID_FILE } from './server-runner.js';
 
@@ -11,17 +11,17 @@ import { CONFIG_FILE, PID_FILE } from './server-runner.js';
  * Whether the server that replies is the one that we started. The path of its configuration file, its pid or
  * our ACL user must match. One match is enough: a wrapper script can move the configuration or pid file, and
  * a server with `--aclfile` lacks our user.
- * @param ownUser the ACL user that this package has added, whose password is random.
+ * @param controlUser the ACL user that this package has added, whose password is random.
  */
 export async function isOwnServer(
-  control: ServerCommands,
+  control: CommandConnection,
   disk: ServerDisk,
-  ownUser: string | undefined,
+  controlUser: string | undefined,
 ): Promise<boolean> {
   const info = await control.run('INFO', 'server');
   if (infoField(info, 'config_file') === join(disk.path, CONFIG_FILE)) return true;
   if (infoField(info, 'process_id') === pidOf(disk)) return true;
-  return ownUser !== undefined && (await control.run('ACL', 'WHOAMI')) === ownUser;
+  return controlUser !== undefined && (await control.run('ACL', 'WHOAMI')) === controlUser;
 }
 
 /** What the server that we started has written to its pid file; null if nothing yet. */

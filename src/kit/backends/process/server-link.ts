@@ -1,8 +1,8 @@
 /** One connection to a real server, on behalf of a client or of the test kit. */
 import type { Socket } from 'node:net';
-import { addressOf } from '../../../server/io/client-listener.js';
+import { formatClientAddress } from '../../../server/io/client-listener.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { dial, type Place } from './place.js';
+import { connectToServer, type ServerEndpoint } from './server-endpoint.js';
 
 export interface ServerLinkHandlers {
   onConnected?(): void;
@@ -19,27 +19,27 @@ export class ServerLink {
   #state: 'open' | 'ended' | 'closed' = 'open';
 
   /** @param serving resolves when the server accepts connections. */
-  constructor(place: Place, handlers: ServerLinkHandlers, serving?: Promise<void>) {
-    if (serving === undefined) this.#open(place, handlers);
+  constructor(endpoint: ServerEndpoint, handlers: ServerLinkHandlers, serving?: Promise<void>) {
+    if (serving === undefined) this.#open(endpoint, handlers);
     else
       serving.then(
-        () => this.#open(place, handlers),
+        () => this.#open(endpoint, handlers),
         () => handlers.onClosed(),
       );
   }
 
   /** This end of the connection, as CLIENT LIST prints it. */
   get localAddress(): string {
-    return addressOf(this.#socket?.localAddress, this.#socket?.localPort);
+    return formatClientAddress(this.#socket?.localAddress, this.#socket?.localPort);
   }
 
   get remoteAddress(): string {
-    return addressOf(this.#socket?.remoteAddress, this.#socket?.remotePort);
+    return formatClientAddress(this.#socket?.remoteAddress, this.#socket?.remotePort);
   }
 
-  #open(place: Place, handlers: ServerLinkHandlers): void {
+  #open(endpoint: ServerEndpoint, handlers: ServerLinkHandlers): void {
     if (this.#state === 'closed') return;
-    const socket = dial(place);
+    const socket = connectToServer(endpoint);
     this.#socket = socket;
     socket.on('connect', () => handlers.onConnected?.());
     socket.on('data', (chunk) => handlers.onData(chunk));

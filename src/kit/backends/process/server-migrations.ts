@@ -1,10 +1,10 @@
 /** The atomic slot migrations that a real server reports. */
-import type { LatestMigration } from '../../../server/cluster/slot-migration/holds.js';
+import type { MigrationStatus } from '../../../server/cluster/slot-migration/pause-points.js';
 import { migrationFamilyOf } from '../../../server/cluster/slots/slot-migrations.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
-import { mapOf, type ServerCommands } from './server-commands.js';
+import { type CommandConnection, mapOfReply } from './server-commands.js';
 
-export interface ListedMigration extends LatestMigration {
+export interface ListedMigration extends MigrationStatus {
   hasSlot(slot: number): boolean;
 }
 
@@ -15,13 +15,13 @@ const ABANDONED = { valkey: ['failed', 'cancelled'], redis: ['canceled'] };
 
 /** Lists the server's atomic slot migrations, the latest first. */
 export async function listMigrations(
-  server: ServerCommands,
+  server: CommandConnection,
   version: RedisVersion,
 ): Promise<ListedMigration[]> {
   const family = migrationFamilyOf(version);
   if (family === null) return [];
   const reply = await server.run('CLUSTER', ...LIST[family]);
-  return (Array.isArray(reply) ? reply : []).map(mapOf).map((fields) => {
+  return (Array.isArray(reply) ? reply : []).map(mapOfReply).map((fields) => {
     const state = fields.get('state') ?? '';
     const hasMoved = SUCCEEDED.includes(state);
     const ranges = [

@@ -7,27 +7,36 @@
 import type { TopologyKind } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { holdProcessFor } from '../../../runtime/natives.js';
-import { identityOf } from '../../../server/cluster/membership/node-identity.js';
+import { keepProcessAliveUntil } from '../../../runtime/natives.js';
+import { nodeIdentityOf } from '../../../server/cluster/membership/node-identity.js';
 import { Config } from '../../../server/config/config.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import { commandTableOf } from '../../../server/modules/command-table.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
-import type { ClientConnection, LogLevel, NodeEvent } from '../../../server/node/ports.js';
+import type { ClientConnection, LogLevel, NodeEvent } from '../../../server/node/node-host.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Network } from '../../../server/virtual-network/network.js';
 import type { ProcessState } from '../../../server/virtual-network/node-process.js';
-import type { Backend, BackendOptions, Instance, NodeObserver, NodePlan, SentinelView } from '../backend.js';
+import type {
+  Backend,
+  BackendNode,
+  BackendOptions,
+  NewNodeOptions,
+  NodeObserver,
+  SentinelView,
+} from '../backend.js';
 import type { RelayBackend, RelayHost } from '../proxy/relay-host.js';
-import type { Place } from './place.js';
 import { PolledNode } from './polled-node.js';
-import { within } from './real-time.js';
-import { ServerCommands } from './server-commands.js';
+import { withRealTimeout } from './real-time.js';
+import { CommandConnection } from './server-commands.js';
+import type { ServerEndpoint } from './server-endpoint.js';
 import { ServerLink, type ServerLinkHandlers } from './server-link.js';
 import { keyCountsOf } from './server-view.js';
 
-export interface ServerOwner extends RelayBackend, Pick<Backend, 'version' | 'pump' | 'network' | 'random'> {
+export interface ServerOwner
+  extends RelayBackend,
+    Pick<Backend, 'version' | 'clockController' | 'network' | 'random'> {
   readonly topology: TopologyKind;
   readonly observer: NodeObserver;
   readonly servers: ReadonlySet<ServerProcess>;
@@ -66,20 +75,20 @@ export abstract class ServerProcess implements RelayHost {
   /** The ports to which clients connect. They belong to our proxy in front of the server. */
   readonly ports: NodePorts;
   /** Where the server itself listens. */
-  place: Place;
+  endpoint: ServerEndpoint;
   readonly config: Config;
   readonly commands: RelayHost['commands'];
-  readonly monitoring: NodePlan['monitoring'];
+  readonly monitoring: NewNodeOptions['monitoring'];
   readonly replicaAddresses = new Set<string>();
   readonly peerNames = new WeakMap<ClientSession, string>();
-  interceptor: Instance['interceptor'] = null;
-  advertisedAddresses: Instance['advertisedAddresses'] = null;
-  busFilter: Instance['busFilter'] = null;
-  lastIdentity: Instance['lastIdentity'] = null;
+  interceptor: BackendNode['interceptor'] = null;
+  advertisedAddresses: BackendNode['advertisedAddresses'] = null;
+  busFilter: BackendNode['busFilter'] = null;
+  lastIdentity: BackendNode['lastIdentity'] = null;
   startedAtMs: number | undefined;
   onPolled = (): void => undefined;
   #node: PolledNode | null = null;
-  #control: ServerCommands | null = null;
+  #control: CommandConnection | null = null;
   /** The queue of starts and stops. It never rejects. */
   #work: Promise<void> = Promise.resolve();
   /** The first error in the queue of starts and stops, until it has been reported. */
@@ -88,9 +97,9 @@ export abstract class ServerProcess implements RelayHost {
   constructor(
     backend: ServerOwner,
     ports: NodePorts,
-    place: Place,
+    endpoint: ServerEndpoint,
     config: BackendOptions['config'],
-    { sentinel, monitoring }: Pick<NodePlan, 'sentinel' | 'monitoring'> = {},
+    { sentinel, monitoring }: Pick<NewNodeOptions, 'sentinel' | 'monitoring'> = {},
   ) {
     this.backend = backend;
     this.name = `${ports.host}:${ports.port}`;
@@ -98,7 +107,7 @@ export abstract class ServerProcess implements RelayHost {
     this.network = backend.network;
     this.login = backend.login;
     this.ports = ports;
-    this.place = place;
+    this.endpoint = endpoint;
     const mirrored = Object.entries(config).filter(([name]) => MIRRORED.includes(name.toLowerCase()));
     this.config = new Config(
       { ...Object.fromEntries(mirrored), 'cluster-enabled': TOPOLOGIES[backend.topology].hasClusterMode },
@@ -124,7 +133,7 @@ export abstract class ServerProcess implements RelayHost {
    * Starts the server or connects to it, and resolves when it accepts commands.
    * @throws RedisTestClusterError START_FAILED
    */
-  protected abstract launch(control: ServerCommands, loadingMs: number, onExit: () => void): Promise<void>;
+  protected abstract launch(control: CommandConnection, loadingMs: number, onExit: () => void): Promise<void>;
 
   get isRunning(): boolean {
     return this.#node !== null;
@@ -135,7 +144,7 @@ export abstract class ServerProcess implements RelayHost {
   }
 
   /** This package's own connection to the server. It is direct, while clients go through our proxy. */
-  get control(): ServerCommands {
+  get control(): CommandConnection {
     return this.#control ?? this.#notRunning();
   }
 
@@ -161,7 +170,7 @@ export abstract class ServerProcess implements RelayHost {
 
   /** Resolves when the last start or stop is complete. @throws RedisTestClusterError START_FAILED, once per failed start. */
   async settled(): Promise<void> {
-    await holdProcessFor(this.#work);
+    await keepProcessAliveUntil(this.#work);
     const failure = this.#failure;
     this.#failure = null;
     if (failure !== null) throw failure;
@@ -182,7 +191,7 @@ export abstract class ServerProcess implements RelayHost {
   }
 
   input(run: () => void): void {
-    this.backend.pump.input(() => this.deliver(run));
+    this.backend.clockController.input(() => this.deliver(run));
   }
 
   acceptClient(connection: ClientConnection): ClientSession {
@@ -195,7 +204,7 @@ export abstract class ServerProcess implements RelayHost {
   }
 
   connect(handlers: ServerLinkHandlers): ServerLink {
-    return new ServerLink(this.place, handlers, this.#work);
+    return new ServerLink(this.endpoint, handlers, this.#work);
   }
 
   async refresh(): Promise<void> {
@@ -215,16 +224,18 @@ export abstract class ServerProcess implements RelayHost {
         () => false,
         () => control.isUnreachable,
       );
-    if ((await holdProcessFor(within(EXIT_PROBE_MS, isGone))) === true)
-      this.backend.pump.input(() => this.#node === node && this.kill());
+    if ((await keepProcessAliveUntil(withRealTimeout(EXIT_PROBE_MS, isGone))) === true)
+      this.backend.clockController.input(() => this.#node === node && this.kill());
   }
 
   async whileWritesPaused(work: () => Promise<void>): Promise<void> {
     const { control } = this;
-    if ((await holdProcessFor(control.run('CLIENT', 'PAUSE', String(WRITE_PAUSE_MS), 'WRITE'))) !== 'OK')
+    if (
+      (await keepProcessAliveUntil(control.run('CLIENT', 'PAUSE', String(WRITE_PAUSE_MS), 'WRITE'))) !== 'OK'
+    )
       return;
     try {
-      await holdProcessFor(this.refresh());
+      await keepProcessAliveUntil(this.refresh());
       await work();
     } finally {
       await control.runAll([['CLIENT', 'UNPAUSE']]);
@@ -248,7 +259,7 @@ export abstract class ServerProcess implements RelayHost {
   }
 
   async countKeys(): Promise<number> {
-    await holdProcessFor(this.refresh());
+    await keepProcessAliveUntil(this.refresh());
     if (this.state !== 'running' || this.node.isFrozen) return 0;
     return [...keyCountsOf(this.node.view.info).values()].reduce((sum, count) => sum + count, 0);
   }
@@ -265,10 +276,10 @@ export abstract class ServerProcess implements RelayHost {
    * Closes the proxy in front of the server, and stops polling the server.
    * @param lastWork sends last commands on this package's own connection, which is closed afterwards.
    */
-  protected disconnect(lastWork?: (control: ServerCommands) => Promise<void>): void {
+  protected disconnect(lastWork?: (control: CommandConnection) => Promise<void>): void {
     const { node } = this;
     const myself = node.cluster?.state.myself;
-    if (myself !== undefined) this.lastIdentity = identityOf(myself);
+    if (myself !== undefined) this.lastIdentity = nodeIdentityOf(myself);
     this.#node = null;
     node.polling = null;
     node.relay.stop();
@@ -290,8 +301,8 @@ export abstract class ServerProcess implements RelayHost {
   }
 
   async #run(node: PolledNode, loadingMs: number): Promise<void> {
-    const onExit = (): void => this.backend.pump.input(() => this.#node === node && this.kill());
-    const control = new ServerCommands(this.place, this.login);
+    const onExit = (): void => this.backend.clockController.input(() => this.#node === node && this.kill());
+    const control = new CommandConnection(this.endpoint, this.login);
     try {
       await this.launch(control, loadingMs, onExit);
     } catch (error) {

@@ -1,7 +1,7 @@
 /** Waits until a server that was started accepts commands. */
 import { realNowMs } from '../../../runtime/natives.js';
-import { pause, within } from './real-time.js';
-import type { ServerCommands, ServerReply } from './server-commands.js';
+import { sleepInRealTime, withRealTimeout } from './real-time.js';
+import type { CommandConnection, ServerReply } from './server-commands.js';
 import type { ServerRunner } from './server-runner.js';
 
 const RETRY_MS = 10;
@@ -30,7 +30,7 @@ interface ServerProof {
  */
 export async function untilServing(
   runner: Pick<ServerRunner, 'startLimitMs' | 'problem'>,
-  control: ServerCommands,
+  control: CommandConnection,
   acceptsLoading: boolean,
   proof?: ServerProof,
 ): Promise<string | null> {
@@ -40,10 +40,10 @@ export async function untilServing(
   };
   let question: Promise<Answer | Error> | null = null;
   let boundAtMs = Number.POSITIVE_INFINITY;
-  for (let endMs = realNowMs() + runner.startLimitMs; ; await pause(RETRY_MS)) {
+  for (let endMs = realNowMs() + runner.startLimitMs; ; await sleepInRealTime(RETRY_MS)) {
     let reason = `no reply within ${runner.startLimitMs / 1000} s`;
     question ??= ask().catch((error: Error) => error);
-    const answer: Answer | Error | undefined = await within(CHECK_MS, question);
+    const answer: Answer | Error | undefined = await withRealTimeout(CHECK_MS, question);
     if (answer !== undefined) question = null;
     const problem = runner.problem?.() ?? null;
     if (problem !== null) return problem;
@@ -63,7 +63,7 @@ export async function untilServing(
   }
 }
 
-function accessProblem(reply: ServerReply, { loginError }: ServerCommands): string | null {
+function accessProblem(reply: ServerReply, { loginError }: CommandConnection): string | null {
   return reply instanceof Error && /^(?:NOAUTH|NOPERM|DENIED)/.test(reply.message)
     ? (loginError ?? reply).message
     : null;
@@ -73,8 +73,8 @@ function accessProblem(reply: ServerReply, { loginError }: ServerCommands): stri
  * Waits for the slow load to end and removes the delay, so that later loads from the master run at full
  * speed.
  */
-export async function endSlowLoading(control: ServerCommands): Promise<void> {
-  while (isLoading(await control.run('PING'))) await pause(2 * RETRY_MS);
+export async function endSlowLoading(control: CommandConnection): Promise<void> {
+  while (isLoading(await control.run('PING'))) await sleepInRealTime(2 * RETRY_MS);
   await control.run('CONFIG', 'SET', 'key-load-delay', '0');
 }
 

@@ -1,17 +1,22 @@
 /** Time on real servers. Their clocks cannot be moved, so advance() ages their data, waits, or refuses. */
 
 import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
-import type { Abilities } from '../../../api/capabilities.js';
-import { assertAble, unsupported } from '../../../api/refusals.js';
-import { holdProcessFor, type RealTimer, realNowMs, startRealTimer } from '../../../runtime/natives.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
-import type { BackendTime, SteppedTimers, UnderWay } from '../backend.js';
-import { ageData, agingObstacle } from './aging.js';
-import { pause } from './real-time.js';
+import type { BackendAbilities } from '../../../api/capabilities.js';
+import { assertBackendSupports, unsupportedError } from '../../../api/refusals.js';
+import {
+  keepProcessAliveUntil,
+  type RealTimer,
+  realNowMs,
+  startRealTimer,
+} from '../../../runtime/natives.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
+import type { ActivityInProgress, BackendTime, SyncedFakeTimers } from '../backend.js';
+import { ageData, whyDataCannotAge } from './aging.js';
+import { sleepInRealTime } from './real-time.js';
 import type { ServerProcess } from './server-process.js';
 
-interface TimeOwner extends Abilities {
-  readonly pump: RealTimePump;
+interface TimeOwner extends BackendAbilities {
+  readonly clockController: ClockController;
   readonly servers: ReadonlySet<ServerProcess>;
   /** Called after each poll of all servers. */
   discoverNodes?(): Promise<void>;
@@ -29,7 +34,7 @@ export class ServerTime implements BackendTime {
   /** The default timeout of waits for clients. It is long enough for a failover. */
   readonly clientWaitTimeoutMs = 20_000;
   /** Returns the time-dependent activity in progress, such as a failover. TTLs do not count. */
-  underWay: () => UnderWay | null = () => null;
+  inProgress: () => ActivityInProgress | null = () => null;
   /** The time that advance() has skipped. The cluster's clock is that far ahead of the servers'. */
   aheadMs = 0;
   readonly #owner: TimeOwner;
@@ -47,20 +52,21 @@ export class ServerTime implements BackendTime {
     this.aheadMs = 0;
   }
 
-  async advanceBy(durationMs: number, timers: SteppedTimers | null = null): Promise<void> {
+  async advanceBy(durationMs: number, timers: SyncedFakeTimers | null = null): Promise<void> {
     await this.settle();
     if (durationMs <= 0) return;
     const isShort = durationMs <= LONGEST_WAIT_MS;
     const waits =
       isShort && (this.#obstacle() !== null || [...this.#owner.servers].some(({ isRunning }) => !isRunning));
-    if (!waits) assertAble('advance()', this.#owner, { allow: ['expire'] });
+    if (!waits) assertBackendSupports('advance()', this.#owner, { allow: ['expire'] });
     let waitedMs = isShort ? 0 : await this.#untilSkippable();
     for (let leftMs = durationMs; leftMs > 0; ) {
       assertNotCancelled();
       const stepMs = Math.min(leftMs, Math.max(1, timers?.msToNext() ?? leftMs));
       const restMs = stepMs - waitedMs;
       waitedMs = Math.max(0, -restMs);
-      if (restMs > 0) await holdProcessFor(waits ? unlessCancelled(pause(restMs)) : this.#skip(restMs));
+      if (restMs > 0)
+        await keepProcessAliveUntil(waits ? unlessCancelled(sleepInRealTime(restMs)) : this.#skip(restMs));
       await timers?.advance(stepMs);
       leftMs -= stepMs;
       await this.settle();
@@ -75,15 +81,15 @@ export class ServerTime implements BackendTime {
       await this.advanceUntil(() => !isTransient(), this.#obstacle()?.withinMs ?? LONGEST_WAIT_MS);
     const obstacle = this.#obstacle();
     if (obstacle === null) return this.nowMs - startMs;
-    throw unsupported(
-      `advance() by more than ${LONGEST_WAIT_MS / 1000} s while ${obstacle.words}`,
+    throw unsupportedError(
+      `advance() by more than ${LONGEST_WAIT_MS / 1000} s while ${obstacle.description}`,
       'Their clocks cannot be moved. Use short timeouts with waitFor() or when(), or skip the test unless cluster.hasVirtualTime.',
     );
   }
 
-  #obstacle(): UnderWay | null {
-    const words = this.#running.map(agingObstacle).find((reason) => reason !== null);
-    return words === undefined ? this.underWay() : { words, isTransient: false };
+  #obstacle(): ActivityInProgress | null {
+    const description = this.#running.map(whyDataCannotAge).find((reason) => reason !== null);
+    return description === undefined ? this.inProgress() : { description, isTransient: false };
   }
 
   get #running(): ServerProcess[] {
@@ -93,8 +99,8 @@ export class ServerTime implements BackendTime {
   async #skip(durationMs: number): Promise<void> {
     await ageData(this.#running, durationMs);
     this.aheadMs += durationMs;
-    const { pump } = this.#owner;
-    pump.jumpTo(Math.max(this.nowMs, pump.clock.nowMs()));
+    const { clockController } = this.#owner;
+    clockController.jumpTo(Math.max(this.nowMs, clockController.clock.nowMs()));
   }
 
   /** Polls in the background, which keeps synchronous properties such as `role` current. */
@@ -113,7 +119,7 @@ export class ServerTime implements BackendTime {
   async advanceUntil(
     condition: () => boolean | Promise<boolean>,
     limitMs: number,
-    timers: SteppedTimers | null = null,
+    timers: SyncedFakeTimers | null = null,
   ): Promise<boolean> {
     const endMs = realNowMs() + limitMs;
     for (let pollMs = FIRST_POLL_MS; ; pollMs = Math.min(pollMs * GROWTH, LAST_POLL_MS)) {
@@ -125,16 +131,16 @@ export class ServerTime implements BackendTime {
       // Wait longer after a slow poll. The servers' heartbeats go through a proxy in this process, which
       // needs time to forward them on a busy machine.
       const restMs = Math.min(3 * (realNowMs() - startMs), MAX_BACKOFF_MS);
-      await holdProcessFor(pause(Math.max(pollMs, restMs)));
+      await keepProcessAliveUntil(sleepInRealTime(Math.max(pollMs, restMs)));
       await timers?.advance(Math.round(realNowMs() - startMs));
     }
   }
 
   /** Waits for pending starts and stops, then polls every server. */
   async settle(): Promise<void> {
-    await this.#owner.pump.socketTurns.next();
+    await this.#owner.clockController.socketDelivery.next();
     await Promise.all([...this.#owner.servers].map((server) => server.settled()));
-    await holdProcessFor(this.#poll());
+    await keepProcessAliveUntil(this.#poll());
   }
 
   async #poll(): Promise<void> {

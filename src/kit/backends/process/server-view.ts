@@ -1,15 +1,15 @@
 /** Reads a real server's state into the form that built-in nodes have, so that waits and lookups work on both. */
 
 import { realNowMs } from '../../../runtime/natives.js';
+import type { ClusterConfig, ClusterHost, ReplicationApi } from '../../../server/cluster/cluster-host.js';
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import type { BusLink, ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import { readNodesConf } from '../../../server/cluster/nodes-conf/nodes-conf.js';
-import type { ClusterConfig, ClusterHost, ReplicationPort } from '../../../server/cluster/ports.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { Random } from '../../../server/time/random.js';
 import type { SentinelView } from '../backend.js';
-import { infoField, type ServerCommands, type ServerReply, stringsOf } from './server-commands.js';
+import { type CommandConnection, infoField, type ServerReply, stringsOfReply } from './server-commands.js';
 import { type ListedMigration, listMigrations } from './server-migrations.js';
 
 export interface ServerView {
@@ -34,7 +34,7 @@ const MAX_KEYS = '1000000';
  * @returns the server's error if it refuses. Rejects if the connection fails.
  */
 export async function pollServer(
-  server: ServerCommands,
+  server: CommandConnection,
   host: ClusterHost | null,
   last: ServerView,
 ): Promise<ServerView | Error> {
@@ -67,9 +67,9 @@ export function keyCountsOf(info: string): Map<number, number> {
   );
 }
 
-async function keysOf(server: ServerCommands, slot: number, info: string): Promise<ByteString[]> {
+async function keysOf(server: CommandConnection, slot: number, info: string): Promise<ByteString[]> {
   const command = ['CLUSTER', 'GETKEYSINSLOT', String(slot), MAX_KEYS];
-  return stringsOf(
+  return stringsOfReply(
     await Promise.all(
       [...keyCountsOf(info).keys()].map((index) => server.runAll([command], index).catch(() => null)),
     ),
@@ -80,7 +80,7 @@ function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost
   // Include the `noaddr` nodes that own slots, which is how the others list a master that lost its
   // nodes.conf.
   const lines = [
-    ...memberLines(String(nodes)),
+    ...clusterMemberLines(String(nodes)),
     ...(String(nodes).match(/^\S+ \S+ \S+,noaddr(?: \S+){6,}$/gm) ?? []),
   ];
   const state = readNodesConf(
@@ -89,7 +89,7 @@ function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost
   );
   state.ok = infoField(info, 'cluster_state') === 'ok';
   state.todo = 0;
-  const listed = new Set(stringsOf(slots));
+  const listed = new Set(stringsOfReply(slots));
   const connected = new Set(
     lines
       .map((line) => line.split(' '))
@@ -107,12 +107,12 @@ function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost
 }
 
 /** The lines of CLUSTER NODES, without nodes that have no address or are still in the handshake. */
-export function memberLines(nodes: string): string[] {
+export function clusterMemberLines(nodes: string): string[] {
   return nodes.split('\n').filter((line) => line !== '' && !/ (?:\S+,)?(?:handshake|noaddr)[, ]/.test(line));
 }
 
 /** The nodes.conf of a node that knows only itself. */
-export function nodesConfOfNew({
+export function nodesConfOfNewNode({
   id,
   ip,
   port,
@@ -125,7 +125,7 @@ export function nodesConfOfNew({
  * A partial ClusterHost for a read-only cluster state. It lacks the methods that the state machine calls.
  * @param field reads a field of the server's latest INFO.
  */
-export function readOnlyHost(
+export function readOnlyClusterHost(
   version: RedisVersion,
   config: ClusterConfig,
   field: (name: string) => string,
@@ -133,13 +133,13 @@ export function readOnlyHost(
   // INFO gives -1 for something that has never happened, which the state machine knows as the time 0.
   const timeOf = (name: string): number =>
     field(name) === '-1' ? 0 : realNowMs() - 1000 * Number(field(name));
-  const replication: Partial<ReplicationPort> = {
+  const replication: Partial<ReplicationApi> = {
     isMasterLinkUp: () => field('master_link_status') === 'up',
     lastMasterInteractionMs: () => timeOf('master_last_io_seconds_ago'),
     masterLinkDownSinceMs: () => timeOf('master_link_down_since_seconds'),
   };
   const host: Partial<ClusterHost> = {
-    replication: replication as ReplicationPort,
+    replication: replication as ReplicationApi,
     version,
     config,
     random: new Random(0),

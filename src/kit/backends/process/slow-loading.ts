@@ -26,7 +26,7 @@ export function withoutSlowLoading(configuration: string): string {
  * @param loadingMs 0 for no delay.
  * @returns the configuration with the directives that it needs.
  */
-export function prepareLoading(disk: ServerDisk, configuration: string, loadingMs: number): string {
+export function prepareSlowLoading(disk: ServerDisk, configuration: string, loadingMs: number): string {
   if (loadingMs === 0) return configuration;
   disk.save(DATA_FILE, withExpiredKeys(disk.find(DATA_FILE), loadingMs));
   return `${configuration}${SLOW_LOADING}`;

@@ -2,7 +2,7 @@
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import type { ClusterEvent } from '../../../server/cluster/events.js';
 
-export function changesOf(before: ClusterState, after: ClusterState): ClusterEvent[] {
+export function eventsBetweenPolls(before: ClusterState, after: ClusterState): ClusterEvent[] {
   const events: ClusterEvent[] = [];
   const { myself: was } = before;
   const { myself, currentEpoch: epoch } = after;

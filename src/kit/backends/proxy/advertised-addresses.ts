@@ -3,13 +3,13 @@ import type { AdvertisedAddress, AdvertisedAddresses } from '../../../server/clu
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import {
-  decodeItem,
-  encodeItem,
+  decodeReplyItem,
+  encodeReplyItem,
   type ReplyFrame,
   type ReplyItem,
 } from '../../../server/resp/reply-decoder.js';
 
-export interface NodeAddresses {
+export interface AddressesForClients {
   /** Maps a node id to the address for clients. The id is empty for an address of no known node. */
   readonly announced: AdvertisedAddresses;
   /** Whether host names are replaced as well as IP addresses. */
@@ -24,7 +24,7 @@ const REDIRECTION = /^-(MOVED|ASK) (\d+) (.*):(\d+)\r\n$/;
  */
 const NODE_LINE = /(?<=^|^txt:)([0-9a-f]{40}) \S*?(@\d+)(,[^, ]+)?/gm;
 
-export function withAdvertisedRedirection(error: ByteString, addresses: NodeAddresses): ByteString {
+export function withAdvertisedRedirection(error: ByteString, addresses: AddressesForClients): ByteString {
   const [, word, slot, host = '', port] = REDIRECTION.exec(error) ?? [];
   if (word === undefined) return error;
   const candidates = addresses.nodes.filter(
@@ -43,13 +43,13 @@ export function withAdvertisedRedirection(error: ByteString, addresses: NodeAddr
 export function withAdvertisedAddresses(
   subcommand: string,
   frame: ReplyFrame,
-  addresses: NodeAddresses,
+  addresses: AddressesForClients,
 ): ReplyFrame {
   const rewrite = REWRITERS.get(subcommand);
   if (rewrite === undefined) return frame;
-  const reply = decodeItem(frame);
+  const reply = decodeReplyItem(frame);
   for (const item of reply.items ?? [reply]) rewrite(item, addresses);
-  return [encodeItem(reply)];
+  return [encodeReplyItem(reply)];
 }
 
 const REWRITERS = new Map([
@@ -64,12 +64,12 @@ function endpointOf(
   endpoint: ByteString,
   ip: string | null | undefined,
   address: AdvertisedAddress,
-  { replacesNames }: NodeAddresses,
+  { replacesNames }: AddressesForClients,
 ): ByteString {
   return replacesNames || endpoint === ip ? address.host : endpoint;
 }
 
-function rewriteSlotRange(range: ReplyItem, addresses: NodeAddresses): void {
+function rewriteSlotRange(range: ReplyItem, addresses: AddressesForClients): void {
   for (const node of range.items?.slice(2) ?? []) {
     const [endpoint, port, id, metadata] = node.items ?? [];
     const address = addresses.announced(id?.text ?? '');
@@ -84,7 +84,7 @@ function rewriteSlotRange(range: ReplyItem, addresses: NodeAddresses): void {
   }
 }
 
-function rewriteShard(shard: ReplyItem, addresses: NodeAddresses): void {
+function rewriteShard(shard: ReplyItem, addresses: AddressesForClients): void {
   for (const node of fieldOf(shard, 'nodes')?.items ?? []) {
     const address = addresses.announced(fieldOf(node, 'id')?.text ?? '');
     if (address === null) continue;
@@ -98,7 +98,7 @@ function rewriteShard(shard: ReplyItem, addresses: NodeAddresses): void {
 function rewriteFields(
   map: ReplyItem | undefined,
   { host, port }: AdvertisedAddress,
-  addresses: NodeAddresses,
+  addresses: AddressesForClients,
 ): void {
   const values = { ip: host, port, 'tls-port': port, ...(addresses.replacesNames ? { hostname: host } : {}) };
   for (const [name, value] of Object.entries(values)) {
@@ -107,7 +107,7 @@ function rewriteFields(
   }
 }
 
-function rewriteNodeLines(lines: ReplyItem, { announced, replacesNames }: NodeAddresses): void {
+function rewriteNodeLines(lines: ReplyItem, { announced, replacesNames }: AddressesForClients): void {
   lines.text &&= lines.text.replace(NODE_LINE, (start, id: string, bus: string, name = '') => {
     const address = announced(id);
     if (address === null) return start;

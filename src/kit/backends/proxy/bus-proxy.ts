@@ -2,20 +2,20 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { takesLightMessages } from '../../../server/cluster/bus/light-messages.js';
+import { supportsLightHeader } from '../../../server/cluster/bus/light-messages.js';
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import { decodeMessage } from '../../../server/cluster/wire/decode-message.js';
 import { encodeMessage } from '../../../server/cluster/wire/encode-message.js';
-import { UNTOLD_HEADER } from '../../../server/cluster/wire/header-codec.js';
+import { PLACEHOLDER_HEADER } from '../../../server/cluster/wire/header-codec.js';
 import { PacketReader } from '../../../server/cluster/wire/packet-reader.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
 import { onListening } from '../../../server/io/listening.js';
 import type { BusPorts } from '../../../server/io/node-ports.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { TlsSettings } from '../../../server/io/tls-settings.js';
 import type { FrameInfo } from '../../../server/virtual-network/network.js';
-import type { Instance } from '../backend.js';
-import { dial, type Place } from '../process/place.js';
-import { RuledPipe } from './ruled-pipe.js';
+import type { BackendNode } from '../backend.js';
+import { connectToServer, type ServerEndpoint } from '../process/server-endpoint.js';
+import { FaultInjectingPipe } from './fault-injecting-pipe.js';
 
 interface Listening {
   readonly server: Server;
@@ -23,10 +23,10 @@ interface Listening {
 }
 
 interface ProxyOwner {
-  readonly pump: RealTimePump;
+  readonly clockController: ClockController;
   readonly tls: TlsSettings | null;
   /** The real servers behind the proxy. `bus` is the address at which each listens for the cluster bus. */
-  readonly servers: ReadonlySet<Instance & { readonly bus: Place }>;
+  readonly servers: ReadonlySet<BackendNode & { readonly bus: ServerEndpoint }>;
 }
 
 export class BusProxy implements BusPorts {
@@ -69,7 +69,7 @@ export class BusProxy implements BusPorts {
       return;
     }
     socket.unref();
-    const inner = dial(receiver.bus);
+    const inner = connectToServer(receiver.bus);
     for (const each of [socket, inner]) sockets.add(each);
     new BusLinkProxy(socket, inner, receiver, this.#owner);
     socket.on('close', () => {
@@ -88,28 +88,28 @@ export class BusProxy implements BusPorts {
  * effect of faults on the TCP handshake is simulated when that message arrives.
  */
 class BusLinkProxy {
-  readonly #receiver: Instance;
+  readonly #receiver: BackendNode;
   readonly #owner: ProxyOwner;
-  readonly #inbound: RuledPipe;
-  readonly #outbound: RuledPipe;
+  readonly #inbound: FaultInjectingPipe;
+  readonly #outbound: FaultInjectingPipe;
   /** The name of the server that opened the link, or its id while that server is unknown. */
   #peer = '';
-  #opener: Instance | undefined;
+  #opener: BackendNode | undefined;
   /** Messages that wait for the handshake; null once it is complete. */
   #early: (() => void)[] | null = [];
 
-  constructor(outer: Socket, inner: Socket, receiver: Instance, owner: ProxyOwner) {
+  constructor(outer: Socket, inner: Socket, receiver: BackendNode, owner: ProxyOwner) {
     this.#receiver = receiver;
     this.#owner = owner;
     this.#inbound = this.#pipe(outer, inner, true);
     this.#outbound = this.#pipe(inner, outer, false);
   }
 
-  #pipe(from: Socket, to: Socket, isInbound: boolean): RuledPipe {
-    const reader = new PacketReader(takesLightMessages(this.#receiver.version));
-    const pipe = new RuledPipe(this.#receiver.network);
+  #pipe(from: Socket, to: Socket, isInbound: boolean): FaultInjectingPipe {
+    const reader = new PacketReader(supportsLightHeader(this.#receiver.version));
+    const pipe = new FaultInjectingPipe(this.#receiver.network);
     from.on('data', (chunk) =>
-      this.#owner.pump.input(() => {
+      this.#owner.clockController.input(() => {
         reader.push(chunk);
         // Each packet is copied, because the reader reuses its buffer.
         for (let packet = reader.next(); packet !== null; packet = reader.next())
@@ -131,7 +131,7 @@ class BusLinkProxy {
     }
     const isFirst = this.#peer === '';
     // A message with Valkey's light header does not name its sender.
-    if (isInbound && message.sender !== UNTOLD_HEADER.sender) {
+    if (isInbound && message.sender !== PLACEHOLDER_HEADER.sender) {
       this.#opener = [...this.#owner.servers].find(
         (server) => server.isRunning && server.node.cluster?.state.myself.id === message.sender,
       );

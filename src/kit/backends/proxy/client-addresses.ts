@@ -4,8 +4,8 @@
  */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import {
-  decodeItem,
-  encodeItem,
+  decodeReplyItem,
+  encodeReplyItem,
   type ReplyFrame,
   type ReplyItem,
 } from '../../../server/resp/reply-decoder.js';
@@ -20,7 +20,7 @@ const ADDRESS_FIELDS = / addr=(\S+) laddr=(\S+)/g;
 /** How many client addresses are remembered. SLOWLOG and ACL LOG also name clients that have disconnected. */
 const REMEMBERED = 20_000;
 
-export class ClientAddresses {
+export class ClientAddressTranslator {
   readonly #ofClient = new Map<string, SocketAddresses>();
   readonly #onServer = new Map<string, string>();
 
@@ -52,7 +52,7 @@ export class ClientAddresses {
    */
   inReply(command: string, frame: ReplyFrame, caller: SocketAddresses): ReplyFrame {
     if (!/^(?:client (?:info|list)|acl log|(?:slow|command)log get)$/.test(command)) return frame;
-    const reply = decodeItem(frame);
+    const reply = decodeReplyItem(frame);
     if (command === 'client info')
       // Learn from CLIENT INFO which address the server sees for this client. Behind a NAT, that differs from
       // the address of our proxy's socket.
@@ -60,7 +60,7 @@ export class ClientAddresses {
         this.add(caller, { address, localAddress });
     if (command.endsWith('get')) for (const entry of reply.items ?? []) this.#inLogEntry(entry);
     else this.#inClientLines(reply);
-    return [encodeItem(reply)];
+    return [encodeReplyItem(reply)];
   }
 
   inMonitorLine(line: ByteString): ByteString {

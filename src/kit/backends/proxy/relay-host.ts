@@ -1,10 +1,10 @@
 /** The interfaces that a relay depends on. A relay is the proxy between clients and one real server. */
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import type { Config } from '../../../server/config/config.js';
-import type { NodeEvent } from '../../../server/node/ports.js';
+import type { NodeEvent } from '../../../server/node/node-host.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply } from '../../../server/resp/reply.js';
-import type { Instance, NodePlan, NodeView } from '../backend.js';
+import type { BackendNode, NewNodeOptions, NodeView } from '../backend.js';
 import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
 
 /**
@@ -17,7 +17,7 @@ export interface RelayBackend {
    */
   readonly time: { readonly nowMs: number; readonly aheadMs: number };
   /** The ACL user that this package has added to the servers for its own commands. */
-  readonly ownUser?: string | undefined;
+  readonly controlUser?: string | undefined;
   /** The source address of connections between servers; null if they have none of their own. */
   readonly peerSource: string | null;
   /**
@@ -45,7 +45,7 @@ export interface RelayBackend {
 
 export interface RelayHost
   extends Pick<
-    Instance,
+    BackendNode,
     | 'name'
     | 'version'
     | 'state'
@@ -60,7 +60,7 @@ export interface RelayHost
   readonly config: Config;
   readonly commands: NodeView['commands'];
   /** The id of a Sentinel and the primary that it monitors; undefined for a data node. */
-  readonly monitoring?: NodePlan['monitoring'];
+  readonly monitoring?: NewNodeOptions['monitoring'];
   /** The address of the connection on which the handle polls the server. */
   readonly ownAddress: string | undefined;
   /**

@@ -6,26 +6,26 @@
 import { realNowMs } from '../../../runtime/natives.js';
 import { keyReferencesOf } from '../../../server/commands/key-references.js';
 import { ClientSession, type SessionOwner } from '../../../server/node/clients/client-session.js';
-import type { ClientConnection } from '../../../server/node/ports.js';
+import type { ClientConnection } from '../../../server/node/node-host.js';
 import { requestLimitsOf } from '../../../server/node/settings/config-changes.js';
 import { inValkey } from '../../../server/releases/since.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { ErrorReply } from '../../../server/resp/reply.js';
 import type { NodeView } from '../backend.js';
-import { ClientAddresses } from './client-addresses.js';
-import { holdCutMigration } from './cut-migration.js';
+import { ClientAddressTranslator } from './client-addresses.js';
+import { holdMigrateAcrossPartition } from './partitioned-migrate.js';
 import type { RelayHost } from './relay-host.js';
 import { RelayedConnection } from './relayed-connection.js';
 import type { RelayContext } from './relayed-output.js';
 import { SendBarrier } from './send-barrier.js';
-import { TimeObservers } from './time-observers.js';
+import { TimeSensitiveClients } from './time-sensitive-clients.js';
 
 /** Real time after which a client with an unanswered blocking command counts as blocked. */
 const BLOCKED_MS = 20;
 
 export class Relay {
   readonly sessions = new Map<number, ClientSession>();
-  readonly observers = new TimeObservers();
+  readonly observers = new TimeSensitiveClients();
   readonly #host: RelayHost;
   readonly #context: RelayContext;
   readonly #owner: SessionOwner;
@@ -39,7 +39,7 @@ export class Relay {
     this.#host = host;
     this.#context = {
       host,
-      clientAddresses: new ClientAddresses(),
+      clientAddresses: new ClientAddressTranslator(),
       observers: this.observers,
       barrier: new SendBarrier(),
       replyBarrier: new SendBarrier(),
@@ -177,7 +177,8 @@ export class Relay {
     }
     try {
       const fate = session.isIntercepted
-        ? (holdCutMigration(this.#host, session, argv) ?? this.#host.interceptor?.onCommand(session, argv))
+        ? (holdMigrateAcrossPartition(this.#host, session, argv) ??
+          this.#host.interceptor?.onCommand(session, argv))
         : null;
       if (fate != null) connection.apply(fate, argv);
       else connection.forward(argv, { needsRefresh: this.#isTestKit(session) && this.#mayChangeView(argv) });

@@ -12,9 +12,9 @@ import { ErrorReply, type Reply } from '../../../server/resp/reply.js';
 import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
 import { requestPieces } from '../../../server/resp/request-encoder.js';
 import type { ServerLink } from '../process/server-link.js';
+import { ReplicationPipe } from './fault-injecting-pipe.js';
 import { type RelayContext, type RelayedCommand, RelayedOutput } from './relayed-output.js';
 import { ReplyMatcher } from './reply-matcher.js';
-import { ReplicationPipe } from './ruled-pipe.js';
 import { withServerTimestamps } from './timestamps.js';
 
 /**
@@ -214,14 +214,14 @@ export class RelayedConnection {
   }
 
   #redirected(name: string, argv: readonly ByteString[]): readonly ByteString[] {
-    const { surroundings } = this.#context.host.network;
-    if (surroundings === null) return argv;
-    if (SCRIPTING.has(name) && argv.some((word) => MIGRATE.test(word))) surroundings.onMigratingScript();
+    const { redirectHooks } = this.#context.host.network;
+    if (redirectHooks === null) return argv;
+    if (SCRIPTING.has(name) && argv.some((word) => MIGRATE.test(word))) redirectHooks.onMigratingScript();
     const isMonitor = name === 'sentinel' && argv[1]?.toLowerCase() === 'monitor';
     if (!isMonitor && !CONNECTING.has(name)) return argv;
     const at = isMonitor ? 3 : 1;
     const [host = '', port = '', ...rest] = argv.slice(at);
-    const to = /^\d+$/.test(port) ? surroundings.redirect(host, Number(port)) : undefined;
+    const to = /^\d+$/.test(port) ? redirectHooks.redirect(host, Number(port)) : undefined;
     return to === undefined ? argv : [...argv.slice(0, at), to.host, String(to.port), ...rest];
   }
 

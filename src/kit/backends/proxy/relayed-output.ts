@@ -7,19 +7,19 @@ import type { ClientSession } from '../../../server/node/clients/client-session.
 import type { ReplyAction } from '../../../server/node/clients/command-interceptor.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { ErrorReply, RawReply } from '../../../server/resp/reply.js';
-import { type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
+import { type ReplyFrame, replyPrefix } from '../../../server/resp/reply-decoder.js';
 import {
-  type NodeAddresses,
+  type AddressesForClients,
   withAdvertisedAddresses,
   withAdvertisedRedirection,
 } from './advertised-addresses.js';
-import type { ClientAddresses } from './client-addresses.js';
-import { withoutOwnTraces } from './own-traces.js';
+import type { ClientAddressTranslator } from './client-addresses.js';
+import { withoutControlClient } from './hide-control-client.js';
 import type { RelayHost } from './relay-host.js';
 import { MONITOR_LINE, type ReplyPart, type SentCommand } from './reply-matcher.js';
 import type { SendBarrier } from './send-barrier.js';
 import { withRelayAddresses } from './sentinel-addresses.js';
-import type { TimeObservers } from './time-observers.js';
+import type { TimeSensitiveClients } from './time-sensitive-clients.js';
 import { withClusterTimestamps } from './timestamps.js';
 
 export interface RelayedCommand extends SentCommand {
@@ -37,8 +37,8 @@ export interface RelayedCommand extends SentCommand {
 /** The state that all proxied client connections to one real server share. */
 export interface RelayContext {
   readonly host: RelayHost;
-  readonly clientAddresses: ClientAddresses;
-  readonly observers: TimeObservers;
+  readonly clientAddresses: ClientAddressTranslator;
+  readonly observers: TimeSensitiveClients;
   readonly barrier: SendBarrier;
   /** Holds the output of a paused server in a container, which runs until the signal has reached it. */
   readonly replyBarrier: SendBarrier;
@@ -133,17 +133,17 @@ export class RelayedOutput {
     const subcommand = source.argv[1]?.toLowerCase() ?? '';
     if (source.name === 'cluster') return withAdvertisedAddresses(subcommand, frame, this.#nodeAddresses());
     const command = `${source.name} ${subcommand}`;
-    return clientAddresses.inReply(command, withoutOwnTraces(command, frame, host), this.#session);
+    return clientAddresses.inReply(command, withoutControlClient(command, frame, host), this.#session);
   }
 
   #translateMessage(frame: ReplyFrame): ReplyFrame {
     const { host, clientAddresses, observers } = this.#context;
-    if (!MONITOR_LINE.test(startOf(frame, 32))) return observers.isFalseEvent(frame) ? [] : frame;
+    if (!MONITOR_LINE.test(replyPrefix(frame, 32))) return observers.isFalseEvent(frame) ? [] : frame;
     const line = frame.join('');
     return line.split(' ', 3)[2] === `${host.ownAddress}]` ? [] : [clientAddresses.inMonitorLine(line)];
   }
 
-  #nodeAddresses(): NodeAddresses {
+  #nodeAddresses(): AddressesForClients {
     const { host } = this.#context;
     const replacesNames = host.backend.hidesAddresses;
     return {
@@ -164,7 +164,10 @@ export class RelayedOutput {
       if (source !== null) this.#observe(source, frame);
       const answered = source ?? command;
       if (answered !== null && frame.length > 0 && session.isIntercepted)
-        this.#context.host.interceptor?.onReply(answered.argv, new RawReply(startOf(frame, OBSERVED_BYTES)));
+        this.#context.host.interceptor?.onReply(
+          answered.argv,
+          new RawReply(replyPrefix(frame, OBSERVED_BYTES)),
+        );
       const shown = isPush || session.replyMode === 'on' ? frame : [];
       if (command?.action === undefined) for (const piece of shown) session.sendRaw(piece);
       else this.#collect(shown, isLast ? command.action : null);
@@ -194,11 +197,11 @@ export class RelayedOutput {
       const { interceptor, network } = this.#context.host;
       const text = frame.join('').slice(1, -2);
       if (session.isIntercepted) interceptor?.onErrorReply(session, new ErrorReply(text));
-      network.surroundings?.onErrorReply(
+      network.redirectHooks?.onErrorReply(
         source.name === 'cluster' ? `cluster|${source.argv[1]}` : source.name,
         text,
       );
-    } else if (startOf(frame, 7) !== '+QUEUED') {
+    } else if (replyPrefix(frame, 7) !== '+QUEUED') {
       followCommand(session, source);
       this.#context.observers.follow(session, source);
     }

@@ -1,6 +1,11 @@
 /** Works out which command each reply on a pipelined connection belongs to. Pub/sub, MONITOR and transactions make that more than counting. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { decodeItem, ReplyDecoder, type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
+import {
+  decodeReplyItem,
+  ReplyDecoder,
+  type ReplyFrame,
+  replyPrefix,
+} from '../../../server/resp/reply-decoder.js';
 import { Deque } from '../../../server/structures/deque.js';
 
 export interface SentCommand {
@@ -67,7 +72,7 @@ export class ReplyMatcher<Command extends SentCommand> {
   }
 
   receive(frame: ReplyFrame): void {
-    const start = startOf(frame, START_BYTES);
+    const start = replyPrefix(frame, START_BYTES);
     const source = this.#executing.at(-1) ?? this.oldest;
     const kind = this.#pubSubKind(start, source);
     if (kind?.endsWith('subscribe') === true) this.#confirm(kind, frame, source);
@@ -100,7 +105,7 @@ export class ReplyMatcher<Command extends SentCommand> {
   }
 
   #confirm(kind: string, frame: ReplyFrame, source: Command | null): void {
-    const channel = decodeItem(frame).items?.[1]?.text ?? null;
+    const channel = decodeReplyItem(frame).items?.[1]?.text ?? null;
     if (this.#executing.length > 0) this.#mayGetLateMessages = true;
     const family = kind.replace('unsub', 'sub');
     const channels = this.#subscriptions.get(family) ?? new Set();

@@ -4,8 +4,8 @@
  */
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import {
-  decodeItem,
-  encodeItem,
+  decodeReplyItem,
+  encodeReplyItem,
   type ReplyFrame,
   type ReplyItem,
 } from '../../../server/resp/reply-decoder.js';
@@ -21,9 +21,9 @@ const FIELD_PAIRS = [
 ];
 
 export function withRelayAddresses(frame: ReplyFrame, relayAt: RelayAt): ReplyFrame {
-  const reply = decodeItem(frame);
+  const reply = decodeReplyItem(frame);
   rewrite(reply, relayAt);
-  return [encodeItem(reply)];
+  return [encodeReplyItem(reply)];
 }
 
 export function textWithRelayAddresses(text: string, relayAt: RelayAt): string {

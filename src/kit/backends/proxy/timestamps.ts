@@ -1,8 +1,8 @@
 /** After advance(), the cluster's clock is ahead of a real server's. This translates Unix timestamps between the two. */
-import { findDeadline, type TimeArgument } from '../../../server/commands/deadlines.js';
+import { findExpiryArgument, type TimeArgument } from '../../../server/commands/expiry-argument.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { argvOf, bulksOf } from '../../../server/resp/long-bytes.js';
-import { decodeItem, encodeItem, type ReplyFrame } from '../../../server/resp/reply-decoder.js';
+import { decodeReplyItem, encodeReplyItem, type ReplyFrame } from '../../../server/resp/reply-decoder.js';
 
 /**
  * Matches a timestamp of up to 15 digits. Larger numbers are not exact, and are left for the server to accept
@@ -27,14 +27,14 @@ export function withServerTimestamps(
 }
 
 function timestampOf(name: string, argv: readonly ByteString[]): TimeArgument | null {
-  if (name !== 'xclaim') return findDeadline(name, argv);
+  if (name !== 'xclaim') return findExpiryArgument(name, argv);
   const option = argv.findIndex((word, index) => index >= 6 && /^time$/i.test(word));
   return option < 0 ? null : [option + 1, 1];
 }
 
 export function withClusterTimestamps(name: string, frame: ReplyFrame, aheadMs: number): ReplyFrame {
   if (aheadMs === 0 || !/^(?:h?p?expire)?time$/.test(name)) return frame;
-  const reply = decodeItem(frame);
+  const reply = decodeReplyItem(frame);
   const [seconds, microseconds] = reply.items ?? [];
   if (name === 'time' && seconds !== undefined && microseconds !== undefined) {
     const sum = Number(microseconds.text) + Math.round(1000 * aheadMs);
@@ -44,7 +44,7 @@ export function withClusterTimestamps(name: string, frame: ReplyFrame, aheadMs: 
     for (const item of reply.items ?? [reply])
       if (TIMESTAMP.test(item.text ?? ''))
         item.text = String(Number(item.text) + Math.round(aheadMs / unitOf(name)));
-  return [encodeItem(reply)];
+  return [encodeReplyItem(reply)];
 }
 
 function unitOf(word: string): number {

@@ -1,17 +1,17 @@
 /** Calls endpoints with plain JSON, for the HTTP API and for the playground. */
 
-import { endpointOf, wireEntries } from '../../../api/endpoints.js';
-import { invalid, isPlainObject } from '../../../base/arguments.js';
-import { tracedAsync } from '../../../base/call-site.js';
+import { endpointOf, remoteParamSchemas } from '../../../api/endpoints.js';
+import { isPlainObject, throwInvalidArgument } from '../../../base/arguments.js';
+import { withCallSiteAsync } from '../../../base/call-site.js';
 import { type ApiEvent, apiEvent } from '../../report/api-event.js';
 import type { Deployment } from '../../topologies/deployment.js';
-import { declarationOf, dispatch } from '../dispatch.js';
-import { Handles } from '../handles.js';
-import { fromPlain, toPlain } from './plain-json.js';
+import { controlMethodOf, dispatch } from '../dispatch.js';
+import { HandleRegistry } from '../handle-registry.js';
+import { decodeJsonParams, encodeJsonResult } from './plain-json.js';
 
 export class ApiSession {
   readonly #cluster: Deployment;
-  readonly #handles = new Handles();
+  readonly #handles = new HandleRegistry();
   readonly #listeners = new Set<(event: ApiEvent) => void>();
   readonly #stopListening: () => void;
   /** The latest command for each node. */
@@ -21,7 +21,7 @@ export class ApiSession {
   constructor(cluster: Deployment) {
     this.#cluster = cluster;
     this.#lastNumber = cluster.events.length;
-    this.#stopListening = cluster.parts.log.onEvent((entry) => {
+    this.#stopListening = cluster.kit.log.onEvent((entry) => {
       this.#lastNumber++;
       if (this.#listeners.size === 0) return;
       const event = apiEvent(this.#cluster, entry, this.#lastNumber);
@@ -36,17 +36,20 @@ export class ApiSession {
    */
   call(short: string, given: unknown, signal?: AbortSignal): Promise<unknown> {
     const cluster = this.#cluster;
-    return tracedAsync(`${short}()`, this.call, async () => {
+    return withCallSiteAsync(`${short}()`, this.call, async () => {
       if (!isPlainObject(given))
-        invalid(`${short}()`, 'takes an object: parameters have names, as in { "duration": "15s" }');
+        throwInvalidArgument(
+          `${short}()`,
+          'takes an object: parameters have names, as in { "duration": "15s" }',
+        );
       const endpoint = endpointOf(short);
       const name = ('node' in given ? endpoint?.nodeVariant : undefined) ?? endpoint?.name ?? short;
-      const method = declarationOf(cluster, name, 'http');
-      const params = fromPlain(cluster, wireEntries(name, method), given);
+      const method = controlMethodOf(cluster, name, 'http');
+      const params = decodeJsonParams(cluster, remoteParamSchemas(name, method), given);
       const context = { cluster, handles: this.#handles, signal, hasUpdates: () => false };
       const run = (): unknown =>
         method.isVariadic && signal?.aborted ? null : dispatch(context, name, method, params);
-      return toPlain(
+      return encodeJsonResult(
         this.#handles,
         await (method.isVariadic ? this.#enqueue(Object(params['node']), run) : run()),
       );

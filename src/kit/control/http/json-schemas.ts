@@ -1,7 +1,7 @@
 /** Converts the valibot schemas of the control methods to JSON Schema. */
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
-import { type Kind, notesOf, type Schema } from '../../../api/schema.js';
-import { isLocal, type Structure } from '../../../api/structure.js';
+import { metadataOf, type Schema, type ValueKind } from '../../../api/schema.js';
+import { isInProcessOnly, type SchemaNode } from '../../../api/schema-walk.js';
 
 const reference = (name: string): JsonSchema => ({ $ref: `#/components/schemas/${name}` });
 const either = (description: string, ...anyOf: JsonSchema[]): JsonSchema => ({ description, anyOf });
@@ -50,7 +50,7 @@ const ENTRIES = arrayOf(
 );
 
 /** The JSON forms of values that valibot checks with a function. */
-const LEAVES: Partial<Record<Kind, readonly [name: string, schema: JsonSchema]>> = {
+const LEAVES: Partial<Record<ValueKind, readonly [name: string, schema: JsonSchema]>> = {
   node: ['Node', NODE],
   reporter: ['Node', NODE],
   place: ['Place', either('A node, or any `host:port`.', STRING, INTEGER)],
@@ -102,12 +102,12 @@ export function jsonSchemaOf(
   const { $schema: _, ...converted } = toJsonSchema(schema, {
     target: 'draft-2020-12',
     overrideSchema: ({ valibotSchema, jsonSchema }) => {
-      const { kind, name, about } = notesOf(valibotSchema);
-      if (isLocal(valibotSchema as Schema)) return {};
+      const { kind, name, about } = metadataOf(valibotSchema);
+      if (isInProcessOnly(valibotSchema as Schema)) return {};
       if (kind === 'node' && use === 'result') return { ...STRING, description: "The node's `host:port`." };
       const [title, json] = (kind && LEAVES[kind]) ?? [
         name,
-        remotePart(valibotSchema as Structure, jsonSchema),
+        remotePart(valibotSchema as SchemaNode, jsonSchema),
       ];
       if (title === undefined) return about ? { ...json, description: about } : json;
       components[title] = { ...json, title };
@@ -121,15 +121,15 @@ export function jsonSchemaOf(
  * Removes from a JSON Schema the options that take functions, and bounds that only reflect the range of a
  * double.
  */
-function remotePart({ type, options = [], entries }: Structure, json: JsonSchema): JsonSchema {
+function remotePart({ type, options = [], entries }: SchemaNode, json: JsonSchema): JsonSchema {
   const { anyOf = [], properties = {}, maximum = 0 } = json;
   if (type === 'union')
-    return { ...json, anyOf: anyOf.filter((_, index) => !isLocal(options[index] as Schema)) };
+    return { ...json, anyOf: anyOf.filter((_, index) => !isInProcessOnly(options[index] as Schema)) };
   if (entries !== undefined)
     return {
       ...json,
       properties: Object.fromEntries(
-        Object.entries(properties).filter(([name]) => !isLocal(entries[name] as Schema)),
+        Object.entries(properties).filter(([name]) => !isInProcessOnly(entries[name] as Schema)),
       ),
     };
   const { maximum: _, ...unbounded } = json;

@@ -2,9 +2,9 @@
 import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import type { TopologyKind } from '../../../api/capabilities.js';
-import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../../../api/endpoints.js';
+import { ENDPOINT_NAMES, endpointOf, type MethodEndpoint } from '../../../api/endpoints.js';
 import { optional } from '../../../api/schema.js';
-import { isOptional } from '../../../api/structure.js';
+import { isOptional } from '../../../api/schema-walk.js';
 import { TOPOLOGY_KINDS } from '../../../api/topologies.js';
 import { jsonSchemaOf } from './json-schemas.js';
 
@@ -48,7 +48,7 @@ export function openApi(version: string, topology?: TopologyKind) {
   const paths: Record<string, object> = { '/v1/events': EVENT_STREAM };
   for (const name of ENDPOINT_NAMES) {
     const [first, ...others] = (topology === undefined ? TOPOLOGY_KINDS : [topology]).flatMap((kind) => {
-      const endpoint = endpointOf(name, kind) as Endpoint;
+      const endpoint = endpointOf(name, kind) as MethodEndpoint;
       return (endpoint.method.topology ?? kind) === kind ? endpoint : [];
     });
     if (first !== undefined) paths[`/v1/${name}`] = operationsOf(name, others.reduce(merged, first), schemas);
@@ -77,7 +77,7 @@ export function openApi(version: string, topology?: TopologyKind) {
  * Merges an endpoint's parameters from two topologies. A parameter that only one of them has becomes
  * optional.
  */
-function merged(one: Endpoint, other: Endpoint): Endpoint {
+function merged(one: MethodEndpoint, other: MethodEndpoint): MethodEndpoint {
   const entries = Object.entries({ ...one.entries, ...other.entries, ...one.entries }).map(
     ([name, schema]) => {
       const isShared = name in one.entries && name in other.entries;
@@ -89,7 +89,7 @@ function merged(one: Endpoint, other: Endpoint): Endpoint {
 
 function operationsOf(
   operationId: string,
-  { method, summary, entries }: Endpoint,
+  { method, summary, entries }: MethodEndpoint,
   schemas: Record<string, JsonSchema>,
 ): object {
   const body = jsonSchemaOf(v.strictObject(entries), 'parameter', schemas);

@@ -2,12 +2,18 @@
 
 import { constants } from 'node:buffer';
 import type { ServerResponse } from 'node:http';
-import { ENDPOINT_NAMES, type Endpoint, endpointOf } from '../../../api/endpoints.js';
-import { fromTexts, isDataList } from '../../../api/text-value.js';
+import { ENDPOINT_NAMES, endpointOf, type MethodEndpoint } from '../../../api/endpoints.js';
+import { isArbitraryDataList, parseTextValues } from '../../../api/text-value.js';
 import type { Control, ControlOptions } from '../../../api/types/control.js';
-import { didYouMean, invalid, isPlainObject } from '../../../base/arguments.js';
+import { didYouMean, isPlainObject, throwInvalidArgument } from '../../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../../base/error.js';
-import { decodeText, excessOf, MAX_VALUES, parseJson, tagLongIntegers } from '../../../base/json.js';
+import {
+  decodeText,
+  exceededJsonLimit,
+  MAX_JSON_VALUES,
+  parseJson,
+  tagLongIntegers,
+} from '../../../base/json.js';
 import { ownValue } from '../../../base/own-values.js';
 import { packageFile, packageVersion } from '../../../loading/package-files.js';
 import {
@@ -30,7 +36,7 @@ const LONGEST_SNAPSHOT = constants.MAX_STRING_LENGTH;
 
 /** Starts the HTTP server of the API and the web UI. It implements Cluster.openControl(). */
 export async function openControl(cluster: Deployment, options: ControlOptions = {}): Promise<Control> {
-  cluster.parts.assertRunning();
+  cluster.kit.assertRunning();
   const { port = 0 } = options;
   const session = new ApiSession(cluster);
   const server = await LocalHttpServer.listen(port, (request, response) =>
@@ -44,7 +50,7 @@ export async function openControl(cluster: Deployment, options: ControlOptions =
     await server.close();
     await session.close();
   };
-  cluster.parts.life.onStop(close);
+  cluster.kit.lifecycle.onStop(close);
   return { address: server.address, close, [Symbol.asyncDispose]: close };
 }
 
@@ -57,7 +63,7 @@ async function answer(
   const { path, method } = request;
   if (method !== 'GET' && method !== 'POST') return refuse(response, 405, 'use GET or POST');
   if (path === '/') return sendPage(response);
-  const topology = cluster.parts.topology.kind;
+  const topology = cluster.kit.topology.kind;
   if (path === '/openapi.json' || path === '/v1/openapi.json') {
     const { openApi } = await import('./open-api.js');
     return sendJson(response, 200, openApi(packageVersion(), topology));
@@ -100,16 +106,16 @@ function refuse(response: ServerResponse, status: number, message: string): void
 /** Reads a request's parameters from its query and its body. A repeated query parameter makes an array. */
 async function paramsOf(
   call: string,
-  { name: method, entries }: Endpoint,
+  { name: method, entries }: MethodEndpoint,
   { query, body }: LocalRequest,
 ): Promise<unknown> {
   const text = decodeText(await body(method === 'restore' ? LONGEST_SNAPSHOT : LONGEST_BODY));
   const params = text.trim() === '' ? {} : parseJson(call, 'the body', text);
   if (!isPlainObject(params)) return params;
   const fromQuery = [...new Set(query.keys())].map((name) => {
-    if (Object.hasOwn(params, name)) invalid(call, `${name} is in both the query and the body`);
+    if (Object.hasOwn(params, name)) throwInvalidArgument(call, `${name} is in both the query and the body`);
     const schema = ownValue(entries, name);
-    return [name, schema === undefined ? null : fromTexts(call, name, schema, query.getAll(name))];
+    return [name, schema === undefined ? null : parseTextValues(call, name, schema, query.getAll(name))];
   });
   return { ...params, ...exactDataOf(call, entries, text), ...Object.fromEntries(fromQuery) };
 }
@@ -118,8 +124,10 @@ async function paramsOf(
  * The command arguments or push items of a body, parsed again if they may hold integers too large for a
  * JavaScript number.
  */
-function exactDataOf(call: string, entries: Endpoint['entries'], body: string): object {
-  const names = Object.entries(entries).flatMap(([name, schema]) => (isDataList(schema) ? name : []));
+function exactDataOf(call: string, entries: MethodEndpoint['entries'], body: string): object {
+  const names = Object.entries(entries).flatMap(([name, schema]) =>
+    isArbitraryDataList(schema) ? name : [],
+  );
   const tagged = names.length === 0 ? body : tagLongIntegers(body);
   if (tagged === body) return {};
   const params = Object.entries(parseJson(call, 'the body', tagged) as object);
@@ -137,10 +145,10 @@ function sendSnapshot(response: ServerResponse, snapshot: unknown): void {
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
   }
-  if (json === null || Buffer.byteLength(json) > LONGEST_SNAPSHOT || excessOf(json) !== null)
+  if (json === null || Buffer.byteLength(json) > LONGEST_SNAPSHOT || exceededJsonLimit(json) !== null)
     throw new RedisTestClusterError(
       'UNSUPPORTED',
-      `snapshot(): the data is too large for HTTP, whose limits are ${mebibytes(LONGEST_SNAPSHOT)} of JSON and ${MAX_VALUES} values; call snapshot() in the process that started the nodes`,
+      `snapshot(): the data is too large for HTTP, whose limits are ${mebibytes(LONGEST_SNAPSHOT)} of JSON and ${MAX_JSON_VALUES} values; call snapshot() in the process that started the nodes`,
     );
   response.writeHead(200, { 'Content-Type': 'application/json; charset=utf-8' });
   response.end(json);

@@ -4,7 +4,7 @@ import type { TopologyKind } from '../../../api/capabilities.js';
 import { noSuchNode } from '../../../api/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage } from '../../../api/protocol.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import type { SentinelGroup } from '../../topologies/sentinel/sentinel-group.js';
@@ -29,9 +29,9 @@ export class NodeKeys {
    */
   find(cluster: Deployment, which: unknown): TestNode {
     // Search removed nodes too, because their events can still be asked for.
-    const known = [...cluster.parts.members, ...this.#keys.keys()].find((node) => this.keyOf(node) === which);
+    const known = [...cluster.kit.members, ...this.#keys.keys()].find((node) => this.keyOf(node) === which);
     if (known !== undefined) return known;
-    if (typeof which === 'string' || typeof which === 'number') return cluster.parts.nodes.node(which);
+    if (typeof which === 'string' || typeof which === 'number') return cluster.kit.nodes.node(which);
     return noSuchNode(`a node is named by its id, its host:port or its port, got ${JSON.stringify(which)}`);
   }
 }
@@ -54,7 +54,7 @@ const OWN_STATE: Record<TopologyKind, (handle: never, keys: NodeKeys) => Omit<Cl
 
 export function clusterState(cluster: Deployment, keys: NodeKeys): ClusterStateMessage {
   const nodes = cluster.nodes.map((node) => nodeState(cluster, node, keys));
-  return { nodes, ...OWN_STATE[cluster.parts.topology.kind](cluster as never, keys) };
+  return { nodes, ...OWN_STATE[cluster.kit.topology.kind](cluster as never, keys) };
 }
 
 function nodeState(cluster: Deployment, node: TestNode, keys: NodeKeys): NodeStateMessage {
@@ -74,21 +74,21 @@ function nodeState(cluster: Deployment, node: TestNode, keys: NodeKeys): NodeSta
     master: master === null ? null : keys.keyOf(master),
     slots,
     assigned: node.isRunning ? [] : assignedTo(node, cluster),
-    configEpoch: stateOf(node)?.myself.configEpoch ?? epochOfSlots(node, cluster),
+    configEpoch: clusterStateOf(node)?.myself.configEpoch ?? epochOfSlots(node, cluster),
     connectionCount,
   };
 }
 
 /** The config epoch with which a stopped node keeps its slots; 0 if it has none. */
-function epochOfSlots(node: TestNode, { parts }: Deployment): number {
+function epochOfSlots(node: TestNode, { kit }: Deployment): number {
   const slot = node.slots[0]?.[0];
-  return slot === undefined ? 0 : (parts.topology.epochOfClaim(node, slot) ?? 0);
+  return slot === undefined ? 0 : (kit.topology.epochOfClaim(node, slot) ?? 0);
 }
 
 /** The slots that other nodes still assign to a stopped node. */
 function assignedTo({ id }: TestNode, cluster: Deployment): SlotRanges {
-  for (const { isRunning, instance } of cluster.nodes) {
-    const seen = isRunning ? instance.node.cluster?.state.nodes.get(id) : undefined;
+  for (const { isRunning, backendNode } of cluster.nodes) {
+    const seen = isRunning ? backendNode.node.cluster?.state.nodes.get(id) : undefined;
     if (seen !== undefined) return seen.slots.ranges;
   }
   return [];

@@ -1,11 +1,11 @@
 /** Serves a cluster to other processes and threads on this machine. protocol.ts describes the messages. */
 
 import { randomBytes } from 'node:crypto';
-import { ADDRESS_FORM } from '../../../api/address.js';
+import { ADDRESS_SCHEME } from '../../../api/address.js';
 import { checkFields } from '../../../api/check-value.js';
 import { portOption } from '../../../api/methods/nodes.js';
-import { invalid, show } from '../../../base/arguments.js';
-import { tracedAsync } from '../../../base/call-site.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
+import { withCallSiteAsync } from '../../../base/call-site.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Deployment } from '../../topologies/deployment.js';
@@ -52,29 +52,32 @@ export function shareCluster(
   cluster: Deployment,
   options: ShareOptions = {},
 ): Promise<SharedCluster<Deployment>> {
-  return tracedAsync('shareCluster()', shareCluster, () => share(cluster, options));
+  return withCallSiteAsync('shareCluster()', shareCluster, () => share(cluster, options));
 }
 
 async function share(cluster: Deployment, options: ShareOptions): Promise<SharedCluster<Deployment>> {
   const call = 'shareCluster()';
-  const given = cluster as { readonly parts?: { readonly life?: unknown } } | undefined;
-  if (given?.parts?.life === undefined)
-    invalid(call, `takes a cluster of this process, as startCluster() returns it, got ${show(cluster)}`);
+  const given = cluster as { readonly kit?: { readonly lifecycle?: unknown } } | undefined;
+  if (given?.kit?.lifecycle === undefined)
+    throwInvalidArgument(
+      call,
+      `takes a cluster of this process, as startCluster() returns it, got ${describeValue(cluster)}`,
+    );
   checkFields(call, portOption(), options);
   const { port = 0 } = options;
   const { ControlSession } = await import('./control-session.js');
   const { NodeKeys } = await import('./cluster-state.js');
-  const { Handover } = await import('./handover.js');
+  const { LeaseHandover } = await import('./handover.js');
   const { Leases } = await import('./lease.js');
   const { JsonLinesServer } = await import('../../../server/io/json-lines-server.js');
-  cluster.parts.assertRunning();
+  cluster.kit.assertRunning();
   const secret = randomBytes(16).toString('hex');
   const owner = {
     cluster,
     secret,
     keys: new NodeKeys(),
     leases: new Leases(),
-    handover: new Handover(cluster),
+    handover: new LeaseHandover(cluster),
   };
   const sessions = new Set<ControlSession>();
   const server = await JsonLinesServer.listen(HOST, port, (lines) => {
@@ -88,17 +91,17 @@ async function share(cluster: Deployment, options: ShareOptions): Promise<Shared
     );
   });
   // A fast-forward waits for the Redis clients in the other processes too.
-  const forget = cluster.parts.time.settleWith(async () => {
+  const forget = cluster.kit.time.settleWith(async () => {
     await Promise.all([...sessions].map((session) => session.roundTrip()));
   });
   const close = async (): Promise<void> => {
     forget();
     await server.close();
   };
-  cluster.parts.life.onStop(close);
+  cluster.kit.lifecycle.onStop(close);
   return {
     cluster,
-    address: `${ADDRESS_FORM}${secret}@${HOST}:${server.port}`,
+    address: `${ADDRESS_SCHEME}${secret}@${HOST}:${server.port}`,
     close,
     [Symbol.asyncDispose]: close,
   };

@@ -3,27 +3,27 @@
 import { setMaxListeners } from 'node:events';
 import type { PendingCall } from '../../../api/calls/pending-call.js';
 import { checkValue } from '../../../api/check-value.js';
-import { shortName } from '../../../api/method.js';
+import { unprefixedMethodName } from '../../../api/method.js';
 import {
+  CONTROL_PROTOCOL_VERSION,
+  type ControlRequest,
   type HandoverMode,
+  type HelloResult,
   type LeaseKind,
-  PROTOCOL_VERSION,
-  type Request,
-  type Welcome,
   type WireError,
 } from '../../../api/protocol.js';
 import { oneOf, optional } from '../../../api/schema.js';
 import { fromJson, toJson } from '../../../api/value-codec.js';
 import { isCancellation, RedisTestClusterError } from '../../../base/error.js';
 import { parseJson } from '../../../base/json.js';
-import { holdProcessFor, nextLoopTurn, startRealTimer } from '../../../runtime/natives.js';
-import { type JsonLines, LONGEST_LINE, tooLargeToSend } from '../../../server/io/json-lines.js';
+import { keepProcessAliveUntil, nextLoopTurn, startRealTimer } from '../../../runtime/natives.js';
+import { type JsonLinesConnection, MAX_LINE_LENGTH, tooLargeToSend } from '../../../server/io/json-lines.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
-import { declarationOf, dispatch } from '../dispatch.js';
-import { Handles } from '../handles.js';
+import { controlMethodOf, dispatch } from '../dispatch.js';
+import { HandleRegistry } from '../handle-registry.js';
 import { clusterState, type NodeKeys } from './cluster-state.js';
-import type { Handover } from './handover.js';
+import type { LeaseHandover } from './handover.js';
 import type { Leases } from './lease.js';
 
 const WRONG_SECRET: WireError = {
@@ -33,13 +33,13 @@ const WRONG_SECRET: WireError = {
 };
 
 /** The state that all connections to one control server share. */
-export interface SessionOwner {
+export interface ControlServerState {
   readonly cluster: Deployment;
   /** The secret that a client must send with its first request. */
   readonly secret: string;
   readonly keys: NodeKeys;
   readonly leases: Leases;
-  readonly handover: Handover;
+  readonly handover: LeaseHandover;
 }
 
 /** Real time to wait for a pong. The client may be paused at a breakpoint, or busy. */
@@ -49,9 +49,9 @@ const CLOSE_LIMIT_MS = 1000;
 const LONGEST_GREETING = 10_000;
 
 export class ControlSession {
-  readonly #owner: SessionOwner;
-  readonly #lines: JsonLines;
-  readonly #handles = new Handles();
+  readonly #owner: ControlServerState;
+  readonly #lines: JsonLinesConnection;
+  readonly #handles = new HandleRegistry();
   readonly #pings = new Map<number, () => void>();
   /** Calls in progress. */
   readonly #calls = new Set<Promise<unknown>>();
@@ -68,7 +68,7 @@ export class ControlSession {
   #sentState = '';
 
   /** @param onClosed called when the client has disconnected and its handles are disposed of. */
-  constructor(owner: SessionOwner, lines: JsonLines, onClosed: () => void) {
+  constructor(owner: ControlServerState, lines: JsonLinesConnection, onClosed: () => void) {
     this.#owner = owner;
     this.#lines = lines;
     lines.longestLine = LONGEST_GREETING;
@@ -111,11 +111,11 @@ export class ControlSession {
       this.#lines.send({ ping });
     });
     // Neither the socket nor the timer keeps the process alive, but a call such as advance() awaits the answer.
-    return holdProcessFor(answered);
+    return keepProcessAliveUntil(answered);
   }
 
   async #onMessage(message: unknown): Promise<void> {
-    const { id, method, params, pong, cancel } = (message ?? {}) as Partial<Request> & {
+    const { id, method, params, pong, cancel } = (message ?? {}) as Partial<ControlRequest> & {
       readonly pong?: number;
       readonly cancel?: number;
     };
@@ -131,7 +131,7 @@ export class ControlSession {
     }
     if (typeof cancel === 'number' && method === undefined) {
       const call = this.#cancellable.get(cancel);
-      if (call !== undefined) this.#owner.cluster.parts.calls.cancel(call, 'its caller has given up');
+      if (call !== undefined) this.#owner.cluster.kit.calls.cancel(call, 'its caller has given up');
       return;
     }
     if (typeof id !== 'number') throw new RedisTestClusterError('PROTOCOL_ERROR', 'id must be a number');
@@ -164,7 +164,7 @@ export class ControlSession {
     if (method === 'release') return this.#owner.leases.release(this);
     const { cluster, leases } = this.#owner;
     const name = String(method);
-    const declared = declarationOf(cluster, name, 'rpc');
+    const declared = controlMethodOf(cluster, name, 'rpc');
     const holder = declared.effect === undefined ? leases.otherExclusiveHolder(this) : null;
     if (holder !== null)
       throw new RedisTestClusterError(
@@ -172,9 +172,9 @@ export class ControlSession {
         `${holder} holds an exclusive lease on the shared cluster; wait for yours with exclusive()`,
       );
     const hasUpdates = (): boolean => this.#stateText() !== this.#sentState;
-    const { calls } = cluster.parts;
+    const { calls } = cluster.kit;
     try {
-      return await calls.run(`${shortName(name)}()`, {}, (call) => {
+      return await calls.run(`${unprefixedMethodName(name)}()`, {}, (call) => {
         this.#cancellable.set(id, call);
         const context = { cluster, handles: this.#handles, signal: this.#caller.signal, hasUpdates };
         return dispatch(context, name, declared, params);
@@ -187,18 +187,24 @@ export class ControlSession {
     }
   }
 
-  #hello({ version, name }: Readonly<Record<string, unknown>>): Welcome {
-    if (version !== PROTOCOL_VERSION)
+  #hello({ version, name }: Readonly<Record<string, unknown>>): HelloResult {
+    if (version !== CONTROL_PROTOCOL_VERSION)
       throw new RedisTestClusterError(
         'PROTOCOL_ERROR',
-        `this cluster speaks version ${PROTOCOL_VERSION} of the control protocol, the client version ${String(version)}: both have to use the same release of redis-test-cluster`,
+        `this cluster speaks version ${CONTROL_PROTOCOL_VERSION} of the control protocol, the client version ${String(version)}: both have to use the same release of redis-test-cluster`,
       );
     if (typeof name === 'string' && name !== '') this.#name = name;
     this.#welcomed = true;
-    this.#lines.longestLine = LONGEST_LINE;
-    const { seed, tls, hasVirtualTime, parts } = this.#owner.cluster;
-    const welcome = { version: PROTOCOL_VERSION, seed, tls, hasVirtualTime, topology: parts.topology.kind };
-    return parts.time.hasCommonClock ? { ...welcome, hasCommonClock: true } : welcome;
+    this.#lines.longestLine = MAX_LINE_LENGTH;
+    const { seed, tls, hasVirtualTime, kit } = this.#owner.cluster;
+    const welcome = {
+      version: CONTROL_PROTOCOL_VERSION,
+      seed,
+      tls,
+      hasVirtualTime,
+      topology: kit.topology.kind,
+    };
+    return kit.time.hasCommonClock ? { ...welcome, hasCommonClock: true } : welcome;
   }
 
   async #acquire({ kind = 'exclusive', handover }: Readonly<Record<string, unknown>>): Promise<void> {
@@ -259,7 +265,7 @@ export class ControlSession {
    * abandoned.
    */
   async #endCalls(): Promise<void> {
-    for (const node of this.#owner.cluster.parts.members) node.forgetConnection();
+    for (const node of this.#owner.cluster.kit.members) node.forgetConnection();
     await Promise.allSettled(this.#calls);
   }
 }

@@ -1,12 +1,12 @@
 /** Makes a shared cluster ready for the next test file, whatever the previous one did and however its process ended. */
-import { planOf, SHORT_WAIT_MS } from '../../../api/between-tests-plan.js';
+import { betweenTestsPlanOf, DEFAULT_CLIENT_WAIT_MS } from '../../../api/between-tests-plan.js';
 import type { HandoverMode } from '../../../api/protocol.js';
 import type { Deployment } from '../../topologies/deployment.js';
 
 /** Time in which replicas can catch up with the last writes. */
 const SETTLE_MS = 1000;
 
-export class Handover {
+export class LeaseHandover {
   readonly #cluster: Deployment;
   /**
    * Whether the cluster may hold leftover data that should be deleted before the next test file. That is so
@@ -40,7 +40,7 @@ export class Handover {
 
   async #repair(mustReset: boolean): Promise<void> {
     if (mustReset || (await this.#isBroken()))
-      await this.#cluster.betweenTests(planOf('reset', SHORT_WAIT_MS));
+      await this.#cluster.betweenTests(betweenTestsPlanOf('reset', DEFAULT_CLIENT_WAIT_MS));
   }
 
   async #isBroken(): Promise<boolean> {
@@ -52,6 +52,6 @@ export class Handover {
   }
 
   #areAllRunning(): boolean {
-    return this.#cluster.parts.members.every(({ state }) => state === 'running');
+    return this.#cluster.kit.members.every(({ state }) => state === 'running');
   }
 }

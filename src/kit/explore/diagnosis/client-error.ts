@@ -3,19 +3,19 @@
  * application can say "timed out" about anything.
  */
 
-import { isPartOfClient } from '../../../runtime/client-files.js';
+import { isClientOrDependencyFile } from '../../../runtime/client-files.js';
 import { isAssertion } from '../failure-id.js';
-import { messageOf } from '../report/error-text.js';
-import { callersIn } from '../stack-frames.js';
+import { thrownMessageOf } from '../report/error-text.js';
+import { userFramesIn } from '../stack-frames.js';
 
 const MAX_CAUSES = 4;
 
 /** The name and message of the error, or of one of its causes, if a client created it. Otherwise it is empty. */
-export function clientTextOf(error: unknown, readStack: (stack: unknown) => string = String): string {
+export function clientErrorText(error: unknown, readStack: (stack: unknown) => string = String): string {
   let one = error;
   for (let depth = 0; depth < MAX_CAUSES && one != null && !isAssertion(one); depth++) {
     const { name, cause } = Object(one) as Partial<Error>;
-    if (isFromClient(one, readStack)) return `${name} ${messageOf(one)}`;
+    if (isFromClient(one, readStack)) return `${name} ${thrownMessageOf(one)}`;
     one = cause;
   }
   return '';
@@ -27,5 +27,5 @@ function isFromClient(error: unknown, readStack: (stack: unknown) => string): bo
   // Recognize the error replies of node-redis by their class name, because they have no stack trace.
   if (name !== undefined && stack === undefined)
     return /(?:Simple|Blob)Error|ErrorReply/.test(Object(error).constructor?.name);
-  return isPartOfClient(callersIn(readStack(stack))[0]?.file ?? '');
+  return isClientOrDependencyFile(userFramesIn(readStack(stack))[0]?.file ?? '');
 }

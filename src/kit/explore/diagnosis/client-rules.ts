@@ -5,19 +5,19 @@ import { isAssertion } from '../failure-id.js';
 import { FAULTS } from '../faults.js';
 import { secondsText } from '../report/summary.js';
 import { needsNewMaster } from '../schedule.js';
-import { type ConnectionLife, type Exchange, isExchange, type Run } from '../trace.js';
+import { isTracedCommand, type RunTrace, type TracedCommand, type TracedConnection } from '../trace.js';
 import {
-  checkedBy,
-  type Difference,
-  difference,
+  asWeakSuspect,
   type Evidence,
   faultText,
-  isOwnError,
-  testedBy,
-  weak,
+  isApplicationError,
+  type SuspectedCause,
+  suspectedCause,
+  withExperiment,
+  withFallbackExperiment,
 } from './evidence.js';
-import { withMilderFault, withWait } from './experiments.js';
-import { type History, hasRun } from './history.js';
+import { rerunKeepingBlockedClient, rerunWithMilderFault } from './experiments.js';
+import { type CommandHistory, wasExecuted } from './history.js';
 import { REMEDIES } from './remedies.js';
 import { isRefused } from './retries.js';
 
@@ -31,7 +31,7 @@ const ENDED = /(?:connection|client) is closed/i;
  * The rules for failures that point at a client, the most specific first. Each returns the causes that it
  * finds.
  */
-export const CLIENT_RULES: readonly ((evidence: Evidence) => Difference[])[] = [
+export const CLIENT_RULES: readonly ((evidence: Evidence) => SuspectedCause[])[] = [
   unhandled,
   slowRecovery,
   quotedReply,
@@ -48,13 +48,13 @@ function isClientError({ failure, clientText }: Evidence, pattern: RegExp): bool
   return failure.source !== 'hang' && !isAssertion(failure.error) && pattern.test(clientText);
 }
 
-function unhandled({ failure, last }: Evidence): Difference[] {
+function unhandled({ failure, last }: Evidence): SuspectedCause[] {
   if (failure.source !== 'unhandledRejection' && failure.source !== 'uncaughtException') return [];
   const what = failure.source === 'unhandledRejection' ? 'An unhandled rejection' : 'An uncaught exception';
   return [
-    difference(
+    suspectedCause(
       'unhandled-error',
-      last.exchange,
+      last.tracedCommand,
       `${what} would have ended the process`,
       REMEDIES.catchErrors,
       '',
@@ -62,33 +62,33 @@ function unhandled({ failure, last }: Evidence): Difference[] {
   ];
 }
 
-function slowRecovery({ failure: { needsMs }, last, hit }: Evidence): Difference[] {
+function slowRecovery({ failure: { needsMs }, last, hit }: Evidence): SuspectedCause[] {
   if (needsMs === undefined || !Number.isFinite(needsMs)) return [];
   const title = `The scenario recovers from ${faultText(last)} at ${hit.text}, but takes ${secondsText(needsMs)}`;
-  return [difference('slow-recovery', hit, title, REMEDIES.slowRecovery, '')];
+  return [suspectedCause('slow-recovery', hit, title, REMEDIES.slowRecovery, '')];
 }
 
-function quotedReply({ run, history, clientText, asReleased }: Evidence): Difference[] {
+function quotedReply({ run, history, clientText, asReleased }: Evidence): SuspectedCause[] {
   const quoted = history.sent.filter(
     (one) => isRefused(one) && new RegExp(`\\b${one.errorCode}\\b`).test(clientText),
   );
   const redirection = asReleased ? undefined : /\b(?:MOVED|ASK) \d+ /.exec(clientText)?.[0];
   const refused = quoted.findLast(({ reply }) => reply?.startsWith(redirection ?? '')) ?? quoted.at(-1);
-  return refused === undefined ? [] : [errorReply(run, refused)];
+  return refused === undefined ? [] : [suspectErrorReply(run, refused)];
 }
 
-export function errorReply(run: Run, subject: Exchange): Difference {
+export function suspectErrorReply(run: RunTrace, subject: TracedCommand): SuspectedCause {
   // Report EXECABORT as OOM if a queued command was refused with OOM.
   const isFull =
     subject.errorCode === 'EXECABORT' &&
-    run.entries.some((one) => isExchange(one) && one.errorCode === 'OOM');
+    run.entries.some((one) => isTracedCommand(one) && one.errorCode === 'OOM');
   const code = isFull ? 'OOM' : (subject.errorCode as string);
   const isToNewMaster =
     /^(?:MOVED|ASK)$/.test(code) && run.triggered.some(({ fault }) => needsNewMaster(fault));
   const title = `${subject.text} failed with ${code}${isToNewMaster ? ' to a master that had just joined' : ''}`;
-  if (code === 'NOSCRIPT') return difference('missing-script', subject, title, REMEDIES.sendScript, code);
-  if (code === 'NOGROUP') return difference('lost-data', subject, title, REMEDIES.createGroup, code);
-  const isInGroup = run.triggered.some(({ exchange }) => exchange.isInGroup);
+  if (code === 'NOSCRIPT') return suspectedCause('missing-script', subject, title, REMEDIES.sendScript, code);
+  if (code === 'NOGROUP') return suspectedCause('lost-data', subject, title, REMEDIES.createGroup, code);
+  const isInGroup = run.triggered.some(({ tracedCommand }) => tracedCommand.isInGroup);
   const remedies: Partial<Record<string, string>> = {
     READONLY: isInGroup ? REMEDIES.askSentinels : REMEDIES.formerMaster(code),
     UNBLOCKED: REMEDIES.formerMaster(code),
@@ -100,19 +100,19 @@ export function errorReply(run: Run, subject: Exchange): Difference {
     CLUSTERDOWN: REMEDIES.retryLater,
   };
   const remedy = isToNewMaster ? REMEDIES.unknownNode : (ownValue(remedies, code) ?? REMEDIES.retryRefused);
-  return difference('error-reply', subject, title, remedy, code);
+  return suspectedCause('error-reply', subject, title, remedy, code);
 }
 
-function parserError(evidence: Evidence): Difference[] {
+function parserError(evidence: Evidence): SuspectedCause[] {
   const isCut = evidence.last.fault.kind === 'cut-reply';
-  return isCut && isClientError(evidence, /protocol|pars/i) ? [partialReply(evidence)] : [];
+  return isCut && isClientError(evidence, /protocol|pars/i) ? [suspectPartialReply(evidence)] : [];
 }
 
-export function partialReply({ last, hit }: Evidence): Difference {
+export function suspectPartialReply({ last, hit }: Evidence): SuspectedCause {
   const title = `The scenario failed after half of the ${hit.role === 'push' ? '' : 'reply to '}${hit.text}`;
-  return testedBy(
-    withMilderFault(last, 'lost-reply', 'the whole reply is lost'),
-    difference('partial-reply', hit, title, REMEDIES.resetParser, ''),
+  return withExperiment(
+    rerunWithMilderFault(last, 'lost-reply', 'the whole reply is lost'),
+    suspectedCause('partial-reply', hit, title, REMEDIES.resetParser, ''),
   );
 }
 
@@ -125,10 +125,10 @@ function hasLostPrimary({ last, hit }: Evidence): boolean {
  * Detects a client that knows only the address of the old primary, so no timeout and no further retry can
  * help it.
  */
-function ignoredSentinels(evidence: Evidence): Difference[] {
+function ignoredSentinels(evidence: Evidence): SuspectedCause[] {
   const { run, history, last, hit, asReleased } = evidence;
   if (asReleased || !hasLostPrimary(evidence)) return [];
-  const start = history.positionOf(last.exchange);
+  const start = history.positionOf(last.tracedCommand);
   const toSentinels = run.connections.filter(({ isOnSentinel }) => isOnSentinel);
   const hasReturnedBlindly =
     run.connections.some(({ openedAt, silence }) => openedAt > start && silence !== null) &&
@@ -136,18 +136,18 @@ function ignoredSentinels(evidence: Evidence): Difference[] {
   const hasMoved = history.effective.some((one) => history.positionOf(one) > start && !one.isOnReplica);
   if (hasMoved || (toSentinels.length > 0 && !hasReturnedBlindly)) return [];
   const title = `The client did not ask the Sentinels for the new primary after the old one failed at ${hit.text}`;
-  return [difference('no-reconnect', hit, title, REMEDIES.askSentinels, 'old primary')];
+  return [suspectedCause('no-reconnect', hit, title, REMEDIES.askSentinels, 'old primary')];
 }
 
 /** Whether the command's connection went silent, and the client never closed it. */
-export function isKeptSilent({ connections }: Run, { connection }: Exchange): boolean {
+export function isSilentConnectionKept({ connections }: RunTrace, { connection }: TracedCommand): boolean {
   return connections.some(
     ({ number, silence, closed }) => number === connection && silence !== null && closed?.by !== 'client',
   );
 }
 
 /** Detects a client that depended on a silent connection and never closed it. */
-function keptSilentConnection(evidence: Evidence): Difference[] {
+function keptSilentConnection(evidence: Evidence): SuspectedCause[] {
   const { run, history, failure, last, hit, asReleased } = evidence;
   const isStuck = failure.source === 'hang' || isClientError(evidence, TIMED_OUT);
   const needed = run.connections.find(
@@ -172,8 +172,8 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
     title = `${hit.text} got no reply on a silent connection, and ran after the application had moved on`;
     remedy = REMEDIES.expectLateWrite;
   }
-  const found: Difference = {
-    ...difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : ''),
+  const found: SuspectedCause = {
+    ...suspectedCause('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : ''),
     // If all faults were `silent-connection`, report this cause even if no rerun confirms it. The rerun
     // closes the connection instead of silencing it, so it fails too if the client throws on a close.
     isEvident: run.triggered.every(({ fault }) => fault.kind === 'silent-connection'),
@@ -181,11 +181,14 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   };
   if (last.fault.kind === 'node-frozen')
     return [
-      testedBy(withMilderFault(last, 'node-down', 'the node dies and closes its connections instead'), found),
+      withExperiment(
+        rerunWithMilderFault(last, 'node-down', 'the node dies and closes its connections instead'),
+        found,
+      ),
     ];
   if (last.fault.kind !== 'silent-connection') return [found];
   const closing = last.fault.stage === 'after' ? 'lost-reply' : 'lost-request';
-  return [testedBy(withMilderFault(last, closing, 'the connection closes instead'), found)];
+  return [withExperiment(rerunWithMilderFault(last, closing, 'the connection closes instead'), found)];
 }
 
 /** Whether the fault lost only one write, which the client sent again after withFaults(). */
@@ -196,24 +199,24 @@ function hasWrittenLate({ history, hit }: Evidence): boolean {
   );
 }
 
-export function wroteAfterOutage(evidence: Evidence): Difference[] {
+export function findLateWrites(evidence: Evidence): SuspectedCause[] {
   if (!isOutage(evidence) || !hasWrittenLate(evidence)) return [];
   const title = `${evidence.hit.text} got no reply during an outage, and ran after the application had moved on`;
-  const found = difference('outage', evidence.hit, title, REMEDIES.expectLateWrite, 'late write');
-  return [{ ...testedBy(outageOf(evidence).experiment, found), weight: 'needs proof' }];
+  const found = suspectedCause('outage', evidence.hit, title, REMEDIES.expectLateWrite, 'late write');
+  return [{ ...withExperiment(outageOf(evidence).experiment, found), weight: 'needs proof' }];
 }
 
-function timedOut(evidence: Evidence): Difference[] {
+function timedOut(evidence: Evidence): SuspectedCause[] {
   const isTimeout = isClientError(evidence, TIMED_OUT) && neverReconnected(evidence).length === 0;
   return isTimeout ? [timeoutOf(evidence)] : [];
 }
 
-function timeoutOf({ failure, hit }: Evidence): Difference {
+function timeoutOf({ failure, hit }: Evidence): SuspectedCause {
   const outcome = failure.source === 'action' ? 'the error reached the caller' : 'the scenario failed';
   let what = `The ${hit.role === 'push' ? '' : 'reply to '}${hit.text} was late`;
   if (hit.role === 'timer') what = `A timeout ended while ${hit.text} was late`;
   else if (hit.lost === 'request' || (hit.lost === 'reply' && !hit.isLate)) what = `${hit.text} timed out`;
-  return difference('timeout', hit, `${what}, and ${outcome}`, REMEDIES.catchTimeout, '');
+  return suspectedCause('timeout', hit, `${what}, and ${outcome}`, REMEDIES.catchTimeout, '');
 }
 
 function isOutage({ last }: Evidence): boolean {
@@ -224,27 +227,32 @@ function isOutage({ last }: Evidence): boolean {
  * Returns the connections to data nodes that were open before the first fault and that a fault then closed.
  * `missing` counts those for which no client has reconnected.
  */
-export function closedByFaults({ run, history }: Evidence): {
-  readonly closed: ConnectionLife[];
+export function connectionsClosedByFaults({ run, history }: Evidence): {
+  readonly closed: TracedConnection[];
   readonly missing: number;
 } {
   const start = Math.min(
-    ...run.triggered.map(({ exchange }) => history.positionOf(exchange)).filter((at) => at >= 0),
+    ...run.triggered.map(({ tracedCommand }) => history.positionOf(tracedCommand)).filter((at) => at >= 0),
   );
-  const lives = run.connections.filter(({ isOnSentinel }) => !isOnSentinel);
-  const closed = lives.filter((life) => life.closed?.by === 'node' && life.openedAt <= start);
-  const since = Math.min(...closed.map((life) => life.closed?.at ?? 0));
-  const opened = lives.filter(
-    (life) => life.openedAt >= since && !closed.includes(life) && life.closed?.by !== 'node',
+  const tracedConnections = run.connections.filter(({ isOnSentinel }) => !isOnSentinel);
+  const closed = tracedConnections.filter(
+    (tracedConnection) => tracedConnection.closed?.by === 'node' && tracedConnection.openedAt <= start,
+  );
+  const since = Math.min(...closed.map((tracedConnection) => tracedConnection.closed?.at ?? 0));
+  const opened = tracedConnections.filter(
+    (tracedConnection) =>
+      tracedConnection.openedAt >= since &&
+      !closed.includes(tracedConnection) &&
+      tracedConnection.closed?.by !== 'node',
   );
   return { closed, missing: closed.length - opened.length };
 }
 
 /** The blocking command or subscription of a closed connection, if nobody sent it again. */
-export function abandonedWaitOf(
+export function abandonedBlockingCommand(
   { history }: Evidence,
-  { waitedIn, closed }: ConnectionLife,
-): Exchange | null {
+  { waitedIn, closed }: TracedConnection,
+): TracedCommand | null {
   const isRepeated = history.sent.some(
     (one) =>
       one.name === waitedIn?.name &&
@@ -255,14 +263,16 @@ export function abandonedWaitOf(
   return isRepeated ? null : waitedIn;
 }
 
-function neverReconnected(evidence: Evidence): Difference[] {
+function neverReconnected(evidence: Evidence): SuspectedCause[] {
   const { run, failure, last, hit } = evidence;
-  const { closed, missing } = closedByFaults(evidence);
+  const { closed, missing } = connectionsClosedByFaults(evidence);
   const isSentinelDown = last.fault.kind === 'sentinel-down';
   const hasEnded = failure.source !== 'action' && isClientError(evidence, ENDED);
   const hasGivenUp = isSentinelDown && (failure.source === 'hang' || isClientError(evidence, GAVE_UP));
   if (missing <= 0 || !(run.hadTimeToReconnect || hasEnded || hasGivenUp)) return [];
-  const worker = closed.map((life) => abandonedWaitOf(evidence, life)).find(Boolean);
+  const worker = closed
+    .map((tracedConnection) => abandonedBlockingCommand(evidence, tracedConnection))
+    .find(Boolean);
   // Blame a missing reconnect only after a hang or a connection error. Pools, cluster clients and per-request
   // clients connect on demand, so they may just not have needed a connection.
   const isNeeded =
@@ -275,7 +285,7 @@ function neverReconnected(evidence: Evidence): Difference[] {
   if (worker == null && !hasEnded && !(isAllGone && isNeeded)) return [];
   if (isSentinelDown) {
     const title = `The client did not reconnect after a Sentinel died at ${hit.text}`;
-    return [difference('no-reconnect', hit, title, REMEDIES.everySentinel, 'Sentinel')];
+    return [suspectedCause('no-reconnect', hit, title, REMEDIES.everySentinel, 'Sentinel')];
   }
   const after = `${isOutage(evidence) ? 'an outage' : 'its connection closed'} at ${hit.text}`;
   const title =
@@ -283,72 +293,83 @@ function neverReconnected(evidence: Evidence): Difference[] {
       ? `The client sent nothing more after ${after}`
       : `The client that waited in ${worker.text} did not reconnect after ${after}`;
   const experiment =
-    worker != null && !isAllGone && isOwnError(evidence) ? withWait(last, worker) : undefined;
-  return [checkedBy(experiment, difference('no-reconnect', hit, title, REMEDIES.reconnectForever, ''))];
+    worker != null && !isAllGone && isApplicationError(evidence)
+      ? rerunKeepingBlockedClient(last, worker)
+      : undefined;
+  return [
+    withFallbackExperiment(
+      experiment,
+      suspectedCause('no-reconnect', hit, title, REMEDIES.reconnectForever, ''),
+    ),
+  ];
 }
 
 /** Detects a client that was subscribed to the Sentinels, lost them, never reconnected to any, and hangs. */
-function leftSentinels({ run, failure, hit }: Evidence): Difference[] {
-  const lives = run.connections.filter(({ isOnSentinel }) => isOnSentinel);
-  const isGone = lives.every(({ closed }) => closed !== null);
-  const last = lives.findLast(({ waitedIn }) => waitedIn !== null);
+function leftSentinels({ run, failure, hit }: Evidence): SuspectedCause[] {
+  const tracedConnections = run.connections.filter(({ isOnSentinel }) => isOnSentinel);
+  const isGone = tracedConnections.every(({ closed }) => closed !== null);
+  const last = tracedConnections.findLast(({ waitedIn }) => waitedIn !== null);
   if (failure.source !== 'hang' || !run.hadTimeToReconnect || !isGone || last?.closed?.by !== 'node')
     return [];
-  if (lives.some(({ openedAt, closed }) => openedAt >= (last.closed?.at ?? 0) && closed?.by === 'client'))
+  if (
+    tracedConnections.some(
+      ({ openedAt, closed }) => openedAt >= (last.closed?.at ?? 0) && closed?.by === 'client',
+    )
+  )
     return [];
   const title = `The client did not reconnect to any Sentinel after they were back from a fault at ${hit.text}`;
-  return [difference('no-reconnect', hit, title, REMEDIES.everySentinel, 'Sentinel')];
+  return [suspectedCause('no-reconnect', hit, title, REMEDIES.everySentinel, 'Sentinel')];
 }
 
-function outlasted(evidence: Evidence): Difference[] {
+function outlasted(evidence: Evidence): SuspectedCause[] {
   const hasGivenUp = isClientError(evidence, GAVE_UP) || isClientError(evidence, TIMED_OUT);
   const isCalled = evidence.failure.source === 'action' && !isClientError(evidence, CONNECTION_ERROR);
   return isOutage(evidence) && isCalled && hasGivenUp ? [outageOf(evidence)] : [];
 }
 
-function outageOf(evidence: Evidence): Difference {
+function outageOf(evidence: Evidence): SuspectedCause {
   const { last, hit } = evidence;
   const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
   const title = `${hit.text} failed ${when}, and the error reached the caller`;
-  return testedBy(
+  return withExperiment(
     // To test whether the downtime is the cause, rerun with a fault that has no downtime. If the outage
     // replaced the primary, the rerun must replace it too. Otherwise the rerun would pass even with a client
     // that never finds the new primary.
     hasLostPrimary(evidence)
-      ? withMilderFault(last, 'failover', 'the primary is replaced at once', 'demoted')
-      : withMilderFault(last, 'lost-request', 'the client can reconnect at once'),
-    difference('outage', hit, title, REMEDIES.retryLonger, ''),
+      ? rerunWithMilderFault(last, 'failover', 'the primary is replaced at once', 'demoted')
+      : rerunWithMilderFault(last, 'lost-request', 'the client can reconnect at once'),
+    suspectedCause('outage', hit, title, REMEDIES.retryLonger, ''),
   );
 }
 
-function errorReachedCaller(evidence: Evidence): Difference[] {
+function errorReachedCaller(evidence: Evidence): SuspectedCause[] {
   const isOfClient = [CONNECTION_ERROR, GAVE_UP, TIMED_OUT].some((words) => isClientError(evidence, words));
   if (evidence.failure.source !== 'action' || !isOfClient) return [];
   const unanswered = unansweredIn(evidence);
-  if (unanswered === undefined && closedByFaults(evidence).closed.length === 0) return [];
+  if (unanswered === undefined && connectionsClosedByFaults(evidence).closed.length === 0) return [];
   return [connectionErrorAt(unanswered ?? evidence.hit)];
 }
 
-function connectionErrorAt(subject: Exchange): Difference {
+function connectionErrorAt(subject: TracedCommand): SuspectedCause {
   const title = `The connection closed at ${subject.text}, and the error reached the caller`;
-  return difference('connection-error', subject, title, REMEDIES.retryUnanswered, '');
+  return suspectedCause('connection-error', subject, title, REMEDIES.retryUnanswered, '');
 }
 
-function unansweredIn({ history, hit }: Evidence): Exchange | undefined {
+function unansweredIn({ history, hit }: Evidence): TracedCommand | undefined {
   return [hit, ...history.sent.toReversed()].find(
     (one) => one.lost !== null && !isAnsweredLater(history, one),
   );
 }
 
-function isAnsweredLater(history: History, one: Exchange): boolean {
-  return history.attemptsAfter(one).some((retry) => hasRun(retry) && retry.lost === null);
+function isAnsweredLater(history: CommandHistory, one: TracedCommand): boolean {
+  return history.attemptsAfter(one).some((retry) => wasExecuted(retry) && retry.lost === null);
 }
 
 function hasThrown({ failure, last }: Evidence): boolean {
   return failure.source !== 'hang' && !isAssertion(failure.error) && last.fault.kind !== 'app-crash';
 }
 
-function unansweredCallIn(evidence: Evidence): Exchange | undefined {
+function unansweredCallIn(evidence: Evidence): TracedCommand | undefined {
   const one = unansweredIn(evidence);
   return one?.isPassive || one?.role === 'housekeeping' ? undefined : one;
 }
@@ -357,16 +378,18 @@ function unansweredCallIn(evidence: Evidence): Exchange | undefined {
  * Detects that the application threw its own error, or that a program ended, while a command had no reply.
  * The error does not name the cause, so it is inferred from the trace.
  */
-export function gaveUp(evidence: Evidence): Difference[] {
+export function findAbandonedCommands(evidence: Evidence): SuspectedCause[] {
   const { history, failure, hit } = evidence;
   if (!hasThrown(evidence)) return [];
   if (hit.isLate && (hit.isAbandoned || hit.lost !== null) && !isAnsweredLater(history, hit))
-    return [weak(timeoutOf(evidence))];
+    return [asWeakSuspect(timeoutOf(evidence))];
   const unanswered = unansweredCallIn(evidence);
-  return unanswered !== undefined && failure.source === 'action' ? [weak(connectionErrorAt(unanswered))] : [];
+  return unanswered !== undefined && failure.source === 'action'
+    ? [asWeakSuspect(connectionErrorAt(unanswered))]
+    : [];
 }
 
-export function gaveUpInOutage(evidence: Evidence): Difference[] {
+export function findAbandonedInOutage(evidence: Evidence): SuspectedCause[] {
   const applies = hasThrown(evidence) && isOutage(evidence) && unansweredCallIn(evidence) !== undefined;
   return applies ? [{ ...outageOf(evidence), weight: 'needs proof' }] : [];
 }

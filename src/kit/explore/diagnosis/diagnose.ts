@@ -2,16 +2,16 @@
  * Finds the cause of a failed run. Diagnosis rules propose suspected causes. These are then tested by
  * experiments, which are reruns of the scenario with a suspected cause removed.
  */
-import { type Removal, withMilderFaults } from '../experiment.js';
-import { failsAlike, failureIdOf } from '../failure-id.js';
-import type { Schedule } from '../schedule.js';
-import type { Run, RunFailure } from '../trace.js';
-import { bareReconnect, isUnexplained } from './bare-reconnect.js';
-import { commandGroupOf, type Difference, evidenceOf } from './evidence.js';
-import { inversionsOf } from './order-rules.js';
-import { proposalsOf } from './proposals.js';
+import { type UndoneEffect, withMilderFaults } from '../experiment.js';
+import { failureIdOf, hasSameFailure } from '../failure-id.js';
+import type { FaultSchedule } from '../schedule.js';
+import type { RunFailure, RunTrace } from '../trace.js';
+import { commandGroupOf, evidenceOf, type SuspectedCause } from './evidence.js';
+import { findSwappedAccesses } from './order-rules.js';
+import { failsByReconnectAlone, reduceToReconnect } from './reconnect-only.js';
+import { suspectedCauseBatches } from './suspected-causes.js';
 
-export interface Cause extends Difference {
+export interface TestedCause extends SuspectedCause {
   /**
    * A sentence about the rerun that confirmed this cause: "The scenario passes if ...". Null if no rerun has
    * confirmed the cause.
@@ -21,11 +21,11 @@ export interface Cause extends Difference {
 
 export interface Diagnosis {
   /** The failed run, which has at least one fault. */
-  readonly run: Run;
+  readonly run: RunTrace;
   /** The main cause, followed by others that also explain the failure. */
-  readonly causes: readonly [Cause, ...Cause[]];
+  readonly causes: readonly [TestedCause, ...TestedCause[]];
   /** The suspected causes that were ruled out, because the scenario still failed in a rerun without them. */
-  readonly refuted: readonly Difference[];
+  readonly refuted: readonly SuspectedCause[];
   /**
    * Set if this failure was hidden, because the original run failed earlier for a different cause.
    * `run.failure` then comes from a rerun with that earlier cause removed.
@@ -33,7 +33,7 @@ export interface Diagnosis {
   readonly isMasked?: true;
 }
 
-export type RunExperiment = (schedule: Schedule, removals: readonly Removal[]) => Promise<Run>;
+export type RunExperiment = (schedule: FaultSchedule, removals: readonly UndoneEffect[]) => Promise<RunTrace>;
 
 /**
  * The result of rerunning a failed scenario with a suspected cause removed.
@@ -45,14 +45,14 @@ export type RunExperiment = (schedule: Schedule, removals: readonly Removal[]) =
  */
 type Outcome = Verdict | RunFailure;
 type Verdict = 'gone' | 'stays' | 'unclear' | 'suffices';
-/** For each suspected cause (by `Difference.key`), the result of the rerun that tested it. */
+/** For each suspected cause (by `SuspectedCause.key`), the result of the rerun that tested it. */
 type Verdicts = ReadonlyMap<string, Verdict>;
 
 interface Results {
   readonly verdicts: Verdicts;
   /**
-   * The failures that the run's first failure has hidden: for each suspected cause (by `Difference.key`), the
-   * error that appears once all other causes are removed.
+   * The failures that the run's first failure has hidden: for each suspected cause (by `SuspectedCause.key`),
+   * the error that appears once all other causes are removed.
    */
   readonly masked?: ReadonlyMap<string, RunFailure>;
 }
@@ -78,9 +78,9 @@ export class Diagnoser {
    * @param run a run that failed, with at least one fault.
    * @returns one diagnosis, or one for each cause that breaks the run on its own.
    */
-  async diagnose(run: Run): Promise<Diagnosis[]> {
-    const refuted: Difference[] = [];
-    for (const proposals of proposalsOf(evidenceOf(run))) {
+  async diagnose(run: RunTrace): Promise<Diagnosis[]> {
+    const refuted: SuspectedCause[] = [];
+    for (const proposals of suspectedCauseBatches(evidenceOf(run))) {
       const { verdicts, masked } = await this.#resultsOn(run, proposals);
       refuted.push(...proposals.filter(({ key }) => verdicts.get(key) === 'stays'));
       const [first, ...others] = bestOf(proposals, verdicts);
@@ -96,7 +96,7 @@ export class Diagnoser {
     throw new Error('the last proposal has no experiment, so it always stands');
   }
 
-  async #resultsOn(run: Run, proposals: readonly Difference[]): Promise<Results> {
+  async #resultsOn(run: RunTrace, proposals: readonly SuspectedCause[]): Promise<Results> {
     if (this.#runExperiment === null) return { verdicts: new Map() };
     // The cache key includes how the rerun removes each suspected cause, because that can depend on the
     // fault.
@@ -121,26 +121,26 @@ export class Diagnoser {
   }
 }
 
-function maskedBy(run: Run, one: Difference, failure: RunFailure | undefined): Diagnosis[] {
+function maskedBy(run: RunTrace, one: SuspectedCause, failure: RunFailure | undefined): Diagnosis[] {
   if (failure === undefined) return [];
   const detail = 'an accepted failure ends this run; the error below comes when its cause is removed';
   const cause = { ...one, detail, proof: proofOf(one, 'suffices') };
   return [{ run: { ...run, failure }, causes: [cause], refuted: [], isMasked: true }];
 }
 
-type Trial = (without: readonly Difference[]) => Promise<Outcome>;
+type Trial = (without: readonly SuspectedCause[]) => Promise<Outcome>;
 
-function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
-  const verdictWithout = async (removals: readonly Removal[]): Promise<Outcome> => {
+function trialsOf(failed: RunTrace, runExperiment: RunExperiment): Trial {
+  const verdictWithout = async (removals: readonly UndoneEffect[]): Promise<Outcome> => {
     const schedule = withMilderFaults(failed.schedule, removals);
     // No rerun is needed if no fault is left, because the scenario has already passed without faults.
     if (schedule.faults.length === 0) return 'gone';
     const run = await runExperiment(schedule, removals);
     if (!wentAsPlanned(run, schedule, failed)) return 'unclear';
     if (run.failure === null) return 'gone';
-    return failsAlike(run, failed) ? 'stays' : run.failure;
+    return hasSameFailure(run, failed) ? 'stays' : run.failure;
   };
-  let controlRun: Promise<Run> | undefined;
+  let controlRun: Promise<RunTrace> | undefined;
   return async (without) => {
     const verdict = await verdictWithout(without.flatMap(({ experiment }) => experiment?.removals ?? []));
     const crossCheck = without.length === 1 ? without[0]?.experiment?.crossCheck : undefined;
@@ -150,12 +150,12 @@ function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
     if (verdict !== 'gone' || control === undefined) return verdict;
     controlRun ??= runExperiment(failed.schedule, control);
     const run = await controlRun;
-    const isAlike = failsAlike(run, failed) && run.triggered.length > 0;
-    return isAlike && inversionsOf(evidenceOf(run)).length === 0 ? 'stays' : 'gone';
+    const isAlike = hasSameFailure(run, failed) && run.triggered.length > 0;
+    return isAlike && findSwappedAccesses(evidenceOf(run)).length === 0 ? 'stays' : 'gone';
   };
 }
 
-function wentAsPlanned(run: Run, { faults }: Schedule, failed: Run): boolean {
+function wentAsPlanned(run: RunTrace, { faults }: FaultSchedule, failed: RunTrace): boolean {
   // A rerun may have failed only because a client was not connected at its start, and then shows nothing. A
   // rerun that passed still counts, because cluster clients normally connect to a node on demand.
   const mayFailForClient = run.failure !== null && run.lacksClients && !failed.lacksClients;
@@ -169,8 +169,8 @@ function wentAsPlanned(run: Run, { faults }: Schedule, failed: Run): boolean {
  * failure, which refutes them all.
  */
 async function testWithControl(
-  failed: Run,
-  proposals: readonly Difference[],
+  failed: RunTrace,
+  proposals: readonly SuspectedCause[],
   runExperiment: RunExperiment,
 ): Promise<Results> {
   const trial = trialsOf(failed, runExperiment);
@@ -178,12 +178,14 @@ async function testWithControl(
   const [best] = bestOf(proposals, results.verdicts);
   if (best === undefined || best.cause === 'unknown' || [...results.verdicts.values()].some(isProof))
     return results;
-  const removals = bareReconnect(evidenceOf(failed));
+  const removals = reduceToReconnect(evidenceOf(failed));
   if (removals === undefined) return results;
   const schedule = withMilderFaults(failed.schedule, removals);
   const control = await runExperiment(schedule, removals);
   const refutes =
-    wentAsPlanned(control, schedule, failed) && failsAlike(control, failed) && isUnexplained(control);
+    wentAsPlanned(control, schedule, failed) &&
+    hasSameFailure(control, failed) &&
+    failsByReconnectAlone(control);
   return refutes ? { verdicts: new Map(proposals.map(({ key }) => [key, 'stays'])) } : results;
 }
 
@@ -192,7 +194,7 @@ async function testWithControl(
  * untested. If a different cause then becomes the most likely, that cause is tested in the same way.
  */
 async function withLastResorts(
-  proposals: readonly Difference[],
+  proposals: readonly SuspectedCause[],
   results: Results,
   trial: Trial,
 ): Promise<Results> {
@@ -208,8 +210,8 @@ function verdictOf(outcome: Outcome): Verdict {
   return typeof outcome === 'string' ? outcome : 'unclear';
 }
 
-async function test(proposals: readonly Difference[], trial: Trial): Promise<Results> {
-  const verdictOn = async (one: Difference): Promise<Verdict> => verdictOf(await trial([one]));
+async function test(proposals: readonly SuspectedCause[], trial: Trial): Promise<Results> {
+  const verdictOn = async (one: SuspectedCause): Promise<Verdict> => verdictOf(await trial([one]));
   const verdicts = new Map<string, Verdict>();
   const testable = proposals.filter(({ experiment }) => experiment !== undefined);
   const ofData = testable.filter((one) => !isAboutOrder(one));
@@ -235,7 +237,7 @@ async function test(proposals: readonly Difference[], trial: Trial): Promise<Res
  * Whether the cause is a race. A rerun that passes without the race is weak evidence, because any change in
  * the order of commands can also hide an unrelated bug.
  */
-function isAboutOrder({ cause }: Difference): boolean {
+function isAboutOrder({ cause }: SuspectedCause): boolean {
   return cause === 'race';
 }
 
@@ -244,7 +246,7 @@ function isProof(verdict: Verdict | undefined): boolean {
 }
 
 /** Ranks a proposed cause by its evidence. Lower is better, and Infinity means that it is not the cause. */
-function rankOf(one: Difference, verdict: Verdict | undefined): number {
+function rankOf(one: SuspectedCause, verdict: Verdict | undefined): number {
   if (isProof(verdict)) return !isAboutOrder(one) ? 0 : one.weight === 'needs proof' ? 2 : 1;
   if (verdict === 'stays' || one.weight === 'needs proof') return Number.POSITIVE_INFINITY;
   if (verdict === 'unclear' && !one.isEvident) return Number.POSITIVE_INFINITY;
@@ -252,7 +254,7 @@ function rankOf(one: Difference, verdict: Verdict | undefined): number {
   return verdict === 'unclear' ? 3 : 1;
 }
 
-function bestOf(proposals: readonly Difference[], verdicts: Verdicts): Cause[] {
+function bestOf(proposals: readonly SuspectedCause[], verdicts: Verdicts): TestedCause[] {
   const ranks = proposals.map((one) => rankOf(one, verdicts.get(one.key)));
   const best = Math.min(...ranks);
   const first = proposals.filter((_, index) => ranks[index] === best && Number.isFinite(best));
@@ -263,7 +265,7 @@ function bestOf(proposals: readonly Difference[], verdicts: Verdicts): Cause[] {
   return [...first, ...beside].map((one) => ({ ...one, proof: proofOf(one, verdicts.get(one.key)) }));
 }
 
-function proofOf({ experiment, lastResort }: Difference, verdict: Verdict | undefined): string | null {
+function proofOf({ experiment, lastResort }: SuspectedCause, verdict: Verdict | undefined): string | null {
   if (!isProof(verdict)) return null;
   const others = verdict === 'suffices' ? ', once the other differences of this run are removed' : '';
   return `The scenario passes if ${(experiment ?? lastResort)?.condition}${others}.`;

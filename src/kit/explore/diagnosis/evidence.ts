@@ -1,25 +1,25 @@
 /** The input and output types of the rules that diagnose a failed run. */
 import type { Experiment } from '../experiment.js';
 import {
-  type Exchange,
+  commandHitByFault,
   keyPatternOf,
-  type Run,
   type RunFailure,
-  subjectOf,
+  type RunTrace,
+  type TracedCommand,
   type TriggeredFault,
 } from '../trace.js';
 import type { FindingCause } from '../types.js';
-import { clientTextOf } from './client-error.js';
-import { type History, historyOf } from './history.js';
+import { clientErrorText } from './client-error.js';
+import { type CommandHistory, commandHistoryOf } from './history.js';
 
 /** One way in which a failed run departs from the run without faults. */
-export interface Difference {
+export interface SuspectedCause {
   readonly cause: FindingCause;
   readonly title: string;
   /** The advice for the user. Empty if the run does not show what would help. */
   readonly remedy: string;
   /** The command that is blamed. The report shows it besides the commands that faults hit. */
-  readonly subject: Exchange;
+  readonly subject: TracedCommand;
   /** An id for this suspected cause. It is the same in every run that has the cause, whatever the fault. */
   readonly key: string;
   /** An extra line for the report, if the commands alone do not show the difference. */
@@ -48,8 +48,8 @@ export interface Difference {
 }
 
 export interface Evidence {
-  readonly run: Run;
-  readonly history: History;
+  readonly run: RunTrace;
+  readonly history: CommandHistory;
   readonly failure: RunFailure;
   /**
    * The name and message of the error that ended the run, if it came from a Redis client. Otherwise empty.
@@ -57,7 +57,7 @@ export interface Evidence {
   readonly clientText: string;
   readonly last: TriggeredFault;
   /** The command of the last fault. */
-  readonly hit: Exchange;
+  readonly hit: TracedCommand;
   /**
    * Makes the rules behave as in release 0.3, to match `accept` entries from that release. It ignored keys
    * behind a pattern and reads before a write in a pipeline, and treated a list rotation as a removal.
@@ -69,61 +69,64 @@ export interface Evidence {
  * Collects the input of the diagnosis rules.
  * @param run a run that failed, with at least one fault.
  */
-export function evidenceOf(run: Run): Evidence {
+export function evidenceOf(run: RunTrace): Evidence {
   const failure = run.failure as RunFailure;
   const last = run.triggered.at(-1) as TriggeredFault;
-  const hit = subjectOf(run, last.exchange);
+  const hit = commandHitByFault(run, last.tracedCommand);
   return {
     run,
-    history: historyOf(run),
+    history: commandHistoryOf(run),
     failure,
-    clientText: failure.source === 'hang' ? '' : clientTextOf(failure.error),
+    clientText: failure.source === 'hang' ? '' : clientErrorText(failure.error),
     last,
     hit,
   };
 }
 
 /**
- * Creates a Difference.
+ * Creates a SuspectedCause.
  * @param group differences with the same cause and group count as one. Default: the command and its key.
  */
-export function difference(
+export function suspectedCause(
   cause: FindingCause,
-  subject: Exchange,
+  subject: TracedCommand,
   title: string,
   remedy: string,
   group = commandGroupOf(subject),
-): Difference {
+): SuspectedCause {
   return { cause, subject, title, remedy, key: `${cause} ${group}` };
 }
 
-export function testedBy(experiment: Experiment | undefined, found: Difference): Difference {
+export function withExperiment(experiment: Experiment | undefined, found: SuspectedCause): SuspectedCause {
   return { ...found, experiment };
 }
 
-export function checkedBy(lastResort: Experiment | undefined, found: Difference): Difference {
+export function withFallbackExperiment(
+  lastResort: Experiment | undefined,
+  found: SuspectedCause,
+): SuspectedCause {
   return { ...found, lastResort };
 }
 
 /**
  * Whether an assertion or an error of the application has ended the run, which says nothing about the cause.
  */
-export function isOwnError({ failure: { source }, clientText }: Evidence): boolean {
+export function isApplicationError({ failure: { source }, clientText }: Evidence): boolean {
   return clientText === '' && (source === 'scenario' || source === 'action');
 }
 
-export function weak(found: Difference): Difference {
+export function asWeakSuspect(found: SuspectedCause): SuspectedCause {
   return { ...found, weight: 'weak' };
 }
 
 /** A grouping key that is equal for commands which differ only in the ids within their keys. */
-export function commandGroupOf(one: Exchange): string {
+export function commandGroupOf(one: TracedCommand): string {
   const pattern = keyGroupOf(one, one.keys[0]);
   return `${pattern === '' ? (one.id?.signature ?? one.signatures[1]) : one.signatures[1]} ${pattern}`;
 }
 
 /** The key with `#` in place of its ids, for grouping. Empty if the command's key is random. */
-export function keyGroupOf({ id, signatures: [specific] }: Exchange, key = ''): string {
+export function keyGroupOf({ id, signatures: [specific] }: TracedCommand, key = ''): string {
   return id !== null && id.signature !== specific ? '' : keyPatternOf({ keys: [key] });
 }
 
@@ -132,6 +135,6 @@ export function faultText({ fault: { kind } }: TriggeredFault): string {
 }
 
 /** Whether the run timed out in real time and may only be slow. A repeated write is not blamed for that. */
-export function isUnfinished({ failure }: Evidence): boolean {
+export function hasTimedOutInRealTime({ failure }: Evidence): boolean {
   return failure.source === 'hang' && failure.needsMs === undefined;
 }

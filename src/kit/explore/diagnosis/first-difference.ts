@@ -1,8 +1,8 @@
 /** For a failure that no rule explains: where the run first departs from the one without faults. */
-import type { Exchange } from '../trace.js';
+import type { TracedCommand } from '../trace.js';
 import type { Evidence } from './evidence.js';
-import { groupedBy, type History } from './history.js';
-import { inversionsOf } from './order-rules.js';
+import { type CommandHistory, groupedBy } from './history.js';
+import { findSwappedAccesses } from './order-rules.js';
 
 /** Commands that read the clock, so that their replies differ between any two runs. */
 const READS_CLOCK = /^(?:TIME|H?P?TTL|H?P?EXPIRETIME|LASTSAVE|OBJECT)/;
@@ -14,7 +14,7 @@ function usual(reply: string | null): string | undefined {
   return reply?.replace(/[\w-]*\d{4}[\w-]*/g, '#');
 }
 
-function isInOtherDatabase({ database: one }: Exchange, { database: other }: Exchange): boolean {
+function isInOtherDatabase({ database: one }: TracedCommand, { database: other }: TracedCommand): boolean {
   return one !== null && other !== null && one !== other;
 }
 
@@ -31,18 +31,18 @@ export function hasChangedDatabase({ history, asReleased }: Evidence): boolean {
 export function firstDifference(evidence: Evidence): {
   readonly isUsual: boolean;
   readonly detail?: string;
-  readonly subject?: Exchange;
+  readonly subject?: TracedCommand;
 } {
   const { history } = evidence;
   const { baseline } = history;
   if (baseline === null) return { isUsual: false };
-  const overtaken = new Map(inversionsOf(evidence).map((one) => [one.overtaken.one, one.by.one]));
+  const overtaken = new Map(findSwappedAccesses(evidence).map((one) => [one.overtaken.one, one.by.one]));
   const polled = new Set(
     baseline.effective
       .filter(({ wrote }) => !wrote)
       .map(({ fingerprint, reply }) => `${fingerprint} ${reply}`),
   );
-  const at = (subject: Exchange, text: string) => ({
+  const at = (subject: TracedCommand, text: string) => ({
     subject,
     isUsual: false,
     detail: `first difference: ${subject.text} ${text}`,
@@ -61,7 +61,7 @@ export function firstDifference(evidence: Evidence): {
       return at(one, `returned ${one.reply}, and without faults ${counterpart.reply}`);
     else if (rival !== undefined) return at(one, `ran after ${rival.text}, and without faults before it`);
   }
-  const missing = neverRan(history);
+  const missing = commandsThatNeverRan(history);
   const first = missing.find(({ wrote }) => wrote) ?? missing[0];
   if (first !== undefined) return { isUsual: false, detail: at(first, 'never ran').detail };
   const unheard = inDelivery(history, baseline);
@@ -69,7 +69,7 @@ export function firstDifference(evidence: Evidence): {
 }
 
 /** The commands that only the run without faults has. */
-export function neverRan(history: History): Exchange[] {
+export function commandsThatNeverRan(history: CommandHistory): TracedCommand[] {
   const paired = new Set(history.effective.map((one) => history.counterpartOf(one)));
   return history.baseline?.effective.filter((one) => !paired.has(one)) ?? [];
 }
@@ -78,14 +78,14 @@ export function neverRan(history: History): Exchange[] {
  * Describes a reply or Pub/Sub message that reached the clients differently than in the run without faults
  * (`baseline`). Returns undefined if there is none.
  */
-function inDelivery(history: History, baseline: History): string | undefined {
+function inDelivery(history: CommandHistory, baseline: CommandHistory): string | undefined {
   const lost = history.effective.find((one) => one.lost !== null);
   if (lost !== undefined) return `the reply to ${lost.text} never arrived`;
   const late = history.effective.find((one) => one.phase === 'after');
   if (late !== undefined) return `${late.text} ran only after withFaults()`;
-  const heardIn = ({ sent }: History): Exchange[] =>
+  const heardIn = ({ sent }: CommandHistory): TracedCommand[] =>
     sent.filter((one) => one.isPassive && !one.isOnSentinel && one.reply !== null && one.lost === null);
-  const kindOf = ({ signatures }: Exchange): string => signatures.at(-1) as string;
+  const kindOf = ({ signatures }: TracedCommand): string => signatures.at(-1) as string;
   const heard = groupedBy(heardIn(history), kindOf);
   for (const expected of heardIn(baseline)) {
     const { text, reply, role } = expected;

@@ -1,10 +1,23 @@
 /** Diagnosis rules for a key which had expired, or was lost in a restart, when a command used it. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Experiment } from '../experiment.js';
-import { type Call, type Exchange, isAborted, signatureOf, subjectOf } from '../trace.js';
-import { errorReply } from './client-rules.js';
-import { checkedBy, type Difference, difference, type Evidence, keyGroupOf, testedBy } from './evidence.js';
-import { withData } from './experiments.js';
+import {
+  commandHitByFault,
+  commandSignatureOf,
+  type ExecutedCall,
+  isAbortedExec,
+  type TracedCommand,
+} from '../trace.js';
+import { suspectErrorReply } from './client-rules.js';
+import {
+  type Evidence,
+  keyGroupOf,
+  type SuspectedCause,
+  suspectedCause,
+  withExperiment,
+  withFallbackExperiment,
+} from './evidence.js';
+import { rerunKeepingData } from './experiments.js';
 import { REMEDIES } from './remedies.js';
 import { isRefused } from './retries.js';
 
@@ -19,21 +32,24 @@ const MAX_MISSING = 64;
  */
 const MARGIN_MS = 1000;
 
-export function missingKeys(evidence: Evidence): Difference[] {
+export function findMissingKeys(evidence: Evidence): SuspectedCause[] {
   const { run, history, failure, last, hit } = evidence;
   const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
   const endMs = history.sent.reduce((latest, { arrivedAtMs }) => Math.max(latest, arrivedAtMs), 0);
   // Allow for the duration of a whole run, because the failure may have ended this one early.
   const restMs = (run.baseline?.durationMs ?? 0) + MARGIN_MS;
-  const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
+  const usualKinds = new Set(history.baseline?.effective.map(commandSignatureOf));
   const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
   // Skip commands that were not sent in the run without faults. They come from a run that already hangs or
   // has taken a different branch. Keys that expire by then are a result of the failure, not its cause.
-  const isComparable = (one: Exchange): boolean => {
+  const isComparable = (one: TracedCommand): boolean => {
     if (history.counterpartOf(one) !== undefined) return true;
     if (failure.source === 'hang') return history.baseline === null && isOfTime;
     return (
-      history.baseline === null || one.phase === 'after' || isRefused(one) || usualKinds.has(signatureOf(one))
+      history.baseline === null ||
+      one.phase === 'after' ||
+      isRefused(one) ||
+      usualKinds.has(commandSignatureOf(one))
     );
   };
   return history.sent
@@ -58,20 +74,24 @@ export function missingKeys(evidence: Evidence): Difference[] {
           condition: `${subject} ${others === 0 ? 'is' : 'are'} still there`,
         };
         if (reason === 'restart') {
-          if (one.errorCode === 'NOGROUP') return checkedBy(withData(), errorReply(run, one));
+          if (one.errorCode === 'NOGROUP')
+            return withFallbackExperiment(rerunKeepingData(), suspectErrorReply(run, one));
           const lost = `${text} was lost in a restart before ${one.text}`;
-          return testedBy(survives, difference('lost-data', one, lost, REMEDIES.rebuild, group));
+          return withExperiment(survives, suspectedCause('lost-data', one, lost, REMEDIES.rebuild, group));
         }
         const title =
           last.fault.kind === 'stall'
             ? `Time passed before ${hit.text}, and ${text} expired`
             : `${text} expired before ${one.text}`;
-        return testedBy(survives, difference('stalled', one, title, expiryRemedy(evidence, one, key), group));
+        return withExperiment(
+          survives,
+          suspectedCause('stalled', one, title, expiryRemedy(evidence, one, key), group),
+        );
       });
     });
 }
 
-function groupSizesOf(one: Exchange): Map<string, number> {
+function groupSizesOf(one: TracedCommand): Map<string, number> {
   const sizes = new Map<string, number>();
   for (const key of new Set(one.missing.map((missing) => missing.key))) {
     const group = keyGroupOf(one, key);
@@ -84,29 +104,29 @@ function groupSizesOf(one: Exchange): Map<string, number> {
  * Proposes the loss of all data in an `empty-restart` as the cause. It names no key, because the run stops at
  * the first missing one, while the scenario may need several, such as a job and its queue.
  */
-export function lostKeys({ run }: Evidence): Difference[] {
+export function findKeysLostInRestart({ run }: Evidence): SuspectedCause[] {
   const restart = run.triggered.find(({ fault }) => fault.kind === 'empty-restart');
   if (restart === undefined) return [];
-  const one = subjectOf(run, restart.exchange);
-  const found = difference(
+  const one = commandHitByFault(run, restart.tracedCommand);
+  const found = suspectedCause(
     'lost-data',
     one,
     `Data was lost in a restart at ${one.text}`,
     REMEDIES.rebuild,
     '',
   );
-  return [{ ...testedBy(withData(), found), weight: 'needs proof' }];
+  return [{ ...withExperiment(rerunKeepingData(), found), weight: 'needs proof' }];
 }
 
 /**
  * Chooses the advice for an expired key. It never suggests a script where the code already uses one.
  * @param one the command that found the key gone.
  */
-function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString): string {
+function expiryRemedy({ run, history }: Evidence, one: TracedCommand, key: ByteString): string {
   if (run.keysWithoutTtl.has(key)) return REMEDIES.renewTtl;
-  if (isAborted(one)) return REMEDIES.retryAborted;
-  const isOnKey = ({ keys }: Pick<Call, 'keys'>): boolean => keys.includes(key);
-  const writesOthers = ({ calls }: Exchange): boolean =>
+  if (isAbortedExec(one)) return REMEDIES.retryAborted;
+  const isOnKey = ({ keys }: Pick<ExecutedCall, 'keys'>): boolean => keys.includes(key);
+  const writesOthers = ({ calls }: TracedCommand): boolean =>
     calls.some((call) => call.hasChanged && !isOnKey(call));
   const writers = history.sent.filter(({ calls }) => calls.some((call) => call.hasChanged && isOnKey(call)));
   const isRepeat =
@@ -116,7 +136,7 @@ function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString
   if (isRepeat && (writesOthers(one) || !hasUnguardedWrite)) return REMEDIES.outlastRepeats;
   // A key that was acquired twice, as with SET NX, is treated as a lock with a TTL.
   const claims = writers.filter(({ text }) => /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(text));
-  const isPlainUse = (other: Exchange): boolean => !isAtomicStep(other) && isOnKey(other);
+  const isPlainUse = (other: TracedCommand): boolean => !isAtomicStep(other) && isOnKey(other);
   if (claims.length > 1 && (hasUnguardedWrite || later.some((other) => other.wrote && isPlainUse(other))))
     return REMEDIES.checkLease;
   if (claims.length > 1 && claims.includes(one)) return REMEDIES.noticeLoss;
@@ -126,6 +146,6 @@ function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString
   return isAtomicStep(one) && !isCheckedApart ? REMEDIES.handleMissing : REMEDIES.expectExpiry;
 }
 
-function isAtomicStep({ script, name }: Exchange): boolean {
+function isAtomicStep({ script, name }: TracedCommand): boolean {
   return script !== '' || name === 'EXEC' || name.startsWith('FCALL');
 }

@@ -1,23 +1,36 @@
 /** Diagnosis rules for races: changes in the order in which commands used a key. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import type { Experiment, Removal } from '../experiment.js';
+import type { Experiment, UndoneEffect } from '../experiment.js';
 import type { PlannedFault } from '../schedule.js';
-import { type Exchange, isAborted, signatureOf, subjectOf, type TriggeredFault } from '../trace.js';
-import { patternsFor } from '../unnamed-keys.js';
-import { checkedBy, type Difference, difference, type Evidence, keyGroupOf, testedBy } from './evidence.js';
-import { withoutFault } from './experiments.js';
-import { groupedBy, type History } from './history.js';
+import {
+  commandHitByFault,
+  commandSignatureOf,
+  isAbortedExec,
+  type TracedCommand,
+  type TriggeredFault,
+} from '../trace.js';
+import { patternsMatchingKey } from '../undeclared-keys.js';
+import {
+  type Evidence,
+  keyGroupOf,
+  type SuspectedCause,
+  suspectedCause,
+  withExperiment,
+  withFallbackExperiment,
+} from './evidence.js';
+import { rerunWithoutFault } from './experiments.js';
+import { type CommandHistory, groupedBy } from './history.js';
 import { REMEDIES } from './remedies.js';
 
 interface Access {
-  readonly one: Exchange;
+  readonly one: TracedCommand;
   readonly key: ByteString;
   readonly reads: boolean;
   readonly writes: boolean;
 }
 
 /** Two accesses to a key that swapped their order: without faults, `overtaken` ran before `by`. */
-export interface Inversion {
+export interface SwappedAccesses {
   readonly overtaken: Access;
   readonly by: Access;
 }
@@ -29,7 +42,7 @@ const DELETES = /^(?:DEL|UNLINK|HDEL)$/;
  */
 const WAIT_MARGIN_MS = 1500;
 
-const accessesByHistory = new WeakMap<History, Map<ByteString, Access[]>>();
+const accessesByHistory = new WeakMap<CommandHistory, Map<ByteString, Access[]>>();
 
 /** The reads and writes of each key, in execution order. */
 function accessesOf({ history, asReleased }: Evidence): Map<ByteString, Access[]> {
@@ -39,10 +52,10 @@ function accessesOf({ history, asReleased }: Evidence): Map<ByteString, Access[]
   return known;
 }
 
-function findAccesses(history: History, seesWatches = false): Map<ByteString, Access[]> {
+function findAccesses(history: CommandHistory, seesWatches = false): Map<ByteString, Access[]> {
   const accesses = history.effective.flatMap((one) => {
     if (one.name === 'WATCH' || one.errorCode !== null) return [];
-    if (seesWatches && isAborted(one))
+    if (seesWatches && isAbortedExec(one))
       return [...one.derivedKeys].map((key) => ({ one, key, reads: true, writes: false }));
     // For a plain command, use its own keys: they include the channel of SUBSCRIBE, which `calls` lacks.
     if (one.script === '' && one.name !== 'EXEC' && one.name !== 'FCALL')
@@ -59,12 +72,12 @@ function findAccesses(history: History, seesWatches = false): Map<ByteString, Ac
 }
 
 /** Adds a command such as KEYS or FLUSHDB to the accesses of each key that its pattern matches. */
-function withPatterns(history: History, byKey: Map<ByteString, Access[]>): Map<ByteString, Access[]> {
+function withPatterns(history: CommandHistory, byKey: Map<ByteString, Access[]>): Map<ByteString, Access[]> {
   const broad = history.effective.filter(({ patterns }) => patterns.length > 0);
   for (const [key, accesses] of broad.length === 0 ? [] : byKey) {
     const { one: user } = accesses[0] as Access;
     for (const one of broad) {
-      const patterns = patternsFor(one, user, key);
+      const patterns = patternsMatchingKey(one, user, key);
       if (patterns.length === 0 || accesses.some((access) => access.one === one)) continue;
       const writes = patterns.some((pattern) => pattern.writes);
       accesses.push({ one, key, reads: !writes, writes });
@@ -75,7 +88,7 @@ function withPatterns(history: History, byKey: Map<ByteString, Access[]>): Map<B
 }
 
 /** The first pair of accesses that ran in another order than without faults, or null. */
-function inversionIn(history: History, accesses: readonly Access[]): Inversion | null {
+function inversionIn(history: CommandHistory, accesses: readonly Access[]): SwappedAccesses | null {
   const usualPosition = (access: Access | undefined): number => {
     const counterpart = access && history.counterpartOf(access.one);
     return counterpart === undefined ? -1 : (history.baseline?.positionOf(counterpart) ?? -1);
@@ -94,7 +107,7 @@ function inversionIn(history: History, accesses: readonly Access[]): Inversion |
 }
 
 /** For each key, the first pair of accesses that ran in another order than without faults. */
-export function inversionsOf(evidence: Evidence): Inversion[] {
+export function findSwappedAccesses(evidence: Evidence): SwappedAccesses[] {
   return [...accessesOf(evidence).values()].flatMap(
     (accesses) => inversionIn(evidence.history, accesses) ?? [],
   );
@@ -104,7 +117,7 @@ export function inversionsOf(evidence: Evidence): Inversion[] {
  * Detects lost updates: a client read a key, another wrote it, and the first wrote it without reading it
  * again.
  */
-export function lostUpdates(evidence: Evidence): Difference[] {
+export function findLostUpdates(evidence: Evidence): SuspectedCause[] {
   const { run, history, asReleased } = evidence;
   const hasSlowTask = run.triggered.some(({ fault }) => fault.kind === 'slow-task');
   return [...accessesOf(evidence).values()].flatMap((accesses) => {
@@ -118,7 +131,7 @@ export function lostUpdates(evidence: Evidence): Difference[] {
      * first.
      */
     const winners = new Map<Access, Access>();
-    let refused: Difference | undefined;
+    let refused: SuspectedCause | undefined;
     for (const access of accesses) {
       const client = history.clientOf(access.one);
       const isBlind = access.writes && !access.reads && access.one.wrote;
@@ -156,7 +169,7 @@ function isDeclined({ one, writes }: Access): boolean {
  * Whether two writes on one connection come from concurrent async tasks that share the client. That is
  * assumed if the writes have the same command name and key, or ran in the opposite order without faults.
  */
-function isShared(history: History, first: Exchange, second: Exchange): boolean {
+function isShared(history: CommandHistory, first: TracedCommand, second: TracedCommand): boolean {
   if (history.baseline === null || first.signatures[0] === second.signatures[0]) return true;
   const [one, other] = [history.counterpartOf(first), history.counterpartOf(second)];
   return (
@@ -166,8 +179,8 @@ function isShared(history: History, first: Exchange, second: Exchange): boolean 
   );
 }
 
-export function raceOf(evidence: Evidence, { overtaken, by }: Inversion): Difference {
-  if (isAborted(overtaken.one)) return race(evidence, overtaken, by, REMEDIES.retryAborted);
+export function suspectRace(evidence: Evidence, { overtaken, by }: SwappedAccesses): SuspectedCause {
+  if (isAbortedExec(overtaken.one)) return race(evidence, overtaken, by, REMEDIES.retryAborted);
   const isBlind = [overtaken, by].every((access) => access.writes && !access.reads && !isDeclined(access));
   return race(
     evidence,
@@ -181,14 +194,14 @@ export function raceOf(evidence: Evidence, { overtaken, by }: Inversion): Differ
  * Proposes a race for each `reorder` fault. In a replay there is no run without faults to compare with, but a
  * `reorder` triggers only if its command is overtaken.
  */
-export function reorderedByFault({ run }: Evidence): Difference[] {
+export function findReorderRaces({ run }: Evidence): SuspectedCause[] {
   return run.triggered
     .filter(({ fault }) => fault.kind === 'reorder')
-    .map(({ fault, exchange }) => ({ fault, one: subjectOf(run, exchange) }))
+    .map(({ fault, tracedCommand }) => ({ fault, one: commandHitByFault(run, tracedCommand) }))
     .map(({ fault, one }) =>
-      checkedBy(
-        withoutFault(fault, 'that command is not overtaken'),
-        difference(
+      withFallbackExperiment(
+        rerunWithoutFault(fault, 'that command is not overtaken'),
+        suspectedCause(
           'race',
           one,
           `Another connection got ahead of ${one.text}`,
@@ -200,17 +213,17 @@ export function reorderedByFault({ run }: Evidence): Difference[] {
 }
 
 /** Describes a race on a key. It is grouped by the key, so it is one finding whichever side wins. */
-function race(evidence: Evidence, { one, key }: Access, rival: Access, remedy: string): Difference {
+function race(evidence: Evidence, { one, key }: Access, rival: Access, remedy: string): SuspectedCause {
   const { history } = evidence;
   const who = history.clientOf(one) === history.clientOf(rival.one) ? 'task' : 'connection';
-  const found = difference(
+  const found = suspectedCause(
     'race',
     one,
     `Another ${who} got ahead of ${one.text}`,
     remedy,
     keyGroupOf(one, key),
   );
-  return testedBy(inUsualOrder(evidence, key), found);
+  return withExperiment(inUsualOrder(evidence, key), found);
 }
 
 function inUsualOrder(evidence: Evidence, key: ByteString): Experiment | undefined {
@@ -238,13 +251,18 @@ function inUsualOrder(evidence: Evidence, key: ByteString): Experiment | undefin
       return withShorterDelay(delay, Math.min(before.length, delay.overtakers.length - 1), condition);
   }
   const usual = baseline.effective.filter((one) =>
-    accesses.some((access) => signatureOf(access.one) === signatureOf(one)),
+    accesses.some((access) => commandSignatureOf(access.one) === commandSignatureOf(one)),
   );
   const ms = (accesses.at(-1)?.one.arrivedAtMs ?? 0) - (accesses[0]?.one.arrivedAtMs ?? 0);
   const mayPass = inversion.overtaken.one.connection === inversion.by.one.connection;
   return {
     removals: [
-      { kind: 'order', signatures: usual.map(signatureOf), ms: Math.abs(ms) + WAIT_MARGIN_MS, mayPass },
+      {
+        kind: 'order',
+        signatures: usual.map(commandSignatureOf),
+        ms: Math.abs(ms) + WAIT_MARGIN_MS,
+        mayPass,
+      },
     ],
     condition,
   };
@@ -264,7 +282,7 @@ function withShorterDelay({ fault }: TriggeredFault, commands: number, condition
   };
 }
 
-function withoutOvertaking({ wait }: PlannedFault): Removal {
+function withoutOvertaking({ wait }: PlannedFault): UndoneEffect {
   return { kind: 'overtaking', ms: (wait?.ms ?? 0) + WAIT_MARGIN_MS };
 }
 
@@ -273,27 +291,27 @@ function withoutOvertaking({ wait }: PlannedFault): Removal {
  * positions. A race is tested by a rerun with a shorter delay, which also removes all later races. So the
  * race to blame is the latest one whose rerun passes.
  */
-export function inDecidingOrder(differences: readonly Difference[]): Difference[] {
-  const overtakers = ({ experiment }: Difference): number => {
+export function latestRacesFirst(suspects: readonly SuspectedCause[]): SuspectedCause[] {
+  const overtakers = ({ experiment }: SuspectedCause): number => {
     const [removal] = experiment?.removals ?? [];
     return removal?.kind === 'fault' ? (removal.milder?.wait?.commands ?? 0) : 0;
   };
-  const races = differences
+  const races = suspects
     .filter(({ cause }) => cause === 'race')
     .sort((one, other) => overtakers(other) - overtakers(one));
-  return differences.map((one) => (one.cause === 'race' ? (races.shift() as Difference) : one));
+  return suspects.map((one) => (one.cause === 'race' ? (races.shift() as SuspectedCause) : one));
 }
 
 /**
  * Detects a race in which the commands kept their order, but some ran between a reply or a timer and the code
  * that awaits it.
  */
-export function overtakenCode({ last: { fault, overtakers }, hit }: Evidence): Difference[] {
+export function findOvertakenCallbacks({ last: { fault, overtakers }, hit }: Evidence): SuspectedCause[] {
   if (fault.kind !== 'slow-task' || overtakers.length === 0) return [];
   const experiment: Experiment = {
     removals: [withoutOvertaking(fault)],
     condition: 'that code is as late, but no command runs meanwhile',
   };
   const title = `Another task got ahead of the code that awaits ${hit.text}`;
-  return [testedBy(experiment, difference('race', hit, title, REMEDIES.listenFirst, 'code'))];
+  return [withExperiment(experiment, suspectedCause('race', hit, title, REMEDIES.listenFirst, 'code'))];
 }

@@ -2,7 +2,13 @@
  * Tells which commands of a run are retries. Another client can send the very same command, so a retry needs a connection that
  * can belong to the same client, and the command must have been sent more often than without faults.
  */
-import { BLOCKS, type Exchange, isExchange, type Run, signatureOf } from '../trace.js';
+import {
+  BLOCKING_COMMANDS,
+  commandSignatureOf,
+  isTracedCommand,
+  type RunTrace,
+  type TracedCommand,
+} from '../trace.js';
 
 /** Error codes which mean that the command did not run, for a reason that a fault can cause. */
 const REFUSALS =
@@ -11,13 +17,13 @@ const REFUSALS =
 const MAX_CANDIDATES = 16;
 
 export interface Retry {
-  readonly first: Exchange;
-  readonly retry: Exchange;
+  readonly first: TracedCommand;
+  readonly retry: TracedCommand;
   /** Whether the retry's connection was opened after the first attempt. */
   readonly isOnNewConnection: boolean;
 }
 
-export function isRefused({ errorCode }: Pick<Exchange, 'errorCode'>): boolean {
+export function isRefused({ errorCode }: Pick<TracedCommand, 'errorCode'>): boolean {
   return REFUSALS.test(errorCode ?? '');
 }
 
@@ -26,7 +32,7 @@ export function isRefused({ errorCode }: Pick<Exchange, 'errorCode'>): boolean {
  * order, so the search only moves forward.
  */
 class Series {
-  readonly all: Exchange[] = [];
+  readonly all: TracedCommand[] = [];
   /** How many commands of this series were sent in the run without faults. */
   usual = 0;
   #retries = 0;
@@ -36,11 +42,11 @@ class Series {
     return this.all.length - this.#retries > Math.max(1, this.usual);
   }
 
-  candidatesFor(first: Exchange, positionOf: (one: Exchange) => number): Exchange[] {
+  candidatesFor(first: TracedCommand, positionOf: (one: TracedCommand) => number): TracedCommand[] {
     // Whether a command cannot be the retry of `first`: it was not sent later, or it is on the connection
     // that was lost with `first`. A late reply is an exception, because a client can time out and retry on
     // the same connection.
-    const isPassed = (one: Exchange | undefined): boolean =>
+    const isPassed = (one: TracedCommand | undefined): boolean =>
       one !== undefined &&
       (positionOf(one) <= positionOf(first) ||
         (one.connection === first.connection && first.lost !== null && !first.isLate));
@@ -48,7 +54,7 @@ class Series {
     return this.all.slice(this.#start, this.#start + MAX_CANDIDATES);
   }
 
-  take(retry: Exchange): void {
+  take(retry: TracedCommand): void {
     this.#retries++;
     this.#start = Math.max(this.#start, this.all.indexOf(retry, this.#start) + 1);
   }
@@ -59,20 +65,22 @@ class Series {
  * @param open the commands inside withFaults() that have no retry there.
  */
 export function lateRetriesIn(
-  run: Run,
-  open: readonly Exchange[],
-  positionOf: (one: Exchange) => number,
+  run: RunTrace,
+  open: readonly TracedCommand[],
+  positionOf: (one: TracedCommand) => number,
 ): Retry[] {
-  const lateIn = (one: Run | null): Exchange[] =>
-    one?.entries.filter(isExchange).filter(({ phase, role }) => phase === 'after' && role !== 'queued') ?? [];
+  const lateIn = (one: RunTrace | null): TracedCommand[] =>
+    one?.entries
+      .filter(isTracedCommand)
+      .filter(({ phase, role }) => phase === 'after' && role !== 'queued') ?? [];
   const [late, usual] = [lateIn(run), lateIn(run.baseline)];
   return open.flatMap((first) => {
     // A read after withFaults() can be a retry or part of an assertion. Without a baseline run, they cannot
     // be told apart.
-    const mayBeCheck = run.baseline === null && !first.mayWrite && !BLOCKS.test(first.name);
+    const mayBeCheck = run.baseline === null && !first.mayWrite && !BLOCKING_COMMANDS.test(first.name);
     if (first.lost === null || mayBeCheck) return [];
-    const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && !isRefused(one);
-    const isOnNew = (one: Exchange): boolean =>
+    const isEqual = (one: TracedCommand): boolean => one.fingerprint === first.fingerprint && !isRefused(one);
+    const isOnNew = (one: TracedCommand): boolean =>
       run.connections.some(
         ({ number, openedAt }) => number === one.connection && openedAt >= positionOf(first),
       );
@@ -89,28 +97,32 @@ export function lateRetriesIn(
  * @param usual the commands of the run without faults; null in a replay.
  */
 export function* retriesIn(
-  { connections, failure }: Run,
-  sent: readonly Exchange[],
-  usual: readonly Exchange[] | null,
-  positionOf: (one: Exchange) => number,
+  { connections, failure }: RunTrace,
+  sent: readonly TracedCommand[],
+  usual: readonly TracedCommand[] | null,
+  positionOf: (one: TracedCommand) => number,
 ): Generator<Retry> {
-  const openedAt = new Map(connections.map((life) => [life.number, life.openedAt]));
+  const openedAt = new Map(
+    connections.map((tracedConnection) => [tracedConnection.number, tracedConnection.openedAt]),
+  );
   const series = new Map<string, Series>();
   const seriesOf = (key: string): Series =>
     series.get(key) ?? (series.set(key, new Series()).get(key) as Series);
-  const both = (one: Exchange) => [seriesOf(one.fingerprint), seriesOf(`kind ${signatureOf(one)}`)] as const;
+  const both = (one: TracedCommand) =>
+    [seriesOf(one.fingerprint), seriesOf(`kind ${commandSignatureOf(one)}`)] as const;
   for (const one of sent) for (const { all } of both(one)) all.push(one);
   for (const one of usual ?? []) for (const alike of both(one)) alike.usual++;
   // Command counts can be compared with the run without faults only if the action ran to its end.
   const cannotCompareCounts = usual === null || failure?.source === 'action' || failure?.source === 'hang';
   for (const first of sent) {
     if (first.lost === null && !first.isLate && !isRefused(first) && first.reply !== null) continue;
-    const isOnNew = (one: Exchange): boolean => (openedAt.get(one.connection) ?? 0) >= positionOf(first);
-    const isElsewhere = (one: Exchange): boolean => isOnNew(one) || one.node !== first.node;
-    const mayBeSame = (one: Exchange): boolean => isElsewhere(one) || one.connection === first.connection;
+    const isOnNew = (one: TracedCommand): boolean => (openedAt.get(one.connection) ?? 0) >= positionOf(first);
+    const isElsewhere = (one: TracedCommand): boolean => isOnNew(one) || one.node !== first.node;
+    const mayBeSame = (one: TracedCommand): boolean =>
+      isElsewhere(one) || one.connection === first.connection;
     const [equal, similar] = both(first);
     const same = equal.candidatesFor(first, positionOf);
-    let retry: Exchange | undefined;
+    let retry: TracedCommand | undefined;
     // Prefer a retry on a connection that seems to belong to the same client. Otherwise accept any
     // connection, because a pool can retry on any of its open connections.
     if (usual !== null && equal.hasSurplus) retry = same.find(mayBeSame) ?? same.at(-1);

@@ -1,6 +1,6 @@
 /** One line of progress: rewritten in place on a terminal, and repeated now and then in a log. */
 
-import { counted } from '../../../base/words.js';
+import { countWithNoun } from '../../../base/words.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import type { ExploreCoverage } from '../types.js';
 
@@ -15,7 +15,7 @@ interface Output {
   write(text: string): unknown;
 }
 
-export class Progress {
+export class ProgressLine {
   readonly #output: Output;
   readonly #nowMs: () => number;
   #dueAtMs: number;
@@ -39,7 +39,7 @@ export class Progress {
     const state =
       schedules === 0
         ? 'recording'
-        : `${schedules - notRun} of ${schedules} schedules, ${counted(problems, 'possible problem')}`;
+        : `${schedules - notRun} of ${schedules} schedules, ${countWithNoun(problems, 'possible problem')}`;
     this.show(run, state);
   }
 

@@ -1,25 +1,25 @@
 /** Turns runs into results, errors and the HTML report. */
 
 import { inspect } from 'node:util';
-import { escaped } from '../../../base/arguments.js';
-import { counted } from '../../../base/words.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
+import { countWithNoun } from '../../../base/words.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
-import { writePageFile } from '../../report/page-file.js';
-import { reportFolderOf } from '../../report/reported.js';
-import { setUpFile } from '../../start/current-deployment.js';
+import { reportFolderOf } from '../../report/failure-report.js';
+import { writeHtmlFile } from '../../report/page-file.js';
+import { setupEntryHooks } from '../../start/current-deployment.js';
 import { acceptText } from '../accept.js';
-import { withJoinAdvice } from '../diagnosis/split-writes.js';
+import { withAtomicWriteAdvice } from '../diagnosis/split-writes.js';
 import { ExplorationFailure } from '../exploration-failure.js';
-import type { Group } from '../failures.js';
-import { targetsOf } from '../generate.js';
-import type { Plan } from '../plan.js';
-import { FAULT_KINDS, toReplay } from '../schedule.js';
+import type { ResolvedExploreOptions } from '../explore-options.js';
+import type { FailureGroup } from '../failures.js';
+import { faultTargetsOf } from '../generate.js';
+import { EXPLORE_FAULT_KINDS, toReplayString } from '../schedule.js';
 import { minimalSchedule } from '../shrink.js';
-import { type Exchange, type Run, type RunFailure, subjectOf } from '../trace.js';
+import { commandHitByFault, type RunFailure, type RunTrace, type TracedCommand } from '../trace.js';
 import type { ExploreResult, Finding } from '../types.js';
 import { errorLines } from './error-text.js';
-import { type Step, stepsOf, storyLines } from './story.js';
-import { type Status, summaryOf } from './summary.js';
+import { formatSteps, type ReportStep, reportStepsOf } from './steps.js';
+import { type ExplorationStatus, explorationSummary } from './summary.js';
 
 const STORY_STEPS = 8;
 const DIAGRAM_STEPS = 20;
@@ -28,19 +28,19 @@ const DIAGRAM_STEPS = 20;
  */
 const FULL_FINDINGS = 5;
 
-interface Outcome extends Status {
-  readonly unconfirmed: readonly Group[];
-  readonly accepted: readonly Group[];
+interface Outcome extends ExplorationStatus {
+  readonly unconfirmed: readonly FailureGroup[];
+  readonly accepted: readonly FailureGroup[];
   /** A run without faults that has the source line of each command. */
-  readonly located: Run | null;
+  readonly located: RunTrace | null;
 }
 
 /** One finding, formatted for the error message and the HTML report. */
-export interface Section {
+export interface FindingSection {
   readonly title: string;
   readonly faults: string;
   readonly story: readonly string[];
-  readonly steps: readonly Step[];
+  readonly steps: readonly ReportStep[];
   readonly error: readonly string[];
   readonly source: string | null;
   readonly proof: string | null;
@@ -53,15 +53,15 @@ export interface Section {
 export interface ExplorationReport {
   readonly headline: string;
   readonly summary: string;
-  readonly sections: readonly Section[];
+  readonly sections: readonly FindingSection[];
 }
 
-export class Reporter {
-  readonly #plan: Plan;
+export class ExploreReporter {
+  readonly #plan: ResolvedExploreOptions;
   readonly #isProgram: boolean;
   readonly #status: () => Outcome;
 
-  constructor(plan: Plan, isProgram: boolean, status: () => Outcome) {
+  constructor(plan: ResolvedExploreOptions, isProgram: boolean, status: () => Outcome) {
     this.#plan = plan;
     this.#isProgram = isProgram;
     this.#status = status;
@@ -80,7 +80,7 @@ export class Reporter {
       unconfirmed,
       accepted,
       seed,
-      summary: summaryOf(
+      summary: explorationSummary(
         status,
         seed,
         unconfirmed.map(({ replay }) => replay),
@@ -89,15 +89,15 @@ export class Reporter {
     };
   }
 
-  findings(groups: readonly Group[]): ExplorationFailure {
+  findings(groups: readonly FailureGroup[]): ExplorationFailure {
     const result = this.result();
     const findings = groups.map((group) => this.#findingOf(group));
     const sections = groups.map((group, index) => this.#sectionOf(group, findings[index] as Finding));
-    const headline = `${this.#name} found ${counted(findings.length, 'problem')}.`;
+    const headline = `${this.#name} found ${countWithNoun(findings.length, 'problem')}.`;
     const { report, lines } = this.#write({ headline, summary: result.summary, sections });
     const message = [
       headline,
-      ...sections.map((one, index) => sectionText(one, index, FULL_FINDINGS)),
+      ...sections.map((one, index) => formatFinding(one, index, FULL_FINDINGS)),
       [result.summary, ...lines].join('\n'),
     ].join('\n\n');
     return new ExplorationFailure(
@@ -108,7 +108,7 @@ export class Reporter {
     );
   }
 
-  failsWithoutFaults(run: Run): ExplorationFailure {
+  failsWithoutFaults(run: RunTrace): ExplorationFailure {
     const failure = run.failure as RunFailure;
     const result = this.result();
     const lines = [
@@ -128,7 +128,7 @@ export class Reporter {
         : []),
       ...(run.lacksClients ? ['A client of the application has not reconnected since an earlier run.'] : []),
       ...(failure.source.startsWith('un') ? [`It caused an ${failure.source}.`] : []),
-      ...storyLines(stepsOf(run, null, STORY_STEPS), false).map((line) => `    ${line}`),
+      ...formatSteps(reportStepsOf(run, null, STORY_STEPS), false).map((line) => `    ${line}`),
       ...errorLines(failure, this.#plan.secrets).map((line) => `  ${line}`),
     ];
     return new ExplorationFailure(
@@ -153,7 +153,7 @@ export class Reporter {
     );
   }
 
-  noCommands({ entries, hasUnseenCommands }: Run): ExplorationFailure {
+  noCommands({ entries, hasUnseenCommands }: RunTrace): ExplorationFailure {
     const result = this.result();
     const [problem, connect, wrap] = this.#isProgram
       ? [
@@ -163,7 +163,7 @@ export class Reporter {
         ]
       : [
           'the scenario sent no command inside withFaults()',
-          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setUpFile.explorationHost !== null && this.#plan.redirection === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
+          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setupEntryHooks.explorationHost !== null && this.#plan.redirection === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
           'Wrap the code under test: await withFaults(() => ...).',
         ];
     const usual =
@@ -179,9 +179,9 @@ export class Reporter {
     return this.#isProgram ? 'explore' : 'explore()';
   }
 
-  #findingOf({ run, causes: [found], count, kinds, patterns }: Group): Finding {
+  #findingOf({ run, causes: [found], count, kinds, patterns }: FailureGroup): Finding {
     const { cause, title, subject, proof, remedy } = found;
-    const steps = stepsOf(run, found, STORY_STEPS);
+    const steps = reportStepsOf(run, found, STORY_STEPS);
     const isAboutOrder =
       cause === 'lost-watch' ||
       cause === 'race' ||
@@ -191,8 +191,8 @@ export class Reporter {
     return {
       cause,
       title,
-      faults: run.triggered.map(({ fault: { kind }, exchange }) => {
-        const { name, keys } = subjectOf(run, exchange);
+      faults: run.triggered.map(({ fault: { kind }, tracedCommand }) => {
+        const { name, keys } = commandHitByFault(run, tracedCommand);
         return {
           kind,
           command: name,
@@ -201,13 +201,13 @@ export class Reporter {
       }),
       error: run.failure?.error,
       source: this.#sourceOf(subject),
-      story: storyLines(steps, namesConnections),
+      story: formatSteps(steps, namesConnections),
       proof,
-      remedy: withJoinAdvice(remedy, run),
-      replay: toReplay(minimalSchedule(run)),
+      remedy: withAtomicWriteAdvice(remedy, run),
+      replay: toReplayString(minimalSchedule(run)),
       accept: patterns.map((pattern) => ({
         ...pattern,
-        faults: FAULT_KINDS.filter((kind) => kinds.has(kind)),
+        faults: EXPLORE_FAULT_KINDS.filter((kind) => kinds.has(kind)),
       })),
       schedules: count,
     };
@@ -217,9 +217,9 @@ export class Reporter {
    * The `file:line` that sent a command, looked up in the run without faults. A retry is not part of that
    * run, so it gets a line only if all similar commands come from the same one.
    */
-  #sourceOf({ id, fingerprint }: Exchange): string | null {
+  #sourceOf({ id, fingerprint }: TracedCommand): string | null {
     const { located } = this.#status();
-    const alike = (located === null ? [] : targetsOf(located)).filter((one) =>
+    const alike = (located === null ? [] : faultTargetsOf(located)).filter((one) =>
       id === null ? one.fingerprint === fingerprint : one.id.signature === id.signature,
     );
     const same = alike.filter((one) => one.fingerprint === fingerprint);
@@ -230,17 +230,17 @@ export class Reporter {
   }
 
   #sectionOf(
-    { run, causes, kinds }: Group,
+    { run, causes, kinds }: FailureGroup,
     { title, faults, story, source, proof, remedy, replay, accept }: Finding,
-  ): Section {
-    const others = FAULT_KINDS.filter((kind) => kinds.has(kind) && kind !== faults.at(-1)?.kind);
+  ): FindingSection {
+    const others = EXPLORE_FAULT_KINDS.filter((kind) => kinds.has(kind) && kind !== faults.at(-1)?.kind);
     return {
       title,
       faults: `${faults.map(({ kind }) => kind).join(' + ')}${others.length === 0 ? '' : `; also ${others.join(', ')}`}`,
       story,
-      steps: stepsOf(run, causes[0], DIAGRAM_STEPS),
+      steps: reportStepsOf(run, causes[0], DIAGRAM_STEPS),
       error: errorLines(run.failure as RunFailure, this.#plan.secrets),
-      source: source === null ? null : escaped(source),
+      source: source === null ? null : escapeControlCharacters(source),
       proof,
       remedy,
       accept: acceptText(accept, this.#isProgram),
@@ -260,7 +260,7 @@ export class Reporter {
   #write(data: ExplorationReport): { readonly report: string | null; readonly lines: readonly string[] } {
     try {
       const folder = reportFolderOf(this.#plan.reportFolder);
-      const report = folder === null ? null : writePageFile(folder, 'exploration', this.#plan.seed, data);
+      const report = folder === null ? null : writeHtmlFile(folder, 'exploration', this.#plan.seed, data);
       return { report, lines: report === null ? [] : [`Report: ${report}`] };
     } catch (error) {
       return { report: null, lines: [`The report could not be written: ${(error as Error).message}`] };
@@ -272,7 +272,7 @@ export class Reporter {
  * Formats one finding.
  * @param inFull how many findings have more than their title, replay and accept entry.
  */
-export function sectionText(section: Omit<Section, 'steps'>, index: number, inFull: number): string {
+export function formatFinding(section: Omit<FindingSection, 'steps'>, index: number, inFull: number): string {
   const { title, faults, story, error, source, proof, remedy, replay, accept } = section;
   const details = [
     ...story.map((line) => (line.startsWith('! ') ? line : `  ${line}`)),

@@ -1,5 +1,5 @@
 /** Says how much an exploration covered, and what it did not. */
-import { counted } from '../../../base/words.js';
+import { countWithNoun } from '../../../base/words.js';
 import type { ExploreCoverage } from '../types.js';
 
 const NO_RACE = {
@@ -9,7 +9,7 @@ const NO_RACE = {
     "No race was tried: reorder needs concurrent commands on two connections. For tasks that share one, use faults: 'latest' with virtualTime: true.",
 };
 
-export interface Status {
+export interface ExplorationStatus {
   readonly runs: number;
   readonly commands: number;
   readonly coverage: ExploreCoverage;
@@ -34,7 +34,7 @@ export function secondsText(ms: number): string {
   return `${ms < 10_000 ? Math.round(ms) / 1000 : Math.round(ms / 1000)} s`;
 }
 
-export function summaryOf(
+export function explorationSummary(
   {
     runs,
     commands,
@@ -46,19 +46,19 @@ export function summaryOf(
     stuckCleanup,
     hasUnseenCommands,
     slowRunsMs,
-  }: Status,
+  }: ExplorationStatus,
   seed: number,
   unconfirmed: readonly string[],
   accepted: readonly string[],
 ): string {
   const { schedules, covered, notTriggered, notRun } = coverage;
   return [
-    `Covered ${covered} of ${counted(schedules, 'fault schedule')} for ${counted(commands, 'command')} in ${counted(runs, 'run')}.`,
+    `Covered ${covered} of ${countWithNoun(schedules, 'fault schedule')} for ${countWithNoun(commands, 'command')} in ${countWithNoun(runs, 'run')}.`,
     schedules === 0 && 'None of the selected faults applies to these commands.',
     notRun > dropped &&
       `Stopped by ${stoppedBy ?? 'maxRuns'} with ${notRun - dropped} left; the sample was chosen by seed ${seed}.`,
     dropped > 0 &&
-      `For ${counted(dropped, 'task')}, so many commands could run first that some orders were left out.`,
+      `For ${countWithNoun(dropped, 'task')}, so many commands could run first that some orders were left out.`,
     untriedRace !== null && NO_RACE[untriedRace],
     stuckCleanup,
     notTriggered > 0 &&
@@ -66,9 +66,9 @@ export function summaryOf(
     hasUnseenCommands && 'No fault could hit the commands that a client sent after CLIENT REPLY.',
     slowRunsMs.length > 0 &&
       `In ${slowRunsMs.length}, the scenario recovered slowly, in up to ${secondsText(Math.max(...slowRunsMs))}; virtualTime: true saves the wait.`,
-    accepted.length > 0 && `Accepted ${counted(accepted.length, 'finding')}: ${accepted.join('; ')}.`,
+    accepted.length > 0 && `Accepted ${countWithNoun(accepted.length, 'finding')}: ${accepted.join('; ')}.`,
     unconfirmed.length > 0 &&
-      `${counted(unconfirmed.length, 'failure')} did not repeat: ${unconfirmed.join(' ')}`,
+      `${countWithNoun(unconfirmed.length, 'failure')} did not repeat: ${unconfirmed.join(' ')}`,
   ]
     .filter(Boolean)
     .join(' ');

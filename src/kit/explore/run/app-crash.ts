@@ -3,7 +3,7 @@
  * dropped, and what it sends until it is idle is refused without reaching a node. The clients stay usable for
  * the assertions.
  */
-import type { CodeOwner } from './code-owner.js';
+import type { AsyncOwner } from './async-owner.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { FaultTools } from './timed-faults.js';
 
@@ -14,12 +14,12 @@ const REFUSAL = '-ERR explore(): the application has crashed\r\n';
  */
 const MAX_REFUSALS = 10_000;
 
-export class AppCrash {
+export class AppCrashFault {
   /** Whether the clients' commands are currently refused without reaching a node. */
   isRefusing = false;
   hasHappened = false;
   readonly #tools: FaultTools;
-  readonly #actions = new Map<CodeOwner, () => void>();
+  readonly #actions = new Map<AsyncOwner, () => void>();
   #refusals = 0;
 
   constructor(tools: FaultTools) {
@@ -30,12 +30,12 @@ export class AppCrash {
    * Runs the action of withFaults() so that a crash can stop it.
    * @returns what the action returns, or undefined once the crash has stopped it.
    */
-  async run<Result>(owner: CodeOwner, action: () => Result): Promise<Awaited<Result>> {
+  async run<Result>(owner: AsyncOwner, action: () => Result): Promise<Awaited<Result>> {
     const crashed = new Promise<undefined>((resolve) => this.#actions.set(owner, () => resolve(undefined)));
     const result = await Promise.race([crashed, owner.run(async () => await action())]);
     // Wait for commands that the action did not await, because the crash can still happen at one of them.
-    await this.#tools.dispatcher.settle();
-    for (let before = -1; this.isRefusing && before < this.#refusals; await this.#tools.dispatcher.settle())
+    await this.#tools.scheduler.settle();
+    for (let before = -1; this.isRefusing && before < this.#refusals; await this.#tools.scheduler.settle())
       before = this.#refusals;
     return result as Awaited<Result>;
   }
@@ -49,7 +49,7 @@ export class AppCrash {
   startAtReply(connection: InterceptedConnection): void {
     connection.replaceReply([REFUSAL]);
     this.#stopActions(connection);
-    void this.#tools.dispatcher.exclusively(() => this.#endWaits());
+    void this.#tools.scheduler.exclusively(() => this.#endWaits());
   }
 
   #stopActions({ node }: InterceptedConnection): void {
@@ -73,8 +73,8 @@ export class AppCrash {
    * Ends blocked commands and open transactions, as a node does when the connection of a dead process closes.
    */
   async #endWaits(): Promise<void> {
-    for (const connection of this.#tools.dispatcher.connections) {
-      if (connection.blocked?.exchange?.isPassive === false) await unblock(connection);
+    for (const connection of this.#tools.scheduler.connections) {
+      if (connection.blocked?.tracedCommand?.isPassive === false) await unblock(connection);
       connection.dropTransaction();
     }
   }

@@ -2,7 +2,7 @@
  * Throttles clients that poll without sleeping. They would stop virtual time, which passes only while no
  * command can run.
  */
-import type { Exchange } from '../trace.js';
+import type { TracedCommand } from '../trace.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { RunClock } from './run-clock.js';
 
@@ -13,7 +13,7 @@ import type { RunClock } from './run-clock.js';
 const UNTHROTTLED_POLLS = 5000;
 const THROTTLE_MS = 100;
 
-export class BusyPolls {
+export class BusyPollThrottle {
   /** The throttled connections, whose next command has to wait. */
   readonly throttled = new Set<InterceptedConnection>();
   readonly #clock: RunClock;
@@ -28,7 +28,7 @@ export class BusyPolls {
     this.#wake = wake;
   }
 
-  afterCommand(connection: InterceptedConnection, { fingerprint, wrote }: Exchange): void {
+  afterCommand(connection: InterceptedConnection, { fingerprint, wrote }: TracedCommand): void {
     if (this.#clock.settle === null) return;
     const nowMs = this.#clock.nowMs();
     if (wrote || nowMs !== this.#atMs) this.#counts.clear();

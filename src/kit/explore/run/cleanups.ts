@@ -1,8 +1,8 @@
 /** The functions that a scenario passes to defer(). */
-import { escaped, invalid, show } from '../../../base/arguments.js';
+import { describeValue, escapeControlCharacters, throwInvalidArgument } from '../../../base/arguments.js';
 import { secondsText } from '../report/summary.js';
-import { entryIn, placeOf } from '../stack-frames.js';
-import type { CodeOwner } from './code-owner.js';
+import { entryFrameIn, fileAndLineOf } from '../stack-frames.js';
+import type { AsyncOwner } from './async-owner.js';
 
 /**
  * The timeout of a cleanup after a failed run, where it often waits for the very thing that is stuck. It is
@@ -11,7 +11,7 @@ import type { CodeOwner } from './code-owner.js';
 const AFTER_FAILURE_MS = { real: 1000, virtual: 60_000 };
 
 interface CleanupHost {
-  readonly owner: CodeOwner;
+  readonly owner: AsyncOwner;
   readonly isVirtual: boolean;
   /** The timeout of each cleanup if the run has not failed. */
   readonly timeoutMs: number;
@@ -20,7 +20,7 @@ interface CleanupHost {
    * Runs a cleanup with a timeout.
    * @returns false if the code has timed out.
    */
-  attempt(timeoutMs: number, owner: CodeOwner, code: () => unknown): Promise<boolean>;
+  attempt(timeoutMs: number, owner: AsyncOwner, code: () => unknown): Promise<boolean>;
 }
 
 export class Cleanups {
@@ -32,7 +32,8 @@ export class Cleanups {
    * defer().
    */
   add(cleanup: () => unknown, isTooLate: boolean): void {
-    if (typeof cleanup !== 'function') invalid('defer()', `needs a function, got ${show(cleanup)}`);
+    if (typeof cleanup !== 'function')
+      throwInvalidArgument('defer()', `needs a function, got ${describeValue(cleanup)}`);
     if (isTooLate)
       Promise.resolve()
         .then(cleanup)
@@ -54,8 +55,8 @@ export class Cleanups {
       if (await host.attempt(limitMs, owner, cleanup.run)) continue;
       if (host.isVirtual) owner.stop();
       else owner.stopLater();
-      const site = entryIn(cleanup.site.stack);
-      const where = site === undefined ? '' : ` at ${escaped(placeOf(site))}`;
+      const site = entryFrameIn(cleanup.site.stack);
+      const where = site === undefined ? '' : ` at ${escapeControlCharacters(fileAndLineOf(site))}`;
       stuck ??= `The cleanup passed to defer()${where} did not finish within ${secondsText(limitMs)}, so its timers were dropped.`;
     }
     return stuck;

@@ -1,12 +1,12 @@
 /** Describes commands and replies: for readers, and so that a command is recognized in another run. */
 import { createHash } from 'node:crypto';
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
-import { escaped } from '../../../base/arguments.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
 import { redactArguments } from '../../../base/secrets.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import { type ByteString, fromByteString } from '../../../server/resp/byte-string.js';
-import { decodeReplies, type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
-import { commandName } from '../../testkit/faults/command-call.js';
+import { decodeReplies, type ReplyFrame, replyPrefix } from '../../../server/resp/reply-decoder.js';
+import { commandNameOfCall } from '../../testkit/faults/command-call.js';
 import type { Secrets } from '../secrets.js';
 import type { CommandFacts } from '../trace.js';
 import { scriptName } from './script-name.js';
@@ -36,13 +36,13 @@ const LONGEST_READ = 4096;
  * Describes a command from its arguments.
  * @param sourceOf returns the script with this SHA1, if the node has it.
  */
-export function factsOf(
+export function commandFactsOf(
   argv: readonly ByteString[],
   command: KnownCommand | undefined,
   secrets: Secrets,
   sourceOf: (sha: string) => ByteString | null,
 ): CommandFacts {
-  const name = escaped(shortened(commandName(command, argv), WORD_LENGTH));
+  const name = escapeControlCharacters(truncateText(commandNameOfCall(command, argv), WORD_LENGTH));
   const positions = command?.acceptsArgumentCount(argv.length) === true ? command.keyPositions(argv) : [];
   const keys = [...new Set(positions.map((position) => argv[position] as ByteString))];
   const subjects = name === 'PUBLISH' || name === 'SUBSCRIBE' ? argv.slice(1, 2) : keys;
@@ -51,21 +51,22 @@ export function factsOf(
 
   // EVAL and EVALSHA count as one command, because clients choose between them by what a connection has sent
   // before.
-  const family = familyOf(name);
+  const family = commandFamilyOf(name);
   const script = family.startsWith('EVAL') ? digestOf(name, argv[1] ?? '') : '';
   const first = script !== '' || name.includes(' ') ? 2 : 1;
-  const words = redacted.slice(first, first + SHOWN_WORDS).map((word) => wordText(word, secrets));
+  const words = redacted.slice(first, first + SHOWN_WORDS).map((word) => argumentText(word, secrets));
   const source = script === '' ? null : name.startsWith('EVALSHA') ? sourceOf(script) : argv[1];
   const label = readable(scriptName(source ?? ''), secrets, WORD_LENGTH);
-  if (script !== '') words.unshift(`<script ${escaped(script.slice(0, 6))}${label && `: ${label}`}>`);
+  if (script !== '')
+    words.unshift(`<script ${escapeControlCharacters(script.slice(0, 6))}${label && `: ${label}`}>`);
   if (argv.length > first + SHOWN_WORDS) words.push('...');
-  const text = shortened([name, ...words].join(' '), LINE_LENGTH + label.length);
+  const text = truncateText([name, ...words].join(' '), LINE_LENGTH + label.length);
   return {
     name,
     text,
     script,
     hasShebang: source?.startsWith('#!') === true,
-    fingerprint: hashOf([family, script, ...argv.slice(first)]),
+    fingerprint: stableHash([family, script, ...argv.slice(first)]),
     signatures: signaturesOf(family, script, subjects[0]),
     keys: subjects,
     slot: keys[0] === undefined ? null : hashSlotOfBytes(keys[0]),
@@ -83,9 +84,9 @@ export function transactionFacts(own: CommandFacts, queued: readonly CommandFact
     ...own,
     text:
       own.name === 'EXEC'
-        ? `${shortened(['MULTI', ...queued.map(({ text }) => text)].join('; '), LINE_LENGTH)}; EXEC`
+        ? `${truncateText(['MULTI', ...queued.map(({ text }) => text)].join('; '), LINE_LENGTH)}; EXEC`
         : own.text,
-    fingerprint: hashOf([own.name, ...queued.map(({ fingerprint }) => fingerprint)]),
+    fingerprint: stableHash([own.name, ...queued.map(({ fingerprint }) => fingerprint)]),
     signatures: signaturesOf(own.name, '', keys[0]),
     keys,
     slot: queued.find(({ slot }) => slot !== null)?.slot ?? null,
@@ -98,8 +99,8 @@ export function transactionFacts(own: CommandFacts, queued: readonly CommandFact
  * Derives distinct signatures for a command that was already blocked or subscribed before withFaults().
  * Commands are numbered per signature, so it would otherwise change the ids of later commands.
  */
-export function waitingFacts({ signatures }: CommandFacts): Pick<CommandFacts, 'signatures'> {
-  return { signatures: signatures.map((signature) => hashOf(['waiting', signature])) };
+export function blockedCommandFacts({ signatures }: CommandFacts): Pick<CommandFacts, 'signatures'> {
+  return { signatures: signatures.map((signature) => stableHash(['waiting', signature])) };
 }
 
 /**
@@ -107,7 +108,7 @@ export function waitingFacts({ signatures }: CommandFacts): Pick<CommandFacts, '
  * @returns null unless the frame is a Pub/Sub message or an invalidation.
  */
 export function pushFacts(frame: ReplyFrame, secrets: Secrets): CommandFacts | null {
-  const start = startOf(frame, LONGEST_READ);
+  const start = replyPrefix(frame, LONGEST_READ);
   const kind = PUSH.exec(start)?.[1];
   if (kind === undefined) return null;
   const strings = [...start.matchAll(/\$\d+\r\n([^\r]*)/g)].map(([, text = '']) => text);
@@ -115,9 +116,9 @@ export function pushFacts(frame: ReplyFrame, secrets: Secrets): CommandFacts | n
   const [name, words] = kind === 'invalidate' ? ['INVALIDATE', 'invalidation of'] : ['MESSAGE', 'message on'];
   return {
     name,
-    text: `${words} ${wordText(subject, secrets)}`,
+    text: `${words} ${argumentText(subject, secrets)}`,
     script: '',
-    fingerprint: hashOf([name, start]),
+    fingerprint: stableHash([name, start]),
     signatures: signaturesOf(name, '', subject),
     keys: [subject],
     slot: null,
@@ -137,7 +138,7 @@ export function timerFacts(delayMs: number, site: string): CommandFacts {
     name: 'TIMER',
     text: `a timer of ${delayMs} ms`,
     script: '',
-    fingerprint: hashOf([String(delayMs), site]),
+    fingerprint: stableHash([String(delayMs), site]),
     signatures,
     keys: [],
     slot: null,
@@ -147,7 +148,7 @@ export function timerFacts(delayMs: number, site: string): CommandFacts {
   };
 }
 
-export function familyOf(name: string): string {
+export function commandFamilyOf(name: string): string {
   return name.replace('EVALSHA', 'EVAL');
 }
 
@@ -164,11 +165,13 @@ function digestOf(name: string, script: ByteString): string {
 function signaturesOf(family: string, script: string, key: ByteString = ''): string[] {
   const masked = key.replace(TIME_LIKE, '#');
   const prefix = masked.slice(0, masked.indexOf(':') + 1);
-  return [[family, script, prefix, masked], [family, script, prefix], [family]].map((parts) => hashOf(parts));
+  return [[family, script, prefix, masked], [family, script, prefix], [family]].map((parts) =>
+    stableHash(parts),
+  );
 }
 
 /** A short FNV-1a hash that must never change. Stored replay strings and `accept` entries depend on it. */
-export function hashOf(parts: readonly ByteString[]): string {
+export function stableHash(parts: readonly ByteString[]): string {
   let hash = 0x811c9dc5;
   // The extra iteration after each part hashes a separator.
   for (const part of parts)
@@ -177,13 +180,13 @@ export function hashOf(parts: readonly ByteString[]): string {
   return (hash >>> 1).toString(36).padStart(6, '0');
 }
 
-export function wordText(word: ByteString, secrets: Secrets): string {
+export function argumentText(word: ByteString, secrets: Secrets): string {
   const text = readable(word, secrets, WORD_LENGTH);
   if (text.includes('\ufffd')) return `<${word.length} bytes>`;
   return text === '' || text.includes(' ') ? `"${text}"` : text;
 }
 
-export function replyText(frame: ReplyFrame, secrets: Secrets): string {
+export function replyFrameText(frame: ReplyFrame, secrets: Secrets): string {
   const bytes = frame.reduce((sum, { length }) => sum + length, 0);
   if (bytes > LONGEST_READ) return `<${bytes} bytes>`;
   const [text = ''] = decodeReplies<string>(frame.join(''), {
@@ -195,11 +198,11 @@ export function replyText(frame: ReplyFrame, secrets: Secrets): string {
     },
     aggregate: (_, items) => `[${items.join(', ')}]`,
   });
-  return shortened(text, LINE_LENGTH);
+  return truncateText(text, LINE_LENGTH);
 }
 
 /** Whether one of the replies in the reply to an EXEC is NOSCRIPT. */
-export function hasNoScript(frame: ReplyFrame): boolean {
+export function hasNoScriptError(frame: ReplyFrame): boolean {
   return decodeReplies<boolean>(frame.join(''), {
     scalar: (type, value) => type === '-' && value?.startsWith('NOSCRIPT') === true,
     aggregate: (_, items) => items.includes(true),
@@ -208,9 +211,11 @@ export function hasNoScript(frame: ReplyFrame): boolean {
 
 /** Makes bytes printable. It redacts before it shortens, because half a password would not be recognized. */
 function readable(bytes: ByteString, secrets: Secrets, length: number): string {
-  return escaped(shortened(secrets.redact(fromByteString(bytes.slice(0, LONGEST_READ))), length));
+  return escapeControlCharacters(
+    truncateText(secrets.redact(fromByteString(bytes.slice(0, LONGEST_READ))), length),
+  );
 }
 
-export function shortened(text: string, length: number): string {
+export function truncateText(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length - 3)}...` : text;
 }

@@ -1,7 +1,7 @@
 /** Decides when the user's code counts as hung. */
 import { RedisTestClusterError } from '../../../base/error.js';
 import { type RealTimer, startRealTimer } from '../../../runtime/natives.js';
-import type { Scope } from '../../virtual-time/scope.js';
+import type { VirtualTimeScope } from '../../virtual-time/scope.js';
 import { FAULTS } from '../faults.js';
 import type { PlannedFault } from '../schedule.js';
 import type { ExploredTopology } from '../topologies.js';
@@ -9,7 +9,7 @@ import type { RunFailure } from '../trace.js';
 import type { RunClock } from './run-clock.js';
 
 /** A scenario that waits this much virtual time is taken to hang forever. */
-export const ENDLESS_MS = 300_000;
+export const HANG_LIMIT_MS = 300_000;
 const LONGEST_TIMER_MS = 2 ** 31 - 2;
 
 interface Limits {
@@ -24,7 +24,7 @@ interface Limits {
 }
 
 /** The time that faults take themselves, which does not count towards a hang. */
-export function durationOf(
+export function faultsDurationMs(
   faults: readonly PlannedFault[],
   clock: RunClock,
   { failoverStages }: ExploredTopology,
@@ -44,7 +44,7 @@ export function durationOf(
 export function startHangTimers(
   { what, timeoutMs, extraMs, realTimeoutMs }: Limits,
   clock: RunClock,
-  scope: Scope | null,
+  scope: VirtualTimeScope | null,
   onHang: (failure: RunFailure) => void,
 ): RealTimer[] {
   const hang = (limit: string, details: Pick<RunFailure, 'needsMs' | 'hasHeldClock'> = {}): void => {
@@ -64,7 +64,7 @@ export function startHangTimers(
       queueMicrotask(() =>
         hang(
           `${timeoutMs} ms of virtual time (runTimeout).\n${scope.describePending()}`,
-          timeoutMs >= ENDLESS_MS ? { needsMs: Number.POSITIVE_INFINITY } : {},
+          timeoutMs >= HANG_LIMIT_MS ? { needsMs: Number.POSITIVE_INFINITY } : {},
         ),
       ),
     ),

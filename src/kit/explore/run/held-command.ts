@@ -1,5 +1,5 @@
 /** Holds back the command of a `reorder` or a `stall`, so that others overtake it. */
-import { ALL_COMMANDS } from '../schedule.js';
+import { MAX_OVERTAKING_COMMANDS } from '../schedule.js';
 import { isAwaitedBy, type TriggeredFault } from '../trace.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { FaultTools } from './timed-faults.js';
@@ -9,39 +9,39 @@ import type { FaultTools } from './timed-faults.js';
  * many other commands pass that it cannot wait for the rest.
  */
 export function holdCommand(
-  { dispatcher, active, recorder }: FaultTools,
+  { scheduler, active, recorder }: FaultTools,
   connection: InterceptedConnection,
   hit: TriggeredFault,
   { onOvertaken, onCutShort }: { onOvertaken?(): void; onCutShort?(): void } = {},
 ): void {
-  const { exchange, overtakers } = hit;
+  const { tracedCommand, overtakers } = hit;
   const { wait } = hit.fault;
   if (wait === undefined) return;
   hit.heldAfter = recorder.entries.at(-1) ?? null;
   const companions: InterceptedConnection[] = [];
   let passed = 0;
-  const timer = dispatcher.startTimer(wait.ms);
-  dispatcher.held.add(connection);
+  const timer = scheduler.startTimer(wait.ms);
+  scheduler.held.add(connection);
   active.add({
     affectsNodes: false,
     holds: (rival, other) => {
-      if (companions.length >= (wait.companions ?? 0) || !isAwaitedBy(exchange, other, wait.signature))
+      if (companions.length >= (wait.companions ?? 0) || !isAwaitedBy(tracedCommand, other, wait.signature))
         return false;
       companions.push(rival);
-      dispatcher.held.add(rival);
+      scheduler.held.add(rival);
       return true;
     },
     endsAfter: (other) => {
-      if (isAwaitedBy(exchange, other, wait.signature) && overtakers.push(other) === 1) onOvertaken?.();
+      if (isAwaitedBy(tracedCommand, other, wait.signature) && overtakers.push(other) === 1) onOvertaken?.();
       if (overtakers.length >= wait.commands) return true;
-      if (++passed === ALL_COMMANDS) onCutShort?.();
-      return passed >= ALL_COMMANDS;
+      if (++passed === MAX_OVERTAKING_COMMANDS) onCutShort?.();
+      return passed >= MAX_OVERTAKING_COMMANDS;
     },
     endsWhenIdle: () => timer.isDue,
     end: () => {
       timer.cancel();
-      for (const companion of companions) dispatcher.held.delete(companion);
-      dispatcher.release(connection);
+      for (const companion of companions) scheduler.held.delete(companion);
+      scheduler.release(connection);
     },
   });
 }

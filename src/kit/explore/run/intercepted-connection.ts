@@ -2,15 +2,15 @@
  * A proxy between a client and its node. Queues the client's commands, passes them on one at a time and pairs
  * them with replies.
  */
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
-import { ReplyDecoder, type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
+import { ReplyDecoder, type ReplyFrame, replyPrefix } from '../../../server/resp/reply-decoder.js';
 import { RequestDecoder } from '../../../server/resp/request-decoder.js';
 import type { ClientInput, ClientTransport } from '../../../server/virtual-network/client-link.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Secrets } from '../secrets.js';
-import type { CommandFacts, ConnectionLife, Exchange } from '../trace.js';
-import { factsOf, pushFacts, transactionFacts } from './command-facts.js';
+import type { CommandFacts, TracedCommand, TracedConnection } from '../trace.js';
+import { commandFactsOf, pushFacts, transactionFacts } from './command-facts.js';
 
 /** Commands after which replies no longer correspond to commands. */
 const UNPAIRED = /^(?:MONITOR|P?SYNC|REPLCONF|CLIENT REPLY)$/;
@@ -18,16 +18,16 @@ const UNPAIRED = /^(?:MONITOR|P?SYNC|REPLCONF|CLIENT REPLY)$/;
 const CONFIRMATION = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
 const OUTPUT_BYTES = 64 * 1024;
 
-export interface Arrival {
+export interface CommandArrival {
   /** How many commands had run when the request arrived. */
   readonly epoch: number;
-  readonly follows: Exchange | null;
+  readonly follows: TracedCommand | null;
   readonly atMs: number;
   /** How many commands and timers had ended when the request arrived. */
   readonly step: number;
 }
 
-export interface Request extends Arrival {
+export interface InterceptedRequest extends CommandArrival {
   facts: CommandFacts;
   bytes: readonly Uint8Array[];
   /** A reply that the client gets in place of the node's. */
@@ -35,20 +35,20 @@ export interface Request extends Arrival {
   /** Whether ASKING preceded the command. */
   readonly isAsking: boolean;
   /** The command's entry in the trace. It is set when the command is first considered for running. */
-  exchange?: Exchange;
+  tracedCommand?: TracedCommand;
   /** The earlier request of the same connection that this one was moved ahead of. */
-  passed?: Request;
+  passed?: InterceptedRequest;
   /**
    * The replies to requests that were moved ahead of this one. The client gets them after this one's reply.
    */
   laterReplies?: ReplyFrame;
-  next?: Request | undefined;
+  next?: InterceptedRequest | undefined;
 }
 
 export interface ConnectionOwner {
-  readonly pump: RealTimePump;
+  readonly clockController: ClockController;
   readonly secrets: Secrets;
-  arrival(): Arrival;
+  arrival(): CommandArrival;
   /** Called when a command or reply arrives, or when either side closes. */
   onActivity(connection: InterceptedConnection): void;
   /** Called before the client gets a Pub/Sub message or an invalidation. */
@@ -67,27 +67,27 @@ export class InterceptedConnection implements ClientInput {
   isReconnecting = false;
   readsFromReplica = false;
   /** The command that made this connection a subscriber. */
-  subscription: Request | null = null;
+  subscription: InterceptedRequest | null = null;
   /** Whether the client sent CLIENT REPLY, after which its commands are forwarded without being recorded. */
   hidesCommands = false;
   /** The side that closed the connection first. */
   closedBy: 'client' | 'node' | null = null;
-  silenced: ConnectionLife['silence'] = null;
-  selected: ConnectionLife['selected'] = null;
+  silenced: TracedConnection['silence'] = null;
+  selected: TracedConnection['selected'] = null;
   readonly #owner: ConnectionOwner;
   readonly #client: ClientTransport;
   readonly #link: ClientInput;
-  readonly #resolve: (argv: readonly ByteString[]) => Parameters<typeof factsOf>[1];
+  readonly #resolve: (argv: readonly ByteString[]) => Parameters<typeof commandFactsOf>[1];
   readonly #requests: RequestDecoder;
   readonly #replies = new ReplyDecoder((frame) => this.#onFrame(frame));
   /** The commands whose replies wait for the rest of their pipeline. */
-  unsent: Exchange[] = [];
+  unsent: TracedCommand[] = [];
   /** Input that is not part of a queued request. */
   readonly #unread: Uint8Array[] = [];
-  #first: Request | undefined;
-  #last: Request | undefined;
-  #inFlight: { readonly request: Request; onReply(frame: ReplyFrame): void } | null = null;
-  #transaction: { readonly multi: Request; readonly queued: CommandFacts[] } | null = null;
+  #first: InterceptedRequest | undefined;
+  #last: InterceptedRequest | undefined;
+  #inFlight: { readonly request: InterceptedRequest; onReply(frame: ReplyFrame): void } | null = null;
+  #transaction: { readonly multi: InterceptedRequest; readonly queued: CommandFacts[] } | null = null;
   #isAsking = false;
   #output = '';
   #outputHolds = 0;
@@ -117,7 +117,7 @@ export class InterceptedConnection implements ClientInput {
     this.node = node;
     this.#client = client;
     this.#requests = new RequestDecoder(node.version);
-    const { commands } = node.instance.node;
+    const { commands } = node.backendNode.node;
     this.#resolve = (argv) => commands.resolve(argv);
     this.#link = connect({
       ...client,
@@ -144,12 +144,12 @@ export class InterceptedConnection implements ClientInput {
   }
 
   /** The command that can run next. */
-  get head(): Request | undefined {
+  get head(): InterceptedRequest | undefined {
     return this.#inFlight === null && this.#ending === null ? this.#first : undefined;
   }
 
   /** The command that the node has not answered yet. */
-  get blocked(): Request | null {
+  get blocked(): InterceptedRequest | null {
     return this.#inFlight?.request ?? null;
   }
 
@@ -157,9 +157,9 @@ export class InterceptedConnection implements ClientInput {
    * The queued commands and whole transactions that can be reordered, up to the first command that changes
    * the connection's state.
    */
-  get batches(): Request[][] {
-    const batches: Request[][] = [];
-    let batch: Request[] = [];
+  get batches(): InterceptedRequest[][] {
+    const batches: InterceptedRequest[][] = [];
+    let batch: InterceptedRequest[] = [];
     for (let one = this.head; one !== undefined && one.passed === undefined; one = one.next) {
       const { name, role, keys } = one.facts;
       batch.push(one);
@@ -194,7 +194,9 @@ export class InterceptedConnection implements ClientInput {
       const argv = this.#requests.next();
       if (this.#requests.protocolError !== null) this.#mode = 'ending';
       if (argv === null) break;
-      const facts = factsOf(argv, this.#resolve(argv), this.#owner.secrets, (sha) => this.#scriptOf(sha));
+      const facts = commandFactsOf(argv, this.#resolve(argv), this.#owner.secrets, (sha) =>
+        this.#scriptOf(sha),
+      );
       this.hidesCommands ||= facts.name === 'CLIENT REPLY';
       if (UNPAIRED.test(facts.name)) this.#mode = 'ending';
       else this.#enqueue(facts, this.#take(this.#requests.consumedBytes - before));
@@ -218,7 +220,7 @@ export class InterceptedConnection implements ClientInput {
 
   /** Passes the next queued command to the node. `onReply` is called before the client gets the reply. */
   send(onReply: (frame: ReplyFrame) => void): void {
-    const request = this.#first as Request;
+    const request = this.#first as InterceptedRequest;
     const { facts, bytes, next } = request;
     this.#first = next;
     this.isReconnecting = false;
@@ -240,7 +242,7 @@ export class InterceptedConnection implements ClientInput {
 
   /** Replaces the next queued command by one without effect, and gives the client this reply for it. */
   skipHead(reply: ReplyFrame): void {
-    const request = this.#first as Request;
+    const request = this.#first as InterceptedRequest;
     request.bytes = [Buffer.from(request.facts.name === 'EXEC' ? 'DISCARD\r\n' : 'PING\r\n')];
     request.reply = reply;
   }
@@ -249,9 +251,9 @@ export class InterceptedConnection implements ClientInput {
    * Moves one of the later `batches` to the front of the queue. The client still gets the replies in the
    * order of its commands.
    */
-  runFirst(batch: readonly Request[]): void {
-    const passed = this.batches.flat().find(({ next }) => next === batch[0]) as Request;
-    const end = batch.at(-1) as Request;
+  runFirst(batch: readonly InterceptedRequest[]): void {
+    const passed = this.batches.flat().find(({ next }) => next === batch[0]) as InterceptedRequest;
+    const end = batch.at(-1) as InterceptedRequest;
     for (const one of batch) one.passed = passed;
     if (this.#last === end) this.#last = passed;
     [passed.next, end.next, this.#first] = [end.next, this.#first, batch[0]];
@@ -333,12 +335,12 @@ export class InterceptedConnection implements ClientInput {
    * Closes the connection on both the node and the client.
    * @returns the commands that never ran.
    */
-  close(): Request[] {
-    this.#owner.pump.input(() => {
+  close(): InterceptedRequest[] {
+    this.#owner.clockController.input(() => {
       this.#link.onClosed();
       if (!this.#hasClientLeft) this.#client[this.#ending ?? 'end']();
     });
-    const lost: Request[] = [];
+    const lost: InterceptedRequest[] = [];
     for (; this.#first !== undefined; this.#first = this.#first.next) lost.push(this.#first);
     return lost;
   }
@@ -348,11 +350,11 @@ export class InterceptedConnection implements ClientInput {
   }
 
   #forward(pieces: readonly Uint8Array[]): void {
-    for (const piece of pieces) this.#owner.pump.input(() => this.#link.receive(piece));
+    for (const piece of pieces) this.#owner.clockController.input(() => this.#link.receive(piece));
   }
 
   #enqueue(facts: CommandFacts, bytes: readonly Uint8Array[]): void {
-    const request: Request = { facts, bytes, isAsking: this.#isAsking, ...this.#owner.arrival() };
+    const request: InterceptedRequest = { facts, bytes, isAsking: this.#isAsking, ...this.#owner.arrival() };
     this.#trackTransaction(request);
     if (this.#transaction === null) this.#isAsking = facts.name === 'ASKING';
     if (this.#first === undefined || this.#last === undefined) this.#first = request;
@@ -360,7 +362,7 @@ export class InterceptedConnection implements ClientInput {
     this.#last = request;
   }
 
-  #trackTransaction(request: Request): void {
+  #trackTransaction(request: InterceptedRequest): void {
     const { facts } = request;
     if (this.#transaction === null) {
       if (facts.name === 'MULTI') this.#transaction = { multi: request, queued: [] };
@@ -377,7 +379,7 @@ export class InterceptedConnection implements ClientInput {
     multi.facts = transactionFacts(multi.facts, queued);
     request.facts = {
       ...transactionFacts(facts, queued),
-      role: multi.exchange === undefined ? 'pipelined-exec' : 'command',
+      role: multi.tracedCommand === undefined ? 'pipelined-exec' : 'command',
     };
   }
 
@@ -393,7 +395,7 @@ export class InterceptedConnection implements ClientInput {
   }
 
   #trackSubscription(frame: ReplyFrame): void {
-    if (!CONFIRMATION.test(startOf(frame, 32))) return;
+    if (!CONFIRMATION.test(replyPrefix(frame, 32))) return;
     if (frame.join('').endsWith(':0\r\n')) this.subscription = null;
     else this.subscription ??= this.blocked;
   }
@@ -417,10 +419,10 @@ export class InterceptedConnection implements ClientInput {
     }
     if (this.#cutsNextFrame) {
       this.#cutsNextFrame = false;
-      this.#output += startOf(frame, Math.floor(frame.reduce((sum, { length }) => sum + length, 0) / 2));
+      this.#output += replyPrefix(frame, Math.floor(frame.reduce((sum, { length }) => sum + length, 0) / 2));
       this.flush();
     }
-    const { passed, laterReplies = [] }: Partial<Request> = isReply ? waiting.request : {};
+    const { passed, laterReplies = [] }: Partial<InterceptedRequest> = isReply ? waiting.request : {};
     const pieces = [...(this.#replacement ?? frame), ...laterReplies];
     if (passed !== undefined) passed.laterReplies = [...(passed.laterReplies ?? []), ...pieces];
     else if (!this.isMuted)
@@ -438,7 +440,7 @@ export class InterceptedConnection implements ClientInput {
    * virtual time stops skipping ahead.
    */
   #onNodeActivity(): void {
-    this.#owner.pump.traffic++;
+    this.#owner.clockController.traffic++;
     this.#owner.onActivity(this);
   }
 }

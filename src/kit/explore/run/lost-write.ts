@@ -13,16 +13,16 @@ const LONGEST_LAG_MS = 5000;
  * Crashes the master when withFaults() settles, or as soon as a client could notice that its replicas are
  * behind.
  */
-export function crashLater(
-  { dispatcher, active }: FaultTools,
+export function scheduleMasterCrash(
+  { scheduler, active }: FaultTools,
   master: TestNode,
-  { exchange: write, overtakers }: TriggeredFault,
+  { tracedCommand: write, overtakers }: TriggeredFault,
   crash: () => Promise<void>,
 ): void {
-  const timer = dispatcher.startTimer(LONGEST_LAG_MS);
+  const timer = scheduler.startTimer(LONGEST_LAG_MS);
   const isOver = (): boolean =>
     timer.isDue ||
-    [...dispatcher.connections].some(
+    [...scheduler.connections].some(
       ({ node, blocked }) => node === master && blocked?.facts.name.startsWith('WAIT'),
     );
   active.add({

@@ -4,7 +4,7 @@ import { secondsText } from '../report/summary.js';
 import type { RestartStage } from '../schedule.js';
 import type { TriggeredFault } from '../trace.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
-import { type FaultTools, lastUntilHealthy } from './timed-faults.js';
+import { type FaultTools, keepFaultUntilHealthy } from './timed-faults.js';
 
 /**
  * The fraction of the outage within which a rolling restart stops all nodes. It stays below the default node
@@ -16,17 +16,17 @@ const SHUTDOWN_FRACTION = 1 / 4;
  * Freezes the connection's node until withFaults() settles. Then it is killed, as its operator would do,
  * which closes its sockets.
  */
-export async function freeze(tools: FaultTools, connection: InterceptedConnection): Promise<void> {
-  const { stage, recorder, dispatcher, active } = tools;
+export async function freezeNode(tools: FaultTools, connection: InterceptedConnection): Promise<void> {
+  const { actions, recorder, scheduler, active } = tools;
   const { node, head } = connection;
-  await stage.handle.advance(0);
-  const untilReplaced = stage.watchElection(node);
-  recorder.note(node, `${stage.labelOf(node)} freezes with its sockets open`);
+  await actions.handle.advance(0);
+  const untilReplaced = actions.watchElection(node);
+  recorder.note(node, `${actions.labelOf(node)} freezes with its sockets open`);
   if (head !== undefined) recorder.lose(connection, head);
-  for (const other of dispatcher.connections) if (other.node === node) other.silence();
-  dispatcher.frozen.add(node);
+  for (const other of scheduler.connections) if (other.node === node) other.silence();
+  scheduler.frozen.add(node);
   node.pause();
-  lastUntilHealthy(tools, { isAwaited: true }, async () => {
+  keepFaultUntilHealthy(tools, { isAwaited: true }, async () => {
     const outcome = await untilReplaced();
     if (outcome !== null) recorder.note(node, outcome);
   });
@@ -37,33 +37,33 @@ export async function freeze(tools: FaultTools, connection: InterceptedConnectio
  * Performs a `rolling-restart`. The command's own node goes first, and masters go before replicas, so no
  * replica returns with less than its master had.
  */
-export async function restartInTurn(
+export async function rollingRestart(
   tools: FaultTools,
   connection: InterceptedConnection,
   which: RestartStage | undefined,
 ): Promise<void> {
-  const { stage, recorder, dispatcher, active, clock } = tools;
+  const { actions, recorder, scheduler, active, clock } = tools;
   const rank = (node: TestNode): number => (node.role === 'replica' ? 2 : node === connection.node ? 0 : 1);
-  const nodes = (which === 'sentinels' ? stage.sentinels : stage.handle.nodes)
+  const nodes = (which === 'sentinels' ? actions.sentinels : actions.handle.nodes)
     .filter(({ state }) => state === 'running')
     .toSorted((one, other) => rank(one) - rank(other));
   const [first, ...others] = nodes as [TestNode, ...TestNode[]];
-  const expired = stage.watchExpiry();
+  const expired = actions.watchExpiry();
   const stop = async (node: TestNode): Promise<void> => {
-    await stage.handle.advance(0);
-    if (which === undefined) node.instance.saveData();
+    await actions.handle.advance(0);
+    if (which === undefined) node.backendNode.saveData();
     await node.kill();
-    dispatcher.interrupted.add(node);
+    scheduler.interrupted.add(node);
   };
   const all = which === 'sentinels' ? 'the Sentinels' : 'the nodes';
   const what =
-    others.length === 0 ? `${stage.labelOf(first)} goes down` : `${all} go down one after the other`;
+    others.length === 0 ? `${actions.labelOf(first)} goes down` : `${all} go down one after the other`;
   recorder.note(first, `rolling restart: ${what}`);
   await stop(first);
   // Force a reconnect, because a client notices the restart of Sentinels only when it has to ask them.
-  dispatcher.disconnect(connection);
+  scheduler.disconnect(connection);
   const after = (delayMs: number, end: () => Promise<void>): void => {
-    const timer = dispatcher.startTimer(Math.round(delayMs));
+    const timer = scheduler.startTimer(Math.round(delayMs));
     active.add({
       affectsNodes: true,
       isAwaited: true,
@@ -84,7 +84,7 @@ export async function restartInTurn(
       first,
       `${who} ${which === undefined ? 'data' : 'state'} after ${secondsText(clock.outageMs)}${expired()}`,
     );
-    lastUntilHealthy(tools, { isAwaited: true }, () => stage.waitFor('ok'));
+    keepFaultUntilHealthy(tools, { isAwaited: true }, () => actions.waitFor('ok'));
   });
 }
 
@@ -93,17 +93,17 @@ export async function restartInTurn(
  * @returns a sentence for the report.
  */
 export async function restartEmpty(
-  { stage, recorder }: FaultTools,
+  { actions, recorder }: FaultTools,
   node: TestNode,
   keepsData: boolean,
 ): Promise<string> {
   if (!keepsData) recorder.keys.expectLoss(node);
-  await stage.withoutAging(async () => {
+  await actions.withoutAging(async () => {
     await node.restart({ data: keepsData ? 'kept' : 'lost' });
-    await stage.waitFor('ok');
-    if (stage.hasReplica(node)) await stage.waitFor('in-sync');
+    await actions.waitFor('ok');
+    if (actions.hasReplica(node)) await actions.waitFor('in-sync');
   });
-  return `${stage.labelOf(node)} restarts without its data, scripts and consumer groups`;
+  return `${actions.labelOf(node)} restarts without its data, scripts and consumer groups`;
 }
 
 /**
@@ -111,11 +111,11 @@ export async function restartEmpty(
  * @returns a sentence for the report.
  */
 export async function fillMemory(
-  { stage, active }: FaultTools,
+  { actions, active }: FaultTools,
   node: TestNode,
   hit: TriggeredFault,
 ): Promise<string> {
-  const target = hit.exchange;
+  const target = hit.tracedCommand;
   const refusals = async (): Promise<string | undefined> =>
     /errorstat_OOM:\S+/.exec(String(await node.command('INFO', 'errorstats')))?.[0];
   const before = await refusals();
@@ -139,5 +139,5 @@ export async function fillMemory(
       await node.command('CONFIG', 'SET', 'maxmemory-policy', policy);
     },
   });
-  return `${stage.labelOf(node)} is out of memory`;
+  return `${actions.labelOf(node)} is out of memory`;
 }

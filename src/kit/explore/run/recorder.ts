@@ -1,72 +1,78 @@
 /** Writes the trace of a run, and gives commands the ids by which schedules refer to them. */
-import { type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
+import { type ReplyFrame, replyPrefix } from '../../../server/resp/reply-decoder.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { idText } from '../schedule.js';
+import { commandIdText } from '../schedule.js';
 import type { Secrets } from '../secrets.js';
 import {
-  BLOCKS,
+  BLOCKING_COMMANDS,
   type CommandFacts,
-  type ConnectionLife,
-  type Exchange,
-  isExchange,
-  type Note,
-  type Phase,
+  type FaultNote,
+  isTracedCommand,
+  type ScenarioPhase,
+  type TracedCommand,
+  type TracedConnection,
 } from '../trace.js';
-import { familyOf, hasNoScript, replyText, timerFacts, waitingFacts } from './command-facts.js';
-import type { InterceptedConnection, Request } from './intercepted-connection.js';
-import { KeyWatch } from './key-watch.js';
-import type { Stage } from './stage.js';
+import {
+  blockedCommandFacts,
+  commandFamilyOf,
+  hasNoScriptError,
+  replyFrameText,
+  timerFacts,
+} from './command-facts.js';
+import type { FaultActions } from './fault-actions.js';
+import type { InterceptedConnection, InterceptedRequest } from './intercepted-connection.js';
+import { KeyTracker } from './key-tracker.js';
 
 /** Bounds the memory of a run that sends commands in an endless loop. */
-export const MAX_ENTRIES = 100_000;
+export const MAX_TRACE_ENTRIES = 100_000;
 /**
  * How many commands are recorded before withFaults(), and how many after it. They only give context to a
  * report.
  */
 const MAX_OUTSIDE = 200;
 
-export class Recorder {
-  readonly entries: (Exchange | Note)[] = [];
-  readonly keys: KeyWatch;
+export class TraceRecorder {
+  readonly entries: (TracedCommand | FaultNote)[] = [];
+  readonly keys: KeyTracker;
   /** The commands whose replies a `late-reply` fault is still delaying. */
-  readonly delayed = new Set<Exchange>();
-  phase: Phase = 'before';
+  readonly delayed = new Set<TracedCommand>();
+  phase: ScenarioPhase = 'before';
   /** How many commands and timers have ended. */
   step = 0;
   /** When a node or a fault last closed a connection, or an outage ended, on the clients' clock. */
   disruptedAtMs = 0;
   /** The last Sentinel that got a SENTINEL command. */
   lastAskedSentinel: TestNode | null = null;
-  readonly #stage: Stage;
+  readonly #stage: FaultActions;
   readonly #secrets: Secrets;
   readonly #known: ReadonlySet<string> | null;
-  readonly #lives: ConnectionLife[] = [];
+  readonly #tracedConnections: TracedConnection[] = [];
   /**
    * The records of the open connections. A closed one is removed, because it would keep its sockets in
    * memory.
    */
-  readonly #open = new Map<InterceptedConnection, ConnectionLife>();
-  /** For each connection, the string by which a rerun finds its latest command (`Exchange.place`). */
+  readonly #open = new Map<InterceptedConnection, TracedConnection>();
+  /** For each connection, the string by which a rerun finds its latest command (`TracedCommand.place`). */
   readonly #places = new WeakMap<InterceptedConnection, string>();
   readonly #counts = new Map<string, number>();
-  readonly #room = { before: MAX_OUTSIDE, during: MAX_ENTRIES, after: MAX_OUTSIDE };
+  readonly #room = { before: MAX_OUTSIDE, during: MAX_TRACE_ENTRIES, after: MAX_OUTSIDE };
 
-  constructor(stage: Stage, secrets: Secrets, known: readonly string[] | null) {
+  constructor(stage: FaultActions, secrets: Secrets, known: readonly string[] | null) {
     this.#stage = stage;
     this.#secrets = secrets;
-    this.keys = new KeyWatch(stage, secrets);
+    this.keys = new KeyTracker(stage, secrets);
     this.#known = known === null ? null : new Set(known);
   }
 
   /** A snapshot of the records of all connections. */
-  get connections(): ConnectionLife[] {
-    for (const [connection, life] of this.#open) copyState(connection, life);
-    return this.#lives.map((life) => ({ ...life }));
+  get connections(): TracedConnection[] {
+    for (const [connection, tracedConnection] of this.#open) copyState(connection, tracedConnection);
+    return this.#tracedConnections.map((tracedConnection) => ({ ...tracedConnection }));
   }
 
   onOpened(connection: InterceptedConnection): void {
-    if (this.#lives.length >= MAX_ENTRIES) return;
-    const life: ConnectionLife = {
+    if (this.#tracedConnections.length >= MAX_TRACE_ENTRIES) return;
+    const tracedConnection: TracedConnection = {
       number: connection.number,
       isOnSentinel: this.#stage.isSentinel(connection.node),
       isFromSetup: this.phase === 'before',
@@ -76,29 +82,29 @@ export class Recorder {
       silence: null,
       selected: null,
     };
-    this.#lives.push(life);
-    this.#open.set(connection, life);
+    this.#tracedConnections.push(tracedConnection);
+    this.#open.set(connection, tracedConnection);
   }
 
   /**
    * Records that a connection has closed.
    * @param lost its commands that never ran.
    */
-  onClosed(connection: InterceptedConnection, lost: readonly Request[], nowMs: number): void {
+  onClosed(connection: InterceptedConnection, lost: readonly InterceptedRequest[], nowMs: number): void {
     const { closedBy, blocked, subscription } = connection;
     const noticedAt = this.entries.length;
     // Date the close before any fault descriptions (notes) at the end of the trace. The client may have
     // reconnected before those were added, and the close must precede that reconnect.
     const at = this.entries.findLastIndex((entry) => !('note' in entry)) + 1;
     for (const request of lost) this.lose(connection, request);
-    const life = this.#open.get(connection);
-    if (life === undefined) return;
+    const tracedConnection = this.#open.get(connection);
+    if (tracedConnection === undefined) return;
     this.#open.delete(connection);
-    copyState(connection, life);
+    copyState(connection, tracedConnection);
     if (closedBy === 'node') this.disruptedAtMs = nowMs;
-    life.closed = { at, noticedAt, by: closedBy ?? 'node' };
-    const waiting = [blocked, lost[0]].find((request) => BLOCKS.test(request?.facts.name ?? ''));
-    life.waitedIn = (waiting ?? subscription)?.exchange ?? null;
+    tracedConnection.closed = { at, noticedAt, by: closedBy ?? 'node' };
+    const waiting = [blocked, lost[0]].find((request) => BLOCKING_COMMANDS.test(request?.facts.name ?? ''));
+    tracedConnection.waitedIn = (waiting ?? subscription)?.tracedCommand ?? null;
   }
 
   #signatureOf({ signatures }: CommandFacts): string {
@@ -111,7 +117,7 @@ export class Recorder {
    * Whether a fault can target the command. Clients retry at random nodes, so a command that is only going to
    * be redirected is not counted.
    */
-  isTarget(connection: InterceptedConnection, { facts, isAsking }: Request): boolean {
+  isTarget(connection: InterceptedConnection, { facts, isAsking }: InterceptedRequest): boolean {
     if (this.phase !== 'during' || facts.role === 'queued') return false;
     if (facts.role === 'housekeeping') return connection.isReconnecting && facts.slot === null;
     return (
@@ -120,40 +126,42 @@ export class Recorder {
     );
   }
 
-  identify(connection: InterceptedConnection, request: Request): Exchange {
+  identify(connection: InterceptedConnection, request: InterceptedRequest): TracedCommand {
     return this.#identify(this.#exchangeOf(connection, request));
   }
 
   /** Lets faults target the blocking command or subscription that the connection sent before withFaults(). */
-  adopt(connection: InterceptedConnection): Exchange | null {
-    const blocked = connection.blocked?.exchange;
-    const subscription = connection.subscription?.exchange;
-    const exchange =
+  adopt(connection: InterceptedConnection): TracedCommand | null {
+    const blocked = connection.blocked?.tracedCommand;
+    const subscription = connection.subscription?.tracedCommand;
+    const tracedCommand =
       blocked ??
       (subscription && { ...subscription, id: null, reply: null, endStep: Number.POSITIVE_INFINITY });
-    if (exchange === undefined || exchange.id !== null || exchange.role !== 'command') return null;
-    const index = this.entries.indexOf(exchange);
+    if (tracedCommand === undefined || tracedCommand.id !== null || tracedCommand.role !== 'command')
+      return null;
+    const index = this.entries.indexOf(tracedCommand);
     if (index >= 0) this.entries.splice(index, 1);
-    for (const life of index < 0 ? [] : this.#lives)
-      if (life.openedAt > index) Object.assign(life, { openedAt: life.openedAt - 1 });
-    Object.assign(exchange, waitingFacts(exchange), {
+    for (const tracedConnection of index < 0 ? [] : this.#tracedConnections)
+      if (tracedConnection.openedAt > index)
+        Object.assign(tracedConnection, { openedAt: tracedConnection.openedAt - 1 });
+    Object.assign(tracedCommand, blockedCommandFacts(tracedCommand), {
       phase: 'during',
       isPassive: true,
       isAnsweredDuringFaults: false,
       follows: null,
     });
-    this.#add(exchange);
-    return this.#identify(exchange);
+    this.#add(tracedCommand);
+    return this.#identify(tracedCommand);
   }
 
   /**
    * Records a Pub/Sub message or an invalidation.
    * @returns null outside of withFaults().
    */
-  push(connection: InterceptedConnection, facts: CommandFacts, frame: ReplyFrame): Exchange | null {
+  push(connection: InterceptedConnection, facts: CommandFacts, frame: ReplyFrame): TracedCommand | null {
     if (this.phase !== 'during' || this.#room.during <= 0) return null;
     const request = { facts, bytes: [], isAsking: false, epoch: 0, follows: null, atMs: 0, step: this.step };
-    return this.#addEnded(this.#exchangeOf(connection, request), replyText(frame, this.#secrets));
+    return this.#addEnded(this.#exchangeOf(connection, request), replyFrameText(frame, this.#secrets));
   }
 
   /**
@@ -161,7 +169,7 @@ export class Recorder {
    * @param step the value of `step` when the timer was set.
    * @returns null outside of withFaults().
    */
-  timer(delayMs: number, site: string, atMs: number, step: number): Exchange | null {
+  timer(delayMs: number, site: string, atMs: number, step: number): TracedCommand | null {
     if (this.phase !== 'during' || this.#room.during <= 0) return null;
     const request = {
       facts: timerFacts(delayMs, site),
@@ -178,80 +186,81 @@ export class Recorder {
     );
   }
 
-  #addEnded(exchange: Exchange, reply: string): Exchange {
-    Object.assign(exchange, { reply, isAnsweredDuringFaults: true, endStep: ++this.step });
-    this.#add(exchange);
-    return this.#identify(exchange);
+  #addEnded(tracedCommand: TracedCommand, reply: string): TracedCommand {
+    Object.assign(tracedCommand, { reply, isAnsweredDuringFaults: true, endStep: ++this.step });
+    this.#add(tracedCommand);
+    return this.#identify(tracedCommand);
   }
 
-  #identify(exchange: Exchange): Exchange {
-    const signature = this.#signatureOf(exchange);
+  #identify(tracedCommand: TracedCommand): TracedCommand {
+    const signature = this.#signatureOf(tracedCommand);
     const nth = (this.#counts.get(signature) ?? 0) + 1;
     this.#counts.set(signature, nth);
-    exchange.id = { name: familyOf(exchange.name).replace(/\W|^$/g, '_'), signature, nth };
-    exchange.place = idText(exchange.id);
-    return exchange;
+    tracedCommand.id = { name: commandFamilyOf(tracedCommand.name).replace(/\W|^$/g, '_'), signature, nth };
+    tracedCommand.place = commandIdText(tracedCommand.id);
+    return tracedCommand;
   }
 
   /** Runs and records the next command of a connection. `onReply` may set `isMuted` to drop the reply. */
   send(
     connection: InterceptedConnection,
-    onStart: (exchange: Exchange) => void,
-    onReply: (exchange: Exchange) => void,
+    onStart: (tracedCommand: TracedCommand) => void,
+    onReply: (tracedCommand: TracedCommand) => void,
   ): void {
-    const request = connection.head as Request;
-    if (request.facts.role === 'housekeeping' && request.exchange === undefined) {
+    const request = connection.head as InterceptedRequest;
+    if (request.facts.role === 'housekeeping' && request.tracedCommand === undefined) {
       connection.send(() => undefined);
       return;
     }
-    const exchange = this.#exchangeOf(connection, request);
-    const isRecorded = this.#add(exchange);
-    exchange.isOnOldPrimary = this.#stage.isOldPrimary(connection.node);
-    if (exchange.name.startsWith('SENTINEL')) this.lastAskedSentinel = connection.node;
-    this.#place(connection, exchange);
-    onStart(exchange);
+    const tracedCommand = this.#exchangeOf(connection, request);
+    const isRecorded = this.#add(tracedCommand);
+    tracedCommand.isOnOldPrimary = this.#stage.isOldPrimary(connection.node);
+    if (tracedCommand.name.startsWith('SENTINEL')) this.lastAskedSentinel = connection.node;
+    this.#place(connection, tracedCommand);
+    onStart(tracedCommand);
     const changes = this.#stage.changesOn(connection.node);
-    this.keys.follow(connection, exchange);
+    this.keys.follow(connection, tracedCommand);
     connection.send((frame) => {
-      exchange.endStep = ++this.step;
-      exchange.reply =
-        isRecorded || exchange.isPassive
-          ? this.#stage.withLabels(replyText(frame, this.#secrets), connection.node)
+      tracedCommand.endStep = ++this.step;
+      tracedCommand.reply =
+        isRecorded || tracedCommand.isPassive
+          ? this.#stage.withLabels(replyFrameText(frame, this.#secrets), connection.node)
           : '';
-      if (isRecorded && exchange.mayWrite) exchange.frame = frame;
-      exchange.isAnsweredDuringFaults = this.phase === 'during';
-      exchange.errorCode = /^-(\w+)/.exec(startOf(frame, 20))?.[1] ?? null;
-      exchange.hasMissedScript = exchange.name === 'EXEC' && exchange.usesScriptCache && hasNoScript(frame);
-      exchange.wrote = exchange.mayWrite && this.#stage.changesOn(connection.node) > changes;
-      onReply(exchange);
-      if (connection.isMuted) exchange.lost = 'reply';
-      else connection.unsent.push(exchange);
+      if (isRecorded && tracedCommand.mayWrite) tracedCommand.frame = frame;
+      tracedCommand.isAnsweredDuringFaults = this.phase === 'during';
+      tracedCommand.errorCode = /^-(\w+)/.exec(replyPrefix(frame, 20))?.[1] ?? null;
+      tracedCommand.hasMissedScript =
+        tracedCommand.name === 'EXEC' && tracedCommand.usesScriptCache && hasNoScriptError(frame);
+      tracedCommand.wrote = tracedCommand.mayWrite && this.#stage.changesOn(connection.node) > changes;
+      onReply(tracedCommand);
+      if (connection.isMuted) tracedCommand.lost = 'reply';
+      else connection.unsent.push(tracedCommand);
     });
   }
 
   /**
-   * Sets `exchange.place`, the string by which a rerun finds the command. A command without an id gets one
-   * such as `<id>+2`: the second command after `<id>` on its connection. This is needed after a lost reply,
-   * when the rest of the pipeline runs without ids.
+   * Sets `tracedCommand.place`, the string by which a rerun finds the command. A command without an id gets
+   * one such as `<id>+2`: the second command after `<id>` on its connection. This is needed after a lost
+   * reply, when the rest of the pipeline runs without ids.
    */
-  #place(connection: InterceptedConnection, exchange: Exchange): void {
-    if (exchange.phase !== 'during') return;
+  #place(connection: InterceptedConnection, tracedCommand: TracedCommand): void {
+    if (tracedCommand.phase !== 'during') return;
     const [id, behind = 0] = this.#places.get(connection)?.split('+') ?? [];
-    if (id !== undefined) exchange.place ??= `${id}+${Number(behind) + 1}`;
-    if (exchange.place !== null) this.#places.set(connection, exchange.place);
+    if (id !== undefined) tracedCommand.place ??= `${id}+${Number(behind) + 1}`;
+    if (tracedCommand.place !== null) this.#places.set(connection, tracedCommand.place);
   }
 
-  lose(connection: InterceptedConnection, request: Request): void {
-    const exchange = this.#exchangeOf(connection, request);
-    exchange.lost = 'request';
-    this.#add(exchange);
+  lose(connection: InterceptedConnection, request: InterceptedRequest): void {
+    const tracedCommand = this.#exchangeOf(connection, request);
+    tracedCommand.lost = 'request';
+    this.#add(tracedCommand);
   }
 
   note(node: TestNode, note: string): void {
     this.entries.push({ note, node: this.#stage.labelOf(node) });
   }
 
-  noteAt({ node }: Exchange, note: string): void {
+  noteAt({ node }: TracedCommand, note: string): void {
     this.entries.push({ note, node });
   }
 
@@ -260,18 +269,24 @@ export class Recorder {
     this.phase = 'before';
     this.#counts.clear();
     for (const entry of this.entries)
-      if (isExchange(entry)) Object.assign(entry, { id: null, phase: 'before' });
+      if (isTracedCommand(entry)) Object.assign(entry, { id: null, phase: 'before' });
   }
 
-  #add(exchange: Exchange): boolean {
-    if ((exchange.role === 'housekeeping' && exchange.id === null) || this.#room[exchange.phase]-- <= 0)
+  #add(tracedCommand: TracedCommand): boolean {
+    if (
+      (tracedCommand.role === 'housekeeping' && tracedCommand.id === null) ||
+      this.#room[tracedCommand.phase]-- <= 0
+    )
       return false;
-    this.entries.push(exchange);
+    this.entries.push(tracedCommand);
     return true;
   }
 
-  #exchangeOf({ number, node }: Pick<InterceptedConnection, 'number' | 'node'>, request: Request): Exchange {
-    request.exchange ??= {
+  #exchangeOf(
+    { number, node }: Pick<InterceptedConnection, 'number' | 'node'>,
+    request: InterceptedRequest,
+  ): TracedCommand {
+    request.tracedCommand ??= {
       phase: this.phase,
       connection: number,
       node: this.#stage.labelOf(node),
@@ -308,10 +323,10 @@ export class Recorder {
       missing: [],
       ...request.facts,
     };
-    return request.exchange;
+    return request.tracedCommand;
   }
 }
 
-function copyState({ silenced, selected }: InterceptedConnection, life: ConnectionLife): void {
-  Object.assign(life, { silence: silenced, selected });
+function copyState({ silenced, selected }: InterceptedConnection, tracedConnection: TracedConnection): void {
+  Object.assign(tracedConnection, { silence: silenced, selected });
 }

@@ -3,12 +3,12 @@ import {
   currentNowMs,
   type RealTimer,
   startClientTimer,
-  startCurrentTimer,
+  startGlobalTimer,
 } from '../../../runtime/natives.js';
-import { inside } from '../../virtual-time/context.js';
-import type { Scope } from '../../virtual-time/scope.js';
-import type { Plan } from '../plan.js';
-import type { Stage } from './stage.js';
+import { runInApplication } from '../../virtual-time/context.js';
+import type { VirtualTimeScope } from '../../virtual-time/scope.js';
+import type { ResolvedExploreOptions } from '../explore-options.js';
+import type { FaultActions } from './fault-actions.js';
 
 /**
  * The default fault durations in real time. They are short, but cover several reconnects and timeouts of
@@ -51,8 +51,12 @@ export interface RunClock {
  * Creates the clock of a run.
  * @param scope null if the run is not in virtual time.
  */
-export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock {
-  const kit = stage.handle.parts;
+export function createRunClock(
+  plan: ResolvedExploreOptions,
+  actions: FaultActions,
+  scope: VirtualTimeScope | null,
+): RunClock {
+  const kit = actions.handle.kit;
   // A run that is repeated in virtual time keeps the durations that it had in real time.
   const defaults = plan.virtualTime || plan.timers !== null ? IN_SHARED_TIME : IN_REAL_TIME;
   const durations = {
@@ -62,7 +66,7 @@ export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock
     reconnectMs: defaults.reconnectMs,
   };
   if (scope === null) {
-    const aheadMs = (): number => stage.handle.now() - currentNowMs();
+    const aheadMs = (): number => actions.handle.now() - currentNowMs();
     let driftMs = 0;
     return {
       ...durations,
@@ -75,14 +79,14 @@ export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock
       // The clients' real date cannot be moved forward, so set the nodes' date back to match it. Nodes with a
       // manual clock never followed the real date, and are left alone.
       catchUp: () => {
-        const hasDate = kit.pump.mode !== 'manual' || plan.timers !== null;
+        const hasDate = kit.clockController.mode !== 'manual' || plan.timers !== null;
         // `driftMs` needs no reset here. catchUp() is called inside freeze(), which sees that the date went
         // back and reduces `driftMs` by that amount.
-        if (hasDate && driftMs >= MIN_DRIFT_MS) stage.setDateBack(driftMs);
+        if (hasDate && driftMs >= MIN_DRIFT_MS) actions.setDateBack(driftMs);
       },
       followDate: () => undefined,
       nowMs: currentNowMs,
-      after: startCurrentTimer,
+      after: startGlobalTimer,
     };
   }
   const { application } = scope;
@@ -93,6 +97,6 @@ export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock
     catchUp: () => application.clock.catchUp(),
     followDate: () => application.clock.catchUp(),
     nowMs: () => application.clock.monotonicMs,
-    after: (delayMs, run) => inside(application, () => startClientTimer(delayMs, run)),
+    after: (delayMs, run) => runInApplication(application, () => startClientTimer(delayMs, run)),
   };
 }

@@ -3,25 +3,25 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelGroup } from '../../topologies/sentinel/sentinel-group.js';
 import type { FailoverStage } from '../schedule.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
-import { type FaultTools, lastUntilHealthy } from './timed-faults.js';
+import { type FaultTools, keepFaultUntilHealthy } from './timed-faults.js';
 
 /**
  * Sends SENTINEL FAILOVER and fast-forwards to the stage. From there the Sentinels go on by themselves, and the old primary
  * accepts writes until they reconfigure it.
  */
 export async function startManualFailover(tools: FaultTools, reached: FailoverStage): Promise<void> {
-  const { stage, recorder } = tools;
-  const group = stage.handle as SentinelGroup;
+  const { actions, recorder } = tools;
+  const group = actions.handle as SentinelGroup;
   const { primary: old } = group;
   const promoted = (): TestNode | undefined =>
     group.nodes.find((node) => node !== old && node.isRunning && node.role === 'master');
-  await stage.withoutAging(async () => {
+  await actions.withoutAging(async () => {
     if (reached !== 'promoted') return await group.failover();
     await group.sentinels.find(({ isRunning }) => isRunning)?.command('SENTINEL', 'FAILOVER', group.name);
-    return await stage.waitFor(() => promoted() !== undefined);
+    return await actions.waitFor(() => promoted() !== undefined);
   });
-  const [from, to] = [stage.labelOf(old), stage.labelOf(promoted() ?? group.primary)];
-  const finish = (): Promise<void> => stage.withoutAging(() => stage.waitFor('ok'));
+  const [from, to] = [actions.labelOf(old), actions.labelOf(promoted() ?? group.primary)];
+  const finish = (): Promise<void> => actions.withoutAging(() => actions.waitFor('ok'));
   if (reached === 'demoted') {
     await finish();
     recorder.note(old, `SENTINEL FAILOVER: ${to} replaces ${from}, which closes its connections`);
@@ -29,13 +29,13 @@ export async function startManualFailover(tools: FaultTools, reached: FailoverSt
   }
   const news = reached === 'promoted' ? `${to} is promoted` : `the Sentinels announce ${to}`;
   recorder.note(old, `SENTINEL FAILOVER: ${news}, but ${from} still accepts writes`);
-  stage.oldPrimary = old;
-  const stopWatching = group.parts.log.onEvent(({ node, event }) => {
-    if (node !== old.name || event.kind !== 'became-replica' || stage.oldPrimary === null) return;
-    stage.oldPrimary = null;
+  actions.oldPrimary = old;
+  const stopWatching = group.kit.log.onEvent(({ node, event }) => {
+    if (node !== old.name || event.kind !== 'became-replica' || actions.oldPrimary === null) return;
+    actions.oldPrimary = null;
     recorder.note(old, `${from} becomes a replica of ${to}, and drops what it has accepted meanwhile`);
   });
-  lastUntilHealthy(tools, { isAwaited: false }, async () => {
+  keepFaultUntilHealthy(tools, { isAwaited: false }, async () => {
     await finish();
     stopWatching();
   });
@@ -47,22 +47,22 @@ export async function startManualFailover(tools: FaultTools, reached: FailoverSt
  * dead Sentinel's port stays bound.
  */
 export async function killSentinel(tools: FaultTools, connection: InterceptedConnection): Promise<void> {
-  const { stage, recorder, dispatcher, active } = tools;
-  const { sentinels, parts } = stage.handle as SentinelGroup;
-  const isOwn = stage.isSentinel(connection.node);
+  const { actions, recorder, scheduler, active } = tools;
+  const { sentinels, kit } = actions.handle as SentinelGroup;
+  const isOwn = actions.isSentinel(connection.node);
   const running = sentinels.filter(({ isRunning }) => isRunning);
   const wanted = isOwn ? connection.node : recorder.lastAskedSentinel;
   const victim = running.find((node) => node === wanted) ?? (running[0] as TestNode);
   await active.endNow('on-nodes');
   for (const dead of sentinels.filter(({ isRunning }) => !isRunning)) {
-    parts.pump.input(() => dead.instance.start());
-    await stage.withoutAging(() => stage.waitFor('ok'));
-    recorder.note(dead, `${stage.labelOf(dead)} restarts`);
+    kit.clockController.input(() => dead.backendNode.start());
+    await actions.withoutAging(() => actions.waitFor('ok'));
+    recorder.note(dead, `${actions.labelOf(dead)} restarts`);
   }
-  parts.pump.input(() => victim.instance.kill());
+  kit.clockController.input(() => victim.backendNode.kill());
   recorder.note(
     victim,
-    `${stage.labelOf(victim)} dies and stays down${isOwn ? '' : ', and the client has to reconnect'}`,
+    `${actions.labelOf(victim)} dies and stays down${isOwn ? '' : ', and the client has to reconnect'}`,
   );
-  dispatcher.disconnect(connection);
+  scheduler.disconnect(connection);
 }

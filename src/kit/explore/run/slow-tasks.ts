@@ -1,21 +1,21 @@
 /** The fault `slow-task`: one timer, or the code that awaits one reply, waits while other commands run. */
 
-import { LatePromises } from '../../../runtime/late-promises.js';
+import { DelayedPromises } from '../../../runtime/delayed-promises.js';
 import { isOwnTimer } from '../../../runtime/natives.js';
-import type { Timers } from '../../virtual-time/timers.js';
-import { idText, type PlannedFault } from '../schedule.js';
-import type { Exchange, TriggeredFault } from '../trace.js';
-import type { CodeOwner } from './code-owner.js';
+import type { VirtualTimers } from '../../virtual-time/timers/timers.js';
+import { commandIdText, type PlannedFault } from '../schedule.js';
+import type { TracedCommand, TriggeredFault } from '../trace.js';
+import type { AsyncOwner } from './async-owner.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { FaultTools } from './timed-faults.js';
 
-export class SlowTasks {
+export class SlowTaskFaults {
   /** How many tasks are being delayed. */
   waiting = 0;
   readonly #tools: FaultTools;
   readonly #planned: readonly PlannedFault[];
   readonly #onTriggered: (hit: TriggeredFault) => void;
-  #promises: LatePromises | null = null;
+  #promises: DelayedPromises | null = null;
   /** How many planned faults have yet to delay the code that awaits a reply. */
   #repliesLeft: number;
 
@@ -35,17 +35,17 @@ export class SlowTasks {
    * @param isOwn whether the running code belongs to the scenario.
    * @returns a function that ends this.
    */
-  watch(timers: Timers, owner: CodeOwner, isOwn: () => boolean): () => void {
+  watch(timers: VirtualTimers, owner: AsyncOwner, isOwn: () => boolean): () => void {
     const { recorder, clock } = this.#tools;
-    if (this.#repliesLeft > 0) this.#promises = new LatePromises(isOwn);
+    if (this.#repliesLeft > 0) this.#promises = new DelayedPromises(isOwn);
     timers.delayer = ({ resource, delayMs, site }, fire) => {
-      const exchange = isOwnTimer(resource)
+      const tracedCommand = isOwnTimer(resource)
         ? null
         : recorder.timer(delayMs, site, clock.nowMs(), owner.stepOf(resource));
-      const id = exchange?.id && idText(exchange.id);
-      const fault = this.#planned.find(({ at }) => idText(at) === id);
-      if (exchange === null || fault === undefined) return false;
-      this.#hold({ fault, exchange, overtakers: [] }, fire);
+      const id = tracedCommand?.id && commandIdText(tracedCommand.id);
+      const fault = this.#planned.find(({ at }) => commandIdText(at) === id);
+      if (tracedCommand === null || fault === undefined) return false;
+      this.#hold({ fault, tracedCommand, overtakers: [] }, fire);
       return true;
     };
     return () => {
@@ -60,10 +60,10 @@ export class SlowTasks {
    * @param onUnable is called if the client uses no promise.
    */
   delayContinuation(connection: InterceptedConnection, hit: TriggeredFault, onUnable: () => void): void {
-    const { dispatcher, clock } = this.#tools;
+    const { scheduler, clock } = this.#tools;
     connection.flush();
     const release = connection.holdOutput();
-    void dispatcher.exclusively(async () => {
+    void scheduler.exclusively(async () => {
       await clock.settle?.();
       const resume = await this.#promises?.hold(async () => {
         release();
@@ -78,19 +78,22 @@ export class SlowTasks {
   }
 
   #hold(hit: TriggeredFault, resume: () => void): void {
-    const { dispatcher, active, recorder, clock } = this.#tools;
-    const { exchange, overtakers } = hit;
+    const { scheduler, active, recorder, clock } = this.#tools;
+    const { tracedCommand, overtakers } = hit;
     const { commands = 0, ms = 0 } = hit.fault.wait ?? {};
-    const isTimer = exchange.role === 'timer';
-    const timer = dispatcher.startTimer(ms);
+    const isTimer = tracedCommand.role === 'timer';
+    const timer = scheduler.startTimer(ms);
     const startMs = clock.nowMs();
     const isOver = (): boolean => timer.isDue || overtakers.length >= commands;
     this.#onTriggered(hit);
     this.waiting++;
-    recorder.noteAt(exchange, `${isTimer ? '' : 'the code that awaits '}${exchange.text} is delayed`);
+    recorder.noteAt(
+      tracedCommand,
+      `${isTimer ? '' : 'the code that awaits '}${tracedCommand.text} is delayed`,
+    );
     active.add({
       affectsNodes: false,
-      endsAfter: (other: Exchange) => {
+      endsAfter: (other: TracedCommand) => {
         if (!isOver() && other.id !== null && other.name !== 'MULTI') overtakers.push(other);
         return isOver();
       },
@@ -100,7 +103,7 @@ export class SlowTasks {
         this.waiting--;
         const lateMs = clock.nowMs() - startMs;
         const when = lateMs > 0 ? ` after ${lateMs} ms` : '';
-        recorder.noteAt(exchange, `the delayed ${isTimer ? 'timer fires' : 'code continues'}${when}`);
+        recorder.noteAt(tracedCommand, `the delayed ${isTimer ? 'timer fires' : 'code continues'}${when}`);
         resume();
       },
     });

@@ -1,12 +1,12 @@
 /** Faults that take time on the client's clock, so that its timeouts fire and its retries run out. */
 import { secondsText } from '../report/summary.js';
-import type { Exchange } from '../trace.js';
-import type { ActiveFaults } from './active-faults.js';
-import type { Dispatcher } from './dispatcher.js';
+import type { TracedCommand } from '../trace.js';
+import type { CommandScheduler } from './command-scheduler.js';
+import type { FaultActions } from './fault-actions.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
-import type { Recorder } from './recorder.js';
+import type { LastingFaults } from './lasting-faults.js';
+import type { TraceRecorder } from './recorder.js';
 import type { RunClock } from './run-clock.js';
-import type { Stage } from './stage.js';
 
 /** How often the nodes are checked for the end of an election. */
 const ELECTION_POLL_MS = 100;
@@ -19,10 +19,10 @@ const RECONNECT_LOOP_CONNECTIONS = 200;
 const SLOW_CLOSE_MS = 100;
 
 export interface FaultTools {
-  readonly stage: Stage;
-  readonly recorder: Recorder;
-  readonly dispatcher: Dispatcher;
-  readonly active: ActiveFaults;
+  readonly actions: FaultActions;
+  readonly recorder: TraceRecorder;
+  readonly scheduler: CommandScheduler;
+  readonly active: LastingFaults;
   readonly clock: RunClock;
 }
 
@@ -37,18 +37,17 @@ export function startOutage(
   how: 'refused' | 'closed',
   isSpared: (connection: InterceptedConnection) => boolean,
 ): void {
-  const { stage, recorder, dispatcher, active, clock } = tools;
-  const admitClients = how === 'refused' ? stage.refuseClients() : null;
-  const expired = stage.watchExpiry();
+  const { actions, recorder, scheduler, active, clock } = tools;
+  const admitClients = how === 'refused' ? actions.refuseClients() : null;
+  const expired = actions.watchExpiry();
   const stopClosing = how === 'closed' ? closeNewConnections(tools) : null;
-  for (const connection of dispatcher.connections)
-    if (!isSpared(connection)) dispatcher.disconnect(connection);
+  for (const connection of scheduler.connections) if (!isSpared(connection)) scheduler.disconnect(connection);
   const fate = how === 'refused' ? 'refused' : 'accepted and closed again';
   recorder.note(
     node,
     `outage: connections close, and new ones are ${fate} for ${secondsText(clock.outageMs)}`,
   );
-  const timer = dispatcher.startTimer(clock.outageMs);
+  const timer = scheduler.startTimer(clock.outageMs);
   active.add({
     affectsNodes: true,
     isAwaited: true,
@@ -67,28 +66,28 @@ export function startOutage(
  * Closes each new connection as soon as it is accepted.
  * @returns a function that stops this.
  */
-function closeNewConnections({ dispatcher, clock }: FaultTools): () => void {
+function closeNewConnections({ scheduler, clock }: FaultTools): () => void {
   const closers = new Set<() => void>();
   let burst = { atMs: clock.nowMs(), count: 0 };
-  dispatcher.closeNewConnection = (connection) => {
+  scheduler.closeNewConnection = (connection) => {
     if (clock.settle === null || burst.count < RECONNECT_LOOP_CONNECTIONS) {
       const atMs = clock.nowMs();
       burst = { atMs, count: atMs === burst.atMs ? burst.count + 1 : 1 };
-      dispatcher.disconnect(connection);
+      scheduler.disconnect(connection);
       return;
     }
     const close = (): void => {
       timer.cancel();
       closers.delete(close);
-      dispatcher.held.delete(connection);
-      dispatcher.disconnect(connection);
+      scheduler.held.delete(connection);
+      scheduler.disconnect(connection);
     };
     const timer = clock.after(SLOW_CLOSE_MS, close);
     closers.add(close);
-    dispatcher.held.add(connection);
+    scheduler.held.add(connection);
   };
   return () => {
-    dispatcher.closeNewConnection = null;
+    scheduler.closeNewConnection = null;
     for (const close of closers) close();
   };
 }
@@ -97,14 +96,18 @@ function closeNewConnections({ dispatcher, clock }: FaultTools): () => void {
  * Starts a `late-reply` fault. Call it before the reply is passed on. Later commands of the connection still
  * run, and their replies wait too.
  */
-export function delayReply(tools: FaultTools, connection: InterceptedConnection, exchange: Exchange): void {
-  const { stage, recorder, dispatcher, active, clock } = tools;
+export function delayReply(
+  tools: FaultTools,
+  connection: InterceptedConnection,
+  tracedCommand: TracedCommand,
+): void {
+  const { actions, recorder, scheduler, active, clock } = tools;
   const release = connection.holdOutput();
-  const expired = stage.watchExpiry();
-  const timer = dispatcher.startTimer(clock.delayMs);
-  const isOver = (): boolean => timer.isDue || !dispatcher.connections.has(connection);
-  exchange.isLate = true;
-  recorder.delayed.add(exchange);
+  const expired = actions.watchExpiry();
+  const timer = scheduler.startTimer(clock.delayMs);
+  const isOver = (): boolean => timer.isDue || !scheduler.connections.has(connection);
+  tracedCommand.isLate = true;
+  recorder.delayed.add(tracedCommand);
   active.add({
     affectsNodes: false,
     isAwaited: true,
@@ -112,9 +115,9 @@ export function delayReply(tools: FaultTools, connection: InterceptedConnection,
     endsWhenIdle: isOver,
     end: () => {
       timer.cancel();
-      recorder.delayed.delete(exchange);
-      const isOpen = dispatcher.connections.has(connection);
-      if (!isOpen) exchange.lost = 'reply';
+      recorder.delayed.delete(tracedCommand);
+      const isOpen = scheduler.connections.has(connection);
+      if (!isOpen) tracedCommand.lost = 'reply';
       const what = isOpen
         ? `the reply arrives after ${secondsText(clock.delayMs)}`
         : 'the connection closes before the reply arrives';
@@ -125,7 +128,7 @@ export function delayReply(tools: FaultTools, connection: InterceptedConnection,
 }
 
 /** A half-open connection: nothing passes in either direction until withFaults() settles. New connections work. */
-export function silence({ recorder, active }: FaultTools, connection: InterceptedConnection): void {
+export function silenceConnection({ recorder, active }: FaultTools, connection: InterceptedConnection): void {
   const { head, node } = connection;
   recorder.note(node, 'a connection stays open, but no longer carries data');
   if (head !== undefined) recorder.lose(connection, head);
@@ -134,13 +137,13 @@ export function silence({ recorder, active }: FaultTools, connection: Intercepte
 }
 
 /** Kills the connection's node for the rest of the run, and lets a replica be elected. */
-export async function takeDown(tools: FaultTools, { node }: InterceptedConnection): Promise<void> {
-  const { stage, recorder } = tools;
-  await stage.handle.advance(0);
-  const untilReplaced = stage.watchElection(node);
+export async function killNodeForRun(tools: FaultTools, { node }: InterceptedConnection): Promise<void> {
+  const { actions, recorder } = tools;
+  await actions.handle.advance(0);
+  const untilReplaced = actions.watchElection(node);
   await node.kill();
-  recorder.note(node, `${stage.labelOf(node)} dies and stays down`);
-  lastUntilHealthy(tools, { isAwaited: true }, async () => {
+  recorder.note(node, `${actions.labelOf(node)} dies and stays down`);
+  keepFaultUntilHealthy(tools, { isAwaited: true }, async () => {
     const outcome = await untilReplaced();
     if (outcome !== null) recorder.note(node, outcome);
   });
@@ -150,16 +153,16 @@ export async function takeDown(tools: FaultTools, { node }: InterceptedConnectio
  * Keeps a fault active until the nodes have recovered by themselves. In real time that would take too long,
  * so `fastForward` completes the recovery after `clock.outageMs`.
  */
-export function lastUntilHealthy(
-  { stage, recorder, dispatcher, active, clock }: FaultTools,
+export function keepFaultUntilHealthy(
+  { actions, recorder, scheduler, active, clock }: FaultTools,
   { isAwaited }: { readonly isAwaited: boolean },
   fastForward: () => Promise<void>,
 ): void {
   const intervalMs = clock.isShared ? ELECTION_POLL_MS : clock.outageMs;
-  let timer = dispatcher.startTimer(intervalMs);
+  let timer = scheduler.startTimer(intervalMs);
   const isOver = (): boolean => {
-    if (stage.isHealthy) return true;
-    if (timer.isDue && clock.isShared) timer = dispatcher.startTimer(intervalMs);
+    if (actions.isHealthy) return true;
+    if (timer.isDue && clock.isShared) timer = scheduler.startTimer(intervalMs);
     return timer.isDue;
   };
   active.add({

@@ -5,18 +5,18 @@
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import { checkFields } from '../../../api/check-value.js';
-import { list, nonEmpty, noted, oneOf, optional, text } from '../../../api/schema.js';
+import { list, nonEmpty, oneOf, optional, text, withMetadata } from '../../../api/schema.js';
 import { type ByteString, fromByteString } from '../../../server/resp/byte-string.js';
 import { globMatches } from '../../../server/structures/glob.js';
-import { keysField, namesBlame, SCRIPT_DIGITS } from '../accept.js';
+import { acceptKeysField, matchesCauseAndCommand, SCRIPT_HASH_DIGITS } from '../accept.js';
 import { groupedBy } from '../diagnosis/history.js';
-import { familyOf, hashOf } from '../run/command-facts.js';
+import { commandFamilyOf, stableHash } from '../run/command-facts.js';
 import type { Secrets } from '../secrets.js';
-import type { Frame } from '../stack-frames.js';
+import type { StackFrame } from '../stack-frames.js';
 import { keyPatternOf } from '../trace.js';
 import type { FindingCause, RunFindingPattern } from '../types.js';
-import { type Place, prefixOf } from './places.js';
-import { fileOf } from './senders.js';
+import { relativeFileOf } from './senders.js';
+import { keyPrefixOf, type WriteSite } from './write-sites.js';
 
 const CAUSES = ['ran-twice', 'retry-saw-own-write', 'lost-result', 'partial-update'] as const;
 
@@ -25,7 +25,7 @@ const CAUSES = ['ran-twice', 'retry-saw-own-write', 'lost-result', 'partial-upda
  * @param options the field `explore` of the options.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export function acceptedIn(options: unknown = {}): RunFindingPattern[] {
+export function acceptEntriesIn(options: unknown = {}): RunFindingPattern[] {
   const cause = oneOf(...CAUSES);
   const field = optional(text());
   const pattern = v.pipe(
@@ -42,7 +42,7 @@ export function acceptedIn(options: unknown = {}): RunFindingPattern[] {
   );
   const entry = v.union([
     cause,
-    noted(pattern, { expects: 'an object with a cause, command, script, key, keys, file or place' }),
+    withMetadata(pattern, { expects: 'an object with a cause, command, script, key, keys, file or place' }),
   ]);
   checkFields('redisTestCluster.explore', { accept: optional(list(entry)) }, options);
   const { accept = [] } = options as { readonly accept?: readonly (FindingCause | RunFindingPattern)[] };
@@ -56,23 +56,23 @@ export function acceptedIn(options: unknown = {}): RunFindingPattern[] {
 export function isAcceptedAt(
   accept: readonly RunFindingPattern[],
   cause: FindingCause,
-  place: Place,
+  site: WriteSite,
 ): boolean {
-  const frames = [place.frame, ...place.misreadFrames];
+  const frames = [site.frame, ...site.misreadFrames];
   return accept.some(
     ({ file, place: mark, ...pattern }) =>
-      place.writes.every((write) => namesBlame(pattern, cause, write)) &&
+      site.writes.every((write) => matchesCauseAndCommand(pattern, cause, write)) &&
       frames.some(
         (frame) =>
-          (file === undefined || (frame !== null && globMatches(file, fileOf(frame)))) &&
-          (mark === undefined || mark === markOf({ ...place, frame })),
+          (file === undefined || (frame !== null && globMatches(file, relativeFileOf(frame)))) &&
+          (mark === undefined || mark === markOf({ ...site, frame })),
       ),
   );
 }
 
 /** The narrowest `accept` entry that matches this finding in every run, also after lines have moved. */
-export function entryFor(cause: FindingCause, place: Place, secrets: Secrets): RunFindingPattern {
-  const { frame, writes } = place;
+export function acceptEntryFor(cause: FindingCause, site: WriteSite, secrets: Secrets): RunFindingPattern {
+  const { frame, writes } = site;
   const [{ name, script }] = writes;
   const key = globOf(
     writes.map(({ keys: [first = ''] }) => first),
@@ -81,19 +81,19 @@ export function entryFor(cause: FindingCause, place: Place, secrets: Secrets): R
   const hasKey = key !== '*';
   const widest = writes.reduce((one, other) => (other.keys.length > one.keys.length ? other : one));
   const families = groupedBy([...new Set(writes.flatMap(({ keys }) => keys))], (one) =>
-    prefixOf({ keys: [one] }),
+    keyPrefixOf({ keys: [one] }),
   );
   return {
     cause,
-    command: familyOf(name),
-    ...(script !== '' && { script: script.slice(0, SCRIPT_DIGITS) }),
+    command: commandFamilyOf(name),
+    ...(script !== '' && { script: script.slice(0, SCRIPT_HASH_DIGITS) }),
     ...(hasKey && { key }),
-    ...keysField(
+    ...acceptKeysField(
       widest,
       [...families.values()].map((keys) => globOf(keys, secrets)),
     ),
-    ...(frame !== null && { file: fileOf(frame).replace(/[*?[\]\\]/g, '\\$&') }),
-    ...((frame !== null || !hasKey) && { place: markOf(place) }),
+    ...(frame !== null && { file: relativeFileOf(frame).replace(/[*?[\]\\]/g, '\\$&') }),
+    ...((frame !== null || !hasKey) && { place: markOf(site) }),
   };
 }
 
@@ -110,12 +110,12 @@ function globOf(keys: readonly ByteString[], secrets: Secrets): string {
  * Hashes a line of code that sends a write, for the `place` field of an `accept` entry. Unlike the id in a
  * replay string, the hash does not change when the tests reach more or fewer lines.
  */
-function markOf({ frame, writes: [write] }: Place): string {
-  return hashOf([write.kind, ...(frame === null ? [prefixOf(write)] : lineOf(frame))]);
+function markOf({ frame, writes: [write] }: WriteSite): string {
+  return stableHash([write.kind, ...(frame === null ? [keyPrefixOf(write)] : lineOf(frame))]);
 }
 
 /** Identifies a source line without its number: by its text, and by how many equal lines precede it. */
-function lineOf({ file, line }: Frame): string[] {
+function lineOf({ file, line }: StackFrame): string[] {
   try {
     const lines = readFileSync(file, 'latin1')
       .split('\n', line)

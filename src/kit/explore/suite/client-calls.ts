@@ -7,7 +7,7 @@ import { type CallSites, captureCallSites } from '../../../runtime/call-sites.js
 import { isClientFile } from '../../../runtime/client-files.js';
 import { libraryOf } from '../stack-frames.js';
 
-export const STACK_FRAMES = 50;
+export const STACK_TRACE_LIMIT = 50;
 /**
  * How many frames are captured to classify a promise: enough to get past the hooks of Node.js, and from a
  * library to the code that has called it.
@@ -33,7 +33,7 @@ interface Call {
   stack?: string;
 }
 
-export class ClientCalls {
+export class ClientCallStacks {
   readonly #calls = new WeakMap<object, Call>();
   /** The unsettled calls that pending() has yet to list. */
   readonly #unlisted = new Set<Call>();
@@ -70,7 +70,7 @@ export class ClientCalls {
       if (inner === OF_CLIENT) {
         // Clients make the promise of a command with `new Promise`, whose stack frame has no file name.
         if (parent === undefined && sites.some((site) => site.getFileName() == null))
-          this.#add(promise, { sites: captureCallSites(init, STACK_FRAMES), entry });
+          this.#add(promise, { sites: captureCallSites(init, STACK_TRACE_LIMIT), entry });
       } else if (inner !== undefined && outer === OF_PROJECT) {
         entry = { library: inner, sites };
         this.#hasEntered = true;

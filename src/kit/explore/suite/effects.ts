@@ -6,7 +6,7 @@ import { digestOfValue } from '../../../server/commands/server/debug/digest.js';
 import type { Database } from '../../../server/keyspace/database.js';
 import { DEFAULT_VERSION } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import type { KeyUse, Write } from './wire.js';
+import type { ProxiedWrite, WrittenKey } from './command-proxy.js';
 
 /** The most elements of a value that is compared before and after a write. Larger ones would slow the run. */
 const MAX_COMPARED = 1000;
@@ -22,7 +22,7 @@ const NEUTRAL = /^(?:H?P?EXPIRE(?:AT)?|[LX]TRIM)$/;
  */
 type Direction = 'up' | 'down' | 'longer' | 'shorter' | 'any';
 
-export interface Change {
+export interface KeyChange {
   readonly key: ByteString;
   readonly direction: Direction;
   /** The hash field or sorted set member that is incremented. */
@@ -33,7 +33,7 @@ export interface Change {
  * Classifies how a call changes its key.
  * @returns null if it cannot add to or undo another repeated write.
  */
-export function changeOf({ name, argv, key }: KeyUse): Change | null {
+export function keyChangeOf({ name, argv, key }: WrittenKey): KeyChange | null {
   if (NEUTRAL.test(name)) return null;
   if (APPENDS.test(name)) return { key, direction: 'longer' };
   if (POPS.test(name)) return { key, direction: 'shorter' };
@@ -56,12 +56,12 @@ export class AdditiveChanges {
    * Adds the changes of a write.
    * @returns false, and leaves the write out, if it can undo those before it.
    */
-  add(changes: readonly Change[]): boolean {
+  add(changes: readonly KeyChange[]): boolean {
     const signs = new Set(
       changes.map((one) => one.direction).filter((one) => one === 'up' || one === 'down'),
     );
     const [sign] = signs.size === 1 ? signs : [];
-    const isOpposed = ({ key, direction }: Change): boolean =>
+    const isOpposed = ({ key, direction }: KeyChange): boolean =>
       this.#directions.has(key) && (direction === 'any' || this.#directions.get(key) !== direction);
     if (changes.some(isOpposed) || (sign !== undefined && sign !== (this.#sign ?? sign))) return false;
     this.#sign ??= sign;
@@ -72,22 +72,22 @@ export class AdditiveChanges {
 }
 
 /** Compares the keys of one write before and after it. A node counts a value as changed even if it is replaced by an equal one. */
-export class Comparison {
-  readonly #before = new Map<string, { readonly use: KeyUse; readonly digest: string | null }>();
+export class KeysBeforeAndAfter {
+  readonly #before = new Map<string, { readonly use: WrittenKey; readonly digest: string | null }>();
 
   /** Records the digest of a key's value. Call it before each use of a key. */
-  note(write: Write, use: KeyUse): void {
+  note(write: ProxiedWrite, use: WrittenKey): void {
     const { name, argv, database, key } = use;
     const id = `${database.index} ${key}`;
     // A command such as SUNIONSTORE is idempotent, unless its destination is also a source.
     const replaces = write.name === name && /STORE$/.test(name) && !argv.includes(argv[1] ?? '', 2);
     if (replaces || this.#before.has(id)) return;
-    const isCertain = (changeOf(use)?.direction ?? 'any') !== 'any';
+    const isCertain = (keyChangeOf(use)?.direction ?? 'any') !== 'any';
     this.#before.set(id, { use, digest: isCertain ? null : digestOf(database, key) });
   }
 
   /** Whether the write left all its keys as they were. Call it right after the write. */
-  isUnchanged({ calls }: Write): boolean {
+  isUnchanged({ calls }: ProxiedWrite): boolean {
     return (
       calls.every(({ hasChanged, keys }) => !hasChanged || keys.length > 0) &&
       [...this.#before.values()].every(

@@ -1,7 +1,7 @@
 /** Picks the lines that show a failure from the output of any test runner. */
 import { stripVTControlCharacters } from 'node:util';
-import { escaped } from '../../../base/arguments.js';
-import { shortened } from '../run/command-facts.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
+import { truncateText } from '../run/command-facts.js';
 import type { Secrets } from '../secrets.js';
 import type { RunOutcome } from './trials.js';
 
@@ -38,7 +38,9 @@ export function failingLines(
     hasHung
       ? `The command did not end within ${Math.round(realMs / 1000)} s.`
       : `The command exited with ${code}.`,
-    ...shown.map((line) => escaped(shortened(secrets.redact(line.slice(indent)), LINE_LENGTH))),
+    ...shown.map((line) =>
+      escapeControlCharacters(truncateText(secrets.redact(line.slice(indent)), LINE_LENGTH)),
+    ),
   ];
 }
 

@@ -7,12 +7,12 @@ import { openSync, writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { threadId } from 'node:worker_threads';
 import { type CallSites, captureCallSites, stackOf } from '../../../runtime/call-sites.js';
-import { NEAR_CLIENT } from '../../../runtime/client-files.js';
+import { POSSIBLE_CLIENT_PATH } from '../../../runtime/client-files.js';
 import { splitData, tapSocket } from '../../../runtime/net/socket-tap.js';
 import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
-import { beginsCommand } from '../../guard/clients.js';
+import { startsWithRedisCommand } from '../../guard/clients.js';
 import type { joinRouter } from '../../routing/router.js';
-import { ClientCalls, STACK_FRAMES } from './client-calls.js';
+import { ClientCallStacks, STACK_TRACE_LIMIT } from './client-calls.js';
 
 // Keep references to the original functions, because a test may mock them.
 const [write, { stringify }, { nextTick }, enqueue] = [writeSync, JSON, process, queueMicrotask];
@@ -24,7 +24,7 @@ const MAX_CALLERS = 100;
  * A line of the notes file. `port` is the client's end of a connection, `at` and `read` count its bytes, and
  * `stack` is an id.
  */
-export type SenderNote =
+export type SenderLogLine =
   | { readonly kind: 'stack'; readonly id: string; readonly text: string }
   | { readonly kind: 'open'; readonly port: number }
   | {
@@ -50,7 +50,7 @@ export function noteSenders(
   whenLoaded: (files: RegExp, listener: () => void) => void,
 ): void {
   const notes = new Notes(file);
-  whenLoaded(NEAR_CLIENT, () => notes.calls.watch());
+  whenLoaded(POSSIBLE_CLIENT_PATH, () => notes.calls.watch());
   const follow = (socket: Socket): void => {
     const tracer = new SocketTracer(socket, notes);
     tapSocket(socket, (direction, bytes) => {
@@ -67,7 +67,7 @@ export function noteSenders(
 }
 
 class Notes {
-  readonly calls = new ClientCalls();
+  readonly calls = new ClientCallStacks();
   readonly #file: number;
   readonly #ids = new Map<string, string>();
   #count = 0;
@@ -76,7 +76,7 @@ class Notes {
     this.#file = openSync(file, 'a');
   }
 
-  add(note: SenderNote): void {
+  add(note: SenderLogLine): void {
     if (this.#count++ < MAX_NOTES) write(this.#file, `${stringify(note)}\n`);
   }
 
@@ -117,7 +117,7 @@ class SocketTracer {
 
   onWrite(bytes: Uint8Array): void {
     const [at, notes] = [this.#written, this.#notes];
-    this.#isRedis ??= beginsCommand(bytes);
+    this.#isRedis ??= startsWithRedisCommand(bytes);
     if (!this.#isRedis) return;
     if (at === 0) {
       // Start watching here at the latest, because whenLoaded() does not report a client that is an ES
@@ -127,7 +127,7 @@ class SocketTracer {
       notes.add({ kind: 'open', port: this.#port });
     }
     this.#written += bytes.byteLength;
-    const stack = notes.idOf(captureCallSites(this.onWrite, STACK_FRAMES));
+    const stack = notes.idOf(captureCallSites(this.onWrite, STACK_TRACE_LIMIT));
     const pending = notes.calls.pending((sites) => notes.idOf(sites)).slice(-MAX_CALLERS);
     notes.add({ kind: 'write', port: this.#port, at, read: this.#read, stack, pending });
     if (this.#isInBurst) return;

@@ -3,10 +3,10 @@
  */
 import type { Database } from '../../../server/keyspace/database.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { hasWritten, type KeyUse, type WireListener, type Write } from './wire.js';
+import { hasChangedData, type ProxiedWrite, type ProxyListener, type WrittenKey } from './command-proxy.js';
 
 /** The maximum number of writes that are recorded, to bound memory. Later writes are ignored. */
-export const MAX_WRITES = 100_000;
+export const MAX_RECORDED_WRITES = 100_000;
 /** Commands that set a TTL without writing a value. */
 const SETS_TTL = /^(?:P?EXPIRE(?:AT)?|GETEX)$/;
 /**
@@ -19,34 +19,34 @@ const LONGEST_GAP_MS = 1000;
  * A key that one write left without a TTL until a second write set it. A crash in between would keep the key
  * forever.
  */
-export interface TtlGap {
+export interface KeyWithLateTtl {
   readonly key: ByteString;
-  readonly first: Write;
-  readonly second: Write;
+  readonly first: ProxiedWrite;
+  readonly second: ProxiedWrite;
 }
 
-export class Recording implements WireListener {
+export class WriteRecorder implements ProxyListener {
   /** The writes that had an effect, in order. */
-  readonly writes: Write[] = [];
-  readonly #gaps: TtlGap[] = [];
+  readonly writes: ProxiedWrite[] = [];
+  readonly #gaps: KeyWithLateTtl[] = [];
   /** For each key without a TTL, the write that created it or took its TTL away. */
-  readonly #withoutTtl = new WeakMap<Database, Map<ByteString, Write>>();
+  readonly #withoutTtl = new WeakMap<Database, Map<ByteString, ProxiedWrite>>();
 
-  get gaps(): TtlGap[] {
+  get gaps(): KeyWithLateTtl[] {
     return this.#gaps.filter((gap) => !isDeliberate(gap));
   }
 
   get isFull(): boolean {
-    return this.writes.length >= MAX_WRITES;
+    return this.writes.length >= MAX_RECORDED_WRITES;
   }
 
-  onKey(write: Write, { name, database, key }: KeyUse): () => void {
+  onKey(write: ProxiedWrite, { name, database, key }: WrittenKey): () => void {
     const before = stateOf(database, key);
     const value = database.peekStored(key);
     return () => {
       const after = stateOf(database, key);
       if (after === before || this.isFull) return;
-      const withoutTtl = this.#withoutTtl.get(database) ?? new Map<ByteString, Write>();
+      const withoutTtl = this.#withoutTtl.get(database) ?? new Map<ByteString, ProxiedWrite>();
       this.#withoutTtl.set(database, withoutTtl);
       const first = withoutTtl.get(key);
       withoutTtl.delete(key);
@@ -61,8 +61,8 @@ export class Recording implements WireListener {
     };
   }
 
-  afterRun(write: Write): boolean {
-    if (!this.isFull && hasWritten(write)) this.writes.push(write);
+  afterRun(write: ProxiedWrite): boolean {
+    if (!this.isFull && hasChangedData(write)) this.writes.push(write);
     write.frame = [];
     write.reads = [];
     return false;
@@ -73,7 +73,7 @@ export class Recording implements WireListener {
  * Whether the TTL comes from a script that also changes the key's value and other keys. Such a late TTL is
  * deliberate, as when the script finishes a job.
  */
-function isDeliberate({ key, second: { kind, calls } }: TtlGap): boolean {
+function isDeliberate({ key, second: { kind, calls } }: KeyWithLateTtl): boolean {
   const changed = calls.flatMap(({ name, hasChanged, keys }) =>
     hasChanged && !SETS_TTL.test(name) ? keys : [],
   );

@@ -1,21 +1,21 @@
 /** The text that `run --explore` prints: the findings in the form of explore(), and what it has not tried or not decided. */
-import { escaped } from '../../../base/arguments.js';
-import { counted } from '../../../base/words.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
+import { countWithNoun } from '../../../base/words.js';
 import { REMEDIES } from '../diagnosis/remedies.js';
-import { type Section, sectionText } from '../report/reporter.js';
-import { type CommandStep, storyLines } from '../report/story.js';
-import { wordText } from '../run/command-facts.js';
+import { type FindingSection, formatFinding } from '../report/reporter.js';
+import { type CommandStep, formatSteps } from '../report/steps.js';
+import { argumentText } from '../run/command-facts.js';
 import type { Secrets } from '../secrets.js';
-import { entryFor } from './accepted.js';
+import { acceptEntryFor } from './accepted.js';
+import type { ProxiedWrite } from './command-proxy.js';
 import { failingLines } from './failing-output.js';
-import { isHarmless, type Place, sourceOf } from './places.js';
-import { MAX_WRITES } from './recording.js';
+import { MAX_RECORDED_WRITES } from './recording.js';
 import type { SuiteFinding, SuiteResult } from './search.js';
-import type { Trial } from './trials.js';
-import type { Write } from './wire.js';
+import type { TrialResult } from './trials.js';
+import { isHarmless, sourceLineOf, type WriteSite } from './write-sites.js';
 
 const MAX_LISTED = 20;
-const UNDECIDED: readonly Trial['result'][] = [
+const UNDECIDED: readonly TrialResult['result'][] = [
   'not-resent',
   'recoverable',
   'other-cause',
@@ -23,7 +23,7 @@ const UNDECIDED: readonly Trial['result'][] = [
   'mixed-up',
 ];
 
-const REMARKS: readonly (readonly [Trial['result'], string])[] = [
+const REMARKS: readonly (readonly [TrialResult['result'], string])[] = [
   ['unnoticed', 'A retry changed data again or lost its result, and no test noticed'],
   ['not-resent', 'Not decided, because the command failed and the client did not send the write again'],
   [
@@ -40,24 +40,24 @@ const REMARKS: readonly (readonly [Trial['result'], string])[] = [
  * Formats the result of `run --explore`.
  * @param commandOf returns the command line that repeats a finding.
  */
-export function reportOf(
+export function formatSuiteReport(
   result: SuiteResult,
   secrets: Secrets,
   commandOf: (replay: string) => string,
 ): string {
   const { findings, accepted, output } = result;
   const sections = findings.map((finding, index) => {
-    const entry = entryFor(causeOf(finding), finding.place, secrets);
+    const entry = acceptEntryFor(causeOf(finding), finding.site, secrets);
     const section = {
       ...detailsOf(finding, output, secrets),
       faults: finding.fault,
-      source: sourceOf(finding.place),
-      replay: escaped(secrets.redact(commandOf(finding.replay))),
-      accept: escaped(JSON.stringify(entry, null, 1).replace(/\n */g, ' ')),
+      source: sourceLineOf(finding.site),
+      replay: escapeControlCharacters(secrets.redact(commandOf(finding.replay))),
+      accept: escapeControlCharacters(JSON.stringify(entry, null, 1).replace(/\n */g, ' ')),
     };
-    return sectionText(section, index, findings.length);
+    return formatFinding(section, index, findings.length);
   });
-  const known = accepted.map((one) => `${withSource(detailsOf(one, output, secrets).title, one.place)}`);
+  const known = accepted.map((one) => `${withSource(detailsOf(one, output, secrets).title, one.site)}`);
   return [
     headlineOf(result),
     ...sections,
@@ -74,10 +74,10 @@ export function reportOf(
 }
 
 function headlineOf({ findings, trials, ending }: SuiteResult): string {
-  if (findings.length > 0) return `run --explore found ${counted(findings.length, 'problem')}.`;
+  if (findings.length > 0) return `run --explore found ${countWithNoun(findings.length, 'problem')}.`;
   const open = [...trials.values()].filter(({ result }) => UNDECIDED.includes(result)).length;
   const late = ending === 'timeout' ? ' The time was up before it had tried everything.' : '';
-  return `run --explore found no problems.${late}${open === 0 ? '' : ` It could not decide ${counted(open, 'place')}.`}`;
+  return `run --explore found no problems.${late}${open === 0 ? '' : ` It could not decide ${countWithNoun(open, 'place')}.`}`;
 }
 
 function causeOf(finding: SuiteFinding) {
@@ -88,14 +88,14 @@ function detailsOf(
   finding: SuiteFinding,
   usualOutput: string,
   secrets: Secrets,
-): Pick<Section, 'title' | 'story' | 'error' | 'proof' | 'remedy'> {
+): Pick<FindingSection, 'title' | 'story' | 'error' | 'proof' | 'remedy'> {
   if (finding.fault === 'app-crash') {
     const { first, second } = finding.gap;
-    const key = wordText(finding.gap.key, secrets);
-    const later = sourceOf(finding.later);
+    const key = argumentText(finding.gap.key, secrets);
+    const later = sourceLineOf(finding.later);
     return {
       title: `A crash after ${first.text} would leave ${key} without its TTL`,
-      story: storyLines(
+      story: formatSteps(
         [
           stepOf(first),
           { note: 'the application crashes', node: '' },
@@ -124,7 +124,7 @@ function detailsOf(
   return {
     title: repeat.title,
     story: [
-      ...storyLines(steps, false),
+      ...formatSteps(steps, false),
       ...(more === 0 ? [] : [`(${more} more ${more === 1 ? 'reply is' : 'replies are'} lost at this place)`]),
     ],
     error: failingLines(outcome, [usualOutput, passing ?? ''], secrets),
@@ -139,7 +139,7 @@ function stepOf({
   text,
   reply,
   errorCode = null,
-}: Pick<Write, 'text' | 'reply'> & Partial<Write>): CommandStep {
+}: Pick<ProxiedWrite, 'text' | 'reply'> & Partial<ProxiedWrite>): CommandStep {
   const flags = {
     isOnReplica: false,
     isOnOldPrimary: false,
@@ -163,12 +163,12 @@ function stepOf({
 }
 
 function summaryOf(result: SuiteResult): string[] {
-  const { places, trials, runs, realMs, ending } = result;
-  const took = `in ${counted(runs, 'run')} and ${Math.round(realMs / 1000)} s`;
+  const { sites, trials, runs, realMs, ending } = result;
+  const took = `in ${countWithNoun(runs, 'run')} and ${Math.round(realMs / 1000)} s`;
   const remarks = REMARKS.flatMap(([kind, heading]) =>
     listOf(
       heading,
-      [...trials].flatMap(([place, trial]) => (trial.result === kind ? textOf(place) : [])),
+      [...trials].flatMap(([site, trial]) => (trial.result === kind ? textOf(site) : [])),
     ),
   );
   if (ending === 'replay-without-place')
@@ -176,13 +176,13 @@ function summaryOf(result: SuiteResult): string[] {
       'The command no longer writes at that place, so nothing was tried. Explore again without --replay.',
     ];
   if (ending === 'replay') return [`Replayed one place ${took}.`, ...remarks];
-  const harmless = places.all.filter(isHarmless);
-  const left = places.all.filter((place) => !trials.has(place) && !isHarmless(place));
+  const harmless = sites.all.filter(isHarmless);
+  const left = sites.all.filter((site) => !trials.has(site) && !isHarmless(site));
   const tried = [...trials.values()].filter(
     (trial) => trial.result !== 'not-reached' && trial.result !== 'mixed-up',
   ).length;
   return [
-    `Tried ${tried} of ${counted(places.all.length, 'place')} that write${places.all.length === 1 ? 's' : ''} ${took}.`,
+    `Tried ${tried} of ${countWithNoun(sites.all.length, 'place')} that write${sites.all.length === 1 ? 's' : ''} ${took}.`,
     ...remarks,
     ...listOf(
       ending === 'timeout'
@@ -197,10 +197,10 @@ function summaryOf(result: SuiteResult): string[] {
       : []),
     ...(harmless.length === 0
       ? []
-      : [`Left out: ${counted(harmless.length, 'place')} where a repeat only overwrites.`]),
-    ...(places.inTests === 0 ? [] : [`Left out: ${counted(places.inTests, 'place')} in test files.`]),
+      : [`Left out: ${countWithNoun(harmless.length, 'place')} where a repeat only overwrites.`]),
+    ...(sites.inTests === 0 ? [] : [`Left out: ${countWithNoun(sites.inTests, 'place')} in test files.`]),
     ...(result.hasTooManyWrites
-      ? [`Left out: all after the first ${MAX_WRITES.toLocaleString('en')} writes.`]
+      ? [`Left out: all after the first ${MAX_RECORDED_WRITES.toLocaleString('en')} writes.`]
       : []),
     ...(result.hasUnseenCommands ? ['Left out: the commands of a connection after CLIENT REPLY.'] : []),
   ];
@@ -212,11 +212,11 @@ function listOf(heading: string, items: readonly string[]): string[] {
   return [`${heading}:`, ...[...items.slice(0, MAX_LISTED), ...more].map((item) => `  ${item}`)];
 }
 
-function textOf(place: Place): string {
-  return withSource(place.writes[0].text, place);
+function textOf(site: WriteSite): string {
+  return withSource(site.writes[0].text, site);
 }
 
-function withSource(text: string, place: Place): string {
-  const source = sourceOf(place);
+function withSource(text: string, site: WriteSite): string {
+  const source = sourceLineOf(site);
   return source === null ? text : `${source}: ${text}`;
 }

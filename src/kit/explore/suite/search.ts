@@ -2,27 +2,27 @@
  * `run --explore`: records one run of the test command, and then loses replies at each call site that writes,
  * as mutation testing tries each line.
  */
-import { invalid, show } from '../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { counted } from '../../../base/words.js';
+import { countWithNoun } from '../../../base/words.js';
 import { realMonotonicMs } from '../../../runtime/natives.js';
-import type { Progress } from '../report/progress.js';
+import type { ProgressLine } from '../report/progress.js';
 import type { Secrets } from '../secrets.js';
 import type { RunFindingPattern } from '../types.js';
 import { isAcceptedAt } from './accepted.js';
+import { CommandProxy } from './command-proxy.js';
 import { failingLines, showsFailure } from './failing-output.js';
-import { isHarmless, isLowRisk, type Place, Places } from './places.js';
-import { Recording, type TtlGap } from './recording.js';
-import type { Senders } from './senders.js';
+import { type KeyWithLateTtl, WriteRecorder } from './recording.js';
+import type { CommandSenders } from './senders.js';
 import {
-  type Choice,
-  type CommandRun,
   type FailedRun,
   type RunOutcome,
-  type Trial,
-  Trials,
+  type TestCommandRun,
+  type TrialResult,
+  type WriteSelection,
+  WriteSiteTrials,
 } from './trials.js';
-import { Wire } from './wire.js';
+import { isHarmless, isLowRisk, type WriteSite, WriteSites } from './write-sites.js';
 
 /** The first run gets at least this much real time. */
 const FIRST_RUN_MS = 600_000;
@@ -34,30 +34,30 @@ const EXTENDED_TIMEOUT_FACTOR = 5;
 const RECHECKS = 3;
 const REPLAY = /^(lost-reply|app-crash)@(\w+\.\w+\.\d+)(?::(alone|first|one-way|part\d))?$/;
 
-export interface SuitePlan {
+export interface SuiteSearchOptions {
   readonly timeoutMs: number;
   readonly replay: string | undefined;
   readonly accept: readonly RunFindingPattern[];
   readonly secrets: Secrets;
   readonly signal: AbortSignal;
-  readonly progress: Pick<Progress, 'show' | 'clear'>;
+  readonly progress: Pick<ProgressLine, 'show' | 'clear'>;
   /** Runs the test command on new nodes. It rejects once the signal has aborted. */
-  readonly run: (run: CommandRun) => Promise<RunOutcome>;
+  readonly run: (run: TestCommandRun) => Promise<RunOutcome>;
 }
 
-export type SuiteFinding = { readonly place: Place; readonly replay: string } & (
-  | ({ readonly fault: 'lost-reply'; readonly choice: Choice } & FailedRun)
-  | { readonly fault: 'app-crash'; readonly gap: TtlGap; readonly later: Place }
+export type SuiteFinding = { readonly site: WriteSite; readonly replay: string } & (
+  | ({ readonly fault: 'lost-reply'; readonly choice: WriteSelection } & FailedRun)
+  | { readonly fault: 'app-crash'; readonly gap: KeyWithLateTtl; readonly later: WriteSite }
 );
 
 export interface SuiteResult {
   readonly findings: readonly SuiteFinding[];
   readonly accepted: readonly SuiteFinding[];
-  readonly places: Places;
+  readonly sites: WriteSites;
   /**
    * The result for each call site that was tried. The others were harmless, or the search ended before them.
    */
-  readonly trials: ReadonlyMap<Place, Trial>;
+  readonly trials: ReadonlyMap<WriteSite, TrialResult>;
   /** The test command's output in the run without faults. */
   readonly output: string;
   readonly runs: number;
@@ -68,21 +68,24 @@ export interface SuiteResult {
 }
 
 export class SuiteSearch {
-  readonly #plan: SuitePlan;
+  readonly #plan: SuiteSearchOptions;
   readonly #replay: RegExpExecArray | null;
   readonly #startMs = realMonotonicMs();
-  readonly #trials = new Map<Place, Trial>();
+  readonly #trials = new Map<WriteSite, TrialResult>();
   readonly #findings: SuiteFinding[] = [];
   readonly #accepted: SuiteFinding[] = [];
-  #candidates: readonly Place[] = [];
+  #candidates: readonly WriteSite[] = [];
   #runs = 0;
 
   /** @throws RedisTestClusterError INVALID_ARGUMENT if the replay string is malformed. */
-  constructor(plan: SuitePlan) {
+  constructor(plan: SuiteSearchOptions) {
     this.#plan = plan;
     this.#replay = REPLAY.exec(plan.replay ?? '');
     if (plan.replay !== undefined && this.#replay === null)
-      invalid('run', `--replay must be copied from the Replay line of a finding, got ${show(plan.replay)}`);
+      throwInvalidArgument(
+        'run',
+        `--replay must be copied from the Replay line of a finding, got ${describeValue(plan.replay)}`,
+      );
   }
 
   /**
@@ -92,34 +95,34 @@ export class SuiteSearch {
    */
   async run(): Promise<SuiteResult> {
     const { secrets, timeoutMs, accept, signal } = this.#plan;
-    const recording = new Recording();
-    const wire = new Wire(recording, secrets);
+    const recording = new WriteRecorder();
+    const proxy = new CommandProxy(recording, secrets);
     const clean = await this.#run({
-      wire,
+      proxy,
       isShown: false,
       limitMs: Math.max(timeoutMs, FIRST_RUN_MS),
     });
     if (clean.code !== 0) throw failsWithoutFaults(clean, secrets);
-    const senders = wire.senders as Senders;
-    const places = new Places(recording.writes, senders);
-    if (places.all.length === 0 && this.#replay === null) throw nothingToExplore(places);
-    this.#addGaps(recording.gaps, places, senders);
+    const senders = proxy.senders as CommandSenders;
+    const sites = new WriteSites(recording.writes, senders);
+    if (sites.all.length === 0 && this.#replay === null) throw nothingToExplore(sites);
+    this.#addGaps(recording.gaps, sites, senders);
     const limitMs = 2 * clean.realMs + SPARE_MS;
     const limits = {
       usual: limitMs,
       extended: EXTENDED_TIMEOUT_FACTOR * limitMs,
       replay: Math.max(EXTENDED_TIMEOUT_FACTOR * limitMs, timeoutMs),
     };
-    const trials = new Trials({
-      places,
+    const trials = new WriteSiteTrials({
+      sites,
       secrets,
-      run: (wire, mode) => this.#run({ wire, isShown: mode === 'replay', limitMs: limits[mode] }),
+      run: (proxy, mode) => this.#run({ proxy, isShown: mode === 'replay', limitMs: limits[mode] }),
       showsFailure,
-      isAccepted: (cause, place) => isAcceptedAt(accept, cause, place),
+      isAccepted: (cause, site) => isAcceptedAt(accept, cause, site),
     });
     const ending = await (this.#replay === null
-      ? this.#tryAll(places, trials)
-      : this.#repeat(places, trials)
+      ? this.#tryAll(sites, trials)
+      : this.#repeat(sites, trials)
     ).catch((error: unknown) => {
       if (!signal.aborted) throw error;
       return 'interrupted' as const;
@@ -131,93 +134,93 @@ export class SuiteSearch {
     return {
       findings: this.#findings,
       accepted: this.#accepted,
-      places,
+      sites,
       trials: this.#trials,
       output: clean.output,
       runs: this.#runs,
       realMs: realMonotonicMs() - this.#startMs,
       ending,
-      hasUnseenCommands: wire.hasUnseenCommands,
+      hasUnseenCommands: proxy.hasUnseenCommands,
       hasTooManyWrites: recording.isFull,
     };
   }
 
-  async #tryAll(places: Places, trials: Trials): Promise<SuiteResult['ending']> {
-    this.#candidates = places.all.filter((place) => !isHarmless(place));
+  async #tryAll(sites: WriteSites, trials: WriteSiteTrials): Promise<SuiteResult['ending']> {
+    this.#candidates = sites.all.filter((site) => !isHarmless(site));
     const lowRisk = this.#candidates.filter(isLowRisk);
-    const parts: (readonly [Place, Choice])[] = [];
-    for (const place of this.#candidates) {
-      if (place === lowRisk[0] && lowRisk.length > 2 && !this.#isLate)
+    const parts: (readonly [WriteSite, WriteSelection])[] = [];
+    for (const site of this.#candidates) {
+      if (site === lowRisk[0] && lowRisk.length > 2 && !this.#isLate)
         for (const [one, trial] of (await trials.tryTogether(lowRisk)) ?? []) this.#trials.set(one, trial);
-      if (this.#trials.has(place)) continue;
+      if (this.#trials.has(site)) continue;
       if (this.#isLate) return 'timeout';
-      const trial = await trials.try(place, 'all', false);
-      this.#note(place, trial, 'all');
-      if (trial.result === 'unnoticed') parts.push(...trial.parts.map((part) => [place, part] as const));
+      const trial = await trials.try(site, 'all', false);
+      this.#note(site, trial, 'all');
+      if (trial.result === 'unnoticed') parts.push(...trial.parts.map((part) => [site, part] as const));
       if (trial.result !== 'unnoticed' || !trial.mayHaveCancelled) continue;
-      const oneWay = await trials.try(place, 'one-way', false);
+      const oneWay = await trials.try(site, 'one-way', false);
       if (oneWay.result !== 'harmless' && oneWay.result !== 'not-reached')
-        this.#note(place, oneWay, 'one-way');
+        this.#note(site, oneWay, 'one-way');
     }
     // If the tests failed even with harmless retries, try that call site again with only one lost reply. Each
     // lost reply causes a reconnect, and the delay of many reconnects can be enough to fail a test.
-    for (const [place, trial] of this.#trials) {
+    for (const [site, trial] of this.#trials) {
       if (trial.result !== 'other-cause' || !trial.mayPassWithFewer || this.#isLate) continue;
-      const single = await trials.try(place, 'first', false);
-      if ('repeat' in single) this.#note(place, single, 'first');
+      const single = await trials.try(site, 'first', false);
+      if ('repeat' in single) this.#note(site, single, 'first');
     }
-    parts.unshift(...[...trials.batchedWithOthers].map((place) => [place, 'alone'] as const));
+    parts.unshift(...[...trials.batchedWithOthers].map((site) => [site, 'alone'] as const));
     // Runs that lose only some of the replies seldom find more, so they come after every call site has been
     // tried.
-    for (const [place, part] of parts) {
-      if ('repeat' in (this.#trials.get(place) as Trial)) continue;
+    for (const [site, part] of parts) {
+      if ('repeat' in (this.#trials.get(site) as TrialResult)) continue;
       if (this.#isLate) return 'timeout';
-      const trial = await trials.try(place, part, false);
-      if ('repeat' in trial || trial.result === 'mixed-up') this.#note(place, trial, part);
+      const trial = await trials.try(site, part, false);
+      if ('repeat' in trial || trial.result === 'mixed-up') this.#note(site, trial, part);
     }
     if ([...this.#trials.values()].some(({ result }) => result === 'unconfirmed'))
       await this.#recheck(trials);
     return 'complete';
   }
 
-  async #recheck(trials: Trials): Promise<void> {
+  async #recheck(trials: WriteSiteTrials): Promise<void> {
     for (const finding of [...this.#findings]) {
       if (finding.fault !== 'lost-reply' || this.#isLate) continue;
-      if (await trials.keepsFailing(finding.place, finding.choice, RECHECKS)) continue;
+      if (await trials.keepsFailing(finding.site, finding.choice, RECHECKS)) continue;
       this.#findings.splice(this.#findings.indexOf(finding), 1);
-      this.#trials.set(finding.place, { result: 'unconfirmed' });
+      this.#trials.set(finding.site, { result: 'unconfirmed' });
     }
   }
 
-  async #repeat(places: Places, trials: Trials): Promise<SuiteResult['ending']> {
+  async #repeat(sites: WriteSites, trials: WriteSiteTrials): Promise<SuiteResult['ending']> {
     const [, fault, id, choice = 'all'] = this.#replay as RegExpExecArray;
-    const place = places.all.find((one) => one.id === id);
-    if (place === undefined) return 'replay-without-place';
+    const site = sites.all.find((one) => one.id === id);
+    if (site === undefined) return 'replay-without-place';
     if (fault !== 'lost-reply') return 'replay';
-    this.#candidates = [place];
-    this.#note(place, await trials.try(place, choice as Choice, true), choice as Choice);
+    this.#candidates = [site];
+    this.#note(site, await trials.try(site, choice as WriteSelection, true), choice as WriteSelection);
     return 'replay';
   }
 
-  #note(place: Place, trial: Trial, choice: Choice): void {
-    this.#trials.set(place, trial);
+  #note(site: WriteSite, trial: TrialResult, choice: WriteSelection): void {
+    this.#trials.set(site, trial);
     if (!('repeat' in trial)) return;
     const finding = {
       ...trial,
       fault: 'lost-reply',
-      place,
+      site,
       choice,
-      replay: `lost-reply@${place.id}${choice === 'all' ? '' : `:${choice}`}`,
+      replay: `lost-reply@${site.id}${choice === 'all' ? '' : `:${choice}`}`,
     } as const;
     (trial.result === 'finding' ? this.#findings : this.#accepted).push(finding);
   }
 
-  #addGaps(gaps: readonly TtlGap[], places: Places, senders: Senders): void {
-    const seen = new Set<Place>();
+  #addGaps(gaps: readonly KeyWithLateTtl[], sites: WriteSites, senders: CommandSenders): void {
+    const seen = new Set<WriteSite>();
     for (const gap of gaps) {
       const { first, second } = gap;
-      const [place, later] = [places.of(first), places.of(second)];
-      if (place === undefined || later === undefined || seen.has(place)) continue;
+      const [site, later] = [sites.of(first), sites.of(second)];
+      if (site === undefined || later === undefined || seen.has(site)) continue;
       const [one = null, other = null] = [first, second].map(({ position }) => senders.of(position)?.test);
       // Do not report a write and its separate EXPIRE if they come from two lines of a test, which sets the
       // TTL later on purpose, or from one pipeline.
@@ -226,11 +229,11 @@ export class SuiteSearch {
         senders.areTogether(first.position, second.position)
       )
         continue;
-      seen.add(place);
-      const replay = `app-crash@${place.id}`;
+      seen.add(site);
+      const replay = `app-crash@${site.id}`;
       if ((this.#plan.replay ?? replay) !== replay) continue;
-      const isAccepted = isAcceptedAt(this.#plan.accept, 'partial-update', place);
-      (isAccepted ? this.#accepted : this.#findings).push({ fault: 'app-crash', place, later, gap, replay });
+      const isAccepted = isAcceptedAt(this.#plan.accept, 'partial-update', site);
+      (isAccepted ? this.#accepted : this.#findings).push({ fault: 'app-crash', site, later, gap, replay });
     }
   }
 
@@ -238,12 +241,12 @@ export class SuiteSearch {
     return realMonotonicMs() - this.#startMs >= this.#plan.timeoutMs;
   }
 
-  #run(run: CommandRun): Promise<RunOutcome> {
+  #run(run: TestCommandRun): Promise<RunOutcome> {
     const { progress } = this.#plan;
-    const tried = `${this.#trials.size} of ${counted(this.#candidates.length, 'place')}`;
+    const tried = `${this.#trials.size} of ${countWithNoun(this.#candidates.length, 'place')}`;
     progress.show(
       ++this.#runs,
-      this.#runs === 1 ? 'recording' : `${tried}, ${counted(this.#findings.length, 'problem')}`,
+      this.#runs === 1 ? 'recording' : `${tried}, ${countWithNoun(this.#findings.length, 'problem')}`,
     );
     if (run.isShown) progress.clear();
     return this.#plan.run(run);
@@ -263,7 +266,7 @@ function failsWithoutFaults(outcome: RunOutcome, secrets: Secrets): RedisTestClu
   );
 }
 
-function nothingToExplore({ inTests }: Places): RedisTestClusterError {
+function nothingToExplore({ inTests }: WriteSites): RedisTestClusterError {
   return failure(
     inTests === 0
       ? "the command has written nothing to the launcher's nodes, so there is nothing to explore. Check that its tests use them, and not a mock or a server that they start."

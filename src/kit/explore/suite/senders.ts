@@ -2,14 +2,14 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { dirname, relative, sep } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
-import { isClientFile, isPartOfClient } from '../../../runtime/client-files.js';
-import { packagesWith } from '../../../runtime/libraries.js';
-import { PRELOAD } from '../../processes/preload.js';
-import { asReadByRelease10, type Frame, framesOf, placeOf } from '../stack-frames.js';
-import type { SenderNote } from './note-senders.js';
+import { isClientFile, isClientOrDependencyFile } from '../../../runtime/client-files.js';
+import { packagesWithRole } from '../../../runtime/libraries.js';
+import { PRELOAD_PATH } from '../../processes/preload.js';
+import { fileAndLineOf, parseStack, type StackFrame, withLegacyFramesOnly } from '../stack-frames.js';
+import type { SenderLogLine } from './note-senders.js';
 
 const READ_BYTES = 65_536;
-const PROMISES = packagesWith('promises');
+const PROMISES = packagesWithRole('promises');
 /**
  * Matches the stack frame of a library that wraps EventEmitter's emit(). That library must not be taken for
  * the sender of the commands that a client sends when it has connected.
@@ -20,7 +20,7 @@ const TEST_NAME =
   /(?:^|[/._-])(?:test|spec)s?\.\w+$|(?:^|\/)(?:test-|(?:vitest|jest)[.-]|setupTests\.)[^/]*$/;
 
 /** Where a command and its reply are in the bytes of their connection. */
-export interface Position {
+export interface BytePosition {
   /** The client's local port. */
   readonly port: number;
   readonly nthOfPort: number;
@@ -29,12 +29,12 @@ export interface Position {
   /** The number of the command's batch. The replies of one batch are sent together. */
   readonly batch: number;
   /** For an EVAL that follows a NOSCRIPT error, the position of the refused EVALSHA. */
-  readonly refused?: Position | undefined;
+  readonly refused?: BytePosition | undefined;
 }
 
-export interface Sender {
+export interface CommandSender {
   /** The innermost stack frame in the project, or else the frame of the library that called the client. */
-  readonly frame: Frame;
+  readonly frame: StackFrame;
   readonly isTest: boolean;
   /** `file:line` of the test that has led to the call, if the stack reaches that far. */
   readonly test: string | null;
@@ -42,26 +42,26 @@ export interface Sender {
    * The frame that release 0.10 took for the sender, if it could not read the whole stack. It is null if that
    * release found no sender.
    */
-  readonly misreadFrame?: Frame | null;
+  readonly misreadFrame?: StackFrame | null;
 }
 
-type Origin = Pick<Position, 'port' | 'nthOfPort'>;
+type Origin = Pick<BytePosition, 'port' | 'nthOfPort'>;
 
 /**
  * How commands are batched: all that a client sends until it returns to its event loop (`burst`), or one
  * socket write.
  */
-export type Unit = 'burst' | 'write';
+export type BatchUnit = 'burst' | 'write';
 
 interface ConnectionNotes {
   readonly pauses: { readonly at: number }[];
-  readonly writes: Extract<SenderNote, { kind: 'write' }>[];
+  readonly writes: Extract<SenderLogLine, { kind: 'write' }>[];
   /** The stack id of the call that each reply settled, by the reply's byte offset. */
   readonly replies: Map<number, string>;
 }
 
 /** The frame's file path, relative to the working directory and with `/` on every system. */
-export function fileOf({ file }: Frame): string {
+export function relativeFileOf({ file }: StackFrame): string {
   return relative(process.cwd(), file).replaceAll(sep, '/');
 }
 
@@ -69,8 +69,8 @@ export function isTestFile(file: string): boolean {
   return TEST_FOLDER.test(file) || TEST_NAME.test(file);
 }
 
-export class Senders {
-  readonly #senders = new Map<string, Sender | null>();
+export class CommandSenders {
+  readonly #senders = new Map<string, CommandSender | null>();
   /** The ids of the stack traces that have a frame in the promise library bluebird. */
   readonly #deferred = new Set<string>();
   /** For each stack, the client libraries that it passes through. */
@@ -113,7 +113,7 @@ export class Senders {
       if (note === null) continue;
       if (note.kind === 'stack') {
         this.#senders.set(note.id, senderIn(note.text));
-        const frames = framesOf(note.text);
+        const frames = parseStack(note.text);
         const clients = frames.flatMap(({ file, library }) => (isClientFile(file) ? (library ?? []) : []));
         this.#clients.set(note.id, [...new Set(clients)]);
         if (frames.some(({ library }) => library === 'bluebird')) this.#deferred.add(note.id);
@@ -129,7 +129,7 @@ export class Senders {
   }
 
   /** The code that sent a command. Null if no stack shows it, as for a program in another language. */
-  of(position: Position): Sender | null {
+  of(position: BytePosition): CommandSender | null {
     const stack = this.#notesOf(position)?.replies.get(position.replyAt) ?? this.#writeOf(position)?.stack;
     const sender = this.#senders.get(stack ?? '') ?? null;
     if (position.refused === undefined) return sender;
@@ -144,7 +144,7 @@ export class Senders {
    * Whether the command was sent from a bluebird callback, as ioredis 2 and 3 do. Its promises keep no call
    * stack.
    */
-  isDeferred(position: Position): boolean {
+  isDeferred(position: BytePosition): boolean {
     return this.#deferred.has(this.#writeOf(position)?.stack ?? '');
   }
 
@@ -152,7 +152,7 @@ export class Senders {
    * The code that may have sent a command which has no reply yet: the caller of the socket write, and the
    * client calls that were pending then.
    */
-  candidatesFor(position: Position): Sender[] {
+  candidatesFor(position: BytePosition): CommandSender[] {
     const write = this.#writeOf(position);
     const stacks =
       write === undefined
@@ -166,7 +166,7 @@ export class Senders {
    * The byte offset at which the batch that contains offset `at` ends. Infinity if the client is still
    * sending it, and null if the client process logged nothing about it.
    */
-  endOf(unit: Unit, origin: Origin, at: number): number | null {
+  endOf(unit: BatchUnit, origin: Origin, at: number): number | null {
     const { writes = [], pauses = [] } = this.#notesOf(origin) ?? {};
     const next = unit === 'write' ? writes[countUpTo(writes, at)] : undefined;
     const isSending = (writes.at(-1)?.at ?? -1) >= (pauses.at(-1)?.at ?? 0);
@@ -174,7 +174,7 @@ export class Senders {
   }
 
   /** Whether the client sent the second command before it had the reply to the first, as in a pipeline. */
-  areTogether(first: Position, second: Position): boolean {
+  areTogether(first: BytePosition, second: BytePosition): boolean {
     if (first.port !== second.port || first.nthOfPort !== second.nthOfPort) return false;
     return first.batch === second.batch || (this.#writeOf(second)?.read ?? Number.NaN) <= first.replyAt;
   }
@@ -192,7 +192,7 @@ export class Senders {
     return this.#byPort.get(port)?.[nthOfPort];
   }
 
-  #writeOf(position: Position): ConnectionNotes['writes'][number] | undefined {
+  #writeOf(position: BytePosition): ConnectionNotes['writes'][number] | undefined {
     const writes = this.#notesOf(position)?.writes ?? [];
     return writes[countUpTo(writes, position.requestAt) - 1];
   }
@@ -208,26 +208,26 @@ function countUpTo(notes: readonly { readonly at: number }[], at: number): numbe
   return low;
 }
 
-function parse(line: string): SenderNote | null {
+function parse(line: string): SenderLogLine | null {
   try {
-    return JSON.parse(line) as SenderNote;
+    return JSON.parse(line) as SenderLogLine;
   } catch {
     // A process may have been killed in the middle of its line.
     return null;
   }
 }
 
-function senderIn(stack: string): Sender | null {
-  const ownFolder = PRELOAD === null ? '\0' : dirname(PRELOAD) + sep;
-  const frames = framesOf(stack.replace(EMIT_OF_LIBRARY, '$1')).filter(
+function senderIn(stack: string): CommandSender | null {
+  const ownFolder = PRELOAD_PATH === null ? '\0' : dirname(PRELOAD_PATH) + sep;
+  const frames = parseStack(stack.replace(EMIT_OF_LIBRARY, '$1')).filter(
     ({ file, library }) =>
-      !file.startsWith(ownFolder) && !isPartOfClient(file) && !PROMISES.includes(library ?? ''),
+      !file.startsWith(ownFolder) && !isClientOrDependencyFile(file) && !PROMISES.includes(library ?? ''),
   );
   const own = frames.filter(({ library }) => library === null);
   const frame = own[0] ?? frames[0];
-  const test = own.find((one) => isTestFile(fileOf(one)));
+  const test = own.find((one) => isTestFile(relativeFileOf(one)));
   if (frame === undefined) return null;
-  const sender = { frame, isTest: frame === test, test: test === undefined ? null : placeOf(test) };
-  const readable = asReadByRelease10(stack);
+  const sender = { frame, isTest: frame === test, test: test === undefined ? null : fileAndLineOf(test) };
+  const readable = withLegacyFramesOnly(stack);
   return readable === stack ? sender : { ...sender, misreadFrame: senderIn(readable)?.frame ?? null };
 }

@@ -3,22 +3,22 @@
  * are dropped. If they fail, a rerun in which retries have no effect checks that the retry is the cause.
  */
 import {
-  type RepeatVerdict,
-  type Reread,
-  suspicionOf,
-  takeOf,
-  verdictOnRepeat,
-} from '../diagnosis/repeat-rules.js';
+  consumingCallOf,
+  judgeRetriedOverwrite,
+  judgeRetry,
+  type RepeatedRead,
+  type RetryVerdict,
+} from '../diagnosis/retry-rules.js';
 import type { Secrets } from '../secrets.js';
-import { placeOf as lineOf } from '../stack-frames.js';
+import { fileAndLineOf as lineOf } from '../stack-frames.js';
 import type { FindingCause } from '../types.js';
+import { CommandProxy, type ProxiedWrite } from './command-proxy.js';
+import { destinationKeysOf } from './consumed-items.js';
 import { AdditiveChanges } from './effects.js';
-import { holdingKeysOf } from './kept-items.js';
-import { type Loss, Losses, type LossPlan } from './losses.js';
-import type { Place, Places } from './places.js';
-import { MAX_WRITES } from './recording.js';
-import type { Sender, Senders } from './senders.js';
-import { Wire, type Write } from './wire.js';
+import { LostReplies, type LostReply, type LostReplyPlan } from './lost-replies.js';
+import { MAX_RECORDED_WRITES } from './recording.js';
+import type { CommandSender, CommandSenders } from './senders.js';
+import type { WriteSite, WriteSites } from './write-sites.js';
 
 /**
  * How many runs drop the replies to only a subset of a call site's writes. Run N picks the writes whose
@@ -28,16 +28,16 @@ const MAX_PARTS = 4;
 /** How often a run is attempted if it attributes writes to the wrong source line. */
 const MAX_ATTEMPTS = 3;
 
-export type Choice = LossPlan['choice'];
-type LossOptions = Pick<LossPlan, 'choice' | 'undoes'>;
+export type WriteSelection = LostReplyPlan['choice'];
+type LossOptions = Pick<LostReplyPlan, 'choice' | 'undoes'>;
 
 /**
  * Selects a run's timeout. `extended` and `replay` get more time, and the output of a `replay` is printed.
  */
 export type RunMode = 'usual' | 'extended' | 'replay';
 
-export interface CommandRun {
-  readonly wire: Wire;
+export interface TestCommandRun {
+  readonly proxy: CommandProxy;
   /** Real time after which the test command is killed. */
   readonly limitMs: number;
   /** Whether the test command's output is printed. */
@@ -51,16 +51,16 @@ export interface RunOutcome {
   readonly output: string;
 }
 
-export interface Repeat extends RepeatVerdict {
-  readonly first: Write;
-  readonly again: Write;
-  readonly reread: Reread | undefined;
-  readonly discard?: Write | undefined;
+export interface HarmfulRetry extends RetryVerdict {
+  readonly first: ProxiedWrite;
+  readonly again: ProxiedWrite;
+  readonly reread: RepeatedRead | undefined;
+  readonly discard?: ProxiedWrite | undefined;
 }
 
 /** A run that has failed, and in which a retry did harm. */
 export interface FailedRun {
-  readonly repeat: Repeat;
+  readonly repeat: HarmfulRetry;
   readonly outcome: RunOutcome;
   /** How many replies were lost. */
   readonly losses: number;
@@ -78,66 +78,70 @@ export interface FailedRun {
  * - `not-resent`, `other-cause`, `recoverable`, `unconfirmed`: it fails, and that proves nothing.
  * - `mixed-up`: the lost replies were not those of the call site.
  */
-export type Trial =
+export type TrialResult =
   | {
       readonly result: 'harmless' | 'not-reached' | 'mixed-up' | 'not-resent' | 'recoverable' | 'unconfirmed';
     }
-  | { readonly result: 'unnoticed'; readonly mayHaveCancelled: boolean; readonly parts: readonly Choice[] }
+  | {
+      readonly result: 'unnoticed';
+      readonly mayHaveCancelled: boolean;
+      readonly parts: readonly WriteSelection[];
+    }
   | { readonly result: 'other-cause'; readonly mayPassWithFewer: boolean }
   | ({ readonly result: 'finding' | 'accepted' } & FailedRun);
 
 export interface TrialTools {
-  readonly places: Places;
+  readonly sites: WriteSites;
   readonly secrets: Secrets;
-  readonly run: (wire: Wire, mode: RunMode) => Promise<RunOutcome>;
+  readonly run: (proxy: CommandProxy, mode: RunMode) => Promise<RunOutcome>;
   readonly showsFailure: (outcome: RunOutcome) => boolean;
-  readonly isAccepted: (cause: FindingCause, place: Place) => boolean;
+  readonly isAccepted: (cause: FindingCause, site: WriteSite) => boolean;
 }
 
-export class Trials {
+export class WriteSiteTrials {
   /**
    * The call sites whose reply was dropped together with the reply to a separate socket write. They are
    * tested again with the choice `alone`, which drops only the replies to one socket write.
    */
-  readonly batchedWithOthers = new Set<Place>();
+  readonly batchedWithOthers = new Set<WriteSite>();
   readonly #tools: TrialTools;
 
   constructor(tools: TrialTools) {
     this.#tools = tools;
   }
 
-  async try(place: Place, choice: Choice, isReplay: boolean): Promise<Trial> {
+  async try(site: WriteSite, choice: WriteSelection, isReplay: boolean): Promise<TrialResult> {
     const { outcome, losses, closed, misattributed, missed } = await this.#runUntilAttributed(
-      place,
+      site,
       { choice, undoes: 'none' },
       isReplay ? 'replay' : 'usual',
     );
     if (misattributed.size > 0 || (outcome.code === 0 && missed.size > 0)) return { result: 'mixed-up' };
     if (outcome.code === 0 || losses.length === 0) return passed(losses);
     const repeats = suspectsIn(losses);
-    const repeat = repeats.find(({ cause }) => !this.#tools.isAccepted(cause, place)) ?? repeats[0];
+    const repeat = repeats.find(({ cause }) => !this.#tools.isAccepted(cause, site)) ?? repeats[0];
     if (losses.every(({ again }) => again === null)) return { result: 'not-resent' };
     if (repeat === undefined) return { result: 'other-cause', mayPassWithFewer: false };
     if (repeats.some(isRecoverable)) return { result: 'recoverable' };
     const failed = { repeat, outcome, losses: closed, passing: null };
-    if (this.#tools.isAccepted(repeat.cause, place)) return { result: 'accepted', ...failed };
-    return isReplay ? { result: 'finding', ...failed } : await this.#prove(place, choice, failed);
+    if (this.#tools.isAccepted(repeat.cause, site)) return { result: 'accepted', ...failed };
+    return isReplay ? { result: 'finding', ...failed } : await this.#prove(site, choice, failed);
   }
 
   /**
    * Tests several call sites in one run.
    * @returns null if the tests fail, and each has to be tried alone.
    */
-  async tryTogether(places: readonly Place[]): Promise<Map<Place, Trial> | null> {
+  async tryTogether(sites: readonly WriteSite[]): Promise<Map<WriteSite, TrialResult> | null> {
     const { outcome, losses, placeOf, misattributed, missed } = await this.#run(
-      places,
+      sites,
       { choice: 'all', undoes: 'none' },
       'usual',
     );
     if (outcome.code !== 0) return null;
-    const trials = places
-      .filter((place) => !misattributed.has(place) && !missed.has(place))
-      .map((place) => [place, passed(losses.filter(({ first }) => placeOf.get(first) === place))] as const);
+    const trials = sites
+      .filter((site) => !misattributed.has(site) && !missed.has(site))
+      .map((site) => [site, passed(losses.filter(({ first }) => placeOf.get(first) === site))] as const);
     // Leave out the results that may come from testing several call sites at once. One call site can use up
     // the limit on lost replies before a second is reached, or hide the effect of the second's retry.
     const undecided = mayHide(losses.filter(didHarm)) ? ['not-reached', 'unnoticed'] : ['not-reached'];
@@ -149,18 +153,18 @@ export class Trials {
    * This rules out a flaky test. By chance, such a test can fail when retries take effect and pass when they
    * do not, but it seldom keeps failing.
    */
-  async keepsFailing(place: Place, choice: Choice, runs: number): Promise<boolean> {
+  async keepsFailing(site: WriteSite, choice: WriteSelection, runs: number): Promise<boolean> {
     for (let run = 0; run < runs; run++) {
-      const { outcome, misattributed } = await this.#runUntilAttributed(place, { choice, undoes: 'none' });
+      const { outcome, misattributed } = await this.#runUntilAttributed(site, { choice, undoes: 'none' });
       if (outcome.code === 0 || misattributed.size > 0) return false;
     }
     return true;
   }
 
-  async #prove(place: Place, choice: Choice, failed: FailedRun): Promise<Trial> {
+  async #prove(site: WriteSite, choice: WriteSelection, failed: FailedRun): Promise<TrialResult> {
     // Rerun the tests to check that the retries caused the failure. Connections close and clients retry as
     // before, but the retries have no effect.
-    const experiment = await this.#runUntilAttributed(place, { choice, undoes: 'all' });
+    const experiment = await this.#runUntilAttributed(site, { choice, undoes: 'all' });
     if (experiment.misattributed.size > 0) return { result: 'mixed-up' };
     // A failed rerun shows nothing if the client never resent the first write whose reply was dropped. That
     // happens if a suite uses one call site with two clients, and only the second client retries.
@@ -173,7 +177,7 @@ export class Trials {
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };
     // The tests must also fail when only this call site's retries take effect, and not others in the same
     // pipeline.
-    const { outcome, losses, misattributed } = await this.#runUntilAttributed(place, {
+    const { outcome, losses, misattributed } = await this.#runUntilAttributed(site, {
       choice,
       undoes: 'others',
     });
@@ -184,7 +188,7 @@ export class Trials {
     // failed assertion only at their end.
     const isCutShort = failed.outcome.hasHung && !this.#tools.showsFailure(failed.outcome);
     const last = await this.#runUntilAttributed(
-      place,
+      site,
       { choice, undoes: 'none' },
       isCutShort ? 'extended' : 'usual',
     );
@@ -198,42 +202,48 @@ export class Trials {
     };
   }
 
-  async #runUntilAttributed(place: Place, plan: LossOptions, mode: RunMode = 'usual') {
+  async #runUntilAttributed(site: WriteSite, plan: LossOptions, mode: RunMode = 'usual') {
     for (let attempt = 1; ; attempt++) {
-      const run = await this.#run([place], plan, mode);
+      const run = await this.#run([site], plan, mode);
       const isExact = run.misattributed.size === 0 && (run.outcome.code !== 0 || run.missed.size === 0);
       if (isExact || attempt === MAX_ATTEMPTS) return run;
     }
   }
 
-  async #run(places: readonly Place[], plan: LossOptions, mode: RunMode) {
-    const recognize = this.#tools.places.recognizer();
-    const kinds = new Set(places.map(({ writes }) => writes[0].kind));
-    const placeOf = new Map<Write, Place | null>();
-    const candidatesOf = ({ position }: Write): Sender[] => wire.senders?.candidatesFor(position) ?? [];
-    const isOtherCall = (first: Write, later: Write): boolean =>
-      this.#tools.places.areApart(first, candidatesOf(first), candidatesOf(later));
-    const isAtPlace = (write: Write): boolean => {
-      if (!kinds.has(write.kind) || placeOf.size >= MAX_WRITES) return false;
-      const place = recognize(write, candidatesOf(write));
-      placeOf.set(write, place);
-      return place !== null && places.includes(place);
+  async #run(sites: readonly WriteSite[], plan: LossOptions, mode: RunMode) {
+    const recognize = this.#tools.sites.recognizer();
+    const kinds = new Set(sites.map(({ writes }) => writes[0].kind));
+    const placeOf = new Map<ProxiedWrite, WriteSite | null>();
+    const candidatesOf = ({ position }: ProxiedWrite): CommandSender[] =>
+      proxy.senders?.candidatesFor(position) ?? [];
+    const isOtherCall = (first: ProxiedWrite, later: ProxiedWrite): boolean =>
+      this.#tools.sites.areApart(first, candidatesOf(first), candidatesOf(later));
+    const isAtPlace = (write: ProxiedWrite): boolean => {
+      if (!kinds.has(write.kind) || placeOf.size >= MAX_RECORDED_WRITES) return false;
+      const site = recognize(write, candidatesOf(write));
+      placeOf.set(write, site);
+      return site !== null && sites.includes(site);
     };
-    const losses = new Losses({ ...plan, isAtPlace, isOtherCall }, this.#tools.secrets);
-    const wire: Wire = new Wire(losses, this.#tools.secrets, plan.choice === 'alone' ? 'write' : 'burst');
-    const outcome = await this.#tools.run(wire, mode);
-    const senders = wire.senders as Senders;
+    const losses = new LostReplies({ ...plan, isAtPlace, isOtherCall }, this.#tools.secrets);
+    const proxy: CommandProxy = new CommandProxy(
+      losses,
+      this.#tools.secrets,
+      plan.choice === 'alone' ? 'write' : 'burst',
+    );
+    const outcome = await this.#tools.run(proxy, mode);
+    const senders = proxy.senders as CommandSenders;
     // If the run has sent a write no more often than the run without faults, its apparent retry was really a
     // separate call.
     if (outcome.code === 0 && plan.undoes === 'none')
       for (const loss of losses.all)
-        if (losses.countOf(loss.first) <= this.#tools.places.countOf(loss.first)) loss.again = null;
+        if (losses.countOf(loss.first) <= this.#tools.sites.countOf(loss.first)) loss.again = null;
     for (const loss of losses.all) {
-      if (isBatchedWithOthers(loss, senders)) this.batchedWithOthers.add(placeOf.get(loss.first) as Place);
+      if (isBatchedWithOthers(loss, senders))
+        this.batchedWithOthers.add(placeOf.get(loss.first) as WriteSite);
       const discard = losses.kept.discardOf(loss.first);
       if (discard !== undefined && !isCleanup(discard, loss, senders)) loss.discard = discard;
     }
-    const mistakes = this.#mistakesIn(places, placeOf, losses, senders);
+    const mistakes = this.#mistakesIn(sites, placeOf, losses, senders);
     return { outcome, losses: losses.all, closed: losses.closed, placeOf, ...mistakes };
   }
 
@@ -242,34 +252,34 @@ export class Trials {
    * @returns the call sites to which a write was wrongly attributed, and those whose write was missed.
    */
   #mistakesIn(
-    places: readonly Place[],
-    guesses: ReadonlyMap<Write, Place | null>,
-    { retries }: Losses,
-    senders: Senders,
+    sites: readonly WriteSite[],
+    guesses: ReadonlyMap<ProxiedWrite, WriteSite | null>,
+    { retries }: LostReplies,
+    senders: CommandSenders,
   ) {
-    const [misattributed, missed] = [new Set<Place>(), new Set<Place>()];
+    const [misattributed, missed] = [new Set<WriteSite>(), new Set<WriteSite>()];
     for (const [write, guess] of guesses) {
       const answered = retries.has(write) ? retries.get(write) : write;
       if (answered == null) continue;
       const sender = senders.of({ ...answered.position, refused: write.position.refused });
-      const actual = this.#tools.places.at(write, sender);
+      const actual = this.#tools.sites.at(write, sender);
       if (actual === undefined || actual === guess) continue;
       if (actual === null && answered !== write && isOwnRetry(write, sender, senders)) continue;
-      if (guess !== null && places.includes(guess) && retries.has(write)) misattributed.add(guess);
-      if (actual !== null && places.includes(actual)) missed.add(actual);
+      if (guess !== null && sites.includes(guess) && retries.has(write)) misattributed.add(guess);
+      if (actual !== null && sites.includes(actual)) missed.add(actual);
     }
     return { misattributed, missed };
   }
 }
 
-function isBatchedWithOthers({ again, batch }: Loss, senders: Senders): boolean {
+function isBatchedWithOthers({ again, batch }: LostReply, senders: CommandSenders): boolean {
   const [first, last] = [batch[0], batch.at(-1)].map(
     (write) => write && senders.endOf('write', write.position, write.position.requestAt),
   );
   return again !== null && first !== last;
 }
 
-function passed(losses: readonly Loss[]): Trial {
+function passed(losses: readonly LostReply[]): TrialResult {
   if (losses.length === 0) return { result: 'not-reached' };
   const harmful = losses.filter(didHarm);
   return harmful.length === 0
@@ -281,11 +291,11 @@ function passed(losses: readonly Loss[]): Trial {
       };
 }
 
-function didHarm(loss: Loss): boolean {
+function didHarm(loss: LostReply): boolean {
   return repeatOf(loss).some((repeat) => repeat.cause !== 'retry-saw-own-write' && !isRecoverable(repeat));
 }
 
-function mayCancel(losses: readonly Loss[]): boolean {
+function mayCancel(losses: readonly LostReply[]): boolean {
   const tally = new AdditiveChanges();
   return !losses.every(({ changes }) => tally.add(changes));
 }
@@ -294,7 +304,7 @@ function mayCancel(losses: readonly Loss[]): boolean {
  * Whether the effects of several retried writes can hide each other from a test. Even two increments can, if
  * the test only compares the two counters.
  */
-function mayHide(losses: readonly Loss[]): boolean {
+function mayHide(losses: readonly LostReply[]): boolean {
   const targets = losses.map(({ first, changes }) => JSON.stringify([first.keys, changes]));
   return new Set(targets).size > 1 || mayCancel(losses);
 }
@@ -303,7 +313,7 @@ function mayHide(losses: readonly Loss[]): boolean {
  * Returns the ways to drop only some of these replies. `partN` selects the writes whose sequence number has
  * bit N set.
  */
-function partsOf(losses: readonly Loss[]): Choice[] {
+function partsOf(losses: readonly LostReply[]): WriteSelection[] {
   return Array.from({ length: MAX_PARTS }, (_, bit) => bit)
     .filter((bit) => new Set(losses.map(({ nth }) => (nth >> bit) & 1)).size > 1)
     .map((bit) => `part${bit}` as const);
@@ -313,19 +323,19 @@ function partsOf(losses: readonly Loss[]): Choice[] {
  * The retried writes that can explain a failed run. Those that seem harmless count only if there are no
  * others.
  */
-function suspectsIn(losses: readonly Loss[]): Repeat[] {
+function suspectsIn(losses: readonly LostReply[]): HarmfulRetry[] {
   const repeats = losses.flatMap(repeatOf);
   if (repeats.length > 0) return repeats;
   return losses.flatMap(({ first, again, reread }) => {
-    const verdict = again && suspicionOf(first, again);
+    const verdict = again && judgeRetriedOverwrite(first, again);
     return again && verdict ? { ...verdict, first, again, reread } : [];
   });
 }
 
-function repeatOf({ first, again, isRedundant, reread, discard }: Loss): Repeat[] {
-  if (again === null || (again.reply === null && takeOf(first) === undefined)) return [];
+function repeatOf({ first, again, isRedundant, reread, discard }: LostReply): HarmfulRetry[] {
+  if (again === null || (again.reply === null && consumingCallOf(first) === undefined)) return [];
   const calls = isRedundant ? again.calls.map((call) => ({ ...call, hasChanged: false })) : again.calls;
-  const verdict = verdictOnRepeat(first, { ...again, calls }, reread);
+  const verdict = judgeRetry(first, { ...again, calls }, reread);
   return verdict === null ? [] : [{ ...verdict, first, again, reread, discard }];
 }
 
@@ -333,15 +343,15 @@ function repeatOf({ first, again, isRedundant, reread, discard }: Loss): Repeat[
  * Whether the item that the client missed is still in Redis. Queues take such an item back after a while, and
  * a test seldom waits that long.
  */
-function isRecoverable({ cause, first, discard }: Repeat): boolean {
-  return cause === 'lost-result' && discard === undefined && holdingKeysOf(first).length > 0;
+function isRecoverable({ cause, first, discard }: HarmfulRetry): boolean {
+  return cause === 'lost-result' && discard === undefined && destinationKeysOf(first).length > 0;
 }
 
 /**
  * Whether the deletion `discard` is only a test's cleanup: it comes from a line of a test that led to neither
  * the lost write nor its retry.
  */
-function isCleanup(discard: Write, { first, again }: Loss, senders: Senders): boolean {
+function isCleanup(discard: ProxiedWrite, { first, again }: LostReply, senders: CommandSenders): boolean {
   const test = senders.of(discard.position)?.test ?? null;
   return test !== null && ![first, again].some((write) => write && senders.of(write.position)?.test === test);
 }
@@ -350,7 +360,7 @@ function isCleanup(discard: Write, { first, again }: Loss, senders: Senders): bo
  * Whether the application, and not its Redis client, has resent the write, as from a `catch` block. The retry
  * then has another source line than the first attempt.
  */
-function isOwnRetry(first: Write, sender: Sender | null, senders: Senders): boolean {
+function isOwnRetry(first: ProxiedWrite, sender: CommandSender | null, senders: CommandSenders): boolean {
   const lines = senders.candidatesFor(first.position).map(({ frame }) => lineOf(frame));
   return sender !== null && !sender.isTest && lines.length > 0 && !lines.includes(lineOf(sender.frame));
 }

@@ -10,13 +10,13 @@ import {
   toByteString,
 } from '../../../server/resp/byte-string.js';
 import { sha1 } from '../../../server/structures/sha1.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
-import { BuiltInReader } from './built-in-reader.js';
-import { type KeyFacts, type KeyReader, LONGEST_VALUE, PAGE_SIZE, pageOffset } from './key-reader.js';
-import { ServerReader } from './server-reader.js';
-import { shownText, type UiText } from './shown-text.js';
+import { BuiltInKeyReader } from './built-in-reader.js';
+import { type KeyReader, type KeyTypeAndTtl, MAX_VALUE_BYTES, PAGE_SIZE, pageOffset } from './key-reader.js';
+import { ServerKeyReader } from './server-reader.js';
+import { toUiText, type UiText } from './ui-text.js';
 
 export interface UiKey {
   /** Identifies the key in `viewKey()`, also if its name is binary or truncated. */
@@ -33,7 +33,7 @@ export interface UiKey {
 }
 
 /** A master that did not answer, or not in full. */
-export interface UiMissing {
+export interface UiUnansweredMaster {
   readonly master: string;
   /** `keys` if its keys are not listed, and `types` if they are listed without type and TTL. */
   readonly what: 'keys' | 'types';
@@ -46,7 +46,7 @@ export interface UiKeyPage {
   readonly total: number;
   readonly offset: number;
   readonly keys: readonly UiKey[];
-  readonly missing: readonly UiMissing[];
+  readonly missing: readonly UiUnansweredMaster[];
   /** The databases in which a master has keys. */
   readonly databases: readonly number[];
 }
@@ -58,7 +58,7 @@ export interface UiRow {
 }
 
 /** A value. A type that the web UI cannot show has only its `type` and `ttlMs`. */
-export interface UiValue extends KeyFacts {
+export interface UiValue extends KeyTypeAndTtl {
   /** The bytes of a string or JSON document, or the elements of a collection. */
   readonly size?: number;
   readonly text?: UiText;
@@ -73,7 +73,7 @@ interface Search {
   readonly offset?: number;
 }
 
-type Failure = Pick<UiMissing, 'what' | 'reason'>;
+type Failure = Pick<UiUnansweredMaster, 'what' | 'reason'>;
 
 interface Match {
   readonly name: ByteString;
@@ -91,8 +91,8 @@ export async function searchKeys(
   cluster: Deployment,
   { pattern = '*', slot, db = 0, offset = 0 }: Search,
 ): Promise<UiKeyPage> {
-  cluster.parts.assertRunning();
-  cluster.parts.pump.sync();
+  cluster.kit.assertRunning();
+  cluster.kit.clockController.sync();
   const masters = cluster.nodes.filter(({ role }) => role === 'master');
   const readers: KeyReader[] = [];
   const failures = new Map<TestNode, Failure>();
@@ -148,8 +148,8 @@ export async function viewKey(
     offset = 0,
   }: { readonly on: TestNode; readonly id: string } & Pick<Search, 'db' | 'offset'>,
 ): Promise<UiValue | null> {
-  cluster.parts.assertRunning();
-  cluster.parts.pump.sync();
+  cluster.kit.assertRunning();
+  cluster.kit.clockController.sync();
   const reader = readerOf(cluster, on, db);
   try {
     const name = await nameOf(reader, id);
@@ -158,27 +158,31 @@ export async function viewKey(
     const part = await reader.part(name, facts.type, offset);
     if (part === null) return facts;
     const { size } = part;
-    if ('text' in part) return { ...facts, size, text: shownText(part.text, LONGEST_VALUE, size) };
+    if ('text' in part) return { ...facts, size, text: toUiText(part.text, MAX_VALUE_BYTES, size) };
     return { ...facts, size, offset: pageOffset(offset, size), rows: part.rows.map(shownRow) };
   } finally {
     reader.close();
   }
 }
 
-function readerOf({ parts }: Deployment, node: TestNode, db: number): KeyReader {
+function readerOf({ kit }: Deployment, node: TestNode, db: number): KeyReader {
   if (node.state !== 'running')
     throw new RedisTestClusterError(
       node.isRunning ? 'COMMAND_FAILED' : 'STOPPED',
       `${node.name} is ${node.state}`,
     );
-  const { builtIn } = node.instance;
-  return builtIn === null ? new ServerReader(node, parts.pump, db) : new BuiltInReader(builtIn.node, db);
+  const { builtIn } = node.backendNode;
+  return builtIn === null
+    ? new ServerKeyReader(node, kit.clockController, db)
+    : new BuiltInKeyReader(builtIn.node, db);
 }
 
-function filledDatabasesOf({ isRunning, instance }: TestNode): readonly number[] {
+function filledDatabasesOf({ isRunning, backendNode }: TestNode): readonly number[] {
   if (!isRunning) return [];
-  const databases = instance.builtIn?.node.keyspace.databases;
-  return databases?.flatMap(({ index, size }) => (size > 0 ? index : [])) ?? instance.filledDatabases ?? [];
+  const databases = backendNode.builtIn?.node.keyspace.databases;
+  return (
+    databases?.flatMap(({ index, size }) => (size > 0 ? index : [])) ?? backendNode.filledDatabases ?? []
+  );
 }
 
 /** The masters whose failure makes a search incomplete. One that a replica has replaced is not among them. */
@@ -186,8 +190,8 @@ function missingOf(
   cluster: Deployment,
   failures: ReadonlyMap<TestNode, Failure>,
   slot?: number,
-): UiMissing[] {
-  const { nodes, topology } = cluster.parts;
+): UiUnansweredMaster[] {
+  const { nodes, topology } = cluster.kit;
   const { hasClusterMode } = TOPOLOGIES[topology.kind];
   return cluster.nodes.flatMap((node) => {
     const failure = failures.get(node);
@@ -205,20 +209,20 @@ function slotsWithin(ranges: SlotRanges, slot: number | undefined): SlotRanges {
 }
 
 /** The master that serves a slot. Without cluster mode, that is the primary. */
-function ownerOf({ parts }: Deployment, slot: number): TestNode | null {
+function ownerOf({ kit }: Deployment, slot: number): TestNode | null {
   try {
-    return parts.nodes.nodeForSlot(slot);
+    return kit.nodes.nodeForSlot(slot);
   } catch {
     return null;
   }
 }
 
-function placeOf(cluster: Deployment, master: TestNode, name: ByteString): Omit<UiKey, keyof KeyFacts> {
+function placeOf(cluster: Deployment, master: TestNode, name: ByteString): Omit<UiKey, keyof KeyTypeAndTtl> {
   const slot = hashSlotOfBytes(name);
-  const state = stateOf(master);
+  const state = clusterStateOf(master);
   return {
     id: idOf(name),
-    name: shownText(name, LONGEST_CELL),
+    name: toUiText(name, LONGEST_CELL),
     slot: state === null ? null : slot,
     master: master.name,
     isStale: (ownerOf(cluster, slot) ?? master) !== master && state?.slots.importingFrom.has(slot) !== true,
@@ -241,6 +245,6 @@ async function nameOf(reader: KeyReader, id: string): Promise<ByteString | undef
 }
 
 function shownRow(row: readonly ByteString[]): UiRow {
-  const cells = row.slice(0, MAX_CELLS).map((cell) => shownText(cell, LONGEST_CELL));
+  const cells = row.slice(0, MAX_CELLS).map((cell) => toUiText(cell, LONGEST_CELL));
   return row.length > MAX_CELLS ? { cells, omitted: (row.length - MAX_CELLS) / 2 } : { cells };
 }

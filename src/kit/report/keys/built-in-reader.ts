@@ -9,17 +9,17 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import { LOADING } from '../../../server/resp/errors/index.js';
 import { formatDouble } from '../../../server/resp/number-format.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../server/structures/stream-id.js';
-import { isVisible } from '../../testkit/data/values/visible-keys.js';
+import { isKeyVisible } from '../../testkit/data/values/visible-keys.js';
 import {
-  type KeyFacts,
   type KeyReader,
-  LONGEST_VALUE,
+  type KeyTypeAndTtl,
+  MAX_VALUE_BYTES,
   PAGE_SIZE,
   pageOffset,
-  type ValuePart,
+  type ValuePage,
 } from './key-reader.js';
 
-export class BuiltInReader implements KeyReader {
+export class BuiltInKeyReader implements KeyReader {
   readonly #node: Node;
   readonly #database: Database;
 
@@ -36,10 +36,10 @@ export class BuiltInReader implements KeyReader {
     const database = this.#database;
     const stored =
       slot === undefined ? [...database.keys()] : database.keysInSlot(slot, Number.POSITIVE_INFINITY);
-    return Promise.resolve(stored.filter((name) => isVisible(this.#node, database, name, pattern)));
+    return Promise.resolve(stored.filter((name) => isKeyVisible(this.#node, database, name, pattern)));
   }
 
-  facts(name: ByteString): Promise<KeyFacts | null> {
+  facts(name: ByteString): Promise<KeyTypeAndTtl | null> {
     const value = this.#valueOf(name);
     if (value === undefined) return Promise.resolve(null);
     const atMs = this.#database.expiresAtMs(name);
@@ -47,13 +47,13 @@ export class BuiltInReader implements KeyReader {
     return Promise.resolve({ type: typeNameOf(value), ttlMs });
   }
 
-  async part(name: ByteString, _type: string, offset: number): Promise<ValuePart | null> {
+  async part(name: ByteString, _type: string, offset: number): Promise<ValuePage | null> {
     const value = this.#valueOf(name);
     if (value === undefined) return null;
     if (isStringValue(value)) {
       const { length } = value;
       const whole = typeof value === 'string' || 'slice' in value ? value : value.toString();
-      return { size: length, text: whole.slice(0, Math.min(length, LONGEST_VALUE)) as ByteString };
+      return { size: length, text: whole.slice(0, Math.min(length, MAX_VALUE_BYTES)) as ByteString };
     }
     if (typeNameOf(value) !== JSON_TYPE) return this.#rowsOf(value, offset);
     const { printJson } = await import('../../../server/modules/json/print-json.js');
@@ -65,7 +65,7 @@ export class BuiltInReader implements KeyReader {
     // It has no connection.
   }
 
-  #rowsOf(value: Exclude<StoredValue, string>, offset: number): ValuePart | null {
+  #rowsOf(value: Exclude<StoredValue, string>, offset: number): ValuePage | null {
     switch (value.type) {
       case 'list':
       case 'zset': {
@@ -95,7 +95,7 @@ export class BuiltInReader implements KeyReader {
 
   #valueOf(name: ByteString): StoredValue | undefined {
     const value = this.#database.peekStored(name);
-    return value !== undefined && isVisible(this.#node, this.#database, name) ? value : undefined;
+    return value !== undefined && isKeyVisible(this.#node, this.#database, name) ? value : undefined;
   }
 }
 
@@ -105,7 +105,7 @@ function pageOf<Item>(
   size: number,
   offset: number,
   rowOf: (item: Item) => readonly ByteString[],
-): ValuePart {
+): ValuePage {
   const rows: (readonly ByteString[])[] = [];
   let toSkip = pageOffset(offset, size);
   for (const item of items) if (toSkip-- <= 0 && rows.push(rowOf(item)) === PAGE_SIZE) break;

@@ -4,9 +4,9 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 /** The number of keys, or of elements of a value, on one page. */
 export const PAGE_SIZE = 50;
 /** The number of bytes at which a string or a JSON document is truncated. */
-export const LONGEST_VALUE = 65_536;
+export const MAX_VALUE_BYTES = 65_536;
 
-export interface KeyFacts {
+export interface KeyTypeAndTtl {
   /** The type as TYPE names it. */
   readonly type: string;
   /** Null for a key that does not expire. */
@@ -18,7 +18,7 @@ export interface KeyFacts {
  * A row is an element of a list or set, a field and its value, a member and its score, or a stream ID with
  * its fields and values.
  */
-export type ValuePart =
+export type ValuePage =
   | { readonly size: number; readonly text: ByteString }
   | { readonly size: number; readonly rows: readonly (readonly ByteString[])[] };
 
@@ -26,9 +26,9 @@ export type ValuePart =
 export interface KeyReader {
   names(pattern: ByteString, slot?: number): Promise<readonly ByteString[]>;
   /** Returns null if the key does not exist. */
-  facts(name: ByteString): Promise<KeyFacts | null>;
+  facts(name: ByteString): Promise<KeyTypeAndTtl | null>;
   /** Reads one page of elements, or the beginning of a text. Returns null for a type that is not shown. */
-  part(name: ByteString, type: string, offset: number): Promise<ValuePart | null>;
+  part(name: ByteString, type: string, offset: number): Promise<ValuePage | null>;
   close(): void;
 }
 

@@ -2,22 +2,22 @@
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import type { BufferReply, CommandArgument } from '../../../api/types/nodes.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
 import { JSON_TYPE } from '../../../server/modules/json/type-name.js';
 import { type ByteString, byteStringToBytes, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { globMatches } from '../../../server/structures/glob.js';
-import { within } from '../../backends/process/real-time.js';
+import { withRealTimeout } from '../../backends/process/real-time.js';
 import { scanKeys } from '../../testkit/data/scan-keys.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import { CommandClient } from '../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import {
-  type KeyFacts,
   type KeyReader,
-  LONGEST_VALUE,
+  type KeyTypeAndTtl,
+  MAX_VALUE_BYTES,
   PAGE_SIZE,
   pageOffset,
-  type ValuePart,
+  type ValuePage,
 } from './key-reader.js';
 
 type Row = readonly ByteString[];
@@ -38,14 +38,14 @@ const SIZE_COMMANDS: ReadonlyMap<string, string> = new Map([
   ['stream', 'XLEN'],
 ]);
 
-export class ServerReader implements KeyReader {
+export class ServerKeyReader implements KeyReader {
   readonly #node: TestNode;
   readonly #client: CommandClient;
   readonly #db: number;
 
-  constructor(node: TestNode, pump: RealTimePump, db: number) {
+  constructor(node: TestNode, clockController: ClockController, db: number) {
     this.#node = node;
-    this.#client = new CommandClient(node.instance, pump, { isOperator: true });
+    this.#client = new CommandClient(node.backendNode, clockController, { isOperator: true });
     this.#db = db;
   }
 
@@ -63,14 +63,14 @@ export class ServerReader implements KeyReader {
     return [...names];
   }
 
-  async facts(name: ByteString): Promise<KeyFacts | null> {
+  async facts(name: ByteString): Promise<KeyTypeAndTtl | null> {
     const [type, ttl] = await Promise.all([this.#onKey('TYPE', name), this.#onKey('PTTL', name)]);
     return String(type) === 'none'
       ? null
       : { type: String(type), ttlMs: Number(ttl) < 0 ? null : Number(ttl) };
   }
 
-  async part(name: ByteString, type: string, offset: number): Promise<ValuePart | null> {
+  async part(name: ByteString, type: string, offset: number): Promise<ValuePage | null> {
     if (type === JSON_TYPE) {
       const [text = ''] = stringsOf(await this.#onKey('JSON.GET', name));
       return { size: text.length, text };
@@ -79,7 +79,7 @@ export class ServerReader implements KeyReader {
     if (sizeCommand === undefined) return null;
     const size = Number(await this.#onKey(sizeCommand, name));
     if (type !== 'string') return { size, rows: await this.#rows(name, type, pageOffset(offset, size)) };
-    const [text = ''] = stringsOf(await this.#onKey('GETRANGE', name, 0, LONGEST_VALUE - 1));
+    const [text = ''] = stringsOf(await this.#onKey('GETRANGE', name, 0, MAX_VALUE_BYTES - 1));
     return { size, text };
   }
 
@@ -123,14 +123,17 @@ export class ServerReader implements KeyReader {
 
   #onKey(command: string, name: ByteString, ...rest: readonly CommandArgument[]): Promise<BufferReply> {
     const own = [command, byteStringToBytes(name), ...rest];
-    const isImporting = stateOf(this.#node)?.myself.slots.has(hashSlotOfBytes(name)) === false;
+    const isImporting = clusterStateOf(this.#node)?.myself.slots.has(hashSlotOfBytes(name)) === false;
     return isImporting ? this.#run(['ASKING'], own) : this.#run(own);
   }
 
   /** Sends a pipeline, and returns its last reply. */
   async #run(...commands: readonly (readonly CommandArgument[])[]): Promise<BufferReply> {
     const select = this.#db === 0 ? [] : [['SELECT', this.#db]];
-    const replies = await within(REPLY_TIMEOUT_MS, this.#client.runAllForBytes([...select, ...commands]));
+    const replies = await withRealTimeout(
+      REPLY_TIMEOUT_MS,
+      this.#client.runAllForBytes([...select, ...commands]),
+    );
     if (replies === undefined)
       throw new RedisTestClusterError('TIMEOUT', `it did not reply within ${REPLY_TIMEOUT_MS} ms`);
     return replies.at(-1) as BufferReply;

@@ -5,9 +5,14 @@
 
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, type LoggedEvent, serves, stateOf } from '../invariants/invariant.js';
-import type { Run } from '../run.js';
-import { replicasAsk } from './redirects.js';
+import type { SimulationContext } from '../context.js';
+import {
+  type Invariant,
+  type LoggedEvent,
+  requireClusterState,
+  servesSlot,
+} from '../invariants/invariant.js';
+import { replicasReplyAsk } from './redirects.js';
 import type { WireConnection } from './wire-connection.js';
 
 interface BlockedClient {
@@ -25,10 +30,10 @@ const BOUND_MS = 1000 + 1200;
 const MAX_CLIENTS = 4;
 
 export class BlockedClients implements Invariant {
-  readonly #run: Run;
+  readonly #run: SimulationContext;
   readonly #clients = new Map<string, BlockedClient>();
 
-  constructor(run: Run) {
+  constructor(run: SimulationContext) {
     this.#run = run;
   }
 
@@ -76,9 +81,12 @@ export class BlockedClients implements Invariant {
     else if (node.state !== 'running' || session.blocked.kind === 'pause') client.lostAtMs = null;
     // A replica must have no blocked clients, except in Valkey for a slot that it was importing when it was
     // demoted.
-    else if (!stateOf(node).myself.isMaster && !(replicasAsk(node.version) && serves(node, slotForKey(key))))
+    else if (
+      !requireClusterState(node).myself.isMaster &&
+      !(replicasReplyAsk(node.version) && servesSlot(node, slotForKey(key)))
+    )
       this.#run.report('S21', `a client waits for ${key} at ${node.name}, which is a replica`);
-    else if (stateOf(node).ok && serves(node, slotForKey(key))) client.lostAtMs = null;
+    else if (requireClusterState(node).ok && servesSlot(node, slotForKey(key))) client.lostAtMs = null;
     else client.lostAtMs ??= this.#run.nowMs();
   }
 }

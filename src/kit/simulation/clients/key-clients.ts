@@ -4,11 +4,11 @@
  */
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { clockOf, isStored, serves, stateOf } from '../invariants/invariant.js';
-import { onceIn } from '../pick.js';
-import type { Run } from '../run.js';
-import type { Response } from './routing-client.js';
-import { textOf, WireError } from './wire-reply.js';
+import type { SimulationContext } from '../context.js';
+import { hasKey, nodeTimeMs, requireClusterState, servesSlot } from '../invariants/invariant.js';
+import { oneChanceIn } from '../pick.js';
+import type { PipelineResponse } from './routing-client.js';
+import { formatWireReply, WireErrorReply } from './wire-reply.js';
 
 /** One write in this many is retried until it is accepted. */
 const RETRIED_ONCE_IN = 3;
@@ -17,24 +17,27 @@ const CONFIRMED_ONCE_IN = 6;
 const WAIT_MS = '200';
 
 /** Writes a new key. The ECHO shows that replies come in the order of requests. */
-export function write(run: Run, key: string): void {
-  const isConfirmed = onceIn(CONFIRMED_ONCE_IN, run.random);
+export function writeKey(run: SimulationContext, key: string): void {
+  const isConfirmed = oneChanceIn(CONFIRMED_ONCE_IN, run.random);
   run.router.start({
     commands: [setOf(key), ['ECHO', key]],
     keys: [key],
-    isRetried: onceIn(RETRIED_ONCE_IN, run.random),
+    isRetried: oneChanceIn(RETRIED_ONCE_IN, run.random),
     onResponse: (response) => {
       const { node, replies } = response;
       if (replies[0] === 'OK' && replies[1] === key) acknowledge(run, node, key);
       else
-        run.report('S20', `${node.name} answered SET and ECHO ${key} with ${replies.map(textOf).join(', ')}`);
+        run.report(
+          'S20',
+          `${node.name} answered SET and ECHO ${key} with ${replies.map(formatWireReply).join(', ')}`,
+        );
       if (isConfirmed) confirm(run, key, response);
     },
   });
 }
 
 /** Writes new keys of one slot in a transaction: one node has all of them at once, or none. */
-export function commit(run: Run, keys: readonly string[]): void {
+export function writeInTransaction(run: SimulationContext, keys: readonly string[]): void {
   run.router.start({
     commands: [['MULTI'], ...keys.map(setOf), ['EXEC']],
     keys,
@@ -49,14 +52,19 @@ export function commit(run: Run, keys: readonly string[]): void {
       }
       for (const key of keys) {
         acknowledge(run, node, key);
-        if (!isStored(node, key)) run.report('S19', `${node.name} executed a transaction and has no ${key}`);
+        if (!hasKey(node, key)) run.report('S19', `${node.name} executed a transaction and has no ${key}`);
       }
     },
   });
 }
 
 /** Writes new keys of two slots in one command or transaction, which must be refused. */
-export function crossSlots(run: Run, one: string, other: string, inTransaction: boolean): void {
+export function writeAcrossSlots(
+  run: SimulationContext,
+  one: string,
+  other: string,
+  inTransaction: boolean,
+): void {
   if (slotForKey(one) === slotForKey(other)) return;
   const keys = [one, other];
   run.router.start({
@@ -67,11 +75,11 @@ export function crossSlots(run: Run, one: string, other: string, inTransaction: 
     onRejected: (response) => checkNotWritten(run, keys, response),
     onResponse: (response) => {
       const last = response.replies.at(-1);
-      if (last instanceof WireError) checkNotWritten(run, keys, response);
+      if (last instanceof WireErrorReply) checkNotWritten(run, keys, response);
       else
         run.report(
           'S19',
-          `${response.node.name} answered ${textOf(last)} for ${one} and ${other} of different slots`,
+          `${response.node.name} answered ${formatWireReply(last)} for ${one} and ${other} of different slots`,
         );
     },
   });
@@ -81,17 +89,21 @@ export function crossSlots(run: Run, one: string, other: string, inTransaction: 
  * Reads a key, and checks that the node was allowed to serve it.
  * @param fromReplicas whether the client sends READONLY first.
  */
-export function read({ router, report }: Run, key: string, fromReplicas: boolean): void {
-  const onResponse = ({ node, replies: [, value] }: Response): void => {
+export function readAndCheckKey(
+  { router, report }: SimulationContext,
+  key: string,
+  fromReplicas: boolean,
+): void {
+  const onResponse = ({ node, replies: [, value] }: PipelineResponse): void => {
     if (value !== null && value !== valueFor(key)) {
-      report('S20', `${node.name} answered GET ${key} with ${textOf(value)}`);
+      report('S20', `${node.name} answered GET ${key} with ${formatWireReply(value)}`);
       return;
     }
-    const { myself, slots, ok } = stateOf(node);
+    const { myself, slots, ok } = requireClusterState(node);
     const slot = slotForKey(key);
     if (!ok) report('S9', `${node.name} served ${key} while the cluster was down`);
     if (myself.isMaster) {
-      if (!serves(node, slot)) report('S17', `${node.name} served ${key} of a foreign slot`);
+      if (!servesSlot(node, slot)) report('S17', `${node.name} served ${key} of a foreign slot`);
     } else if (!fromReplicas) {
       report('S18', `the replica ${node.name} served ${key} to a client that had not sent READONLY`);
     } else if (myself.replicaOf === null || slots.ownerOf(slot) !== myself.replicaOf) {
@@ -109,16 +121,16 @@ export function read({ router, report }: Run, key: string, fromReplicas: boolean
  * Records an acknowledged write and checks its node. Only a master that serves the slot, in a cluster that is
  * ok, may accept a write.
  */
-function acknowledge({ report, monitor }: Run, node: TestNode, key: string): void {
-  const { myself, ok, manualFailover } = stateOf(node);
+function acknowledge({ report, monitor }: SimulationContext, node: TestNode, key: string): void {
+  const { myself, ok, manualFailover } = requireClusterState(node);
   if (!myself.isMaster) report('S18', `the replica ${node.name} accepted ${key}`);
-  if (!serves(node, slotForKey(key))) report('S17', `${node.name} accepted ${key} of a foreign slot`);
+  if (!servesSlot(node, slotForKey(key))) report('S17', `${node.name} accepted ${key} of a foreign slot`);
   if (!ok) report('S9', `${node.name} accepted ${key} while the cluster was down`);
   // Check the deadline too: after a clock jump, a manual failover can have timed out before the node notices.
-  if (manualFailover.replica !== null && manualFailover.endMs >= clockOf(node))
+  if (manualFailover.replica !== null && manualFailover.endMs >= nodeTimeMs(node))
     report('S14', `${node.name} accepted ${key} while it hands over to its replica`);
   monitor.availability.onWrite(node, key);
-  monitor.ledger.acknowledge(key, node);
+  monitor.acknowledgedWrites.acknowledge(key, node);
 }
 
 /**
@@ -126,9 +138,9 @@ function acknowledge({ report, monitor }: Run, node: TestNode, key: string): voi
  * connection.
  */
 function confirm(
-  { cluster, router, monitor, report }: Run,
+  { cluster, router, monitor, report }: SimulationContext,
   key: string,
-  { node, connection }: Response,
+  { node, connection }: PipelineResponse,
 ): void {
   const check = (offset: number, count: number): void => {
     const confirming = node.process.node.replication.replicas
@@ -139,8 +151,8 @@ function confirm(
         'S13',
         `${node.name} counts ${count} replicas that have ${key}, and ${confirming.length} acknowledged it`,
       );
-    const having = confirming.filter((replica) => isStored(replica, key));
-    monitor.ledger.confirm(key, having);
+    const having = confirming.filter((replica) => hasKey(replica, key));
+    monitor.acknowledgedWrites.confirm(key, having);
   };
   router.reserve(connection);
   router.defer(() => {
@@ -155,13 +167,13 @@ function confirm(
 
 /** Checks invariant S19: a request that failed has written nothing. */
 function checkNotWritten(
-  { report }: Run,
+  { report }: SimulationContext,
   keys: readonly string[],
-  { node, replies, isFirst }: Response,
+  { node, replies, isFirst }: PipelineResponse,
 ): void {
-  const stored = keys.filter((key) => isStored(node, key));
+  const stored = keys.filter((key) => hasKey(node, key));
   if (isFirst && stored.length > 0)
-    report('S19', `${node.name} answered ${textOf(replies.at(-1))} and wrote ${stored.join(' ')}`);
+    report('S19', `${node.name} answered ${formatWireReply(replies.at(-1))} and wrote ${stored.join(' ')}`);
 }
 
 function setOf(key: string): string[] {

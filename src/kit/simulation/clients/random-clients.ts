@@ -1,9 +1,9 @@
 /** Chooses at random what the clients of a simulation do, and with which keys. */
 import { hashTagForSlot } from '../../../../fixtures/keys.js';
-import { onceIn, pick } from '../pick.js';
-import type { Run } from '../run.js';
+import type { SimulationContext } from '../context.js';
+import { oneChanceIn, pick } from '../pick.js';
 import { BlockedClients } from './blocked-clients.js';
-import { commit, crossSlots, read, write } from './key-clients.js';
+import { readAndCheckKey, writeAcrossSlots, writeInTransaction, writeKey } from './key-clients.js';
 import { ShardSubscribers } from './shard-subscribers.js';
 import { CLIENT_ADDRESS } from './wire-connection.js';
 
@@ -12,12 +12,12 @@ const OTHERS_ONCE_IN = 4;
 const KEYS_TO_READ = 50;
 
 export class RandomClients {
-  readonly #run: Run;
+  readonly #run: SimulationContext;
   readonly #others: readonly (() => void)[];
   readonly #recent: string[] = [];
   #keys = 0;
 
-  constructor(run: Run) {
+  constructor(run: SimulationContext) {
     const { monitor, random, slotsInUse } = run;
     const blocked = new BlockedClients(run);
     const subscribers = new ShardSubscribers(run);
@@ -26,16 +26,16 @@ export class RandomClients {
     this.#run = run;
     this.#others = [
       () =>
-        read(
+        readAndCheckKey(
           run,
           this.#recent.length === 0 ? this.#newKey(0) : pick(this.#recent, random),
-          onceIn(2, random),
+          oneChanceIn(2, random),
         ),
       () => {
         const slot = pick(slotsInUse, random);
-        commit(run, [this.#newKey(slot), this.#newKey(slot)]);
+        writeInTransaction(run, [this.#newKey(slot), this.#newKey(slot)]);
       },
-      () => crossSlots(run, this.#newKey(), this.#newKey(), onceIn(2, random)),
+      () => writeAcrossSlots(run, this.#newKey(), this.#newKey(), oneChanceIn(2, random)),
       () => blocked.wait(`${this.#newKey()}:list`),
       () => subscribers.subscribe(this.#newKey()),
     ];
@@ -46,12 +46,12 @@ export class RandomClients {
     const key = this.#newKey();
     if (this.#recent.length < KEYS_TO_READ) this.#recent.push(key);
     else this.#recent[this.#run.random.below(KEYS_TO_READ)] = key;
-    write(this.#run, key);
+    writeKey(this.#run, key);
   }
 
   /** Starts one action, mostly a write. */
   act(): void {
-    if (onceIn(OTHERS_ONCE_IN, this.#run.random)) pick(this.#others, this.#run.random)();
+    if (oneChanceIn(OTHERS_ONCE_IN, this.#run.random)) pick(this.#others, this.#run.random)();
     else this.write();
   }
 

@@ -3,11 +3,11 @@
 import { slotForKey } from '../../../../fixtures/keys.js';
 import { since } from '../../../server/releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { isStored, stateOf, type Watched } from '../invariants/invariant.js';
-import type { WireError } from './wire-reply.js';
+import { hasKey, type MonitoredCluster, requireClusterState } from '../invariants/invariant.js';
+import type { WireErrorReply } from './wire-reply.js';
 
 /** Whether, in a server version, replicas know which slots their masters are migrating and reply ASK. */
-export const replicasAsk = since({ valkey: '8.0.0' });
+export const replicasReplyAsk = since({ valkey: '8.0.0' });
 
 /** The address of a node that lost its nodes.conf, and so was replaced by another one. */
 export const NO_ADDRESS = ':0';
@@ -18,13 +18,13 @@ export const NO_ADDRESS = ':0';
  * @returns what is wrong with an error reply of a running node; null if nothing is.
  */
 export function redirectProblem(
-  { cluster, formerIds }: Watched,
+  { cluster, formerIds }: MonitoredCluster,
   node: TestNode,
-  error: WireError,
+  error: WireErrorReply,
   keys: readonly string[],
   askedFor: number | null,
 ): string | null {
-  const { slots, myself } = stateOf(node);
+  const { slots, myself } = requireClusterState(node);
   if (error.word === 'TRYAGAIN') {
     const slot = slotForKey(keys[0] ?? '');
     const isOpen = slots.migratingTo.has(slot) || slots.importingFrom.has(slot);
@@ -42,13 +42,13 @@ export function redirectProblem(
     return isMeant && target !== node
       ? null
       : `redirected a client to ${target.name} for a slot of ${meant?.id}`;
-  const source = myself.isReplica && replicasAsk(node.version) ? myself.replicaOf : myself;
+  const source = myself.isReplica && replicasReplyAsk(node.version) ? myself.replicaOf : myself;
   if (!isMeant || slots.ownerOf(slot) !== source)
     return `replied ASK to ${target.name}, which is not importing slot ${slot} from it`;
   // ASK after ASKING is wrong only for the same slot. Other commands of the pipeline may use other migrating
   // slots.
   if (askedFor === slot) return `redirected a client for slot ${slot} although it had sent ASKING`;
-  return inSlot.some((key) => isStored(node, key))
+  return inSlot.some((key) => hasKey(node, key))
     ? `replied ASK for ${keys.join(' ')}, and has some of them`
     : null;
 }

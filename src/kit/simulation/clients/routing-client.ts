@@ -3,14 +3,14 @@
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { Random } from '../../../server/time/random.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { stateOf, type Watched } from '../invariants/invariant.js';
+import { type MonitoredCluster, requireClusterState } from '../invariants/invariant.js';
 import { pick } from '../pick.js';
-import { NO_ADDRESS, redirectProblem, replicasAsk } from './redirects.js';
+import { NO_ADDRESS, redirectProblem, replicasReplyAsk } from './redirects.js';
 import { type OnReply, WireConnection } from './wire-connection.js';
-import { WireError, type WireReply } from './wire-reply.js';
+import { WireErrorReply, type WireReply } from './wire-reply.js';
 
 /** Commands that are sent as one pipeline. */
-export interface Request {
+export interface PipelineRequest {
   readonly commands: readonly (readonly string[])[];
   readonly keys: readonly string[];
   /** Whether the request is retried until it succeeds. Otherwise a transient error or a timeout ends it. */
@@ -18,16 +18,16 @@ export interface Request {
   /** Whether the request may block, and so has no timeout. */
   readonly isBlocking?: boolean;
   /** Gets the final replies, while the node is still in the state in which it wrote the last one. */
-  onResponse(response: Response): void;
+  onResponse(response: PipelineResponse): void;
   /**
    * Called when a node replies with a redirect or a transient error, so it must not have executed the
    * request.
    */
-  onRejected?(response: Response): void;
+  onRejected?(response: PipelineResponse): void;
   onSent?(connection: WireConnection): void;
 }
 
-export interface Response {
+export interface PipelineResponse {
   readonly node: TestNode;
   readonly connection: WireConnection;
   readonly replies: readonly WireReply[];
@@ -36,7 +36,7 @@ export interface Response {
 }
 
 interface Pending {
-  readonly request: Request;
+  readonly request: PipelineRequest;
   redirects: number;
   /** How many attempts may have been executed, which excludes those that a node rejected. */
   attempts: number;
@@ -59,7 +59,7 @@ const TRANSIENT = new Set(
 );
 
 export class RoutingClient {
-  readonly #watched: Watched;
+  readonly #monitored: MonitoredCluster;
   readonly #random: Random;
   readonly #idle = new Map<TestNode, WireConnection[]>();
   readonly #open = new Set<WireConnection>();
@@ -68,8 +68,8 @@ export class RoutingClient {
   #retries: { readonly atMs: number; readonly pending: Pending }[] = [];
   #isDraining = false;
 
-  constructor(watched: Watched, random: Random) {
-    this.#watched = watched;
+  constructor(monitored: MonitoredCluster, random: Random) {
+    this.#monitored = monitored;
     this.#random = random;
   }
 
@@ -80,7 +80,7 @@ export class RoutingClient {
   }
 
   /** Sends a request to a random running node. */
-  start(request: Request): void {
+  start(request: PipelineRequest): void {
     this.#sendAnywhere({ request, redirects: 0, attempts: 0 });
     this.drain();
   }
@@ -118,7 +118,7 @@ export class RoutingClient {
 
   /** Handles the timeouts and retries that are due. */
   tick(): void {
-    const nowMs = this.#watched.nowMs();
+    const nowMs = this.#monitored.nowMs();
     for (const attempt of this.#attempts) {
       if (attempt.deadlineMs > nowMs) continue;
       this.#attempts.delete(attempt);
@@ -142,7 +142,7 @@ export class RoutingClient {
   }
 
   #sendAnywhere(pending: Pending): void {
-    const running = this.#watched.cluster.nodes.filter(({ isRunning }) => isRunning);
+    const running = this.#monitored.cluster.nodes.filter(({ isRunning }) => isRunning);
     if (running.length === 0) this.#retry(pending);
     else this.#send(pending, pick(running, this.#random), null);
   }
@@ -160,7 +160,7 @@ export class RoutingClient {
     const connection = this.#take(node);
     const commands = askedFor === null ? request.commands : [['ASKING'], ...request.commands];
     const replies: WireReply[] = [];
-    const deadlineMs = request.isBlocking ? Number.POSITIVE_INFINITY : this.#watched.nowMs() + TIMEOUT_MS;
+    const deadlineMs = request.isBlocking ? Number.POSITIVE_INFINITY : this.#monitored.nowMs() + TIMEOUT_MS;
     const attempt: Attempt = { pending, connection, deadlineMs };
     this.#attempts.add(attempt);
     pending.attempts++;
@@ -174,9 +174,9 @@ export class RoutingClient {
       }
       // Check a redirect at once: a pause may hold back the rest of a pipeline until the node's view has
       // changed.
-      if (reply instanceof WireError && node.isRunning && !replies.some(isRedirect)) {
-        const problem = redirectProblem(this.#watched, node, reply, request.keys, askedFor);
-        if (problem !== null) this.#watched.report('S17', `${node.name} ${problem}`);
+      if (reply instanceof WireErrorReply && node.isRunning && !replies.some(isRedirect)) {
+        const problem = redirectProblem(this.#monitored, node, reply, request.keys, askedFor);
+        if (problem !== null) this.#monitored.report('S17', `${node.name} ${problem}`);
       }
       replies.push(reply);
       if (replies.length < commands.length) return;
@@ -192,7 +192,7 @@ export class RoutingClient {
     });
   }
 
-  #onResponse(pending: Pending, response: Response): void {
+  #onResponse(pending: Pending, response: PipelineResponse): void {
     const { request } = pending;
     const redirect = response.replies.find(isRedirect);
     if (
@@ -207,11 +207,11 @@ export class RoutingClient {
     this.defer(() => this.#follow(pending, redirect));
   }
 
-  #follow(pending: Pending, redirect: WireError | undefined): void {
+  #follow(pending: Pending, redirect: WireErrorReply | undefined): void {
     if (redirect !== undefined && redirect.address !== NO_ADDRESS) {
       if (++pending.redirects <= FOLLOWED_REDIRECTS) {
         const { address, word, slot } = redirect;
-        this.#send(pending, this.#watched.cluster.node(address), word === 'ASK' ? slot : null);
+        this.#send(pending, this.#monitored.cluster.node(address), word === 'ASK' ? slot : null);
         return;
       }
       pending.redirects = 0;
@@ -222,7 +222,7 @@ export class RoutingClient {
   #retry(pending: Pending): void {
     if (!pending.request.isRetried || this.#retries.length >= MAX_RETRIES) return;
     const delayMs = SHORTEST_RETRY_MS + this.#random.below(LONGEST_RETRY_MS - SHORTEST_RETRY_MS);
-    this.#retries.push({ atMs: this.#watched.nowMs() + delayMs, pending });
+    this.#retries.push({ atMs: this.#monitored.nowMs() + delayMs, pending });
   }
 
   #take(node: TestNode): WireConnection {
@@ -232,25 +232,25 @@ export class RoutingClient {
   }
 
   #connect(node: TestNode): WireConnection {
-    const connection = new WireConnection(node, this.#watched);
+    const connection = new WireConnection(node, this.#monitored);
     connection.onClosed = () => this.#open.delete(connection);
     this.#open.add(connection);
     return connection;
   }
 }
 
-function isRedirect(reply: WireReply): reply is WireError {
-  return reply instanceof WireError && reply.isRedirect;
+function isRedirect(reply: WireReply): reply is WireErrorReply {
+  return reply instanceof WireErrorReply && reply.isRedirect;
 }
 
-function isTransient(reply: WireReply, node: TestNode, { keys }: Request): boolean {
-  if (!(reply instanceof WireError)) return false;
+function isTransient(reply: WireReply, node: TestNode, { keys }: PipelineRequest): boolean {
+  if (!(reply instanceof WireErrorReply)) return false;
   if (reply.word !== 'READONLY') return TRANSIENT.has(reply.word);
   // READONLY is transient only from a demoted Valkey master that still imports the key's slot, and so does
   // not redirect a write after ASKING.
-  const { myself, slots } = stateOf(node);
+  const { myself, slots } = requireClusterState(node);
   return (
-    replicasAsk(node.version) &&
+    replicasReplyAsk(node.version) &&
     myself.isReplica &&
     keys.some((key) => slots.importingFrom.has(slotForKey(key)))
   );

@@ -5,22 +5,22 @@
 import { slotForKey } from '../../../../fixtures/keys.js';
 import { since } from '../../../server/releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, stateOf } from '../invariants/invariant.js';
-import type { Run } from '../run.js';
+import type { SimulationContext } from '../context.js';
+import { type Invariant, requireClusterState } from '../invariants/invariant.js';
 import type { WireConnection } from './wire-connection.js';
 
 const hasShardChannels = since('7.0');
 const MAX_SUBSCRIBERS = 4;
 
 export class ShardSubscribers implements Invariant {
-  readonly #run: Run;
+  readonly #run: SimulationContext;
   /**
    * The subscriber of each channel, with the owner of the channel's slot in the node's view at the time of
    * the subscription.
    */
   readonly #subscribers = new Map<string, { connection: WireConnection; ownerId: string | undefined }>();
 
-  constructor(run: Run) {
+  constructor(run: SimulationContext) {
     this.#run = run;
   }
 
@@ -55,5 +55,5 @@ export class ShardSubscribers implements Invariant {
 }
 
 function ownerOf(node: TestNode, channel: string): string | undefined {
-  return stateOf(node).slots.ownerOf(slotForKey(channel))?.id;
+  return requireClusterState(node).slots.ownerOf(slotForKey(channel))?.id;
 }

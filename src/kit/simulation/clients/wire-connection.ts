@@ -7,7 +7,7 @@ import type { ClientSession } from '../../../server/node/clients/client-session.
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Watched } from '../invariants/invariant.js';
+import type { MonitoredCluster } from '../invariants/invariant.js';
 import { readReplies, type WireReply } from './wire-reply.js';
 
 /** Marks the simulation's sessions on a node. */
@@ -26,14 +26,14 @@ export class WireConnection {
   onClosed: () => void = () => undefined;
   /** The node's side of the connection. */
   readonly session: ClientSession;
-  readonly #watched: Watched;
+  readonly #monitored: MonitoredCluster;
   readonly #waiting: OnReply[] = [];
   #closed = false;
 
   /** Connects to a node, which must be running. */
-  constructor(node: TestNode, watched: Watched) {
+  constructor(node: TestNode, monitored: MonitoredCluster) {
     this.node = node;
-    this.#watched = watched;
+    this.#monitored = monitored;
     this.session = node.process.acceptClient({
       remoteAddress: CLIENT_ADDRESS,
       localAddress: node.name,
@@ -60,7 +60,7 @@ export class WireConnection {
       this.#waiting.push(onReply);
     }
     const bytes = Buffer.from(request, 'latin1');
-    this.#watched.cluster.parts.pump.input(() =>
+    this.#monitored.cluster.kit.clockController.input(() =>
       this.node.process.deliver(() => this.session.receive(bytes), this.session, bytes.length),
     );
   }
@@ -71,7 +71,7 @@ export class WireConnection {
     this.#closed = true;
     this.#waiting.length = 0;
     this.onClosed();
-    this.#watched.cluster.parts.pump.input(() =>
+    this.#monitored.cluster.kit.clockController.input(() =>
       this.node.process.deliver(() => this.session.onConnectionClosed()),
     );
   }
@@ -79,7 +79,7 @@ export class WireConnection {
   #onBytes(bytes: ByteString): void {
     if (!this.#closed) for (const reply of readReplies(bytes)) this.#onReply(reply);
     else if (this.session.closed)
-      this.#watched.report('S20', `${this.node.name} wrote to a connection that it had closed`);
+      this.#monitored.report('S20', `${this.node.name} wrote to a connection that it had closed`);
   }
 
   #onReply(reply: WireReply): void {
@@ -89,7 +89,7 @@ export class WireConnection {
     }
     const waiting = this.#waiting.shift();
     if (waiting === undefined)
-      this.#watched.report(
+      this.#monitored.report(
         'S20',
         `${this.node.name} sent a reply without a request: ${JSON.stringify(reply)}`,
       );

@@ -4,7 +4,7 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import { decodeReplies, type ReplyBuilder } from '../../../server/resp/reply-decoder.js';
 
 /** An error reply. It is a value, not an exception, because most are expected redirections. */
-export class WireError {
+export class WireErrorReply {
   readonly text: string;
   /** The error code, which is the first word: `MOVED`, `ASK`, `ERR` and so on. */
   readonly word: string;
@@ -29,11 +29,11 @@ export class WireError {
   }
 }
 
-export type WireReply = string | number | null | WireError | readonly WireReply[];
+export type WireReply = string | number | null | WireErrorReply | readonly WireReply[];
 
 const PLAIN_VALUES: ReplyBuilder<WireReply> = {
   scalar: (type, text) => {
-    if (type === '-') return new WireError(text ?? '');
+    if (type === '-') return new WireErrorReply(text ?? '');
     return type === ':' ? Number(text) : text;
   },
   aggregate: (_type, items) => items,
@@ -45,6 +45,6 @@ export function readReplies(bytes: ByteString): WireReply[] {
 }
 
 /** Formats a reply for the message of a violation. */
-export function textOf(reply: WireReply | undefined): string {
-  return reply instanceof WireError ? reply.text : JSON.stringify(reply);
+export function formatWireReply(reply: WireReply | undefined): string {
+  return reply instanceof WireErrorReply ? reply.text : JSON.stringify(reply);
 }

@@ -9,12 +9,12 @@
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import { until } from '../../../server/releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Invariant, Watched } from './invariant.js';
+import type { Invariant, MonitoredCluster } from './invariant.js';
 
 const takesEpochsOfReplicas = until({ valkey: '8.0.0' });
 
-export class BorrowedEpochs implements Invariant {
-  readonly #watched: Watched;
+export class BorrowedEpochDetector implements Invariant {
+  readonly #monitored: MonitoredCluster;
   /**
    * The pairs of replica id and config epoch seen in replicas' bus messages, except in heartbeats. The epoch
    * is "borrowed", because a replica sends that of its master.
@@ -25,8 +25,8 @@ export class BorrowedEpochs implements Invariant {
    */
   readonly #claims = new Set<string>();
 
-  constructor(watched: Watched) {
-    this.#watched = watched;
+  constructor(monitored: MonitoredCluster) {
+    this.#monitored = monitored;
   }
 
   onMessage(sender: TestNode, message: BusMessage): void {
@@ -36,7 +36,7 @@ export class BorrowedEpochs implements Invariant {
     const claim = `${message.subject} ${message.subjectConfigEpoch}`;
     if (!this.#borrowed.has(claim)) return;
     this.#claims.add(claim);
-    this.#watched.abandonedSlots.add(message.subjectSlots);
+    this.#monitored.abandonedSlots.add(message.subjectSlots);
   }
 
   /** Whether an UPDATE has claimed slots for this replica with an epoch that belongs to its master. */

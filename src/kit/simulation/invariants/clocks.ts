@@ -2,17 +2,17 @@
  * Checks invariant S23: no node accepts a PONG time in the future from the gossip of a node whose clock is
  * ahead. It would send no ping until then (clusterProcessGossipSection of cluster.c).
  */
-import { clockOf, stateOf, type Watched } from './invariant.js';
+import { type MonitoredCluster, nodeTimeMs, requireClusterState } from './invariant.js';
 
 /** The clock difference that Redis tolerates. */
 const TOLERANCE_MS = 500;
 
-export function checkClocks({ cluster, report }: Watched): void {
+export function checkClocks({ cluster, report }: MonitoredCluster): void {
   for (const node of cluster.nodes) {
     // Skip a node whose clock was set back, because its own earlier PONG times now lie in the future.
     if (!node.isRunning || node.process.repeatsTime) continue;
-    const nowMs = clockOf(node);
-    const heard = stateOf(node).nodes.list.find(
+    const nowMs = nodeTimeMs(node);
+    const heard = requireClusterState(node).nodes.list.find(
       ({ pongReceivedMs }) => pongReceivedMs > nowMs + TOLERANCE_MS,
     );
     if (heard !== undefined)

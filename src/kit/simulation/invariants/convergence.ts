@@ -1,17 +1,17 @@
 /** Checks the liveness invariants L1 to L8, which must hold once all faults are over. */
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { isStored, stateOf } from './invariant.js';
+import type { AcknowledgedWrites } from './acknowledged-writes.js';
+import { hasKey, requireClusterState } from './invariant.js';
 import type { Violation } from './violations.js';
-import type { WriteLedger } from './write-ledger.js';
 
-export type Problem = Omit<Violation, 'atMs'> | null;
+export type LivenessProblem = Omit<Violation, 'atMs'> | null;
 
 /**
  * Why the nodes are not yet back in contact, or null. It ignores slot owners, on which open migrations can
  * prevent agreement.
  */
-export function meetingProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
+export function contactProblem(nodes: readonly TestNode[], deadId: string | null = null): LivenessProblem {
   return noneIsSuspected(nodes, deadId) ?? oneCurrentEpoch(nodes);
 }
 
@@ -19,39 +19,45 @@ export function meetingProblem(nodes: readonly TestNode[], deadId: string | null
  * Why the nodes have not converged; null if they have.
  * @param deadId the id of a node that stays down.
  */
-export function convergenceProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
+export function convergenceProblem(
+  nodes: readonly TestNode[],
+  deadId: string | null = null,
+): LivenessProblem {
   return (
     isOk(nodes) ??
-    meetingProblem(nodes, deadId) ??
+    contactProblem(nodes, deadId) ??
     agreeOnOwners(nodes) ??
     (deadId === null ? null : followsLiving(nodes, deadId))
   );
 }
 
 /** What is wrong with a cluster that has converged, cheap checks first; null if nothing is. */
-export function steadyStateProblem(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
+export function steadyStateProblem(
+  nodes: readonly TestNode[],
+  acknowledgedWrites: AcknowledgedWrites,
+): LivenessProblem {
   return (
     convergenceProblem(nodes) ??
     distinctEpochs(nodes) ??
     noIdleMaster(nodes) ??
-    noOrphan(nodes) ??
+    orphanedMasterProblem(nodes) ??
     sameData(nodes) ??
-    keptWrites(nodes, ledger)
+    keptWrites(nodes, acknowledgedWrites)
   );
 }
 
 /** Checks invariant L4: every node reports cluster_state:ok. */
-function isOk(nodes: readonly TestNode[]): Problem {
-  const down = nodes.find((node) => !stateOf(node).ok);
+function isOk(nodes: readonly TestNode[]): LivenessProblem {
+  const down = nodes.find((node) => !requireClusterState(node).ok);
   return down === undefined
     ? null
     : { invariant: 'L4', text: `${down.name} does not report cluster_state:ok` };
 }
 
 /** Checks invariant L6: no running node is marked PFAIL or FAIL. */
-function noneIsSuspected(nodes: readonly TestNode[], deadId: string | null): Problem {
+function noneIsSuspected(nodes: readonly TestNode[], deadId: string | null): LivenessProblem {
   for (const node of nodes) {
-    const suspect = stateOf(node).nodes.list.find(
+    const suspect = requireClusterState(node).nodes.list.find(
       (known) => (known.isFailing || known.isPossiblyFailing) && known.id !== deadId,
     );
     if (suspect !== undefined)
@@ -61,13 +67,13 @@ function noneIsSuspected(nodes: readonly TestNode[], deadId: string | null): Pro
 }
 
 /** Checks invariant L3: all nodes have the same current epoch. */
-function oneCurrentEpoch(nodes: readonly TestNode[]): Problem {
-  const epochs = new Set(nodes.map((node) => stateOf(node).currentEpoch));
+function oneCurrentEpoch(nodes: readonly TestNode[]): LivenessProblem {
+  const epochs = new Set(nodes.map((node) => requireClusterState(node).currentEpoch));
   return epochs.size <= 1 ? null : { invariant: 'L3', text: `current epochs ${[...epochs].join(' ')}` };
 }
 
 /** Checks invariant L1: all nodes agree on the owner of every slot. */
-function agreeOnOwners(nodes: readonly TestNode[]): Problem {
+function agreeOnOwners(nodes: readonly TestNode[]): LivenessProblem {
   const [first, ...others] = nodes;
   const other = others.find((node) => first !== undefined && !agree(first, node));
   if (first === undefined || other === undefined) return null;
@@ -75,39 +81,39 @@ function agreeOnOwners(nodes: readonly TestNode[]): Problem {
 }
 
 function agree(one: TestNode, other: TestNode): boolean {
-  const { nodes } = stateOf(other);
-  return stateOf(one).nodes.list.every(
+  const { nodes } = requireClusterState(other);
+  return requireClusterState(one).nodes.list.every(
     ({ id, slots }) => nodes.get(id)?.slots.snapshot().equals(slots.snapshot()) === true,
   );
 }
 
 /** Checks invariant L5: no replica follows the dead master. */
-function followsLiving(nodes: readonly TestNode[], deadId: string): Problem {
-  const lost = nodes.find((node) => stateOf(node).myself.replicaOf?.id === deadId);
+function followsLiving(nodes: readonly TestNode[], deadId: string): LivenessProblem {
+  const lost = nodes.find((node) => requireClusterState(node).myself.replicaOf?.id === deadId);
   return lost === undefined
     ? null
     : { invariant: 'L5', text: `${lost.name} still follows ${deadId}, which is dead` };
 }
 
 /** Checks invariant L2: no two masters have the same config epoch. */
-function distinctEpochs(nodes: readonly TestNode[]): Problem {
-  const epochs = mastersOf(nodes).map((node) => stateOf(node).myself.configEpoch);
+function distinctEpochs(nodes: readonly TestNode[]): LivenessProblem {
+  const epochs = mastersOf(nodes).map((node) => requireClusterState(node).myself.configEpoch);
   if (new Set(epochs).size === epochs.length) return null;
   return { invariant: 'L2', text: `the masters have config epochs ${epochs.join(' ')}` };
 }
 
 /** Checks invariant L5: every node without slots is a replica. */
-function noIdleMaster(nodes: readonly TestNode[]): Problem {
+function noIdleMaster(nodes: readonly TestNode[]): LivenessProblem {
   const idle = mastersOf(nodes).find((node) => node.slots.length === 0);
   return idle === undefined ? null : { invariant: 'L5', text: `${idle.name} is a master without slots` };
 }
 
 /** Checks invariant L7: each replica has as many keys as its master. */
-function sameData(nodes: readonly TestNode[]): Problem {
+function sameData(nodes: readonly TestNode[]): LivenessProblem {
   for (const replica of nodes.filter(({ role }) => role === 'replica')) {
-    const size = stateOf(replica).host.keys.totalKeys();
+    const size = requireClusterState(replica).host.keys.totalKeys();
     const { master } = replica;
-    const expected = master === null ? null : stateOf(master).host.keys.totalKeys();
+    const expected = master === null ? null : requireClusterState(master).host.keys.totalKeys();
     if (size !== expected)
       return {
         invariant: 'L7',
@@ -123,7 +129,7 @@ function sameData(nodes: readonly TestNode[]): Problem {
  * for masters, and clears it when it sees the last replica leave (clusterNodeRemoveSlave in cluster.c). If
  * the chosen replica lacks the flag, none migrates, as in Redis.
  */
-export function noOrphan(nodes: readonly TestNode[]): Problem {
+export function orphanedMasterProblem(nodes: readonly TestNode[]): LivenessProblem {
   const masters = mastersOf(nodes);
   const orphans = masters.filter((node) => node.replicas.length === 0);
   if (orphans.length === 0) return null;
@@ -132,7 +138,7 @@ export function noOrphan(nodes: readonly TestNode[]): Problem {
   const [first, ...others] = candidates;
   if (first === undefined || most < 2) return null;
   const mover = others.reduce((least, node) => (node.id < least.id ? node : least), first);
-  const { nodes: known, host } = stateOf(mover);
+  const { nodes: known, host } = requireClusterState(mover);
   if (!host.config['cluster-allow-replica-migration'] || most <= host.config['cluster-migration-barrier'])
     return null;
   const orphan = orphans.find((node) => known.get(node.id)?.hasFlag(NodeFlag.MIGRATE_TO) === true);
@@ -144,14 +150,14 @@ export function noOrphan(nodes: readonly TestNode[]): Problem {
  * Checks invariant S12: every acknowledged write is on its master and the replicas, unless its loss was
  * allowed.
  */
-function keptWrites(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
+function keptWrites(nodes: readonly TestNode[], acknowledgedWrites: AcknowledgedWrites): LivenessProblem {
   const shards = mastersOf(nodes).map((master) => ({
-    slots: stateOf(master).myself.slots,
+    slots: requireClusterState(master).myself.slots,
     members: [master, ...master.replicas],
   }));
-  for (const { key, slot } of ledger.kept) {
+  for (const { key, slot } of acknowledgedWrites.kept) {
     for (const node of shards.find(({ slots }) => slots.has(slot))?.members ?? []) {
-      if (!isStored(node, key)) return { invariant: 'S12', text: `${node.name} has lost ${key}` };
+      if (!hasKey(node, key)) return { invariant: 'S12', text: `${node.name} has lost ${key}` };
     }
   }
   return null;

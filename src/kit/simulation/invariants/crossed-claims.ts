@@ -7,20 +7,23 @@
  */
 import { SlotBitmap } from '../../../server/cluster/slots/slot-bitmap.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
+import { type Invariant, type LoggedEvent, type MonitoredCluster, requireClusterState } from './invariant.js';
 
-export function crossedClaims(watched: Watched, onCrossed: (slot: number) => void): Invariant {
+export function ownerlessSlotDetector(
+  monitored: MonitoredCluster,
+  onCrossed: (slot: number) => void,
+): Invariant {
   return {
     onEvent(source: TestNode, event: LoggedEvent): void {
       if (event.kind !== 'slot-migration' || event.operation !== 'export' || event.state !== 'success')
         return;
-      const { myself, slots } = stateOf(source);
+      const { myself, slots } = requireClusterState(source);
       // `event.slots` is a single number, because the simulation moves one slot at a time.
       const slot = Number.parseInt(event.slots, 10);
       if ((slots.ownerOf(slot)?.configEpoch ?? 0) >= myself.configEpoch) return;
       const crossed = new SlotBitmap();
       crossed.addRange(slot, slot);
-      watched.abandonedSlots.add(crossed.snapshot());
+      monitored.abandonedSlots.add(crossed.snapshot());
       onCrossed(slot);
     },
   };

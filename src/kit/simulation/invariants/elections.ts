@@ -5,7 +5,14 @@
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import { until } from '../../../server/releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { clockOf, type Invariant, type LoggedEvent, majorityOf, stateOf, type Watched } from './invariant.js';
+import {
+  type Invariant,
+  type LoggedEvent,
+  type MonitoredCluster,
+  nodeTimeMs,
+  quorumOf,
+  requireClusterState,
+} from './invariant.js';
 
 /**
  * Whether, in a server version, a master votes for the replicas of one master only once in two node timeouts.
@@ -19,8 +26,8 @@ interface VoteRequest {
   readonly message: BusMessage;
 }
 
-export class Elections implements Invariant {
-  readonly #watched: Watched;
+export class ElectionInvariants implements Invariant {
+  readonly #monitored: MonitoredCluster;
   /** The vote requests, by candidate and epoch. */
   readonly #requests = new Map<string, VoteRequest>();
   /** The votes that were granted, as pairs of voter and epoch. */
@@ -42,14 +49,14 @@ export class Elections implements Invariant {
   /** When each replica last lost the link to its master. A restart of the replica clears it. */
   readonly #lastLinkMs = new Map<TestNode, number>();
 
-  constructor(watched: Watched) {
-    this.#watched = watched;
+  constructor(monitored: MonitoredCluster) {
+    this.#monitored = monitored;
   }
 
   onMessage(sender: TestNode, message: BusMessage): void {
     if (message.type === 'auth-req') {
       const request = `${message.sender} ${message.currentEpoch}`;
-      if (!this.#requests.has(request)) this.#requests.set(request, { atMs: clockOf(sender), message });
+      if (!this.#requests.has(request)) this.#requests.set(request, { atMs: nodeTimeMs(sender), message });
     }
     if (message.type === 'auth-ack') {
       this.#isVoterMaster(sender, message);
@@ -66,13 +73,13 @@ export class Elections implements Invariant {
       case 'link-down':
         // The age of a replica's data counts from when it notices the lost link, which a paused one does on
         // resuming.
-        this.#lastLinkMs.set(node, clockOf(node));
+        this.#lastLinkMs.set(node, nodeTimeMs(node));
         return;
       case 'became-replica':
       case 'sync-started':
         // Also record the time if the replica itself has just closed a working link to its master.
-        if (node.process.node.replication.masterLinkDownSinceMs() === clockOf(node))
-          this.#lastLinkMs.set(node, clockOf(node));
+        if (node.process.node.replication.masterLinkDownSinceMs() === nodeTimeMs(node))
+          this.#lastLinkMs.set(node, nodeTimeMs(node));
         return;
       case 'vote-granted':
         this.#onVote(node, event.to, event.epoch);
@@ -87,7 +94,7 @@ export class Elections implements Invariant {
       case 'election-started':
       case 'election-won': {
         this.#scheduling.delete(node);
-        const { endMs, canStart } = stateOf(node).manualFailover;
+        const { endMs, canStart } = requireClusterState(node).manualFailover;
         if (endMs !== 0 && canStart) this.#manual.add(`${node.id} ${event.epoch}`);
         if (event.kind === 'election-started') return;
         this.#hasMajority(node, event.epoch);
@@ -96,7 +103,7 @@ export class Elections implements Invariant {
         return;
       }
       case 'promoted':
-        if (!this.#watched.takeovers.pending.delete(node)) this.#hasWonItsEpoch(node, event.epoch);
+        if (!this.#monitored.takeovers.pending.delete(node)) this.#hasWonItsEpoch(node, event.epoch);
         return;
     }
   }
@@ -107,7 +114,7 @@ export class Elections implements Invariant {
    */
   #isVoterMaster(voter: TestNode, vote: BusMessage): void {
     if (vote.replicaOf !== null || vote.slots.count === 0)
-      this.#watched.report('S4', `${voter.name} votes without being a master with slots`);
+      this.#monitored.report('S4', `${voter.name} votes without being a master with slots`);
   }
 
   /**
@@ -116,12 +123,12 @@ export class Elections implements Invariant {
   #isVoteOnDisk(voter: TestNode, epoch: number): void {
     const file = voter.process.storage.read('nodes.conf');
     const saved = /lastVoteEpoch (\d+)/.exec(file === null ? '' : Buffer.from(file).toString('latin1'));
-    if (file !== null && Number(saved?.[1] ?? 0) < stateOf(voter).lastVoteEpoch)
-      this.#watched.report('S1', `${voter.name} votes in epoch ${epoch} before that is on its disk`);
+    if (file !== null && Number(saved?.[1] ?? 0) < requireClusterState(voter).lastVoteEpoch)
+      this.#monitored.report('S1', `${voter.name} votes in epoch ${epoch} before that is on its disk`);
   }
 
   #onVote(voter: TestNode, candidateId: string, epoch: number): void {
-    const { report } = this.#watched;
+    const { report } = this.#monitored;
     const vote = `${voter.id} ${epoch}`;
     if (this.#votes.has(vote)) report('S1', `${voter.name} votes twice in epoch ${epoch}`);
     this.#votes.add(vote);
@@ -138,8 +145,8 @@ export class Elections implements Invariant {
    * knows, and enough time since the previous vote.
    */
   #mayVote(voter: TestNode, candidateId: string, request: BusMessage): void {
-    const { report, nodeTimeoutMs } = this.#watched;
-    const { nodes, slots } = stateOf(voter);
+    const { report, nodeTimeoutMs } = this.#monitored;
+    const { nodes, slots } = requireClusterState(voter);
     const master = nodes.get(candidateId)?.replicaOf ?? null;
     const what = `${voter.name} votes in epoch ${request.currentEpoch} for`;
     if (master === null) {
@@ -150,10 +157,10 @@ export class Elections implements Invariant {
       report('S4', `${what} a replica of ${master.id}, which is not marked as failing`);
     const votes = this.#lastVotes.get(voter) ?? new Map<string, number>();
     this.#lastVotes.set(voter, votes);
-    const agoMs = clockOf(voter) - (votes.get(master.id) ?? Number.NEGATIVE_INFINITY);
+    const agoMs = nodeTimeMs(voter) - (votes.get(master.id) ?? Number.NEGATIVE_INFINITY);
     if (agoMs < 2 * nodeTimeoutMs && limitsVoteRate(voter.version))
       report('S4', `${what} a replica of ${master.id} ${agoMs} ms after its previous vote`);
-    votes.set(master.id, clockOf(voter));
+    votes.set(master.id, nodeTimeMs(voter));
     for (const [first] of request.slots.ranges) {
       const owner = slots.isUnclaimed(first) ? null : slots.ownerOf(first);
       if (owner !== null && owner.configEpoch > request.configEpoch)
@@ -166,12 +173,12 @@ export class Elections implements Invariant {
 
   /** Checks invariant S2: the winner got the votes of a majority before the election timed out. */
   #hasMajority(winner: TestNode, epoch: number): void {
-    const { report, nodeTimeoutMs } = this.#watched;
+    const { report, nodeTimeoutMs } = this.#monitored;
     const key = `${winner.id} ${epoch}`;
     const voters = (this.#voters.get(key)?.size ?? 0) + (this.#lateVotes.get(winner) ?? 0);
-    const needed = majorityOf(stateOf(winner).size);
+    const needed = quorumOf(requireClusterState(winner).size);
     if (voters < needed) report('S2', `${winner.name} won epoch ${epoch} with ${voters} of ${needed} votes`);
-    const ageMs = clockOf(winner) - (this.#requests.get(key)?.atMs ?? 0);
+    const ageMs = nodeTimeMs(winner) - (this.#requests.get(key)?.atMs ?? 0);
     if (ageMs > Math.max(2 * nodeTimeoutMs, 2000))
       report('S2', `${winner.name} won epoch ${epoch} ${ageMs} ms after it asked`);
   }
@@ -182,23 +189,23 @@ export class Elections implements Invariant {
    */
   #isOnlyWinner(winner: TestNode, epoch: number): void {
     const earlier = this.#winners.get(epoch);
-    if (earlier !== undefined && earlier !== winner.name && !this.#watched.takeovers.wasSent)
-      this.#watched.report('S3', `${earlier} and ${winner.name} both won epoch ${epoch}`);
+    if (earlier !== undefined && earlier !== winner.name && !this.#monitored.takeovers.wasSent)
+      this.#monitored.report('S3', `${earlier} and ${winner.name} both won epoch ${epoch}`);
     this.#winners.set(epoch, winner.name);
   }
 
   /** Checks invariant S15: the winner's data is not older than cluster-replica-validity-factor allows. */
   #hasFreshData(winner: TestNode, epoch: number): void {
-    const { config } = stateOf(winner).host;
+    const { config } = requireClusterState(winner).host;
     const factor = config['cluster-replica-validity-factor'];
     if (factor === 0) return;
     // Redis subtracts one node timeout from the data's age, and counts in whole seconds, so allow for both.
     const allowedMs =
-      config['repl-ping-replica-period'] * 1000 + this.#watched.nodeTimeoutMs * (factor + 1) + 1000;
+      config['repl-ping-replica-period'] * 1000 + this.#monitored.nodeTimeoutMs * (factor + 1) + 1000;
     const isUp = winner.process.node.replication.isMasterLinkUp();
-    const ageMs = isUp ? 0 : clockOf(winner) - (this.#lastLinkMs.get(winner) ?? Number.NEGATIVE_INFINITY);
+    const ageMs = isUp ? 0 : nodeTimeMs(winner) - (this.#lastLinkMs.get(winner) ?? Number.NEGATIVE_INFINITY);
     if (ageMs > allowedMs)
-      this.#watched.report(
+      this.#monitored.report(
         'S15',
         `${winner.name} won epoch ${epoch} with data ${ageMs} ms old, ${allowedMs} are allowed`,
       );
@@ -207,6 +214,6 @@ export class Elections implements Invariant {
   /** Checks invariant S2: no node is promoted in an epoch that it has not won. */
   #hasWonItsEpoch(node: TestNode, epoch: number): void {
     if (this.#winners.get(epoch) !== node.name)
-      this.#watched.report('S2', `${node.name} was promoted in epoch ${epoch}, which it has not won`);
+      this.#monitored.report('S2', `${node.name} was promoted in epoch ${epoch}, which it has not won`);
   }
 }

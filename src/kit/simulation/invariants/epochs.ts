@@ -1,7 +1,7 @@
 /** Checks invariant S5: epochs never go back, and no config epoch is ahead of the current one. */
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
+import { type Invariant, type LoggedEvent, type MonitoredCluster, requireClusterState } from './invariant.js';
 
 interface EpochsSeen {
   /** The node's id at that time. A node that loses its nodes.conf starts over with a new id. */
@@ -11,19 +11,22 @@ interface EpochsSeen {
   readonly lastVoteEpoch: number;
 }
 
-export class Epochs implements Invariant {
-  readonly #watched: Watched;
+export class EpochInvariants implements Invariant {
+  readonly #monitored: MonitoredCluster;
   readonly #seen = new Map<TestNode, EpochsSeen>();
   readonly #lives = new Map<TestNode, number>();
 
-  constructor(watched: Watched) {
-    this.#watched = watched;
+  constructor(monitored: MonitoredCluster) {
+    this.#monitored = monitored;
   }
 
   /** Checks the epochs of each bus message, because every epoch change shows in the node's next message. */
   onMessage(sender: TestNode, { configEpoch, currentEpoch }: BusMessage): void {
     if (configEpoch > currentEpoch)
-      this.#watched.report('S5', `${sender.name} sends config epoch ${configEpoch} in epoch ${currentEpoch}`);
+      this.#monitored.report(
+        'S5',
+        `${sender.name} sends config epoch ${configEpoch} in epoch ${currentEpoch}`,
+      );
     if (sender.isRunning) this.#neverGoBack(sender);
   }
 
@@ -36,8 +39,8 @@ export class Epochs implements Invariant {
   }
 
   #neverGoBack(node: TestNode): void {
-    const { report } = this.#watched;
-    const { currentEpoch, lastVoteEpoch, myself } = stateOf(node);
+    const { report } = this.#monitored;
+    const { currentEpoch, lastVoteEpoch, myself } = requireClusterState(node);
     const life = this.#lives.get(node) ?? 0;
     const seen = this.#seen.get(node);
     const before = seen?.id === myself.id ? seen : undefined;

@@ -10,7 +10,7 @@ import type { Cluster } from '../../topologies/cluster/cluster.js';
 export type LoggedEvent = ClusterLogEntry['event'];
 
 /** The cluster of a run, and the parts of its history that several invariants depend on. */
-export interface Watched {
+export interface MonitoredCluster {
   readonly cluster: Cluster;
   readonly nodeTimeoutMs: number;
   /** The slots to which the simulated clients write. */
@@ -56,38 +56,38 @@ export interface Invariant {
 }
 
 /** A node's view of the cluster. */
-export function stateOf(node: TestNode): ClusterState {
+export function requireClusterState(node: TestNode): ClusterState {
   const { cluster } = node.process.node;
   if (cluster === null) throw new Error(`${node.name} is not in cluster mode`);
   return cluster.state;
 }
 
 /** The time on the node's own clock, which may be skewed. */
-export function clockOf(node: TestNode): number {
+export function nodeTimeMs(node: TestNode): number {
   return node.process.clock.nowMs();
 }
 
 /** Whether the node is running and has the key. */
-export function isStored(node: TestNode, key: string): boolean {
+export function hasKey(node: TestNode, key: string): boolean {
   return node.isRunning && node.process.node.keyspace.database(0).isStored(key);
 }
 
 /** Whether the node serves the slot in its own view: it owns it or is importing it. */
-export function serves(node: TestNode, slot: number): boolean {
-  const { myself, slots } = stateOf(node);
+export function servesSlot(node: TestNode, slot: number): boolean {
+  const { myself, slots } = requireClusterState(node);
   return slots.ownerOf(slot) === myself || slots.importingFrom.has(slot);
 }
 
 /**
  * How many of `size` masters make a majority. It does not use the nodes' own code, which is being checked.
  */
-export function majorityOf(size: number): number {
+export function quorumOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }
 
 /** The slot owners in the view of a node, as text. */
-export function slotMap(viewer: TestNode): string {
-  return stateOf(viewer)
+export function slotOwnersText(viewer: TestNode): string {
+  return requireClusterState(viewer)
     .nodes.list.filter((node) => node.slots.count > 0)
     .map((node) => `${node.id} ${node.slots.ranges.join(' ')}`)
     .sort()

@@ -3,35 +3,39 @@
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { Availability } from './availability.js';
-import { BorrowedEpochs } from './borrowed-epochs.js';
+import { AcknowledgedWrites } from './acknowledged-writes.js';
+import { AvailabilityInvariants } from './availability.js';
+import { BorrowedEpochDetector } from './borrowed-epochs.js';
 import { checkClocks } from './clocks.js';
-import { crossedClaims } from './crossed-claims.js';
-import { Elections } from './elections.js';
-import { Epochs } from './epochs.js';
-import type { Invariant, Watched } from './invariant.js';
-import { Ownership } from './ownership.js';
-import { WriteLedger } from './write-ledger.js';
+import { ownerlessSlotDetector } from './crossed-claims.js';
+import { ElectionInvariants } from './elections.js';
+import { EpochInvariants } from './epochs.js';
+import type { Invariant, MonitoredCluster } from './invariant.js';
+import { SlotOwnershipInvariants } from './ownership.js';
 
-export class Monitor {
-  readonly ledger: WriteLedger;
-  readonly availability: Availability;
-  readonly #watched: Watched;
+export class InvariantMonitor {
+  readonly acknowledgedWrites: AcknowledgedWrites;
+  readonly availability: AvailabilityInvariants;
+  readonly #monitored: MonitoredCluster;
   readonly #invariants: Invariant[];
   readonly #nodes = new Map<string, TestNode>();
   /** The events of the current virtual instant, which observe() has yet to process. */
   #unchecked: ClusterLogEntry[] = [];
 
-  constructor(watched: Watched) {
-    this.#watched = watched;
-    const borrowed = new BorrowedEpochs(watched);
-    this.ledger = new WriteLedger(watched, borrowed);
-    this.availability = new Availability(watched);
-    const own = [new Elections(watched), new Epochs(watched), new Ownership(watched)];
-    const crossed = crossedClaims(watched, (slot) => this.ledger.allowLossesIn(slot));
-    this.#invariants = [...own, borrowed, crossed, this.availability, this.ledger];
-    for (const node of watched.cluster.nodes) this.#nodes.set(node.name, node);
-    watched.cluster.parts.log.onEvent((entry) => this.#onEvent(entry));
+  constructor(monitored: MonitoredCluster) {
+    this.#monitored = monitored;
+    const borrowed = new BorrowedEpochDetector(monitored);
+    this.acknowledgedWrites = new AcknowledgedWrites(monitored, borrowed);
+    this.availability = new AvailabilityInvariants(monitored);
+    const own = [
+      new ElectionInvariants(monitored),
+      new EpochInvariants(monitored),
+      new SlotOwnershipInvariants(monitored),
+    ];
+    const crossed = ownerlessSlotDetector(monitored, (slot) => this.acknowledgedWrites.allowLossesIn(slot));
+    this.#invariants = [...own, borrowed, crossed, this.availability, this.acknowledgedWrites];
+    for (const node of monitored.cluster.nodes) this.#nodes.set(node.name, node);
+    monitored.cluster.kit.log.onEvent((entry) => this.#onEvent(entry));
     this.#watchMessages();
   }
 
@@ -47,7 +51,7 @@ export class Monitor {
     for (const { node: name, event } of events) {
       const node = this.#nodeOf(name);
       if (event.kind === 'config-epoch-changed' && event.reason !== 'election')
-        this.#watched.unsafeEpochs.add(event.epoch);
+        this.#monitored.unsafeEpochs.add(event.epoch);
       for (const invariant of this.#invariants) invariant.onEventDone?.(node, event);
     }
     for (const invariant of this.#invariants) invariant.afterInstant?.();
@@ -55,7 +59,7 @@ export class Monitor {
 
   /** Runs the periodic checks, which do not depend on events. */
   afterRound(): void {
-    checkClocks(this.#watched);
+    checkClocks(this.#monitored);
     for (const invariant of this.#invariants) invariant.afterRound?.();
   }
 
@@ -67,15 +71,16 @@ export class Monitor {
     if (entry.node === 'cluster') return;
     this.#unchecked.push(entry);
     const { event } = entry;
-    if (event.kind === 'internal-error') this.#watched.report('internal error', event.message);
+    if (event.kind === 'internal-error') this.#monitored.report('internal error', event.message);
     const node = this.#nodeOf(entry.node);
-    if (event.kind === 'promoted') this.#watched.emptyWinners[event.slotCount === 0 ? 'add' : 'delete'](node);
+    if (event.kind === 'promoted')
+      this.#monitored.emptyWinners[event.slotCount === 0 ? 'add' : 'delete'](node);
     if (event.kind !== 'started' && !node.isRunning) return;
     for (const invariant of this.#invariants) invariant.onEvent?.(node, event);
   }
 
   #nodeOf(name: string): TestNode {
-    return this.#nodes.get(name) ?? this.#watched.cluster.node(name);
+    return this.#nodes.get(name) ?? this.#monitored.cluster.node(name);
   }
 
   /**
@@ -83,7 +88,7 @@ export class Monitor {
    * receivers. A message that a partition held is seen when it is released.
    */
   #watchMessages(): void {
-    const { cluster } = this.#watched;
+    const { cluster } = this.#monitored;
     const seen = new WeakSet<object>();
     const invariants = this.#invariants.filter(({ onMessage }) => onMessage !== undefined);
     cluster.nodes[0]?.process.network.addRule(({ from, traffic, step, payload }) => {

@@ -3,7 +3,7 @@
  * master keeps keys of other masters' slots (S16).
  */
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
+import { type Invariant, type LoggedEvent, type MonitoredCluster, requireClusterState } from './invariant.js';
 
 /** The events after which a node's slots, config epoch or keys may have changed. */
 const CHANGING: ReadonlySet<string> = new Set([
@@ -15,8 +15,8 @@ const CHANGING: ReadonlySet<string> = new Set([
   'started',
 ]);
 
-export class Ownership implements Invariant {
-  readonly #watched: Watched;
+export class SlotOwnershipInvariants implements Invariant {
+  readonly #monitored: MonitoredCluster;
   /** Replicas that have not got the data of their master yet. */
   readonly #unsynced = new Set<TestNode>();
   /** For each replica, the node with which it last started to synchronize. */
@@ -38,8 +38,8 @@ export class Ownership implements Invariant {
    */
   #isChanged = true;
 
-  constructor(watched: Watched) {
-    this.#watched = watched;
+  constructor(monitored: MonitoredCluster) {
+    this.#monitored = monitored;
   }
 
   onEvent(viewer: TestNode, event: LoggedEvent): void {
@@ -50,11 +50,11 @@ export class Ownership implements Invariant {
     if (CHANGING.has(event.kind)) this.#isChanged = true;
     // Port 0 means that the master has lost its address, because a node with another id answers there.
     if (event.kind === 'sync-started' && event.port !== 0)
-      this.#sources.set(node, this.#watched.cluster.node(`${event.host}:${event.port}`));
+      this.#sources.set(node, this.#monitored.cluster.node(`${event.host}:${event.port}`));
     if (event.kind === 'became-replica') this.#unsynced.add(node);
     if (event.kind === 'slots-moved' && node.isRunning) {
       if (event.from === node.id) this.#purges.set(node, offsetOf(node));
-      else if (event.from === stateOf(node).myself.replicaOf?.id) this.#withFormerSlots.add(node);
+      else if (event.from === requireClusterState(node).myself.replicaOf?.id) this.#withFormerSlots.add(node);
     }
     const isBehind = node.isRunning && this.#withFormerSlots.has(node) && !this.#wasToldOfLostSlots(node);
     if (
@@ -78,9 +78,9 @@ export class Ownership implements Invariant {
     this.#isChanged = false;
     // Allow foreign keys on a node that lost its nodes.conf: Redis keeps its keys, even in slots that another
     // node claims (verifyClusterConfigWithData).
-    for (const newcomer of this.#watched.formerIds.values()) this.#withForeignKeys.add(newcomer);
-    const owners = this.#watched.cluster.nodes.filter(
-      (node) => node.isRunning && stateOf(node).myself.slots.count > 0,
+    for (const newcomer of this.#monitored.formerIds.values()) this.#withForeignKeys.add(newcomer);
+    const owners = this.#monitored.cluster.nodes.filter(
+      (node) => node.isRunning && requireClusterState(node).myself.slots.count > 0,
     );
     for (const [index, one] of owners.entries()) {
       for (const other of owners.slice(index + 1)) this.#ownsAlone(one, other);
@@ -93,7 +93,7 @@ export class Ownership implements Invariant {
    * nodes.conf and came back at the same address, with a new id and possibly other slots.
    */
   #hasCopiedAnother(replica: TestNode, formerMaster: string): boolean {
-    return this.#watched.formerIds.has(formerMaster) && this.#copied.get(replica) !== formerMaster;
+    return this.#monitored.formerIds.has(formerMaster) && this.#copied.get(replica) !== formerMaster;
   }
 
   /** Whether the master has deleted the keys of the slots that it lost, and that has reached the replica. */
@@ -107,8 +107,8 @@ export class Ownership implements Invariant {
    * Checks invariant S6: a claim with an older epoch does not take a slot from an owner that still claims it.
    */
   #isNewerClaim(viewer: TestNode, fromId: string, toId: string): void {
-    const { cluster, report } = this.#watched;
-    const { nodes, slots } = stateOf(viewer);
+    const { cluster, report } = this.#monitored;
+    const { nodes, slots } = requireClusterState(viewer);
     const from = nodes.get(fromId);
     const to = nodes.get(toId);
     const former = cluster.nodes.find((node) => node.isRunning && node.id === fromId);
@@ -116,10 +116,10 @@ export class Ownership implements Invariant {
     // A node's own claim is exempt: as in Redis, a replica that gets CLUSTER FAILOVER twice in a short time
     // may win with an old epoch, which no other node accepts.
     if (to.isMyself || to.configEpoch > from.configEpoch) return;
-    const { myself } = stateOf(former);
+    const { myself } = requireClusterState(former);
     if (!myself.isMaster || myself.configEpoch !== from.configEpoch) return;
     // Skip migrated slots: a delayed header from before the migration can make such a slot look unclaimed.
-    const { slotsInUse, movedSlots } = this.#watched;
+    const { slotsInUse, movedSlots } = this.#monitored;
     const taken = slotsInUse.find(
       (slot) => myself.slots.has(slot) && slots.ownerOf(slot) === to && !movedSlots.has(slot),
     );
@@ -132,16 +132,16 @@ export class Ownership implements Invariant {
 
   /** Checks invariant S7: no two masters claim a slot in the same epoch. */
   #ownsAlone(one: TestNode, other: TestNode): void {
-    const { myself: mine } = stateOf(one);
-    const { myself: theirs } = stateOf(other);
+    const { myself: mine } = requireClusterState(one);
+    const { myself: theirs } = requireClusterState(other);
     if (mine.configEpoch !== theirs.configEpoch) return;
     // Epoch 0 is exempt, because in it a node that lost its nodes.conf claims every slot in which it has
     // keys.
     if (mine.configEpoch === 0) return;
-    if (this.#watched.takeovers.wasSent || this.#watched.unsafeEpochs.has(mine.configEpoch)) return;
-    const shared = this.#watched.slotsInUse.find((slot) => mine.slots.has(slot) && theirs.slots.has(slot));
+    if (this.#monitored.takeovers.wasSent || this.#monitored.unsafeEpochs.has(mine.configEpoch)) return;
+    const shared = this.#monitored.slotsInUse.find((slot) => mine.slots.has(slot) && theirs.slots.has(slot));
     if (shared !== undefined)
-      this.#watched.report(
+      this.#monitored.report(
         'S7',
         `${one.name} and ${other.name} both claim slot ${shared} in epoch ${mine.configEpoch}`,
       );
@@ -149,16 +149,16 @@ export class Ownership implements Invariant {
 
   /** Checks invariant S16: a master has no keys in slots that it does not own. */
   #hasNoForeignKeys(master: TestNode): void {
-    const { myself, host, slots } = stateOf(master);
+    const { myself, host, slots } = requireClusterState(master);
     if (host.keys.totalKeys() === 0) return;
-    const { slotsInUse, openSlots } = this.#watched;
+    const { slotsInUse, openSlots } = this.#monitored;
     for (const slot of slotsInUse) {
       // Skip migrating and importing slots. A node that starts with keys in another master's slot marks it as
       // importing.
       if (openSlots.has(slot) || slots.importingFrom.has(slot)) continue;
       if (master.process.node.keyspace.hidden.slots.has(slot)) continue;
       if (slots.ownerOf(slot) !== myself && host.keys.countKeysInSlot(slot) > 0)
-        this.#watched.report('S16', `${master.name} has keys of slot ${slot}, which it does not own`);
+        this.#monitored.report('S16', `${master.name} has keys of slot ${slot}, which it does not own`);
     }
   }
 }

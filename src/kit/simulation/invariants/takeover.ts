@@ -6,7 +6,7 @@
  */
 
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { majorityOf, stateOf, type Watched } from './invariant.js';
+import { type MonitoredCluster, quorumOf, requireClusterState } from './invariant.js';
 
 const ELECTION_DELAY_MS = 1000;
 const RANK_DELAY_MS = 1000;
@@ -22,15 +22,15 @@ const MAX_ELECTIONS = 3;
  * The masters that can be killed and replaced: they have replicas, and the other masters still form a
  * majority.
  */
-export function replaceableMasters({ cluster }: Watched): TestNode[] {
-  const masters = cluster.masters.filter((node) => stateOf(node).myself.slots.count > 0);
-  if (masters.length - 1 < majorityOf(masters.length)) return [];
+export function replaceableMasters({ cluster }: MonitoredCluster): TestNode[] {
+  const masters = cluster.masters.filter((node) => requireClusterState(node).myself.slots.count > 0);
+  if (masters.length - 1 < quorumOf(masters.length)) return [];
   return masters.filter((node) => node.replicas.length > 0);
 }
 
 /** Kills a master and checks that a replica replaces it in time. */
 export async function checkTakeover(
-  { cluster, nodeTimeoutMs, nowMs, report }: Watched,
+  { cluster, nodeTimeoutMs, nowMs, report }: MonitoredCluster,
   master: TestNode,
   runUntil: (condition: () => boolean, limitMs: number) => Promise<boolean>,
 ): Promise<void> {
@@ -43,7 +43,7 @@ export async function checkTakeover(
   const startMs = nowMs();
   let elections = 0;
   let promotedAtMs: number | undefined;
-  const stopListening = cluster.parts.log.onEvent(({ event, atMs }) => {
+  const stopListening = cluster.kit.log.onEvent(({ event, atMs }) => {
     if (event.kind === 'election-started') elections++;
     if (event.kind === 'promoted' && event.formerMaster === master.id) promotedAtMs ??= atMs;
   });

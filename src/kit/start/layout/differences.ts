@@ -1,21 +1,21 @@
 /** The warning that lists how the started cluster differs from the text in `layout`. */
 
-import { listed } from '../../../base/words.js';
+import { abbreviateList } from '../../../base/words.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
-import type { NodeLine } from './node-lines.js';
+import type { ClusterNodesLine } from './node-lines.js';
 
 /**
  * @param masterOf has the lines that become nodes, each with the master of its shard.
  * @param keepsNoFailover whether the option `config` forbids failovers, as the flag nofailover does.
  * @returns null if nothing differs.
  */
-export function warningOfDifferences(
-  lines: readonly NodeLine[],
-  masterOf: ReadonlyMap<NodeLine, NodeLine>,
+export function layoutDifferenceWarning(
+  lines: readonly ClusterNodesLine[],
+  masterOf: ReadonlyMap<ClusterNodesLine, ClusterNodesLine>,
   keepsNoFailover: boolean,
 ): string | null {
   const started = lines.filter((line) => masterOf.has(line));
-  const flagged = (flags: number): NodeLine[] => started.filter((line) => line.flags & flags);
+  const flagged = (flags: number): ClusterNodesLine[] => started.filter((line) => line.flags & flags);
   const differences = [
     ...ofNodes(
       'Entries in a handshake or without an address are left out',
@@ -46,13 +46,13 @@ export function warningOfDifferences(
 }
 
 /** @param method a call on a node that brings the state of the text back. */
-function ofNodes(fact: string, lines: readonly NodeLine[], method?: string): string[] {
+function ofNodes(fact: string, lines: readonly ClusterNodesLine[], method?: string): string[] {
   if (lines.length === 0) return [];
   const remedy = method && ` For that state, call cluster.node('${lines[0]?.id}').${method} in the test.`;
-  return [`${fact}: ${listed(lines.map(({ id }) => id))}.${remedy ?? ''}`];
+  return [`${fact}: ${abbreviateList(lines.map(({ id }) => id))}.${remedy ?? ''}`];
 }
 
-function ofOpenSlots(started: readonly NodeLine[]): string[] {
+function ofOpenSlots(started: readonly ClusterNodesLine[]): string[] {
   const open = started.flatMap(({ openSlots }) => openSlots);
   const [first] = open;
   if (first === undefined) return [];
@@ -65,5 +65,5 @@ function ofOpenSlots(started: readonly NodeLine[]): string[] {
       !own.some(([from, to]) => from <= first.slot && first.slot <= to),
   );
   const remedy = ` For that state, call cluster.migrateSlot({ slot: ${first.slot}, to: cluster.node('${first.to}'), pauseAt: 'migrating' }) in the test.`;
-  return [`Open slots start closed: ${listed(slots)}.${canMigrate ? remedy : ''}`];
+  return [`Open slots start closed: ${abbreviateList(slots)}.${canMigrate ? remedy : ''}`];
 }

@@ -1,11 +1,11 @@
 /** Turns the option `layout` into shards, and checks that every slot has exactly one master. */
 
-import { invalid } from '../../../base/arguments.js';
-import { rangeText, shortRanges } from '../../../base/slot-text.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
+import { abbreviateSlotRanges, slotRangeText } from '../../../base/slot-text.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
 import type { BackendOptions } from '../../backends/backend.js';
-import type { Shard } from '../../topologies/cluster/formation.js';
+import type { InitialShard } from '../../topologies/cluster/formation.js';
 import { layoutOfText } from './text-layout.js';
 
 /** One master of the option `layout`, with its replicas. */
@@ -20,7 +20,7 @@ export interface ShardLayout {
 }
 
 interface Layout {
-  readonly shards: readonly Shard[];
+  readonly shards: readonly InitialShard[];
   /** The warning about what a text describes and the start does not copy. */
   readonly warning: string | null;
 }
@@ -46,12 +46,12 @@ export function readLayout(
   },
 ): Layout {
   if (options.masters != null)
-    invalid(
+    throwInvalidArgument(
       call,
       'layout cannot be combined with masters, because it lists the masters itself. Leave out their number.',
     );
   if (options.formed === false)
-    invalid(
+    throwInvalidArgument(
       call,
       'layout cannot be combined with formed: false, whose nodes have no slots or replicas. Leave out one of them.',
     );
@@ -70,7 +70,7 @@ export function readLayout(
   if (claims.length > 0) {
     const lacking = shards.find(({ slots }) => slots === undefined);
     if (lacking !== undefined)
-      invalid(
+      throwInvalidArgument(
         call,
         `${lacking.place} needs slots, because ${claims[0]?.place} has them. For a master without slots, write slots: [].`,
       );
@@ -86,7 +86,7 @@ function checkCoverage(call: string, claims: readonly Claim[], remedyForGap: str
   const backwards = ranges.find(({ first, last }) => last < first);
   if (backwards !== undefined) {
     const { place, first, last } = backwards;
-    invalid(
+    throwInvalidArgument(
       call,
       `${place} has the range ${first}-${last}, which ends before it begins. Put the lower slot first.`,
     );
@@ -102,7 +102,7 @@ function checkCoverage(call: string, claims: readonly Claim[], remedyForGap: str
         place === before.place
           ? `${place} lists ${slots} twice`
           : `${before.place} and ${place} both have ${slots}`;
-      invalid(call, `${fact}. List each slot once; a range includes its last slot.`);
+      throwInvalidArgument(call, `${fact}. List each slot once; a range includes its last slot.`);
     }
     if (first > before.last + 1) {
       gaps.push([before.last + 1, first - 1]);
@@ -111,13 +111,13 @@ function checkCoverage(call: string, claims: readonly Claim[], remedyForGap: str
     before = range;
   }
   if (gaps.length > 0)
-    invalid(
+    throwInvalidArgument(
       call,
       `no master in layout has ${slotsText(gaps)}${besideGap && `, next to a range of ${besideGap}`}. A cluster needs all slots from 0 to ${SLOT_COUNT - 1}. ${remedyForGap}`,
     );
 }
 
 function slotsText(ranges: SlotRanges): string {
-  const text = shortRanges(ranges.map(rangeText));
+  const text = abbreviateSlotRanges(ranges.map(slotRangeText));
   return /^\d+$/.test(text) ? `slot ${text}` : `the slots ${text}`;
 }

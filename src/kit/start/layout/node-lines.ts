@@ -3,7 +3,7 @@
  * surrounds the table, and takes no damaged number for a good one. It drops the addresses, so nothing can contact them.
  */
 
-import { invalid, show } from '../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import { flagOfName } from '../../../server/cluster/describe/describe-nodes.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
@@ -11,7 +11,7 @@ import { isNodeId } from '../../../server/cluster/membership/node-id.js';
 import { isSlot } from '../../../server/cluster/slots/slot-assignment.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
 
-export interface NodeLine {
+export interface ClusterNodesLine {
   /** Where the line is, for messages: `line 3 of layout`. */
   readonly place: string;
   readonly id: string;
@@ -38,9 +38,9 @@ const OF_TABLE =
 const FRAGMENT = /^[\da-f]{20}|^(?:\d[\d\s-]*|[\da-f]{4,}|\.{3,})$/;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT for a damaged line, or for a text without a table. */
-export function readNodeLines(call: string, text: string): NodeLine[] {
+export function parseClusterNodesLines(call: string, text: string): ClusterNodesLine[] {
   if (text.length > MAX_BYTES || Buffer.byteLength(text) > MAX_BYTES)
-    invalid(
+    throwInvalidArgument(
       call,
       'the text of layout is larger than 4 MB. Pass the CLUSTER NODES of one node, and nothing else.',
     );
@@ -56,27 +56,32 @@ export function readNodeLines(call: string, text: string): NodeLine[] {
     });
   }
   if (text.includes('\0'))
-    invalid(
+    throwInvalidArgument(
       call,
       "layout has no line of CLUSTER NODES. If it comes from a UTF-16 file, as PowerShell writes, read that with 'utf16le'.",
     );
-  return invalid(
+  return throwInvalidArgument(
     call,
-    `layout has no line of CLUSTER NODES, got ${show(text)}. Pass the text that "redis-cli cluster nodes" prints, or that of a nodes.conf. A file name is not read, so in code write readFileSync(name, 'utf8').`,
+    `layout has no line of CLUSTER NODES, got ${describeValue(text)}. Pass the text that "redis-cli cluster nodes" prints, or that of a nodes.conf. A file name is not read, so in code write readFileSync(name, 'utf8').`,
   );
 }
 
 /** @param maxRanges how many slot ranges the line may have, after those of the lines before it. */
-function lineOf(call: string, place: string, words: readonly string[], maxRanges: number): NodeLine {
+function lineOf(call: string, place: string, words: readonly string[], maxRanges: number): ClusterNodesLine {
   const damaged = (problem: string): never =>
-    invalid(call, `${place} is damaged: ${problem}. Pass each line whole, as the server wrote it.`);
+    throwInvalidArgument(
+      call,
+      `${place} is damaged: ${problem}. Pass each line whole, as the server wrote it.`,
+    );
   const [id = '', _address, flagNames = '', master = ''] = words;
-  if (!isNodeId(id)) damaged(`it must begin with a node id of 40 characters, got ${show(id)}`);
+  if (!isNodeId(id)) damaged(`it must begin with a node id of 40 characters, got ${describeValue(id)}`);
   if (!/^\d+ \d+ \d+ (?:dis)?connected$/.test(words.slice(4, FIXED_FIELDS).join(' ')))
     damaged(`it must have ${FIELDS}`);
-  if (master !== '-' && !isNodeId(master)) damaged(`its master must be - or a node id, got ${show(master)}`);
+  if (master !== '-' && !isNodeId(master))
+    damaged(`its master must be - or a node id, got ${describeValue(master)}`);
   let flags = 0;
-  for (const name of flagNames.split(',')) flags |= flagOfName(name) ?? damaged(`${show(name)} is no flag`);
+  for (const name of flagNames.split(','))
+    flags |= flagOfName(name) ?? damaged(`${describeValue(name)} is no flag`);
 
   const slots: [number, number][] = [];
   const openSlots: { slot: number; to: string }[] = [];
@@ -86,9 +91,9 @@ function lineOf(call: string, place: string, words: readonly string[], maxRanges
     if (isSlot(Number(first)) && isSlot(Number(last))) slots.push([Number(first), Number(last)]);
     else if (isSlot(Number(open)) && isNodeId(other))
       openSlots.push({ slot: Number(open), to: direction === '>' ? other : id });
-    else damaged(`${show(word)} is no slot or range of slots from 0 to ${SLOT_COUNT - 1}`);
+    else damaged(`${describeValue(word)} is no slot or range of slots from 0 to ${SLOT_COUNT - 1}`);
     if (slots.length > maxRanges)
-      invalid(
+      throwInvalidArgument(
         call,
         `up to ${place}, the text has more ranges than the ${SLOT_COUNT} slots of a cluster. List each slot once, and pass the table of one node only.`,
       );

@@ -1,11 +1,11 @@
 /** Finds the shards in the text of CLUSTER NODES or of a nodes.conf. */
 
-import { invalid } from '../../../base/arguments.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
-import { type BackendOptions, directive } from '../../backends/backend.js';
-import { warningOfDifferences } from './differences.js';
-import { type NodeLine, readNodeLines } from './node-lines.js';
+import { type BackendOptions, configuredDirective } from '../../backends/backend.js';
+import { layoutDifferenceWarning } from './differences.js';
+import { type ClusterNodesLine, parseClusterNodesLines } from './node-lines.js';
 
 type Config = BackendOptions['config'];
 
@@ -14,15 +14,18 @@ type Config = BackendOptions['config'];
  * @throws RedisTestClusterError INVALID_ARGUMENT, with the line.
  */
 export function layoutOfText(call: string, text: string, config: Config) {
-  const lines = readNodeLines(call, text);
+  const lines = parseClusterNodesLines(call, text);
   const masterOf = mastersOf(call, lines);
-  const members = new Map<NodeLine, string[]>();
+  const members = new Map<ClusterNodesLine, string[]>();
   for (const line of lines) if (masterOf.get(line) === line) members.set(line, [line.id]);
   for (const line of lines) {
     const master = masterOf.get(line);
     if (master === undefined || master === line) continue;
     if (line.slots.length > 0)
-      invalid(call, `${line.place} is a replica, but has slots. Move them to the line of their master.`);
+      throwInvalidArgument(
+        call,
+        `${line.place} is a replica, but has slots. Move them to the line of their master.`,
+      );
     members.get(master)?.push(line.id);
   }
   const shards = [...members]
@@ -31,29 +34,32 @@ export function layoutOfText(call: string, text: string, config: Config) {
       return { place, slots, ids, replicas: ids.length - 1, firstSlot };
     })
     .sort((one, other) => one.firstSlot - other.firstSlot);
-  return { shards, warning: warningOfDifferences(lines, masterOf, forbidsFailovers(config)) };
+  return { shards, warning: layoutDifferenceWarning(lines, masterOf, forbidsFailovers(config)) };
 }
 
 /** Whether the directives give every replica the flag nofailover. */
 function forbidsFailovers(config: Config): boolean {
   const names = ['cluster-replica-no-failover', 'cluster-slave-no-failover'];
-  return names.some((name) => /^(yes|true)$/i.test(directive(config, name)));
+  return names.some((name) => /^(yes|true)$/i.test(configuredDirective(config, name)));
 }
 
 /** For each line that becomes a node, the master of its shard. A master is its own. */
-function mastersOf(call: string, lines: readonly NodeLine[]): ReadonlyMap<NodeLine, NodeLine> {
-  const byId = new Map<string, NodeLine>();
+function mastersOf(
+  call: string,
+  lines: readonly ClusterNodesLine[],
+): ReadonlyMap<ClusterNodesLine, ClusterNodesLine> {
+  const byId = new Map<string, ClusterNodesLine>();
   for (const line of lines) {
     if (line.flags & NodeFlag.HANDSHAKE) continue;
     const earlier = byId.get(line.id);
     if (earlier !== undefined)
-      invalid(
+      throwInvalidArgument(
         call,
         `${line.place} repeats the id ${line.id} from ${earlier.place}. Pass the table of one node only.`,
       );
     byId.set(line.id, line);
   }
-  const masterOf = new Map<NodeLine, NodeLine>();
+  const masterOf = new Map<ClusterNodesLine, ClusterNodesLine>();
   for (const line of byId.values()) {
     // Such a line becomes a node only if the chain of a replica leads through it.
     if (line.flags & NodeFlag.NOADDR && line.slots.length === 0) continue;
@@ -62,12 +68,12 @@ function mastersOf(call: string, lines: readonly NodeLine[]): ReadonlyMap<NodeLi
     while (top.masterId !== null && !masterOf.has(top)) {
       const next = byId.get(top.masterId);
       if (next === undefined)
-        invalid(
+        throwInvalidArgument(
           call,
           `${top.place} is a replica of an unknown master${top.masterId === '-' ? '' : `, ${top.masterId}`}. Pass the whole table, or remove the line if that master is gone.`,
         );
       if (chain.has(next))
-        invalid(
+        throwInvalidArgument(
           call,
           `${top.place} closes a cycle of replicas, which has no master. Name a master there, or pass the table of another node.`,
         );

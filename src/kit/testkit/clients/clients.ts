@@ -6,24 +6,24 @@ import type { Duplex } from 'node:stream';
 import { noSuchNode } from '../../../api/node-directory.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import type { ConnectionFilter } from '../../../api/types/clients.js';
-import { invalid } from '../../../base/arguments.js';
-import { limitOf } from '../../../base/limit.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
+import { timeoutOptionMs } from '../../../base/timeout-option.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { ConnectionInterceptor } from '../../../server/virtual-network/client-link.js';
-import { WriteLedger } from '../data/lost-writes/write-ledger.js';
+import { LostWriteTracker } from '../data/lost-writes/lost-write-tracker.js';
 import type { ActiveFaults } from '../faults/active-faults.js';
 import { callPredicate } from '../faults/call-filter.js';
 import { ClientFaults } from '../faults/client-faults.js';
-import { shownArguments } from '../faults/command-call.js';
+import { redactedArguments } from '../faults/command-call.js';
 import type { LatestCommand } from '../faults/latest-commands.js';
-import { messageOf } from '../faults/message.js';
+import { messageOfFrame } from '../faults/message.js';
 import { framePredicate, withDefaultScope } from '../faults/message-filter.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
-import { ReturningClients } from '../lifecycle/returning-clients.js';
-import type { AddressParts } from '../lifecycle/slot-maps.js';
-import { StreamIds } from '../lifecycle/stream-ids.js';
+import { ReconnectingClients } from '../lifecycle/reconnecting-clients.js';
+import type { AddressKit } from '../lifecycle/slot-maps.js';
+import { MonotonicStreamIds } from '../lifecycle/stream-ids.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Time } from '../time/time.js';
+import type { DeploymentTime } from '../time/time.js';
 import type {
   BlockedClient,
   CallFilter,
@@ -34,53 +34,61 @@ import type {
   WhenBlockedOptions,
   WhenCommandOptions,
 } from '../types.js';
-import { connectByName, refusedConnection } from './connect-by-name.js';
+import { connectByHostname, refusedConnection } from './connect-by-name.js';
 import { resetConnections } from './connections.js';
 import { Counters } from './counters.js';
 import { GlideRecovery } from './glide-recovery.js';
-import { type CallWatcher, type Interception, Interceptor, type ReplyWatcher } from './interceptor.js';
+import {
+  type CommandWatcher,
+  type InterceptorContext,
+  NodeInterceptor,
+  type ReplyWatcher,
+} from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
 import { type RedirectedBatch, RedirectedBatches } from './redirected-batches.js';
 
-type Parts = AddressParts & {
-  readonly time: Time;
+type KitSubset = AddressKit & {
+  readonly time: DeploymentTime;
   readonly faults: ActiveFaults;
-  readonly clients: Clients;
-  readonly life: { onLastUse(run: () => void): void };
+  readonly clients: DeploymentClients;
+  readonly lifecycle: { onLastUse(run: () => void): void };
 };
 
-export class Clients {
-  readonly #kit: Parts;
+export class DeploymentClients {
+  readonly #kit: KitSubset;
   /** Faults on clients, of some nodes or all. */
   readonly faults: ClientFaults;
   readonly glide = new GlideRecovery();
-  readonly returning: ReturningClients;
-  readonly streamIds: StreamIds;
-  readonly #shared: Interception;
-  readonly #interceptors = new Map<TestNode, Interceptor>();
+  readonly reconnecting: ReconnectingClients;
+  readonly streamIds: MonotonicStreamIds;
+  readonly #shared: InterceptorContext;
+  readonly #interceptors = new Map<TestNode, NodeInterceptor>();
   /** Every port that a node has had. */
   readonly #knownPorts = new Set<number>();
   #connectionInterceptorOf: ((node: TestNode) => ConnectionInterceptor) | undefined;
   readonly counters = new Counters(() => [...this.#interceptors.values()].map(({ counters }) => counters));
 
-  constructor(kit: Parts) {
+  constructor(kit: KitSubset) {
     this.#kit = kit;
     this.faults = new ClientFaults(kit);
-    this.returning = new ReturningClients(kit);
-    this.streamIds = new StreamIds(kit);
-    const ledger = new WriteLedger(kit.members, () => TOPOLOGIES[kit.topology.kind].staleMasterCause);
-    kit.log.onEvent((entry) => ledger.onEvent(entry));
+    this.reconnecting = new ReconnectingClients(kit);
+    this.streamIds = new MonotonicStreamIds(kit);
+    const lostWriteTracker = new LostWriteTracker(
+      kit.members,
+      () => TOPOLOGIES[kit.topology.kind].staleMasterCause,
+    );
+    kit.log.onEvent((entry) => lostWriteTracker.onEvent(entry));
     this.#shared = {
-      clock: kit.pump.clock,
+      clock: kit.clockController.clock,
       faults: this.faults,
       watchers: new Set(),
       replyWatchers: new Set(),
-      ledger,
+      lostWriteTracker,
       glide: this.glide,
       batches: new RedirectedBatches(() => kit.nodes.masters),
-      returning: this.returning,
+      reconnecting: this.reconnecting,
       streamIds: this.streamIds,
-      twoClocks: kit.time.twoClocks,
+      clockSkewWarnings: kit.time.clockSkewWarnings,
       hazards: null,
       onExecuted: null,
       commandCount: 0,
@@ -93,7 +101,7 @@ export class Clients {
   }
 
   /** Sets the listener for each command that a built-in node has run, also those of node.command(). */
-  set onExecuted(listener: Interception['onExecuted']) {
+  set onExecuted(listener: InterceptorContext['onExecuted']) {
     this.#shared.onExecuted = listener;
   }
 
@@ -119,7 +127,7 @@ export class Clients {
       port === topology.endpoint?.port ? topology.endpoint.primary : nodes.node(port);
     return memoryConnector(
       (host, port) =>
-        connectByName(this.#kit, host, port) ??
+        connectByHostname(this.#kit, host, port) ??
         (this.isVacated(port) ? refusedConnection(this.#kit, host, port) : nodeAt(port).createConnection()),
     ) as never;
   }
@@ -129,7 +137,7 @@ export class Clients {
     const { node, times = 1 } = options;
     const isSelected = callPredicate(call, { ...options, command }, this.#kit.backend.modules);
     const calls: CommandCall[] = [];
-    const watch: CallWatcher = (incoming) => {
+    const watch: CommandWatcher = (incoming) => {
       if (node !== undefined && incoming.call.node !== node) return;
       if (isSelected(incoming)) calls.push(incoming.call);
     };
@@ -138,7 +146,7 @@ export class Clients {
       await this.#kit.time.waitInRealTime(
         () => calls.length >= times,
         () => `${times} ${command}, saw ${calls.length}`,
-        limitOf(call, options),
+        timeoutOptionMs(call, options),
       );
       return calls;
     } finally {
@@ -156,7 +164,7 @@ export class Clients {
     await this.#kit.time.waitInRealTime(
       () => found().length > 0,
       () => `a client to block on ${key ?? 'any key'}`,
-      limitOf(call, options),
+      timeoutOptionMs(call, options),
     );
     return found();
   }
@@ -165,7 +173,7 @@ export class Clients {
     return this.#kit.members
       .filter(({ isRunning }) => isRunning)
       .flatMap((node) =>
-        node.instance.node.blockedOnKeys.waiters.map(({ session, command, wait }) => ({
+        node.backendNode.node.blockedOnKeys.waiters.map(({ session, command, wait }) => ({
           node,
           client: { id: session.id, name: session.name, address: session.address },
           command: command.fullName.toUpperCase(),
@@ -176,7 +184,7 @@ export class Clients {
 
   record({ commands, messages }: RecordOptions): Disposable {
     if (commands === undefined && messages === undefined)
-      invalid('record()', 'needs commands or messages, as in { commands: true }');
+      throwInvalidArgument('record()', 'needs commands or messages, as in { commands: true }');
     // Both filters are checked before either recording starts.
     const watch = commands && this.#commandRecorder(commands === true ? {} : commands);
     const removeFrameListener = messages && this.#recordMessages(messages === true ? {} : messages);
@@ -190,7 +198,7 @@ export class Clients {
   }
 
   /** Shows the commands of all clients and their replies to two functions, until the result is disposed. */
-  observe(onCommand: CallWatcher, onReply: ReplyWatcher): Disposable {
+  observe(onCommand: CommandWatcher, onReply: ReplyWatcher): Disposable {
     const { watchers, replyWatchers } = this.#shared;
     watchers.add(onCommand);
     replyWatchers.add(onReply);
@@ -203,18 +211,18 @@ export class Clients {
   }
 
   onNodeRemoved(): void {
-    this.#shared.ledger.onRemoved(this.#shared.clock.nowMs());
+    this.#shared.lostWriteTracker.onRemoved(this.#shared.clock.nowMs());
   }
 
   lostWrites(): readonly LostWrite[] {
-    return this.#shared.ledger.lost;
+    return this.#shared.lostWriteTracker.lost;
   }
 
   /** It is no getter because it throws, and Jest 29 reads every getter for the diff of a handle. */
   hazards(): HazardDetector {
     return (
       this.#shared.hazards ??
-      invalid(
+      throwInvalidArgument(
         'clusterHazards()',
         'hazards are not recorded. Start with the option hazards: true, or with --hazards.',
       )
@@ -236,35 +244,35 @@ export class Clients {
 
   /** Intercepts the client connections and commands of a new node. */
   watch(node: TestNode): void {
-    const interceptor = new Interceptor(node, this.#shared);
+    const interceptor = new NodeInterceptor(node, this.#shared);
     this.#interceptors.set(node, interceptor);
-    node.instance.interceptor = interceptor;
-    node.instance.connectionInterceptor = this.#connectionInterceptorOf?.(node);
-    this.onInstance(node);
+    node.backendNode.interceptor = interceptor;
+    node.backendNode.connectionInterceptor = this.#connectionInterceptorOf?.(node);
+    this.onBackendNode(node);
   }
 
   /** Remembers the port of a node that is new, or has moved to other ports. */
-  onInstance({ port }: TestNode): void {
+  onBackendNode({ port }: TestNode): void {
     this.#knownPorts.add(port);
   }
 
   /** Intercepts the bytes of every later client connection, also on nodes that are added later. */
   interceptConnections(interceptorOf: (node: TestNode) => ConnectionInterceptor): void {
     this.#connectionInterceptorOf = interceptorOf;
-    this.returning.isEnabled = false;
-    for (const node of this.#kit.members) node.instance.connectionInterceptor = interceptorOf(node);
+    this.reconnecting.isEnabled = false;
+    for (const node of this.#kit.members) node.backendNode.connectionInterceptor = interceptorOf(node);
   }
 
   /**
    * Forgets the recorded writes before reset() discards the nodes. They would otherwise all count as lost.
    */
   forgetWrites(): void {
-    this.#shared.ledger.clear();
+    this.#shared.lostWriteTracker.clear();
   }
 
   /** Forgets counters and lost writes. */
   reset(): void {
-    this.#shared.ledger.clear();
+    this.#shared.lostWriteTracker.clear();
     this.glide.clear();
     this.#shared.batches.latest = null;
     const members = new Set(this.#kit.members);
@@ -292,12 +300,12 @@ export class Clients {
     return [...(this.#interceptors.get(node)?.droppedLibraries ?? [])];
   }
 
-  #commandRecorder(filter: CallFilter): CallWatcher {
+  #commandRecorder(filter: CallFilter): CommandWatcher {
     const isSelected = callPredicate('record()', filter, this.#kit.backend.modules);
     return (incoming) => {
       if (!isSelected(incoming)) return;
       const { node, command, client } = incoming.call;
-      const args = shownArguments(incoming);
+      const args = redactedArguments(incoming);
       this.#kit.record(node.name, { kind: 'command', command, args, client: client.name || client.address });
     };
   }
@@ -307,7 +315,7 @@ export class Clients {
     const isSelected = framePredicate('record()', withDefaultScope(filter, topology), names);
     return network.addFrameListener((frame, fate) => {
       if (!isSelected(frame)) return false;
-      const { type, summary } = messageOf(frame, names);
+      const { type, summary } = messageOfFrame(frame, names);
       this.#kit.record(frame.from, { kind: 'message', type, to: frame.to, fate, summary });
       return true;
     });

@@ -1,35 +1,35 @@
-/** Connects `Connector` to a hostname or a made-up IP address of the deployment's name table. */
+/** Connects `Connector` to a hostname or a made-up IP address of the deployment's DNS table. */
 import { Duplex } from 'node:stream';
 import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime/natives.js';
 import { connectError, lookupError } from '../../../runtime/net/system-errors.js';
 import { warn } from '../../../runtime/warning.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
-import { canonicalHost, isMalformed } from '../../routing/hosts.js';
-import type { NameTable } from '../../routing/name-table.js';
+import { canonicalHost, isMalformedHost } from '../../routing/hosts.js';
+import type { DnsTable } from '../../routing/name-table.js';
 import { acceptsClients } from '../../routing/rule.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import { MemorySocket } from './memory-socket.js';
 
-const warned = new WeakSet<Core>();
+const warned = new WeakSet<DeploymentState>();
 
 /**
- * Opens an in-memory connection to a host of the name table. Of several addresses, it takes the first that
+ * Opens an in-memory connection to a host of the DNS table. Of several addresses, it takes the first that
  * accepts clients.
  * @returns null if the table does not have the host.
  */
-export function connectByName(
-  kit: Core & { readonly nameTable: NameTable },
+export function connectByHostname(
+  kit: DeploymentState & { readonly dnsTable: DnsTable },
   host: string,
   port: number,
 ): Duplex | null {
-  const { nameTable, members } = kit;
+  const { dnsTable, members } = kit;
   const name = canonicalHost(host);
-  const answer = nameTable.lookUp(name) ?? { address: name };
+  const answer = dnsTable.lookUp(name) ?? { address: name };
   if (answer === 'hangs') return new FailingSocket(kit, lookupError(host, 'EAI_AGAIN'), LOOKUP_TIMEOUT_MS);
   if ('error' in answer) return new FailingSocket(kit, lookupError(host, answer.error), 0);
   const routes = [answer.address, ...(answer.others ?? [])].flatMap((ip) => {
-    const outcome = nameTable.route(ip, port);
+    const outcome = dnsTable.route(ip, port);
     return typeof outcome === 'object' && 'route' in outcome ? [outcome] : [];
   });
   const chosen =
@@ -39,19 +39,19 @@ export function connectByName(
     warnOfIgnoredHost(kit, name);
     return null;
   }
-  if (isMalformed(host)) return new FailingSocket(kit, lookupError(host, 'ENOTFOUND'), 0);
+  if (isMalformedHost(host)) return new FailingSocket(kit, lookupError(host, 'ENOTFOUND'), 0);
   const { address, route } = chosen;
   if (route === 'swallowed')
     return new FailingSocket(kit, connectError('ETIMEDOUT', address, port), CONNECT_TIMEOUT_MS);
   const node = members.find((member) => member === route);
   if (node === undefined) return refusedConnection(kit, address, port);
-  return new MemorySocket(kit.pump, node.instance, true);
+  return new MemorySocket(kit.clockController, node.backendNode, true);
 }
 
 /**
  * Warns once that `Connector` ignores an unknown host. The connection is allowed, for backward compatibility.
  */
-function warnOfIgnoredHost(kit: Core, name: string): void {
+function warnOfIgnoredHost(kit: DeploymentState, name: string): void {
   if (name === 'localhost' || warned.has(kit) || kit.members.some(({ host }) => canonicalHost(host) === name))
     return;
   warned.add(kit);
@@ -60,7 +60,7 @@ function warnOfIgnoredHost(kit: Core, name: string): void {
   );
 }
 
-export function refusedConnection(kit: Core, address: string, port: number): Duplex {
+export function refusedConnection(kit: DeploymentState, address: string, port: number): Duplex {
   return new FailingSocket(kit, connectError('ECONNREFUSED', address, port), 0);
 }
 
@@ -73,15 +73,15 @@ class FailingSocket extends Duplex {
   readonly #failure: { cancel(): void } | null = null;
   #connectTimer: RealTimer | null = null;
 
-  constructor({ pump }: Core, error: Error, afterMs: number) {
+  constructor({ clockController }: DeploymentState, error: Error, afterMs: number) {
     super();
     const fail = (): void => {
       // Counting the failure as traffic ends a jump of the virtual clock, so that the client can react.
-      pump.traffic++;
+      clockController.traffic++;
       void nextLoopTurn().then(() => this.destroy(error));
     };
     if (afterMs === 0) fail();
-    else this.#failure = pump.clock.scheduleAfter(afterMs, fail);
+    else this.#failure = clockController.clock.scheduleAfter(afterMs, fail);
   }
 
   setTimeout(timeoutMs: number, onTimeout?: () => void): this {

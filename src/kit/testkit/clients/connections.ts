@@ -2,7 +2,7 @@
 
 import type { ConnectionFilter } from '../../../api/types/clients.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import { clientPredicate } from '../faults/call-filter.js';
 import type { TestNode } from '../nodes/test-node.js';
 
@@ -16,20 +16,20 @@ export function selectConnections(nodes: readonly TestNode[], filter: Connection
   return nodes
     .filter(({ isRunning }) => isRunning)
     .flatMap((node) =>
-      [...node.instance.node.sessions.values()]
+      [...node.backendNode.node.sessions.values()]
         .filter((session) => session.isIntercepted && !session.isReplica && matches(session))
         .map((session) => ({ node, session })),
     );
 }
 
 /** Calls `run` for each connection in its node's event loop. A paused node runs it when it resumes. */
-export function runOnNodes(
-  { pump }: Pick<Core, 'pump'>,
+export function forEachSession(
+  { clockController }: Pick<DeploymentState, 'clockController'>,
   connections: readonly Connection[],
   run: (session: ClientSession) => void,
 ): void {
-  pump.input(() => {
-    for (const { node, session } of connections) node.instance.deliver(() => run(session), session);
+  clockController.input(() => {
+    for (const { node, session } of connections) node.backendNode.deliver(() => run(session), session);
   });
 }
 
@@ -38,7 +38,7 @@ export function runOnNodes(
  * @returns the number of connections.
  */
 export function resetConnections(
-  kit: Pick<Core, 'pump' | 'network'>,
+  kit: Pick<DeploymentState, 'clockController' | 'network'>,
   nodes: readonly TestNode[],
   filter: ConnectionFilter,
 ): number {
@@ -50,11 +50,11 @@ export function resetConnections(
     )
     .map(([session]) => session);
   let count = open.length;
-  kit.pump.input(() => {
+  kit.clockController.input(() => {
     for (const session of closing) if (session.resetIfHeld()) count++;
     for (const { node, session } of open) {
       session.resetIfHeld();
-      node.instance.deliver(() => session.endWith('reset'), session);
+      node.backendNode.deliver(() => session.endWith('reset'), session);
     }
   });
   return count;

@@ -1,6 +1,6 @@
 /** Counts the commands, connections and redirections of a node's clients. The counts survive restarts. */
 
-import { supportCopies } from '../../../api/diff-copies.js';
+import { supportDiffCopies } from '../../../api/diff-copies.js';
 import { INSPECT } from '../../../api/shown.js';
 import type { ConnectionCounts, RedirectCounts } from '../../../api/types/clients.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
@@ -63,7 +63,7 @@ export class Counters {
   /** @hidden */
   constructor(parts: () => readonly ClientCounters[]) {
     this.#parts = parts;
-    supportCopies(this);
+    supportDiffCopies(this);
   }
 
   /**

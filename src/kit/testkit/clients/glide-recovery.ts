@@ -4,7 +4,7 @@
  */
 
 import { unlessCancelled } from '../../../api/calls/cancellation.js';
-import { holdProcessFor, realNowMs, startRealTimer } from '../../../runtime/natives.js';
+import { keepProcessAliveUntil, realNowMs, startRealTimer } from '../../../runtime/natives.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { TestNode } from '../nodes/test-node.js';
 
@@ -39,7 +39,7 @@ export class GlideRecovery {
   readonly #lost = new Set<TestNode>();
 
   onClosed(node: TestNode, { name }: Session): void {
-    if (name === NAME && node.instance.builtIn !== null && !node.isRunning) this.#lost.add(node);
+    if (name === NAME && node.backendNode.builtIn !== null && !node.isRunning) this.#lost.add(node);
   }
 
   clear(): void {
@@ -58,11 +58,13 @@ export class GlideRecovery {
     // to its handshake.
     for (let isBack = false; !isBack && realNowMs() < endMs; ) {
       isBack = restarted.every((node) => !node.isRunning || isConnected(node));
-      await holdProcessFor(unlessCancelled(new Promise<void>((resolve) => startRealTimer(POLL_MS, resolve))));
+      await keepProcessAliveUntil(
+        unlessCancelled(new Promise<void>((resolve) => startRealTimer(POLL_MS, resolve))),
+      );
     }
   }
 }
 
-function isConnected({ instance }: TestNode): boolean {
-  return [...instance.node.sessions.values()].some(({ name }) => name === NAME);
+function isConnected({ backendNode }: TestNode): boolean {
+  return [...backendNode.node.sessions.values()].some(({ name }) => name === NAME);
 }

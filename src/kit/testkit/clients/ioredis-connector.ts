@@ -34,7 +34,7 @@ export function memoryConnector(open: (host: string, port: number) => Duplex): u
 
     disconnect(): void {
       this.connecting = false;
-      if (this.#stream !== null) hangUp(this.#stream);
+      if (this.#stream !== null) closeAfterFlush(this.#stream);
     }
 
     check(): boolean {
@@ -44,7 +44,7 @@ export function memoryConnector(open: (host: string, port: number) => Duplex): u
 }
 
 /** Closes the stream once it has sent everything. ioredis waits for `close` before it reports the end or reconnects. */
-export function hangUp(stream: Duplex): void {
+export function closeAfterFlush(stream: Duplex): void {
   if (stream instanceof MemorySocket && stream.isFull) stream.destroy();
   else stream.end(() => stream.destroy());
 }

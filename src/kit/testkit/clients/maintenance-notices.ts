@@ -1,7 +1,7 @@
 /** The maintenance notices of Redis Enterprise and Redis Cloud, as the items of a push message. */
 
 import type { MaintenanceNotice, NoticeSlots, Place } from '../../../api/types/pushes.js';
-import { invalid, show } from '../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../../base/duration.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
@@ -41,7 +41,8 @@ function detailsOf(notice: MaintenanceNotice): Reply[] {
 
 function secondsOf(within: Duration = '15s'): number {
   const seconds = toMilliseconds(within, 'within') / 1000;
-  if (!Number.isInteger(seconds)) invalid(CALL, `within must be whole seconds, got ${show(within)}`);
+  if (!Number.isInteger(seconds))
+    throwInvalidArgument(CALL, `within must be whole seconds, got ${describeValue(within)}`);
   return seconds;
 }
 
@@ -63,9 +64,9 @@ function slotsOf(slots: NoticeSlots): string {
       return first <= last && last < SLOT_COUNT;
     });
   if (!isRight)
-    invalid(
+    throwInvalidArgument(
       CALL,
-      `slots must be a hash slot, ranges such as [[0, 99], [200, 200]], or a string such as '0-99,200', got ${show(slots)}`,
+      `slots must be a hash slot, ranges such as [[0, 99], [200, 200]], or a string such as '0-99,200', got ${describeValue(slots)}`,
     );
   return text;
 }

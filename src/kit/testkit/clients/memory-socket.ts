@@ -3,16 +3,16 @@
 import { Duplex } from 'node:stream';
 import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime/natives.js';
 import { cancelledWriteError } from '../../../runtime/net/system-errors.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
-import { socketOrderOf } from '../../../server/io/socket-order.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
+import { sharedSocketOrder } from '../../../server/io/socket-order.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { shakeHands } from '../../../server/virtual-network/client-handshake.js';
+import { simulateTcpHandshake } from '../../../server/virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../../../server/virtual-network/client-link.js';
 import type { ClientSocket, ClientTcp } from '../../../server/virtual-network/client-tcp.js';
 import { BUFFER_BYTES } from '../../../server/virtual-network/socket-buffers.js';
 import type { TcpEnd, TcpError } from '../../../server/virtual-network/tcp-end.js';
 import { type KeepAlive, KeepAliveSetting } from '../../../server/virtual-network/tcp-timeouts.js';
-import type { Instance } from '../../backends/backend.js';
+import type { BackendNode } from '../../backends/backend.js';
 
 /** The source address that nodes see for in-memory connections. */
 const CLIENT_IP = '127.0.0.1';
@@ -24,8 +24,8 @@ export class MemorySocket extends Duplex implements ClientSocket {
   readonly localPort: number;
   readonly remoteFamily = 'IPv4';
   connecting = true;
-  readonly #pump: RealTimePump;
-  readonly #instance: Instance;
+  readonly #clockController: ClockController;
+  readonly #backendNode: BackendNode;
   #link: ClientInput | null = null;
   /** The simulated TCP state of the connection; null until a network fault first affects it. */
   #tcp: ClientTcp | null = null;
@@ -42,15 +42,15 @@ export class MemorySocket extends Duplex implements ClientSocket {
    * @param isToMadeUpAddress whether the target is a simulated IP address, which stops answering if the node
    * is rescheduled during the handshake.
    */
-  constructor(pump: RealTimePump, instance: Instance, isToMadeUpAddress = false) {
+  constructor(clockController: ClockController, backendNode: BackendNode, isToMadeUpAddress = false) {
     super({ allowHalfOpen: false });
-    this.#pump = pump;
-    this.#instance = instance;
-    this.remoteAddress = instance.ports.host;
-    this.remotePort = instance.ports.port;
-    this.localPort = instance.network.nextEphemeralPort();
-    const machine = instance.builtIn?.machine;
-    const hasMoved = (): boolean => isToMadeUpAddress && instance.builtIn?.machine !== machine;
+    this.#clockController = clockController;
+    this.#backendNode = backendNode;
+    this.remoteAddress = backendNode.ports.host;
+    this.remotePort = backendNode.ports.port;
+    this.localPort = backendNode.network.nextEphemeralPort();
+    const machine = backendNode.builtIn?.machine;
+    const hasMoved = (): boolean => isToMadeUpAddress && backendNode.builtIn?.machine !== machine;
     // The handshake starts in a later turn, as with a socket, so that the caller can add listeners.
     void nextLoopTurn().then(() => this.#shakeHands(hasMoved));
   }
@@ -67,7 +67,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
   /** Configures simulated TCP keepalive. Like Node.js, it rounds the delay down to whole seconds. */
   setKeepAlive(isOn = false, delayMs = 0): this {
     this.#keepAlive.set(isOn ? 1000 * Math.floor(Math.max(0, delayMs) / 1000) : null);
-    if (this.#tcp?.isDisturbed === true) this.#pump.input(this.#tcp.update);
+    if (this.#tcp?.isDisturbed === true) this.#clockController.input(this.#tcp.update);
     return this;
   }
 
@@ -92,7 +92,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
     const onRoom = this.#onRoom;
     if (onRoom === null || (client.state !== 'closed' && client.unacknowledgedBytes > BUFFER_BYTES)) return;
     this.#onRoom = null;
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     onRoom(client.state === 'closed' ? systemError('ECONNRESET', 'write ECONNRESET') : undefined);
   }
 
@@ -119,14 +119,14 @@ export class MemorySocket extends Duplex implements ClientSocket {
       this.once('connect', () => this._write(chunk, _encoding, done));
       return;
     }
-    this.#instance.warmUp?.(chunk);
+    this.#backendNode.warmUp?.(chunk);
     // A flowing stream would emit the reply inside write(), before the client has queued its command.
     const wasFlowing = this.readableFlowing === true;
     if (wasFlowing) this.pause();
-    const order = socketOrderOf(this.#pump);
+    const order = sharedSocketOrder(this.#clockController);
     const receive = (): void => this.#link?.receive(chunk);
     if (order.isSuspended) order.onData(this, receive);
-    else this.#pump.input(receive);
+    else this.#clockController.input(receive);
     if (wasFlowing) this.resume();
     if (this.#tcp?.isDisturbed === true && this.#tcp.client.unacknowledgedBytes > BUFFER_BYTES)
       this.#onRoom = done;
@@ -135,8 +135,8 @@ export class MemorySocket extends Duplex implements ClientSocket {
 
   override _final(done: (error?: Error) => void): void {
     let isAnsweredLater = false;
-    if (!this.#advertisedEnd && (this.#tcp?.isDisturbed === true || this.#instance.isSuspended === true))
-      this.#pump.input(() => {
+    if (!this.#advertisedEnd && (this.#tcp?.isDisturbed === true || this.#backendNode.isSuspended === true))
+      this.#clockController.input(() => {
         isAnsweredLater = this.#link?.onHalfClose() === true;
       });
     if (!isAnsweredLater) this.#tellEnd();
@@ -154,38 +154,38 @@ export class MemorySocket extends Duplex implements ClientSocket {
   }
 
   #shakeHands(hasMoved: () => boolean): void {
-    const { network, name } = this.#instance;
+    const { network, name } = this.#backendNode;
     if (this.destroyed) return;
     if (!network.hasRules && !hasMoved()) {
       this.#connect();
       return;
     }
     const done = (outcome: 'reached' | 'timeout'): void => {
-      this.#pump.traffic++;
+      this.#clockController.traffic++;
       if (outcome === 'timeout') this.destroy(systemError('ETIMEDOUT', `connect ETIMEDOUT ${name}`));
       // The client's listeners must not run while the nodes process an event, so the connect is deferred.
       else void Promise.resolve().then(() => this.#connect());
     };
-    this.#pump.input(() => {
+    this.#clockController.input(() => {
       const retries = network.isStrict ? network.retransmissions : undefined;
-      this.#giveUpHandshake = shakeHands(network, name, done, hasMoved, retries);
+      this.#giveUpHandshake = simulateTcpHandshake(network, name, done, hasMoved, retries);
     });
   }
 
   #connect(): void {
     if (this.destroyed) return;
-    if (!this.#instance.isRunning || !this.#instance.ports.admitsClients) {
-      this.#instance.ports.onRefused();
-      this.destroy(systemError('ECONNREFUSED', `connect ECONNREFUSED ${this.#instance.name}`));
+    if (!this.#backendNode.isRunning || !this.#backendNode.ports.admitsClients) {
+      this.#backendNode.ports.onRefused();
+      this.destroy(systemError('ECONNREFUSED', `connect ECONNREFUSED ${this.#backendNode.name}`));
       return;
     }
     this.connecting = false;
     this.#connectTimer?.cancel();
-    this.#pump.input(() => {
-      this.#link = ClientLink.accept(this.#instance, {
+    this.#clockController.input(() => {
+      this.#link = ClientLink.accept(this.#backendNode, {
         remoteAddress: `${this.localAddress}:${this.localPort}`,
-        localAddress: this.#instance.name,
-        tls: this.#instance.ports.isSecure,
+        localAddress: this.#backendNode.name,
+        tls: this.#backendNode.ports.isSecure,
         pendingBytes: 0,
         findSocket: (tcp) => {
           this.#tcp = tcp;
@@ -203,7 +203,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
   }
 
   #receive(bytes: ByteString | Uint8Array): void {
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     // Complete a pending write first, so that its callback runs before the client sees the reply.
     if (this.#tcp !== null) this.onProgress(this.#tcp.client);
     if (!this.destroyed) this.push(typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes);
@@ -211,7 +211,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
 
   /** Ends the stream after the node has closed the connection. Buffered replies can still be read. */
   #closedByNode(): void {
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     if (this.#tcp?.isDisturbed === true) this.#tellEnd();
     this.#advertisedEnd = true;
     if (this.destroyed) return;
@@ -220,14 +220,14 @@ export class MemorySocket extends Duplex implements ClientSocket {
   }
 
   #fail(code: TcpError): void {
-    this.#pump.traffic++;
+    this.#clockController.traffic++;
     this.destroy(systemError(code, `read ${code}`));
   }
 
   #tellEnd(): void {
     if (this.#advertisedEnd) return;
     this.#advertisedEnd = true;
-    socketOrderOf(this.#pump).onEnd(this, () => this.#link?.onClosed());
+    sharedSocketOrder(this.#clockController).onEnd(this, () => this.#link?.onClosed());
   }
 }
 

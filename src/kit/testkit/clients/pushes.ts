@@ -3,7 +3,7 @@
 import type { HandlerReply } from '../../../api/types/client-faults.js';
 import type { ConnectionFilter } from '../../../api/types/clients.js';
 import type { MaintenanceNotice, PushItem } from '../../../api/types/pushes.js';
-import { invalid, show } from '../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { bytesToByteString, toByteString } from '../../../server/resp/byte-string.js';
 import {
@@ -14,23 +14,23 @@ import {
   type Reply,
   SimpleString,
 } from '../../../server/resp/reply.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { ClientFault } from '../faults/client-faults.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { CommandCall, PushMessage } from '../types.js';
-import type { Clients } from './clients.js';
-import { runOnNodes, selectConnections } from './connections.js';
+import type { DeploymentClients } from './clients.js';
+import { forEachSession, selectConnections } from './connections.js';
 import { itemsOfNotice } from './maintenance-notices.js';
 
-type Parts = Core & { readonly clients: Clients };
+type KitSubset = DeploymentState & { readonly clients: DeploymentClients };
 
-export class Pushes {
-  readonly #kit: Parts;
+export class PushSender {
+  readonly #kit: KitSubset;
   /** The sessions that sent CLIENT MAINT_NOTIFICATIONS ON. */
   readonly #notified = new WeakSet<ClientSession>();
   #lastSequence = 0;
 
-  constructor(kit: Parts) {
+  constructor(kit: KitSubset) {
     this.#kit = kit;
   }
 
@@ -41,14 +41,17 @@ export class Pushes {
     const push = new PushReply(this.#itemsOf(message));
     const listening = chosen.filter(({ session }) => session.protocol === 3);
     if (chosen.length > 0 && listening.length === 0)
-      invalid(call, `no selected client speaks RESP3, and RESP2 has no pushes: connect with HELLO 3`);
+      throwInvalidArgument(
+        call,
+        `no selected client speaks RESP3, and RESP2 has no pushes: connect with HELLO 3`,
+      );
     const reached = isNotice ? listening.filter(({ session }) => this.#notified.has(session)) : listening;
     if (listening.length > 0 && reached.length === 0)
-      invalid(
+      throwInvalidArgument(
         call,
         'no selected client has asked for maintenance notices with CLIENT MAINT_NOTIFICATIONS ON: call offerMaintenanceNotices() before they connect, or push the items as an array',
       );
-    runOnNodes(this.#kit, reached, (session) => session.send(push));
+    forEachSession(this.#kit, reached, (session) => session.send(push));
     return reached.length;
   }
 
@@ -69,7 +72,7 @@ export class Pushes {
   #answerOf({ node, client, command, args }: CommandCall): HandlerReply | undefined {
     const [subcommand, state] = [...command.split(' ').slice(1), ...args].map((word) => word.toUpperCase());
     if (subcommand !== 'MAINT_NOTIFICATIONS' || (state !== 'ON' && state !== 'OFF')) return undefined;
-    const session = node.instance.node.sessions.get(client.id);
+    const session = node.backendNode.node.sessions.get(client.id);
     if (session === undefined) return undefined;
     if (state === 'ON') this.#notified.add(session);
     else this.#notified.delete(session);
@@ -79,7 +82,10 @@ export class Pushes {
   #itemsOf(message: PushMessage): Reply[] {
     if (Array.isArray(message)) {
       if (typeof message[0] !== 'string')
-        invalid('push()', `the first item must be the message type, as in ['invalidate', ['key']]`);
+        throwInvalidArgument(
+          'push()',
+          `the first item must be the message type, as in ['invalidate', ['key']]`,
+        );
       return message.map(replyOf);
     }
     return itemsOfNotice(message as MaintenanceNotice, () => ++this.#lastSequence);
@@ -95,8 +101,8 @@ function replyOf(item: PushItem): Reply {
   if (Array.isArray(item)) return item.map(replyOf);
   if (item instanceof Map) return new MapReply([...item].flat(1).map(replyOf));
   if (typeof item === 'object' && 'status' in item) return new SimpleString(toByteString(item.status));
-  return invalid(
+  return throwInvalidArgument(
     'push()',
-    `items must be strings, numbers, booleans, null, bytes, arrays, Maps or { status }, got ${show(item)}`,
+    `items must be strings, numbers, booleans, null, bytes, arrays, Maps or { status }, got ${describeValue(item)}`,
   );
 }

@@ -20,7 +20,7 @@ interface VolatileKey {
  * @returns a function that gives the keys the TTLs that they will have `inMs` from now, and brings back those
  * that have expired since.
  */
-export function saveVolatileKeys({ builtIn, pump }: Kit, inMs: number): () => void {
+export function saveVolatileKeys({ builtIn, clockController }: Kit, inMs: number): () => void {
   const saved = builtIn
     .filter(({ isRunning }) => isRunning)
     .map((process) => {
@@ -28,7 +28,7 @@ export function saveVolatileKeys({ builtIn, pump }: Kit, inMs: number): () => vo
       return { process, node: process.node, atMs, keys: keysAliveAt(process.node, atMs) };
     });
   return () =>
-    pump.input(() => {
+    clockController.input(() => {
       for (const { process, node, atMs, keys } of saved)
         if (keys.length > 0 && process.isRunning && process.node === node && isMaster(node))
           process.deliver(() => restore(node, keys, atMs));

@@ -2,35 +2,35 @@
 
 import { findNode } from '../../../api/node-names.js';
 import type { ClusterLogEntry, EventFilter } from '../../../api/types/events.js';
-import { escaped, invalid, show } from '../../../base/arguments.js';
-import { answersAtOnce } from '../../../base/at-once.js';
+import { describeValue, escapeControlCharacters, throwInvalidArgument } from '../../../base/arguments.js';
 import { toUnixMs } from '../../../base/duration.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import type { Core } from '../core.js';
+import { requireSyncCallback } from '../../../base/sync-callback.js';
+import type { DeploymentState } from '../deployment-state.js';
 import { formatTimeline } from './timeline.js';
 
 /** The number of recent events that a timeout error shows. */
 const SHOWN_EVENTS = 25;
 
-export class Events {
+export class EventQueries {
   /** Time zero of the timeline: the end of the start, or of the last reset(). */
   timelineStartMs: number;
-  readonly #kit: Core;
+  readonly #kit: DeploymentState;
 
-  constructor(kit: Core) {
+  constructor(kit: DeploymentState) {
     this.#kit = kit;
-    this.timelineStartMs = kit.pump.clock.nowMs();
+    this.timelineStartMs = kit.clockController.clock.nowMs();
   }
 
   beginTimeline(): void {
-    this.timelineStartMs = this.#kit.pump.clock.nowMs();
+    this.timelineStartMs = this.#kit.clockController.clock.nowMs();
   }
 
   /**
    * Moves the start of the timeline after the clock was set back, so that later events do not fall before it.
    */
   shiftTimeline(byMs: number): void {
-    if (this.#kit.pump.clock.nowMs() < this.timelineStartMs) this.timelineStartMs += byMs;
+    if (this.#kit.clockController.clock.nowMs() < this.timelineStartMs) this.timelineStartMs += byMs;
   }
 
   /**
@@ -45,8 +45,8 @@ export class Events {
       filter.since === undefined ? Number.NEGATIVE_INFINITY : toUnixMs(call, 'since', filter.since);
     const until =
       filter.until === undefined ? Number.POSITIVE_INFINITY : toUnixMs(call, 'until', filter.until);
-    if (until < since) invalid(call, `until (${until}) must not be before since (${since})`);
-    const matches = match === undefined ? null : answersAtOnce(call, 'match', match);
+    if (until < since) throwInvalidArgument(call, `until (${until}) must not be before since (${since})`);
+    const matches = match === undefined ? null : requireSyncCallback(call, 'match', match);
     const found = this.#kit.log.entries.filter(
       (entry) =>
         (kinds === null || kinds.has(entry.event.kind)) &&
@@ -66,7 +66,7 @@ export class Events {
 
   /** The source code of the call that starts the same run again; '' for attached servers. */
   get repeatLine(): string {
-    return this.#kit.foundation.repeatLine?.() ?? '';
+    return this.#kit.startContext.repeatLine?.() ?? '';
   }
 
   /** Builds the TIMEOUT error of a wait, with the last events and the seed. */
@@ -75,7 +75,7 @@ export class Events {
     const repeat = this.repeatLine === '' ? '' : `\nrepeat it with\n  ${this.repeatLine}`;
     return new RedisTestClusterError(
       'TIMEOUT',
-      `${escaped(message)}${details === undefined ? '' : `\n${details}`}\nlast events (seed ${this.#kit.foundation.seed}):\n${events}${repeat}`,
+      `${escapeControlCharacters(message)}${details === undefined ? '' : `\n${details}`}\nlast events (seed ${this.#kit.startContext.seed}):\n${events}${repeat}`,
     );
   }
 
@@ -87,9 +87,9 @@ export class Events {
     return (
       findNode(members, name)?.name ??
       log.entries.find(({ node }) => node === name)?.node ??
-      invalid(
+      throwInvalidArgument(
         call,
-        `node must be a node of this ${this.#kit.noun}, its host:port, its port or its id, got ${show(given)}; there are ${members.map((node) => node.name).join(', ')}`,
+        `node must be a node of this ${this.#kit.noun}, its host:port, its port or its id, got ${describeValue(given)}; there are ${members.map((node) => node.name).join(', ')}`,
       )
     );
   }

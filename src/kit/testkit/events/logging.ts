@@ -1,23 +1,23 @@
 /** Where the nodes' log lines go: nowhere by default, to `onLog`, or to standard error when an environment variable asks for them. */
 
 import type { LogLine } from '../../../api/types/events.js';
-import { escaped } from '../../../base/arguments.js';
-import { variable } from '../../../base/environment.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
+import { readEnvVariable } from '../../../base/environment.js';
 import { ownValue } from '../../../base/own-values.js';
 import { redactText } from '../../../base/secrets.js';
-import { closest } from '../../../base/spelling.js';
-import type { LogLevel } from '../../../server/node/ports.js';
+import { closestSpelling } from '../../../base/spelling.js';
+import type { LogLevel } from '../../../server/node/node-host.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 
 export type LogListener = (line: LogLine) => void;
 
 /** What a node logged, as one line of text without secrets. */
-export function logText(line: string): string {
-  return escaped(redactText(readableText(line)).trim());
+export function redactedLogLine(line: string): string {
+  return escapeControlCharacters(redactText(decodeIfUtf8(line)).trim());
 }
 
 /** Decodes the bytes of clients as UTF-8. A string that is not UTF-8, or is decoded already, stays as it is. */
-export function readableText(line: string): string {
+export function decodeIfUtf8(line: string): string {
   const text = NOT_BYTES.test(line) ? line : fromByteString(line);
   return text.includes('\uFFFD') ? line : text;
 }
@@ -34,9 +34,11 @@ const MARKS: Readonly<Record<LogLevel, string>> = { debug: '.', verbose: '-', no
 
 /** The listener that REDIS_TEST_CLUSTER_LOG asks for; null when it is not set. Any other value, such as `1`, shows everything. */
 export function logListenerOfEnvironment(): LogListener | null {
-  const wanted = variable(LOG_VARIABLE)?.toLowerCase();
+  const wanted = readEnvVariable(LOG_VARIABLE)?.toLowerCase();
   if (wanted === undefined || wanted === 'nothing' || wanted === 'none') return null;
-  const threshold = LEVELS.indexOf((ownValue(OTHER_NAMES, wanted) ?? closest(wanted, LEVELS)) as LogLevel);
+  const threshold = LEVELS.indexOf(
+    (ownValue(OTHER_NAMES, wanted) ?? closestSpelling(wanted, LEVELS)) as LogLevel,
+  );
   return (line) => {
     if (LEVELS.indexOf(line.level) >= threshold) process.stderr.write(`${formatLogLine(line)}\n`);
   };

@@ -1,11 +1,11 @@
 /** Formats events as readable lines with the virtual time, the node, and what it saw or did. */
 
 import type { ClusterLogEntry } from '../../../api/types/events.js';
-import { escaped } from '../../../base/arguments.js';
-import { counted } from '../../../base/words.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
+import { countWithNoun } from '../../../base/words.js';
 
 /** Turns a node id into something short, such as `127.0.0.1:7001`. */
-export type NodeNames = (id: string) => string;
+export type NodeNameLookup = (id: string) => string;
 
 /**
  * Formats one line per event: `+15.300s 127.0.0.1:7001 marks 127.0.0.1:7000 as possibly failing (PFAIL)`.
@@ -15,13 +15,13 @@ export type NodeNames = (id: string) => string;
 export function formatTimeline(
   entries: readonly ClusterLogEntry[],
   originMs: number,
-  nameOf: NodeNames,
+  nameOf: NodeNameLookup,
 ): string {
   const lines: TimelineLine[] = [];
   const lastOfNode = new Map<string, TimelineLine>();
   for (const { atMs, node, event } of entries) {
     // Escaping keeps each event on one line, whatever text clients and tests put into it.
-    const text = escaped(describeEvent(event, nameOf));
+    const text = escapeControlCharacters(describeEvent(event, nameOf));
     const last = lastOfNode.get(node);
     if (last?.text === text) {
       last.times++;
@@ -50,7 +50,7 @@ interface TimelineLine {
 }
 
 /** Describes one event in words, without its time and node. */
-export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames): string {
+export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNameLookup): string {
   switch (event.kind) {
     case 'started':
       return 'process started';
@@ -93,14 +93,14 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
     case 'vote-denied':
       return `denies its vote to ${nameOf(event.to)} in epoch ${event.epoch}: ${event.reason}`;
     case 'vote-received':
-      return `has ${counted(event.votes, 'vote')} in epoch ${event.epoch}, the last from ${nameOf(event.from)}`;
+      return `has ${countWithNoun(event.votes, 'vote')} in epoch ${event.epoch}, the last from ${nameOf(event.from)}`;
     case 'election-expired':
       return `times out in the election of epoch ${event.epoch}`;
     case 'election-won':
       return `won the election of epoch ${event.epoch}`;
     case 'promoted':
       if (event.slotCount === 0) return `is now master in place of ${nameOf(event.formerMaster)}`;
-      return `is now master of ${counted(event.slotCount, 'slot')}, in place of ${nameOf(event.formerMaster)} (epoch ${event.epoch})`;
+      return `is now master of ${countWithNoun(event.slotCount, 'slot')}, in place of ${nameOf(event.formerMaster)} (epoch ${event.epoch})`;
     case 'became-replica':
       return `is now a replica of ${nameOf(event.of)}`;
     case 'role-seen':
@@ -108,7 +108,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
         ? `sees ${nameOf(event.node)} as a master`
         : `sees ${nameOf(event.node)} as a replica of ${event.of === null ? 'an unknown node' : nameOf(event.of)}`;
     case 'slots-moved':
-      return `sees ${counted(event.slotCount, 'slot')} move ${event.from === null ? '' : `from ${nameOf(event.from)} `}to ${nameOf(event.to)} (epoch ${event.epoch})`;
+      return `sees ${countWithNoun(event.slotCount, 'slot')} move ${event.from === null ? '' : `from ${nameOf(event.from)} `}to ${nameOf(event.to)} (epoch ${event.epoch})`;
     case 'config-epoch-changed':
       return `has config epoch ${event.epoch} now (${event.reason})`;
     case 'manual-failover':

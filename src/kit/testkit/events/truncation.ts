@@ -1,5 +1,5 @@
 /** Truncates what clients sent before it is recorded, so that logs stay small. */
-import { detached } from '../../../server/resp/byte-string.js';
+import { detachedCopy } from '../../../server/resp/byte-string.js';
 
 /** Strings up to this length are kept whole. */
 const LONGEST_VALUE = 10_000;
@@ -33,5 +33,5 @@ export function truncateFields<Entry>(entry: Entry): Entry {
 
 function truncateText(text: string): string {
   if (text.length <= LONGEST_VALUE) return text;
-  return `${detached(text.slice(0, KEPT_OF_VALUE))}... (${text.length - KEPT_OF_VALUE} more characters)`;
+  return `${detachedCopy(text.slice(0, KEPT_OF_VALUE))}... (${text.length - KEPT_OF_VALUE} more characters)`;
 }

@@ -2,24 +2,24 @@
 
 import type { PendingCalls } from '../../../api/calls/pending-calls.js';
 import type { Random } from '../../../server/time/random.js';
-import type { Core } from '../core.js';
-import type { Time } from '../time/time.js';
+import type { DeploymentState } from '../deployment-state.js';
+import type { DeploymentTime } from '../time/time.js';
 import type { Fault, FaultRegistry } from './fault.js';
 import { faultRandomOf } from './fault-random.js';
-import type { HitRule } from './triggers.js';
+import type { FaultTrigger } from './triggers.js';
 
-type Parts = Core & { readonly time: Time };
+type KitSubset = DeploymentState & { readonly time: DeploymentTime };
 
 export class ActiveFaults implements FaultRegistry {
   readonly random: Random;
   /** The rules of the faults that take the option `times`. */
-  readonly hitRules = new WeakMap<Fault, HitRule>();
-  readonly #kit: Parts;
+  readonly hitRules = new WeakMap<Fault, FaultTrigger>();
+  readonly #kit: KitSubset;
   readonly #active = new Set<Fault>();
 
-  constructor(kit: Parts) {
+  constructor(kit: KitSubset) {
     this.#kit = kit;
-    this.random = faultRandomOf(kit.foundation.seed);
+    this.random = faultRandomOf(kit.startContext.seed);
   }
 
   get calls(): PendingCalls {
@@ -43,7 +43,7 @@ export class ActiveFaults implements FaultRegistry {
 
   end(fault: Fault, remove: () => void): void {
     this.#active.delete(fault);
-    this.#kit.pump.input(() => {
+    this.#kit.clockController.input(() => {
       this.#kit.record('cluster', { kind: 'fault', step: 'ends', what: fault.description });
       remove();
     });

@@ -3,17 +3,17 @@
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { ClientFilter } from '../../../api/types/clients.js';
 import type { HitOptions } from '../../../api/types/faults.js';
-import { invalid, show } from '../../../base/arguments.js';
-import { answersAtOnce } from '../../../base/at-once.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
+import { requireSyncCallback } from '../../../base/sync-callback.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { ModuleName } from '../../../server/modules/index.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { CallFilter, CommandCall } from '../types.js';
-import { writtenName } from './command-call.js';
-import { commandNameOf, isKeyless } from './command-names.js';
-import { listOf } from './message-filter.js';
-import { describeHits } from './triggers.js';
+import { displayCommandName } from './command-call.js';
+import { isKeyless, normalizeCommandName } from './command-names.js';
+import { toArray } from './message-filter.js';
+import { describeTrigger } from './triggers.js';
 
 /** A command that a node has just received. `call` is built on first access. */
 export interface IncomingCall {
@@ -41,10 +41,10 @@ export function callPredicate(
   const commands =
     filter.command === undefined
       ? null
-      : listOf(filter.command).map((name) => commandNameOf(caller, name, modules, takesAnyCommand));
+      : toArray(filter.command).map((name) => normalizeCommandName(caller, name, modules, takesAnyCommand));
   const slots = slotsOf(caller, filter.slot);
   checkKeys(caller, commands, key, slots);
-  const matches = match === undefined ? null : answersAtOnce(caller, 'match', match);
+  const matches = match === undefined ? null : requireSyncCallback(caller, 'match', match);
   return (incoming) => {
     const { command, argv, session } = incoming;
     if (commands !== null) {
@@ -71,8 +71,8 @@ export function clientPredicate({ id, address, name }: ClientFilter = {}): (sess
 /** Describes a command filter in words, for the timeline. */
 export function describeCalls(filter: CallFilter & HitOptions): string {
   const { command, key, slot, client, match } = filter;
-  return describeHits(filter, [
-    command === undefined ? 'any command' : listOf(command).join(', ').toUpperCase(),
+  return describeTrigger(filter, [
+    command === undefined ? 'any command' : toArray(command).join(', ').toUpperCase(),
     key === undefined ? '' : `on key ${String(key)}`,
     slot === undefined ? '' : `in slot ${String(slot)}`,
     client === undefined ? '' : `from client ${String(client.name ?? client.id ?? client.address ?? '')}`,
@@ -89,18 +89,24 @@ function checkKeys(
 ): void {
   if (key === undefined && slots === null) return;
   if (commands?.every(isKeyless) === true)
-    invalid(caller, `${commands.map(writtenName).join(', ')} has no keys, so key and slot never match`);
+    throwInvalidArgument(
+      caller,
+      `${commands.map(displayCommandName).join(', ')} has no keys, so key and slot never match`,
+    );
   if (typeof key !== 'string' || slots === null) return;
   const slot = slotForKey(key);
   if (slot < slots[0] || slot > slots[1])
-    invalid(caller, `the key ${show(key)} is in slot ${slot} and never in slot ${slots.join(' to ')}`);
+    throwInvalidArgument(
+      caller,
+      `the key ${describeValue(key)} is in slot ${slot} and never in slot ${slots.join(' to ')}`,
+    );
 }
 
 function slotsOf(caller: string, given: CallFilter['slot']): readonly [number, number] | null {
   if (given === undefined) return null;
   const range = typeof given === 'number' ? ([given, given] as const) : given;
   const [first, last] = range;
-  if (last < first) invalid(caller, `the slot range is reversed: write [${last}, ${first}]`);
+  if (last < first) throwInvalidArgument(caller, `the slot range is reversed: write [${last}, ${first}]`);
   return range;
 }
 

@@ -3,14 +3,14 @@
 import { types } from 'node:util';
 import type { FaultPhase, HandlerReply, RefuseOptions } from '../../../api/types/client-faults.js';
 import type { HitOptions } from '../../../api/types/faults.js';
-import { invalid, show } from '../../../base/arguments.js';
-import { answersAtOnce } from '../../../base/at-once.js';
-import { siteOf } from '../../../base/call-site.js';
-import { counted } from '../../../base/words.js';
-import type { CommandAction, Ending } from '../../../server/node/clients/command-interceptor.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
+import { captureCallSite } from '../../../base/call-site.js';
+import { requireSyncCallback } from '../../../base/sync-callback.js';
+import { countWithNoun } from '../../../base/words.js';
+import type { CommandAction, DisconnectMode } from '../../../server/node/clients/command-interceptor.js';
 import { bytesToByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { ErrorReply, type Reply, SimpleString } from '../../../server/resp/reply.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import { clientAddressOf } from '../nodes/client-address.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type {
@@ -23,13 +23,13 @@ import type {
 } from '../types.js';
 import type { ActiveFaults } from './active-faults.js';
 import { callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
-import { shownArguments } from './command-call.js';
-import { errorOf } from './error-words.js';
+import { redactedArguments } from './command-call.js';
+import { errorReplyOf } from './error-prefixes.js';
 import { Fault } from './fault.js';
 import { HoldingFault } from './fault-handles.js';
 import { HeldCalls } from './held-calls.js';
-import { delayOf, HitRule } from './triggers.js';
-import { type MatchWatch, watchForMatch } from './unmatched-faults.js';
+import { FaultTrigger, parseFaultDelay } from './triggers.js';
+import { type FaultMatchWatcher, warnUnlessMatched } from './unmatched-faults.js';
 
 const CALL = 'inject()';
 
@@ -51,21 +51,24 @@ interface Effect {
   readonly held?: HeldCalls;
 }
 
-type Parts = Core & { readonly faults: ActiveFaults; readonly life: { onLastUse(run: () => void): void } };
+type KitSubset = DeploymentState & {
+  readonly faults: ActiveFaults;
+  readonly lifecycle: { onLastUse(run: () => void): void };
+};
 
 export class ClientFaults {
   /** False in the runs of explore() and simulate(), where a fault often gets no chance to match. */
   warnsOfUnmatched = true;
-  readonly #kit: Parts;
+  readonly #kit: KitSubset;
   /** The rules of the active command faults, newest first. */
   #rules: readonly Rule[] = [];
   /** The watches of the active faults that the user has injected. */
-  #watches: readonly MatchWatch[] = [];
+  #watches: readonly FaultMatchWatcher[] = [];
   #refusals: readonly ((node: TestNode, address: string) => 'reset' | 'stall' | null)[] = [];
   /** The faults that keep the port of a node closed, oldest first. */
   readonly #closedPorts = new Map<Fault<RefusedConnection>, TestNode>();
 
-  constructor(kit: Parts) {
+  constructor(kit: KitSubset) {
     this.#kit = kit;
   }
 
@@ -86,9 +89,9 @@ export class ClientFaults {
     entry?: (...args: never[]) => unknown,
   ): ClientFault {
     const isSelected = callPredicate(CALL, filter, this.#kit.backend.modules, 'handler' in spec);
-    const hit = new HitRule(filter, this.#kit.faults.random);
+    const hit = new FaultTrigger(filter, this.#kit.faults.random);
     const { words, actionOf, isSelective = false, held } = this.#effectOf(spec);
-    let watch: MatchWatch | null = null;
+    let watch: FaultMatchWatcher | null = null;
     const rule: Rule = (incoming) => {
       if (hit.isSpent || nodes?.includes(incoming.call.node) === false) return null;
       if (!isSelected(incoming)) {
@@ -98,7 +101,7 @@ export class ClientFaults {
       if (!isSelective && !hit.triggers()) return null;
       const action = actionOf(incoming);
       if (action === null || (isSelective && !hit.triggers())) return null;
-      fault.count({ ...incoming.call, args: shownArguments(incoming) });
+      fault.count({ ...incoming.call, args: redactedArguments(incoming) });
       return action;
     };
     this.#rules = [rule, ...this.#rules];
@@ -111,7 +114,7 @@ export class ClientFaults {
     fault.holding = () => held?.list ?? [];
     this.#kit.faults.hitRules.set(fault, hit);
     if (entry !== undefined && this.warnsOfUnmatched)
-      watch = watchForMatch(this.#kit, siteOf(entry), fault, nodes, filter);
+      watch = warnUnlessMatched(this.#kit, captureCallSite(entry), fault, nodes, filter);
     if (watch !== null) this.#watches = [...this.#watches, watch];
     return fault;
   }
@@ -122,11 +125,11 @@ export class ClientFaults {
    */
   refuse(node: TestNode, { how = 'refuse', ...options }: RefuseOptions): Fault<RefusedConnection> {
     if (how === 'refuse') return this.#closePort(node, options);
-    const { faults, pump } = this.#kit;
-    const hit = new HitRule(options, faults.random);
+    const { faults, clockController } = this.#kit;
+    const hit = new FaultTrigger(options, faults.random);
     const refusal = (target: TestNode, address: string) => {
       if (target !== node || !hit.triggers()) return null;
-      fault.count({ atMs: pump.clock.nowMs(), node, address });
+      fault.count({ atMs: clockController.clock.nowMs(), node, address });
       return how;
     };
     this.#refusals = [refusal, ...this.#refusals];
@@ -140,7 +143,7 @@ export class ClientFaults {
 
   #closePort(node: TestNode, options: HitOptions): Fault<RefusedConnection> {
     if (Object.values(options).some((value) => value !== undefined))
-      invalid(
+      throwInvalidArgument(
         'refuseConnections()',
         "a closed port refuses every client. For times, after or probability, use { how: 'reset' }",
       );
@@ -162,7 +165,7 @@ export class ClientFaults {
    */
   onPortClosed(node: TestNode): void {
     const [fault] = [...this.#closedPorts].findLast(([, closed]) => closed === node) ?? [];
-    fault?.count({ atMs: this.#kit.pump.clock.nowMs(), node, address: '127.0.0.1:0' });
+    fault?.count({ atMs: this.#kit.clockController.clock.nowMs(), node, address: '127.0.0.1:0' });
   }
 
   actionOf(incoming: IncomingCall): CommandAction | null {
@@ -189,7 +192,7 @@ export class ClientFaults {
 
   #effectOf(spec: ClientFaultSpec): Effect {
     if ('error' in spec) {
-      const reply = errorOf(spec.error);
+      const reply = errorReplyOf(spec.error);
       return { words: `replies ${fromByteString(reply.text)}`, actionOf: () => ({ kind: 'answer', reply }) };
     }
     if ('moved' in spec) return redirectionEffect('MOVED', spec.moved, spec.slot);
@@ -208,13 +211,13 @@ export class ClientFaults {
     if ('closeAfterReplies' in spec) return lastReplyEffect(spec.closeAfterReplies, ending);
     const bytes = spec.truncate;
     return {
-      words: `truncates the reply after ${counted(bytes, 'byte')}`,
+      words: `truncates the reply after ${countWithNoun(bytes, 'byte')}`,
       actionOf: () => ({ kind: 'run', reply: { kind: 'cut', bytes, ending } }),
     };
   }
 
   #delayEffect(spec: Extract<ClientFaultSpec, { delay: unknown }>): Effect {
-    const { words, drawMs } = delayOf(CALL, spec.delay, this.#kit.faults.random);
+    const { words, drawMs } = parseFaultDelay(CALL, spec.delay, this.#kit.faults.random);
     const at = spec.at ?? 'reply';
     const clock = spec.clock ?? 'virtual';
     const held = new HeldCalls(this.#kit);
@@ -226,7 +229,7 @@ export class ClientFaults {
   }
 }
 
-function endingEffect(ending: Ending, at: FaultPhase): Effect {
+function endingEffect(ending: DisconnectMode, at: FaultPhase): Effect {
   const action: CommandAction =
     at === 'command'
       ? { kind: 'end', how: ending }
@@ -253,7 +256,7 @@ function redirectionEffect(
   };
 }
 
-function lastReplyEffect(count: number, ending: Ending): Effect {
+function lastReplyEffect(count: number, ending: DisconnectMode): Effect {
   const replies = new WeakMap<object, number>();
   return {
     words: `ends connections after ${count} repl${count === 1 ? 'y' : 'ies'}`,
@@ -267,7 +270,7 @@ function lastReplyEffect(count: number, ending: Ending): Effect {
 }
 
 function handlerEffect(given: CommandHandler): Effect {
-  const handler = answersAtOnce(CALL, 'handler', given);
+  const handler = requireSyncCallback(CALL, 'handler', given);
   return {
     words: 'handled by the test',
     isSelective: true,
@@ -286,12 +289,12 @@ function replyOf(answer: HandlerReply): Reply {
   if (answer === null || typeof answer === 'bigint') return answer;
   if (typeof answer === 'string') return toByteString(answer);
   if (typeof answer === 'number') return Number.isInteger(answer) ? answer : String(answer);
-  if (answer instanceof Error || types.isNativeError(answer)) return errorOf(answer.message);
+  if (answer instanceof Error || types.isNativeError(answer)) return errorReplyOf(answer.message);
   if (ArrayBuffer.isView(answer)) return bytesToByteString(answer);
   if (Array.isArray(answer)) return answer.map((item) => replyOf(item as HandlerReply));
   if (typeof answer === 'object' && 'status' in answer) return new SimpleString(toByteString(answer.status));
-  return invalid(
+  return throwInvalidArgument(
     CALL,
-    `a handler must return a string, a number, null, an array, an Error or { status }, got ${show(answer)}`,
+    `a handler must return a string, a number, null, an array, an Error or { status }, got ${describeValue(answer)}`,
   );
 }

@@ -9,15 +9,15 @@ import type { TestNode } from '../nodes/test-node.js';
 import type { CommandCall } from '../types.js';
 
 /** Converts a name such as `cluster|slots` to the form that users write: `CLUSTER SLOTS`. */
-export function writtenName(fullName: string): string {
+export function displayCommandName(fullName: string): string {
   return fullName.replace('|', ' ').toUpperCase();
 }
 
-export function commandName(command: KnownCommand | undefined, argv: readonly ByteString[]): string {
-  return writtenName(command?.fullName ?? fromByteString(redactArguments(argv.slice(0, 1))[0] ?? ''));
+export function commandNameOfCall(command: KnownCommand | undefined, argv: readonly ByteString[]): string {
+  return displayCommandName(command?.fullName ?? fromByteString(redactArguments(argv.slice(0, 1))[0] ?? ''));
 }
 
-export function callOf(
+export function toCommandCall(
   node: TestNode,
   session: Session,
   command: KnownCommand | undefined,
@@ -29,7 +29,7 @@ export function callOf(
   return {
     atMs,
     node,
-    command: commandName(command, argv),
+    command: commandNameOfCall(command, argv),
     args: argumentsOf(command, argv),
     keys: positions.map((position) => fromByteString(argv[position] as ByteString)),
     slot: first === undefined ? null : hashSlotOfBytes(argv[first] as ByteString),
@@ -38,7 +38,7 @@ export function callOf(
 }
 
 /** The arguments without passwords, for logs and reports. */
-export function shownArguments(call: {
+export function redactedArguments(call: {
   readonly command: KnownCommand | undefined;
   readonly argv: readonly ByteString[];
 }): string[] {

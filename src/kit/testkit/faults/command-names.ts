@@ -1,12 +1,12 @@
 /** Validates and normalizes the command names in filters. */
 
-import { didYouMean, invalid, show } from '../../../base/arguments.js';
+import { describeValue, didYouMean, throwInvalidArgument } from '../../../base/arguments.js';
 import type { Command } from '../../../server/commands/command.js';
 import { COMMAND_GROUPS } from '../../../server/commands/groups.js';
 import { type ModuleName, modulesOf } from '../../../server/modules/index.js';
 import { DEFAULT_VERSION, REDIS_VERSIONS } from '../../../server/releases/releases.js';
 import { sentinelCommandNames } from '../../../server/sentinel/commands/names.js';
-import { writtenName } from './command-call.js';
+import { displayCommandName } from './command-call.js';
 
 /** The commands of all releases, by the names that the command table gives them: `get`, `cluster|slots`. */
 let declared: ReadonlyMap<string, Command> | null = null;
@@ -18,16 +18,16 @@ let declared: ReadonlyMap<string, Command> | null = null;
  * @param takesAny whether to accept unknown commands, because the test itself answers them.
  * @throws RedisTestClusterError INVALID_ARGUMENT for an unknown command.
  */
-export function commandNameOf(
+export function normalizeCommandName(
   call: string,
   given: string,
   modules: readonly ModuleName[],
   takesAny = false,
 ): string {
   if (given.trim() === '')
-    invalid(
+    throwInvalidArgument(
       call,
-      `command must be a name such as 'GET' or 'CLUSTER SLOTS', or an array of names, got ${show(given)}`,
+      `command must be a name such as 'GET' or 'CLUSTER SLOTS', or an array of names, got ${describeValue(given)}`,
     );
   const name = given.trim().toLowerCase().replace(/\s+/, '|');
   const known = commands();
@@ -38,9 +38,12 @@ export function commandNameOf(
   if (name.includes('.')) return checkedModuleCommand(call, given, name, modules);
   const container = known.get(name.split('|')[0] as string);
   if (container !== undefined && container.subcommands === undefined)
-    invalid(call, `command takes only the name; use key or match to filter by arguments: ${show(given)}`);
-  const meant = didYouMean(given.trim().replace(/\s+|\|/, ' '), names.map(writtenName));
-  return invalid(call, `there is no command ${show(given)}${meant}`);
+    throwInvalidArgument(
+      call,
+      `command takes only the name; use key or match to filter by arguments: ${describeValue(given)}`,
+    );
+  const meant = didYouMean(given.trim().replace(/\s+|\|/, ' '), names.map(displayCommandName));
+  return throwInvalidArgument(call, `there is no command ${describeValue(given)}${meant}`);
 }
 
 function checkedModuleCommand(
@@ -54,9 +57,9 @@ function checkedModuleCommand(
     .flatMap(({ commandNames }) => commandNames.split(' '))
     .filter((one) => one.startsWith(prefix));
   if (family.length === 0 || family.includes(name.split('|')[0] as string)) return name;
-  return invalid(
+  return throwInvalidArgument(
     call,
-    `there is no command ${show(given)}${didYouMean(given.trim(), family.map(writtenName))}`,
+    `there is no command ${describeValue(given)}${didYouMean(given.trim(), family.map(displayCommandName))}`,
   );
 }
 

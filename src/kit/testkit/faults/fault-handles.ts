@@ -2,7 +2,7 @@
  * The faults that have more methods than dispose(). They are generic to avoid an import cycle: nodes return
  * them, and their hits refer to nodes.
  */
-import { markChecked } from './checked-faults.js';
+import { markFaultChecked } from './checked-faults.js';
 import { Fault } from './fault.js';
 
 /** A fault that blocks traffic until it is healed. */
@@ -20,7 +20,7 @@ export class HoldingFault<Hit, Held> extends Fault<Hit> {
 
   /** The messages, commands or replies that the fault holds now, oldest first. */
   get held(): readonly Held[] {
-    markChecked(this);
+    markFaultChecked(this);
     return this.holding();
   }
 

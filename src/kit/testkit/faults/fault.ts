@@ -2,12 +2,12 @@
 
 import type { PendingCalls } from '../../../api/calls/pending-calls.js';
 import { checkCalls } from '../../../api/check-calls.js';
-import { supportCopies } from '../../../api/diff-copies.js';
+import { supportDiffCopies } from '../../../api/diff-copies.js';
 import { BoundedLog } from '../../../base/bounded-log.js';
-import { type LimitOptions, limitOf } from '../../../base/limit.js';
-import { counted } from '../../../base/words.js';
+import { type LimitOptions, timeoutOptionMs } from '../../../base/timeout-option.js';
+import { countWithNoun } from '../../../base/words.js';
 import { truncateFields } from '../events/truncation.js';
-import { markChecked } from './checked-faults.js';
+import { markFaultChecked } from './checked-faults.js';
 
 /** The interface through which a fault registers with its deployment, and waits for hits. */
 export interface FaultRegistry {
@@ -43,7 +43,7 @@ export class Fault<Hit = unknown> implements Disposable {
     this.#registry = registry;
     this.description = description;
     this.#end = end;
-    supportCopies(this);
+    supportDiffCopies(this);
     registry.begin(this);
   }
 
@@ -54,13 +54,13 @@ export class Fault<Hit = unknown> implements Disposable {
 
   /** How often the fault has triggered. */
   get hits(): number {
-    markChecked(this);
+    markFaultChecked(this);
     return this.#hits;
   }
 
   /** At least the latest 10,000 hits, oldest first, without passwords. Beyond 8 MB, long values are truncated and then old hits dropped. */
   get log(): readonly Hit[] {
-    markChecked(this);
+    markFaultChecked(this);
     return [...this.#log.entries];
   }
 
@@ -75,11 +75,11 @@ export class Fault<Hit = unknown> implements Disposable {
    */
   async whenHit(times = 1, options: LimitOptions = {}): Promise<void> {
     const call = 'whenHit()';
-    markChecked(this);
+    markFaultChecked(this);
     await this.#registry.when(
       () => this.#hits >= times,
-      () => `${this.description}: ${counted(times, 'hit')}, had ${this.#hits}`,
-      limitOf(call, options),
+      () => `${this.description}: ${countWithNoun(times, 'hit')}, had ${this.#hits}`,
+      timeoutOptionMs(call, options),
     );
   }
 

@@ -4,7 +4,7 @@ import type { FaultPhase } from '../../../api/types/client-faults.js';
 import { startClientTimer } from '../../../runtime/natives.js';
 import type { CommandAction } from '../../../server/node/clients/command-interceptor.js';
 import type { FrameInfo } from '../../../server/virtual-network/network.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { CommandCall, HeldCall } from '../types.js';
 
 interface Waiting {
@@ -14,13 +14,13 @@ interface Waiting {
 }
 
 export class HeldCalls {
-  readonly #kit: Core;
+  readonly #kit: DeploymentState;
   /** The held commands and replies, by the marker object that identifies a reply in the network. */
   readonly #waiting = new Map<object, Waiting>();
   readonly #removeCut: () => void;
   readonly #holds = ({ mark }: FrameInfo): boolean => mark !== undefined && this.#waiting.has(mark);
 
-  constructor(kit: Core) {
+  constructor(kit: DeploymentState) {
     this.#kit = kit;
     this.#removeCut = kit.network.addCut((frame) => (this.#holds(frame) ? 'hold' : 'pass'));
     kit.network.backlogs.add(this.#holds);
@@ -35,9 +35,9 @@ export class HeldCalls {
    * @param delay how long to hold it. By default, it is held until the test releases it.
    */
   hold(call: CommandCall, at: FaultPhase, delay?: { clock: 'virtual' | 'real'; ms: number }): CommandAction {
-    const { network, pump } = this.#kit;
+    const { network, clockController } = this.#kit;
     const mark = {};
-    const release = (): void => pump.input(() => this.#release(mark));
+    const release = (): void => clockController.input(() => this.#release(mark));
     const waiting: Waiting = { shown: { call, release }, resume: null };
     this.#waiting.set(mark, waiting);
     if (delay?.clock === 'real') {
@@ -52,7 +52,7 @@ export class HeldCalls {
     return {
       kind: 'wait',
       start: (resume) => {
-        waiting.resume = () => call.node.instance.deliver(resume);
+        waiting.resume = () => call.node.backendNode.deliver(resume);
       },
     };
   }

@@ -4,7 +4,7 @@ import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Reply } from '../../../server/resp/reply.js';
 import { truncateArguments } from '../events/truncation.js';
-import { errorIn, summaryOf } from './reply-summary.js';
+import { errorCodeIn, replySummaryOf } from './reply-summary.js';
 
 const KEPT = 64;
 /** The number of characters above which a command is checked for truncation. */
@@ -54,8 +54,8 @@ export class LatestCommands {
   addReply(sent: Argv, reply: Reply): void {
     const entry = this.#entryOf(sent);
     if (entry === undefined) return;
-    entry.error = errorIn(reply);
-    const summary = summaryOf(reply);
+    entry.error = errorCodeIn(reply);
+    const summary = replySummaryOf(reply);
     // An error may quote the arguments, and ACL GENPASS returns a password.
     entry.reply = entry.hasSecret && summary !== 'OK' ? (entry.error ?? REDACTED) : summary;
   }

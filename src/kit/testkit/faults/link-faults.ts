@@ -5,26 +5,26 @@
 
 import type { Delay, HitOptions, LinkScope, PartitionOptions } from '../../../api/types/faults.js';
 import type { OneOrMore } from '../../../api/types/nodes.js';
-import { invalid } from '../../../base/arguments.js';
-import type { WaitingFrame } from '../../../server/virtual-network/lane.js';
-import { CLIENTS, type FrameInfo, type Traffic } from '../../../server/virtual-network/network.js';
-import type { Core } from '../core.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
+import type { WaitingFrame } from '../../../server/virtual-network/frame-queue.js';
+import { CLIENTS_HOST, type FrameInfo, type TrafficKind } from '../../../server/virtual-network/network.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { InFlightMessage, Message, MessageFilter } from '../types.js';
 import type { ActiveFaults } from './active-faults.js';
 import { Fault } from './fault.js';
 import { HealableFault, HoldingFault } from './fault-handles.js';
-import { messageOf } from './message.js';
+import { messageOfFrame } from './message.js';
 import {
   describeFilter,
   type FramePredicate,
   framePredicate,
   type LinkFilter,
-  listOf,
-  scopesOfFilter,
+  linkKindsOf,
+  toArray,
   withDefaultScope,
 } from './message-filter.js';
-import { delayOf, HitRule } from './triggers.js';
+import { FaultTrigger, parseFaultDelay } from './triggers.js';
 
 /** The names of the nodes on each side. With `oneWay`, only traffic from `group` is blocked. */
 export interface PartitionSides {
@@ -42,9 +42,9 @@ export class Partition extends HealableFault<Message> {
 /** Holds messages between nodes. Each one in `held` can be delivered or dropped manually. */
 export class Hold extends HoldingFault<Message, InFlightMessage> {}
 
-const TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration', 'clients'];
+const TRAFFIC: readonly TrafficKind[] = ['bus', 'replication', 'migration', 'clients'];
 const CONNECTION_STEPS: ReadonlySet<string> = new Set(['CONNECT', 'ACCEPT', 'CLOSE']);
-const NODE_TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration'];
+const NODE_TRAFFIC: readonly TrafficKind[] = ['bus', 'replication', 'migration'];
 
 /** The delay from which a link counts as down. It is the default node timeout of a cluster. */
 const SILENCING_DELAY_MS = 15_000;
@@ -52,15 +52,15 @@ const SILENCING_DELAY_MS = 15_000;
 interface Sides {
   readonly here: ReadonlySet<string>;
   readonly there: ReadonlySet<string>;
-  readonly scopes: ReadonlySet<Traffic>;
+  readonly scopes: ReadonlySet<TrafficKind>;
   /** Puts a new or renamed node on the other side, if the partition isolates one node. */
   readonly include: (node: TestNode) => void;
 }
 
-type Parts = Core & { readonly faults: ActiveFaults };
+type KitSubset = DeploymentState & { readonly faults: ActiveFaults };
 
 export class LinkFaults {
-  readonly #kit: Parts;
+  readonly #kit: KitSubset;
   /** Caches each frame's message, so that tests see the same object for as long as it is in flight. */
   readonly #messages = new WeakMap<WaitingFrame, InFlightMessage>();
 
@@ -72,7 +72,7 @@ export class LinkFaults {
   readonly #blackholed = new WeakMap<Fault, TestNode>();
   #cuts = 0;
 
-  constructor(kit: Parts) {
+  constructor(kit: KitSubset) {
     this.#kit = kit;
   }
 
@@ -92,7 +92,7 @@ export class LinkFaults {
    */
   get #obsoletePartitions(): number {
     const isEmpty = (side: ReadonlySet<string>): boolean =>
-      !side.has(CLIENTS) && !this.#kit.members.some(({ name }) => side.has(name));
+      !side.has(CLIENTS_HOST) && !this.#kit.members.some(({ name }) => side.has(name));
     let count = 0;
     for (const { here, there } of this.#sides.values()) if (isEmpty(here) || isEmpty(there)) count++;
     return count;
@@ -105,7 +105,7 @@ export class LinkFaults {
   /**
    * Whether a fault delays, drops or holds some of the traffic between the two nodes, in either direction.
    */
-  disturbs(traffic: Traffic, one: TestNode, other: TestNode): boolean {
+  disturbs(traffic: TrafficKind, one: TestNode, other: TestNode): boolean {
     for (const applies of this.#links.values())
       if (applies(probe(traffic, one, other)) || applies(probe(traffic, other, one))) return true;
     return false;
@@ -115,13 +115,13 @@ export class LinkFaults {
    * Whether a fault holds, drops or long delays all of the traffic between the two nodes, in at least one
    * direction.
    */
-  silences(traffic: Traffic, one: TestNode, other: TestNode): boolean {
+  silences(traffic: TrafficKind, one: TestNode, other: TestNode): boolean {
     const probes = [probe(traffic, one, other), probe(traffic, other, one)];
     return [...this.#links].some(([fault, applies]) => this.#silencing.has(fault) && probes.some(applies));
   }
 
   /** Whether a partition blocks the traffic between the two nodes, in either direction. */
-  separates(traffic: Traffic, one: TestNode, other: TestNode): boolean {
+  separates(traffic: TrafficKind, one: TestNode, other: TestNode): boolean {
     for (const { here, there, scopes } of this.#sides.values()) {
       const crosses = (from: TestNode, to: TestNode): boolean => here.has(from.name) && there.has(to.name);
       if (scopes.has(traffic) && (crosses(one, other) || crosses(other, one))) return true;
@@ -137,7 +137,7 @@ export class LinkFaults {
   }
 
   /** The names of the nodes that partitions separate from this one, in either direction. */
-  separatedFrom(traffic: Traffic, { name }: TestNode): ReadonlySet<string> {
+  separatedFrom(traffic: TrafficKind, { name }: TestNode): ReadonlySet<string> {
     const names = new Set<string>();
     for (const { here, there, scopes } of this.#sides.values()) {
       if (!scopes.has(traffic)) continue;
@@ -150,7 +150,7 @@ export class LinkFaults {
    * Whether partitions that name this node cut it off from all running nodes. Isolating one node of a pair
    * separates both, but isolates only the one that the test named.
    */
-  isolates(traffic: Traffic, node: TestNode): boolean {
+  isolates(traffic: TrafficKind, node: TestNode): boolean {
     const named = [...this.#sides.values()].filter(
       ({ here, scopes }) => here.has(node.name) && scopes.has(traffic),
     );
@@ -170,10 +170,11 @@ export class LinkFaults {
     const scopes = scopesOf(options.scope);
     const here = new Set(group.map(({ name }) => name));
     const there = new Set((others ?? nodes.filter((node) => !group.includes(node))).map(({ name }) => name));
-    if (scopes.has('clients')) there.add(CLIENTS);
+    if (scopes.has('clients')) there.add(CLIENTS_HOST);
     const advice = nodes.length === 1 ? '. To cut the only node off from its clients, use blackhole()' : '';
-    if (here.size === 0 || there.size === 0) invalid(call, `needs at least one node on each side${advice}`);
-    for (const name of here) if (there.has(name)) invalid(call, `${name} is on both sides`);
+    if (here.size === 0 || there.size === 0)
+      throwInvalidArgument(call, `needs at least one node on each side${advice}`);
+    for (const name of here) if (there.has(name)) throwInvalidArgument(call, `${name} is on both sides`);
     const oneWay = options.oneWay ?? false;
     const crosses = ({ from, to, traffic }: FrameInfo): boolean =>
       scopes.has(traffic) &&
@@ -196,7 +197,7 @@ export class LinkFaults {
   }
 
   /** Cuts off a node that has joined, or has a new address, from the nodes that are isolated. */
-  onInstance(node: TestNode): void {
+  onBackendNode(node: TestNode): void {
     for (const { include } of this.#sides.values()) include(node);
   }
 
@@ -213,16 +214,16 @@ export class LinkFaults {
   delay(call: string, by: Delay, given: LinkFilter): Fault<Message> {
     const filter = withDefaultScope(given, this.#kit.topology);
     const { faults, network, names } = this.#kit;
-    const { words, minMs, drawMs } = delayOf(call, by, faults.random);
+    const { words, minMs, drawMs } = parseFaultDelay(call, by, faults.random);
     const isSelected = framePredicate(call, filter, names);
-    const hit = new HitRule(filter, faults.random);
+    const hit = new FaultTrigger(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (!isSelected(frame)) return 'pass';
       // Counting the message as notable keeps idle time from being skipped. That is needed if the fault
       // delays only some messages, but not if it delays every heartbeat alike.
       if (hit.isVarying) network.notable++;
       if (!hit.triggers()) return 'pass';
-      fault.count(messageOf(frame, names));
+      fault.count(messageOfFrame(frame, names));
       return { delayMs: drawMs() };
     });
     const fault: Fault<Message> = new Fault(faults, `delays ${describeFilter(filter)} by ${words}`, () => {
@@ -238,26 +239,26 @@ export class LinkFaults {
 
   drop(call: string, filter: MessageFilter & HitOptions): Fault<Message> {
     const { faults, network, names } = this.#kit;
-    if (scopesOfFilter(filter).has('replication')) {
-      invalid(
+    if (linkKindsOf(filter).has('replication')) {
+      throwInvalidArgument(
         call,
         'a replication stream is a TCP connection, so parts of it cannot be dropped: delay or hold it, or partition the nodes',
       );
     }
     const isSelected = framePredicate(call, filter, names);
-    if (filter.type !== undefined && listOf(filter.type).every((type) => CONNECTION_STEPS.has(type)))
-      invalid(
+    if (filter.type !== undefined && toArray(filter.type).every((type) => CONNECTION_STEPS.has(type)))
+      throwInvalidArgument(
         call,
         'CONNECT, ACCEPT and CLOSE cannot be dropped: delay or hold them, or partition the nodes',
       );
-    const hit = new HitRule(filter, faults.random);
+    const hit = new FaultTrigger(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (frame.step !== 'data' || !isSelected(frame)) return 'pass';
       const isVarying = hit.isVarying;
       const triggers = hit.triggers();
       if (isVarying || triggers) network.notable++;
       if (!triggers) return 'pass';
-      fault.count(messageOf(frame, names));
+      fault.count(messageOfFrame(frame, names));
       return 'drop';
     });
     const fault: Fault<Message> = new Fault(faults, `drops ${describeFilter(filter)}`, () => {
@@ -273,7 +274,7 @@ export class LinkFaults {
     const filter = withDefaultScope(given, this.#kit.topology);
     const { faults, names } = this.#kit;
     const isSelected = framePredicate(call, filter, names);
-    const hit = new HitRule(filter, faults.random);
+    const hit = new FaultTrigger(filter, faults.random);
     const hold = this.#cut(Hold, `holds ${describeFilter(filter)}`, isSelected, hit);
     this.#kit.network.backlogs.add(isSelected);
     hold.holding = () => this.#inFlight(isSelected).filter(({ dueAtMs }) => dueAtMs === null);
@@ -302,7 +303,7 @@ export class LinkFaults {
     const { times, after, probability = 1 } = filter;
     if (stopsMessages && (type ?? match ?? times) === undefined && !after && probability === 1)
       this.#silencing.add(fault);
-    const scope = [...scopesOfFilter(filter)];
+    const scope = [...linkKindsOf(filter)];
     this.#links.set(fault, framePredicate(call, { ...ends, scope }, this.#kit.names));
   }
 
@@ -317,19 +318,22 @@ export class LinkFaults {
   }
 
   #inFlightMessage(waiting: WaitingFrame): InFlightMessage {
-    const { pump, names } = this.#kit;
-    const message = messageOf(waiting.frame, names);
+    const { clockController, names } = this.#kit;
+    const message = messageOfFrame(waiting.frame, names);
     return {
       ...message,
       sentAtMs: waiting.sentAtMs,
       get dueAtMs() {
         return waiting.dueAtMs;
       },
-      deliver: () => pump.input(() => waiting.deliver()),
+      deliver: () => clockController.input(() => waiting.deliver()),
       drop: () => {
         if (message.scope !== 'bus' || waiting.frame.step !== 'data')
-          invalid('drop()', 'only cluster bus messages can be dropped, not parts of a TCP stream');
-        pump.input(() => void waiting.drop());
+          throwInvalidArgument(
+            'drop()',
+            'only cluster bus messages can be dropped, not parts of a TCP stream',
+          );
+        clockController.input(() => void waiting.drop());
       },
     };
   }
@@ -339,7 +343,7 @@ export class LinkFaults {
     Type: new (...args: ConstructorParameters<typeof Fault>) => F,
     description: string,
     isSelected: FramePredicate,
-    hit?: HitRule,
+    hit?: FaultTrigger,
   ): F {
     const { names, network, faults } = this.#kit;
     const decided = new WeakMap<FrameInfo, boolean>();
@@ -358,7 +362,7 @@ export class LinkFaults {
         if (hit?.isVarying) network.notable++;
         holds = hit?.triggers() ?? true;
         decided.set(frame, holds);
-        if (holds) fault.count(messageOf(frame, names));
+        if (holds) fault.count(messageOfFrame(frame, names));
       }
       return holds ? 'hold' : 'pass';
     });
@@ -368,10 +372,10 @@ export class LinkFaults {
 }
 
 /** A frame that is never sent, to ask whether a fault applies to a link. */
-function probe(traffic: Traffic, from: TestNode, to: TestNode): FrameInfo {
+function probe(traffic: TrafficKind, from: TestNode, to: TestNode): FrameInfo {
   return { from: from.name, to: to.name, traffic, step: 'data', payload: undefined, bytes: 0 };
 }
 
-function scopesOf(given: OneOrMore<LinkScope> = NODE_TRAFFIC): ReadonlySet<Traffic> {
-  return new Set(listOf(given).flatMap((scope) => (scope === 'all' ? TRAFFIC : scope)));
+function scopesOf(given: OneOrMore<LinkScope> = NODE_TRAFFIC): ReadonlySet<TrafficKind> {
+  return new Set(toArray(given).flatMap((scope) => (scope === 'all' ? TRAFFIC : scope)));
 }

@@ -4,14 +4,14 @@ import type { TopologyKind } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import type { HitOptions } from '../../../api/types/faults.js';
 import type { OneOrMore } from '../../../api/types/nodes.js';
-import { invalid } from '../../../base/arguments.js';
-import { answersAtOnce } from '../../../base/at-once.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { requireSyncCallback } from '../../../base/sync-callback.js';
 import type { FrameInfo } from '../../../server/virtual-network/network.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { MessageFilter } from '../types.js';
-import { type MessageNames, messageOf, typeOfFrame } from './message.js';
-import { describeHits } from './triggers.js';
+import { type MessageNames, messageOfFrame, typeOfFrame } from './message.js';
+import { describeTrigger } from './triggers.js';
 
 export type FramePredicate = (frame: FrameInfo) => boolean;
 
@@ -26,13 +26,13 @@ export function framePredicate(call: string, filter: LinkFilter, names: MessageN
   const from = hostsOf(filter.from);
   const to = hostsOf(filter.to);
   const between = hostsOf(filter.between);
-  const scopes = scopesOfFilter(filter);
-  const types = filter.type === undefined ? null : new Set(listOf(filter.type));
-  if (between?.size === 1) invalid(call, 'between needs two nodes or more');
+  const scopes = linkKindsOf(filter);
+  const types = filter.type === undefined ? null : new Set(toArray(filter.type));
+  if (between?.size === 1) throwInvalidArgument(call, 'between needs two nodes or more');
   if (from !== null && to !== null && new Set([...from, ...to]).size === 1)
-    invalid(call, 'from and to are the same node, which sends nothing to itself');
+    throwInvalidArgument(call, 'from and to are the same node, which sends nothing to itself');
   const { match } = filter;
-  const matches = match === undefined ? null : answersAtOnce(call, 'match', match);
+  const matches = match === undefined ? null : requireSyncCallback(call, 'match', match);
   return (frame) =>
     scopes.has(frame.traffic as 'bus') &&
     !(filter.withinShard && frame.isBetweenShards) &&
@@ -40,22 +40,22 @@ export function framePredicate(call: string, filter: LinkFilter, names: MessageN
     (to === null || to.has(frame.to)) &&
     (between === null || (between.has(frame.from) && between.has(frame.to))) &&
     (types === null ? frame.step === 'data' : types.has(typeOfFrame(frame))) &&
-    (matches === null || matches(messageOf(frame, names)));
+    (matches === null || matches(messageOfFrame(frame, names)));
 }
 
 /** The links that a filter applies to. Type STREAM exists only on replication links, so it implies them. */
-export function scopesOfFilter(filter: MessageFilter): ReadonlySet<'bus' | 'replication'> {
-  const scopes = new Set(listOf(filter.scope ?? 'bus'));
-  if (listOf(filter.type ?? []).includes('STREAM')) scopes.add('replication');
+export function linkKindsOf(filter: MessageFilter): ReadonlySet<'bus' | 'replication'> {
+  const scopes = new Set(toArray(filter.scope ?? 'bus'));
+  if (toArray(filter.type ?? []).includes('STREAM')) scopes.add('replication');
   return scopes;
 }
 
 /** The names of nodes for the network's rules; null when none are given. */
 function hostsOf(given: OneOrMore<TestNode> | undefined): ReadonlySet<string> | null {
-  return given === undefined ? null : new Set(listOf(given).map(({ name }) => name));
+  return given === undefined ? null : new Set(toArray(given).map(({ name }) => name));
 }
 
-export function listOf<T>(given: OneOrMore<T>): readonly T[] {
+export function toArray<T>(given: OneOrMore<T>): readonly T[] {
   return Array.isArray(given) ? (given as readonly T[]) : [given as T];
 }
 
@@ -63,8 +63,8 @@ export function listOf<T>(given: OneOrMore<T>): readonly T[] {
 export function describeFilter(filter: MessageFilter & HitOptions): string {
   const { from, to, between, scope = 'bus', type, match } = filter;
   const names = (nodes: OneOrMore<TestNode>): string => [...(hostsOf(nodes) ?? [])].join(', ');
-  return describeHits(filter, [
-    type === undefined ? `${listOf(scope).join(' and ')} messages` : `${listOf(type).join(', ')} messages`,
+  return describeTrigger(filter, [
+    type === undefined ? `${toArray(scope).join(' and ')} messages` : `${toArray(type).join(', ')} messages`,
     from === undefined ? '' : `from ${names(from)}`,
     to === undefined ? '' : `to ${names(to)}`,
     between === undefined ? '' : `between ${names(between)}`,
@@ -82,8 +82,8 @@ export function withDefaultScope<Filter extends MessageFilter>(
   const { hasClusterMode, label } = TOPOLOGIES[kind];
   if (hasClusterMode) return filter;
   const scope = filter.scope ?? 'replication';
-  const canMatch = listOf(filter.type ?? 'STREAM').some((type) => REPLICATION_TYPES.includes(type));
-  if (canMatch && listOf(scope).includes('replication')) return { ...filter, scope };
+  const canMatch = toArray(filter.type ?? 'STREAM').some((type) => REPLICATION_TYPES.includes(type));
+  if (canMatch && toArray(scope).includes('replication')) return { ...filter, scope };
   throw new RedisTestClusterError(
     'UNSUPPORTED',
     `${label} has no cluster bus. Omit scope and type to match its replication streams.`,

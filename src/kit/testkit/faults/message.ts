@@ -2,10 +2,10 @@
 
 import type { MessageType } from '../../../api/types/faults.js';
 import { redactArguments } from '../../../base/secrets.js';
-import type { BusMessage, MessageType as WireType } from '../../../server/cluster/bus/message.js';
+import type { BusMessage, BusMessageType as WireType } from '../../../server/cluster/bus/message.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { FrameInfo } from '../../../server/virtual-network/network.js';
-import { readableText } from '../events/logging.js';
+import { decodeIfUtf8 } from '../events/logging.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Message } from '../types.js';
 
@@ -35,7 +35,7 @@ export function typeOfFrame(frame: FrameInfo): MessageType {
   return frame.traffic === 'bus' ? TYPES[(frame.payload as BusMessage).type] : 'STREAM';
 }
 
-export function messageOf(frame: FrameInfo, names: MessageNames): Message {
+export function messageOfFrame(frame: FrameInfo, names: MessageNames): Message {
   const message = frame.step === 'data' && frame.traffic === 'bus' ? (frame.payload as BusMessage) : null;
   return {
     type: typeOfFrame(frame),
@@ -112,6 +112,6 @@ function describeBytes(payload: ByteString | Uint8Array): string {
 }
 
 function shortened(bytes: ByteString): string {
-  const text = readableText(bytes);
+  const text = decodeIfUtf8(bytes);
   return JSON.stringify(text.length > SHOWN_CHARS ? `${text.slice(0, SHOWN_CHARS)}...` : text).slice(1, -1);
 }

@@ -1,6 +1,6 @@
 /** A reply as one short line for reports. Aggregates are only counted, since they may be large or contain passwords. */
 import { redactText } from '../../../base/secrets.js';
-import { type ByteString, detached } from '../../../server/resp/byte-string.js';
+import { type ByteString, detachedCopy } from '../../../server/resp/byte-string.js';
 import { LongBytes } from '../../../server/resp/long-bytes.js';
 import { ErrorReply, RawReply, type Reply } from '../../../server/resp/reply.js';
 
@@ -12,18 +12,18 @@ const LONGEST = 160;
 const REDIRECT = /^(?:MOVED|ASK) \d+ [\w.-]+:\d+$/;
 
 /** The code of an error reply, or of the first error in the reply to EXEC. */
-export function errorIn(reply: Reply): ByteString | null {
+export function errorCodeIn(reply: Reply): ByteString | null {
   const error = Array.isArray(reply) ? reply.find((item) => item instanceof ErrorReply) : reply;
   if (error instanceof RawReply) return /^-(\w+)/.exec(error.bytes)?.[1] ?? null;
   return error instanceof ErrorReply ? error.code : null;
 }
 
-export function summaryOf(reply: Reply): ByteString {
+export function replySummaryOf(reply: Reply): ByteString {
   if (reply === null) return '(nil)';
   if (typeof reply === 'string') return `"${shortened(reply)}"`;
   if (typeof reply !== 'object') return `(integer) ${reply}`;
   if (Array.isArray(reply)) {
-    const error = errorIn(reply);
+    const error = errorCodeIn(reply);
     return error === null ? elements(reply.length) : `${elements(reply.length)} with the error ${error}`;
   }
   if (reply instanceof LongBytes) return `(${reply.length} bytes)`;
@@ -34,7 +34,7 @@ export function summaryOf(reply: Reply): ByteString {
     case 'big-number':
       return shortened(reply.text);
     case 'verbatim':
-      return summaryOf(reply.text);
+      return replySummaryOf(reply.text);
     case 'double':
     case 'boolean':
       return String(reply.value);
@@ -44,7 +44,7 @@ export function summaryOf(reply: Reply): ByteString {
     case 'push':
       return elements(reply.items.length);
     case 'attribute':
-      return summaryOf(reply.reply);
+      return replySummaryOf(reply.reply);
     case 'raw':
       return summaryOfEncoded(reply.bytes);
     case 'null-array':
@@ -60,7 +60,7 @@ function summaryOfEncoded(bytes: ByteString): ByteString {
   const [type = '', text] = [header[0], header.slice(1)];
   if (type === ':') return `(integer) ${text}`;
   if (type === '_' || ('$*'.includes(type) && text === '-1')) return '(nil)';
-  if ('$='.includes(type)) return summaryOf(bytes.slice(header.length + 2).slice(0, Number(text)));
+  if ('$='.includes(type)) return replySummaryOf(bytes.slice(header.length + 2).slice(0, Number(text)));
   if ('*~>%'.includes(type)) return elements(Number(text) * (type === '%' ? 2 : 1));
   return shortened(type === '-' ? redactText(text) : text);
 }
@@ -70,5 +70,5 @@ function elements(count: number): string {
 }
 
 function shortened(text: ByteString): ByteString {
-  return text.length <= LONGEST ? text : `${detached(text.slice(0, LONGEST))}...`;
+  return text.length <= LONGEST ? text : `${detachedCopy(text.slice(0, LONGEST))}...`;
 }

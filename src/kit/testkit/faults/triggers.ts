@@ -1,13 +1,13 @@
 /** When a fault triggers (`times`, `after`, `probability`), and how long it delays. */
 
 import type { Delay, HitOptions } from '../../../api/types/faults.js';
-import { invalid } from '../../../base/arguments.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { toMilliseconds } from '../../../base/duration.js';
-import { counted } from '../../../base/words.js';
+import { countWithNoun } from '../../../base/words.js';
 import type { Random } from '../../../server/time/random.js';
 
 /** Counts the matches of a fault, and decides on which of them it triggers. */
-export class HitRule {
+export class FaultTrigger {
   readonly #options: HitOptions;
   readonly #random: Random;
   #seen = 0;
@@ -42,11 +42,11 @@ export class HitRule {
 }
 
 /** Joins the parts of a description, and adds how often the fault triggers. */
-export function describeHits({ times, after, probability }: HitOptions, parts: readonly string[]): string {
+export function describeTrigger({ times, after, probability }: HitOptions, parts: readonly string[]): string {
   return [
     ...parts,
     probability === undefined ? '' : `with probability ${probability}`,
-    times === undefined ? '' : counted(times, 'time'),
+    times === undefined ? '' : countWithNoun(times, 'time'),
     after === undefined ? '' : `after the first ${after}`,
   ]
     .filter((part) => part !== '')
@@ -57,7 +57,7 @@ export function describeHits({ times, after, probability }: HitOptions, parts: r
  * Parses a fixed delay or a range, from which `drawMs()` picks a value.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export function delayOf(
+export function parseFaultDelay(
   call: string,
   by: Delay,
   random: Random,
@@ -65,7 +65,7 @@ export function delayOf(
   const { min, max } = typeof by === 'object' ? by : { min: by, max: by };
   const minMs = toMilliseconds(min, 'min');
   const maxMs = toMilliseconds(max, 'max');
-  if (maxMs < minMs) invalid(call, `max must not be below min, got ${minMs} to ${maxMs} ms`);
+  if (maxMs < minMs) throwInvalidArgument(call, `max must not be below min, got ${minMs} to ${maxMs} ms`);
   return minMs === maxMs
     ? { words: `${minMs} ms`, minMs, drawMs: () => minMs }
     : { words: `${minMs} to ${maxMs} ms`, minMs, drawMs: () => minMs + random.below(maxMs - minMs + 1) };

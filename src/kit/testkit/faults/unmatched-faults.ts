@@ -3,28 +3,28 @@
  * they are about. The faults of one calling line and `command` filter are judged together, so a loop over the
  * masters or a `beforeEach` hook needs only one match.
  */
-import { escaped } from '../../../base/arguments.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
 import { type CallSite, callerLineOf } from '../../../base/call-site.js';
-import { type CallingTest, findCallers } from '../../../runners/calling-tests.js';
-import { leavesTestsOut } from '../../../runners/partial-run.js';
+import { type CallingTest, findCallingTests } from '../../../runners/calling-tests.js';
+import { isPartialRun } from '../../../runners/partial-run.js';
 import { ensureTeardown, type TaskInFile, type VitestSuite } from '../../../runners/vitest-suites.js';
 import { vitestWorker } from '../../../runners/vitest-worker.js';
 import { warn } from '../../../runtime/warning.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { CallFilter } from '../types.js';
 import { callPredicate, type IncomingCall } from './call-filter.js';
-import { checkListeners } from './checked-faults.js';
+import { faultCheckListeners } from './checked-faults.js';
 import type { Fault } from './fault.js';
-import { listOf } from './message-filter.js';
-import { SentCommands } from './sent-commands.js';
+import { toArray } from './message-filter.js';
+import { UnmatchedCommands } from './unmatched-commands.js';
 
 /** The most lines that are watched at one time, and the most tests that are remembered for each. */
 const MAX_WATCHED = 1000;
 const MAX_LISTED = 10;
 const LONGEST_DESCRIPTION = 300;
 
-type Parts = Core & { readonly life: { onLastUse(run: () => void): void } };
+type KitSubset = DeploymentState & { readonly lifecycle: { onLastUse(run: () => void): void } };
 
 /** What is known about the faults of one calling line and `command` filter. */
 interface Line {
@@ -32,12 +32,12 @@ interface Line {
   /** The description of the line's first fault. */
   readonly description: string;
   readonly vitestFile: VitestSuite | undefined;
-  readonly sent: SentCommands;
+  readonly sent: UnmatchedCommands;
   /**
    * The deployments on which a fault of this line may still match, of which a fixture has several for concurrent
    * tests. Each comes with the number of its tests that had ended before the line's first fault.
    */
-  readonly kits: Map<Parts, number>;
+  readonly kits: Map<KitSubset, number>;
   readonly tests: Map<object, CallingTest>;
   /** Whether a command has matched, or a test has checked the fault itself. */
   isExcused: boolean;
@@ -46,7 +46,7 @@ interface Line {
 }
 
 /** Follows the commands that arrive while one fault is active. */
-export interface MatchWatch {
+export interface FaultMatchWatcher {
   /** Notes that the fault's whole filter, with the user's `match`, has rejected a command. */
   reject(incoming: IncomingCall): void;
   /** Call it for each command, after the faults have been applied. */
@@ -65,13 +65,13 @@ const runningTests = new WeakSet<object>();
  * @param nodes the affected nodes; null for all.
  * @returns null if there is nothing to find out.
  */
-export function watchForMatch(
-  kit: Parts,
+export function warnUnlessMatched(
+  kit: KitSubset,
   site: CallSite,
   fault: Fault,
   nodes: readonly TestNode[] | null,
   filter: CallFilter,
-): MatchWatch | null {
+): FaultMatchWatcher | null {
   const line = lineOf(site, fault, filter);
   if (line === undefined) return null;
   waitForEndOfUse(kit, line);
@@ -79,7 +79,7 @@ export function watchForMatch(
   const { command, key, slot, client, match } = filter;
   line.hasFilter ||= [command, key, slot, client, match].some((field) => field !== undefined);
   noteCallers(kit, line);
-  checkListeners.set(fault, () => excuse(line));
+  faultCheckListeners.set(fault, () => excuse(line));
   // The user's `match` is not called again. If it has not seen a command that fits the other fields, because a
   // newer fault took that command, the command counts as a match.
   const mayMatch = callPredicate(
@@ -107,13 +107,13 @@ export function watchForMatch(
 function lineOf(site: CallSite, { description }: Fault, { command = [] }: CallFilter): Line | undefined {
   const frame = callerLineOf(site);
   const place = /^at .*? \((.*)\)$/.exec(frame)?.[1] ?? frame.replace(/^at /, '');
-  const id = `${vitestWorker()?.filepath} ${place} ${listOf(command).join().toUpperCase()}`;
+  const id = `${vitestWorker()?.filepath} ${place} ${toArray(command).join().toUpperCase()}`;
   if (!lines.has(id) && !settled.has(id) && lines.size < MAX_WATCHED)
     lines.set(id, {
       place,
       description: shortened(description),
       vitestFile: currentVitestFile(),
-      sent: new SentCommands(),
+      sent: new UnmatchedCommands(),
       kits: new Map(),
       tests: new Map(),
       isExcused: false,
@@ -133,15 +133,15 @@ function excuse(line: Line): void {
 }
 
 /** Arranges the decision for when the nodes stop, or the file's tests have ended. */
-function waitForEndOfUse(kit: Parts, line: Line): void {
+function waitForEndOfUse(kit: KitSubset, line: Line): void {
   if (!line.kits.has(kit)) line.kits.set(kit, kit.calls.endedTests);
-  if (isNew(kit)) kit.life.onLastUse(() => endUse(kit));
+  if (isNew(kit)) kit.lifecycle.onLastUse(() => endUse(kit));
   // The nodes of a worker-scoped fixture stop only when vitest no longer prints the worker's output.
   const file = currentVitestFile();
   if (file !== undefined && isNew(file)) ensureTeardown(file, async () => decide(() => true));
 }
 
-function endUse(kit: Parts): void {
+function endUse(kit: KitSubset): void {
   for (const line of lines.values()) {
     // On nodes that keep running, a fault from after the last test may still meet a client's shutdown.
     if (!kit.isStopped && line.tests.size === 0 && line.kits.get(kit) === kit.calls.endedTests) excuse(line);
@@ -154,8 +154,8 @@ function isNew(owner: object): boolean {
   return !watchedOwners.has(owner) && Boolean(watchedOwners.add(owner));
 }
 
-function noteCallers({ calls }: Parts, line: Line): void {
-  const { tests, isTestFunction } = findCallers(calls.owners);
+function noteCallers({ calls }: KitSubset, line: Line): void {
+  const { tests, isTestFunction } = findCallingTests(calls.owners);
   line.mayBeInHook ||= !isTestFunction;
   for (const test of tests) {
     const { identity, onEnd } = test;
@@ -197,12 +197,12 @@ function isMissed({ isExcused, hasFilter, sent, tests, mayBeInHook, vitestFile }
   if (isExcused || (!hasFilter && sent.isEmpty)) return false;
   const failures = [...tests.values()].filter((test) => test.hasFailed()).length;
   // The fault of a hook may be meant for the very test that has failed, or that the run has left out.
-  return mayBeInHook ? failures === 0 && !leavesTestsOut(vitestFile) : failures < tests.size;
+  return mayBeInHook ? failures === 0 && !isPartialRun(vitestFile) : failures < tests.size;
 }
 
 function describe({ place, description, sent }: Line): string[] {
   return [
-    `  "${escaped(description)}"${place === '' ? '' : `, injected at ${escaped(place)}`}`,
+    `  "${escapeControlCharacters(description)}"${place === '' ? '' : `, injected at ${escapeControlCharacters(place)}`}`,
     sent.isEmpty ? '    Clients sent nothing meanwhile.' : '    Meanwhile, clients sent commands such as:',
     ...sent.lines.map((line) => `      ${line}`),
   ];

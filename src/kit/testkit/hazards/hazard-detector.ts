@@ -3,9 +3,9 @@
 import type { ClusterHazard, HazardKind } from '../../../api/types/hazards.js';
 import { keyOfOtherSlot } from '../../../server/cluster/slots/routing.js';
 import {
+  allowsSameSlotSortPatterns,
   hasDatabasesInCluster,
   isSortPatternRefused,
-  sortKnowsSlots,
 } from '../../../server/commands/cluster-limits.js';
 import type { QueuedCommand, Session } from '../../../server/commands/session.js';
 import { slotOfKey } from '../../../server/keyspace/slot-of-key.js';
@@ -14,12 +14,12 @@ import { routedKeysOf } from '../../../server/node/execution/routed-keys.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { parseSafeInteger } from '../../../server/resp/integer.js';
-import { commandName } from '../faults/command-call.js';
+import { commandNameOfCall } from '../faults/command-call.js';
 import { crossSlotRemedy, hashTagRemedy } from './hash-tag-remedy.js';
-import { exampleOf, HazardTally } from './hazard-tally.js';
-import { HotSlot } from './hot-slot.js';
-import { Pipelines } from './pipelines.js';
-import { SingleNodeCalls, type WatchedNode } from './single-node.js';
+import { exampleKeyText, HazardTally } from './hazard-tally.js';
+import { HotSlotDetector } from './hot-slot.js';
+import { PipelineHazards } from './pipelines.js';
+import { SingleNodeHazards, type WatchedNode } from './single-node.js';
 
 const ROLE_CHANGES = new Set(['REPLICAOF', 'SLAVEOF', 'FAILOVER']);
 const ROLES_REMEDY = 'A cluster refuses it. Use CLUSTER REPLICATE or CLUSTER FAILOVER.';
@@ -40,17 +40,17 @@ export class HazardDetector {
   readonly #nodes: readonly WatchedNode[];
   readonly #clusterDatabases: number;
   readonly #transactions = new WeakMap<Session, Transaction>();
-  readonly #pipelines = new Pipelines();
+  readonly #pipelines = new PipelineHazards();
   #tally = new HazardTally();
-  #hotSlot = new HotSlot();
-  #singleNode: SingleNodeCalls;
+  #hotSlot = new HotSlotDetector();
+  #singleNode: SingleNodeHazards;
   #beforeReset: readonly ClusterHazard[] = [];
 
   /** @param clusterDatabases the value of the directive cluster-databases. */
   constructor(nodes: readonly WatchedNode[], clusterDatabases: number) {
     this.#nodes = nodes;
     this.#clusterDatabases = clusterDatabases;
-    this.#singleNode = new SingleNodeCalls(nodes);
+    this.#singleNode = new SingleNodeHazards(nodes);
   }
 
   /** The hazards found since the last reset. */
@@ -67,14 +67,14 @@ export class HazardDetector {
   reset(): void {
     this.#beforeReset = this.sinceStart;
     this.#tally = new HazardTally();
-    this.#hotSlot = new HotSlot();
-    this.#singleNode = new SingleNodeCalls(this.#nodes);
+    this.#hotSlot = new HotSlotDetector();
+    this.#singleNode = new SingleNodeHazards(this.#nodes);
   }
 
   onCommand(node: WatchedNode, session: Session, argv: readonly ByteString[]): void {
-    const command = node.instance.node.commands.resolve(argv);
+    const command = node.backendNode.node.commands.resolve(argv);
     if (command?.acceptsArgumentCount(argv.length) !== true) return;
-    const name = commandName(command, argv);
+    const name = commandNameOfCall(command, argv);
     const keys = slotSamples(keysOf({ command, argv }));
     if (keys[0] !== undefined) this.#hotSlot.add(name, keys[0]);
     if (keys.length > 1) {
@@ -90,7 +90,7 @@ export class HazardDetector {
     const declared = slotSamples(keysOf(call.script));
     // A script whose declared keys span slots has already been reported as cross-slot.
     if (declared.length > 1) return;
-    const name = commandName(call.script.command, call.script.argv);
+    const name = commandNameOfCall(call.script.command, call.script.argv);
     if (!call.runsInCluster) this.#report('standalone-only', name, declared, () => NO_CLUSTER_REMEDY);
     const keys = slotSamples(keysOf(call));
     const all = slotSamples([...declared, ...keys]);
@@ -103,7 +103,7 @@ export class HazardDetector {
         name,
         all.slice(declared.length),
         () =>
-          `The script uses a key that may be on another node. Pass it in KEYS.${all.length > 1 ? ` ${hashTagRemedy(all.map(exampleOf))}` : ''}`,
+          `The script uses a key that may be on another node. Pass it in KEYS.${all.length > 1 ? ` ${hashTagRemedy(all.map(exampleKeyText))}` : ''}`,
       );
   }
 
@@ -134,14 +134,14 @@ export class HazardDetector {
    * chosen the node, and a transaction is reported at its EXEC.
    */
   #followPipeline(node: WatchedNode, session: Session, name: string, [key]: readonly ByteString[]): void {
-    if (key === undefined || node.instance.node.config.values['cluster-enabled']) return;
+    if (key === undefined || node.backendNode.node.config.values['cluster-enabled']) return;
     if (name === 'WATCH' || this.#transactions.get(session)?.queued != null) return;
     const hazard = this.#pipelines.add(session, name, key);
     if (hazard !== null) this.#tally.add(hazard);
   }
 
   #inspect(node: WatchedNode, { command, argv }: QueuedCommand, keys: readonly ByteString[]): void {
-    const name = commandName(command, argv);
+    const name = commandNameOfCall(command, argv);
     const { version } = command;
     this.#singleNode.add(node, name, argv);
     const used = slotSamples(keysRoutedByFirst(name, argv));
@@ -159,7 +159,7 @@ export class HazardDetector {
     const patterns = name === 'SORT' || name === 'SORT_RO' ? refusedSortPatterns(version, argv) : [];
     if (patterns.length > 0)
       this.#report('undeclared-key', name, patterns, () =>
-        sortKnowsSlots(version)
+        allowsSameSlotSortPatterns(version)
           ? 'Give the BY and GET patterns the hash tag of the sorted key.'
           : 'A cluster of this release refuses BY and GET patterns. Sort in the application.',
       );
@@ -184,7 +184,7 @@ export class HazardDetector {
     keys: readonly ByteString[],
     remedy: (examples: readonly string[]) => string,
   ): void {
-    const examples = keys.map(exampleOf);
+    const examples = keys.map(exampleKeyText);
     this.#tally.add({ kind, command, count: 1, keys: examples, remedy: remedy(examples) });
   }
 }

@@ -10,7 +10,7 @@ const LONGEST_KEY = 128;
  * Returns the start of a key for a report. It copies the text, because a slice would keep the whole request
  * in memory.
  */
-export function exampleOf(key: ByteString): string {
+export function exampleKeyText(key: ByteString): string {
   return Buffer.from(key.slice(0, LONGEST_KEY), 'latin1').toString('utf8');
 }
 

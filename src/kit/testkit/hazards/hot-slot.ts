@@ -4,12 +4,12 @@ import type { ClusterHazard } from '../../../api/types/hazards.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import { slotOfKey } from '../../../server/keyspace/slot-of-key.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { exampleOf, MAX_EXAMPLES } from './hazard-tally.js';
+import { exampleKeyText, MAX_EXAMPLES } from './hazard-tally.js';
 
 /** The number of commands below which no hot slot is reported, because so few say nothing about load. */
 const LEAST_COMMANDS = 1000;
 
-export class HotSlot {
+export class HotSlotDetector {
   readonly #counts = new Float64Array(SLOT_COUNT);
   #total = 0;
   #candidate = 0;
@@ -29,7 +29,7 @@ export class HotSlot {
     this.#lead += slot === this.#candidate ? 1 : -1;
     if (slot !== this.#candidate) return;
     this.#commands.set(command, (this.#commands.get(command) ?? 0) + 1);
-    if (this.#keys.size < MAX_EXAMPLES) this.#keys.add(exampleOf(key));
+    if (this.#keys.size < MAX_EXAMPLES) this.#keys.add(exampleKeyText(key));
   }
 
   get entries(): ClusterHazard[] {

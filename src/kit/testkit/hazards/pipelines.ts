@@ -4,7 +4,7 @@ import type { ClusterHazard } from '../../../api/types/hazards.js';
 import type { Session } from '../../../server/commands/session.js';
 import { slotOfKey } from '../../../server/keyspace/slot-of-key.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
-import { exampleOf } from './hazard-tally.js';
+import { exampleKeyText } from './hazard-tally.js';
 
 /**
  * Matches the client libraries that refuse a pipeline across masters; others split it by node. The empty name
@@ -14,7 +14,7 @@ const REFUSING_LIBRARY = /^(?:$|ioredis|iovalkey)/;
 const REMEDY =
   'Advice: these commands arrived together. If they are an ioredis pipeline(), it throws on a cluster when its keys are on several masters. Send them with Promise.all() and enableAutoPipelining.';
 
-export class Pipelines {
+export class PipelineHazards {
   /**
    * The first key of the chunk of commands that each connection has sent together. Null once the chunk has
    * been reported.
@@ -35,7 +35,7 @@ export class Pipelines {
     }
     if (first == null || slotOfKey(first) === slotOfKey(key)) return null;
     this.#firstKeys.set(session, null);
-    const keys = [first, key].map(exampleOf);
+    const keys = [first, key].map(exampleKeyText);
     return { kind: 'pipeline', command, count: 1, keys, remedy: REMEDY, advice: true };
   }
 }

@@ -5,7 +5,7 @@ import { slotOfPattern } from '../../../server/keyspace/pattern-slot.js';
 import { KnownShards } from '../../../server/modules/timeseries/known-shards.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { TestNode } from '../nodes/test-node.js';
-import { exampleOf, MAX_EXAMPLES } from './hazard-tally.js';
+import { exampleKeyText, MAX_EXAMPLES } from './hazard-tally.js';
 
 const READS = 'It sees the keys of one master only. Send it to every master and merge the replies.';
 const WRITES = 'It affects one master only. Send it to every master.';
@@ -14,7 +14,7 @@ const WRITES = 'It affects one master only. Send it to every master.';
  * `run` command has started in place of a redis-server process or a container.
  */
 export interface WatchedNode extends Pick<TestNode, 'process' | 'master' | 'slots'> {
-  readonly instance: Pick<TestNode['instance'], 'node' | 'isRunning'>;
+  readonly backendNode: Pick<TestNode['backendNode'], 'node' | 'isRunning'>;
 }
 
 const EVENTS = 'A node publishes keyspace notifications for its own keys only. Subscribe on every master.';
@@ -57,7 +57,7 @@ interface Unmatched {
   readonly keys: Set<string>;
 }
 
-export class SingleNodeCalls {
+export class SingleNodeHazards {
   readonly #byCommand = new Map<string, Unmatched>();
   readonly #nodes: readonly WatchedNode[];
 
@@ -75,9 +75,9 @@ export class SingleNodeCalls {
     const { calls, keys }: Unmatched = this.#byCommand.get(command) ?? { calls: new Map(), keys: new Set() };
     this.#byCommand.set(command, { calls, keys });
     calls.set(master, (calls.get(master) ?? 0) + 1);
-    for (const pattern of patterns) if (keys.size < MAX_EXAMPLES) keys.add(exampleOf(pattern));
+    for (const pattern of patterns) if (keys.size < MAX_EXAMPLES) keys.add(exampleKeyText(pattern));
     // No client can send the command to a stopped master.
-    const masters = this.#nodes.filter(({ instance, slots }) => instance.isRunning && slots.length > 0);
+    const masters = this.#nodes.filter(({ backendNode, slots }) => backendNode.isRunning && slots.length > 0);
     // A client that sends to all masters also reaches those without slots.
     if (masters.length > 0 && !masters.includes(master)) calls.delete(master);
     if (masters.every((one) => (calls.get(one) ?? 0) > 0))

@@ -3,15 +3,15 @@
  * can be forgotten. Only nodes that did nothing but serve data take a shortcut (node/lifecycle/checkpoint.ts).
  */
 
-import { Checkpoint } from '../../../server/node/lifecycle/checkpoint.js';
-import type { Baseline } from '../../backends/backend.js';
-import type { Core } from '../core.js';
+import { ResetCheckpoint } from '../../../server/node/lifecycle/checkpoint.js';
+import type { ResetBaseline } from '../../backends/backend.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Time } from '../time/time.js';
+import type { DeploymentTime } from '../time/time.js';
 
-type Parts = Core & {
-  readonly time: Time;
-  readonly clients: { readonly returning: { onTopologyChange(): void }; forgetWrites(): void };
+type KitSubset = DeploymentState & {
+  readonly time: DeploymentTime;
+  readonly clients: { readonly reconnecting: { onTopologyChange(): void }; forgetWrites(): void };
 };
 
 interface NodeBaseline {
@@ -19,10 +19,10 @@ interface NodeBaseline {
   readonly position: string;
 }
 
-export class BuiltInBaseline implements Baseline {
-  readonly #kit: Parts;
+export class BuiltInBaseline implements ResetBaseline {
+  readonly #kit: KitSubset;
   readonly #nodes: readonly NodeBaseline[];
-  #checkpoints: readonly (readonly [TestNode, Checkpoint])[] = [];
+  #checkpoints: readonly (readonly [TestNode, ResetCheckpoint])[] = [];
   /**
    * The number of logged events at the last checkpoint. After any further event, such as a fault or a
    * restart, reset() has to replace the nodes.
@@ -30,19 +30,19 @@ export class BuiltInBaseline implements Baseline {
   #eventCount = 0;
 
   /** Records the state that reset() returns to. Every node has to be running. */
-  constructor(kit: Parts) {
+  constructor(kit: KitSubset) {
     this.#kit = kit;
     this.#nodes = kit.members.map((node) => ({ node, position: positionOf(node) }));
     this.#takeCheckpoints();
   }
 
   async restore(): Promise<void> {
-    const { pump, log } = this.#kit;
+    const { clockController, log } = this.#kit;
     // Commands in flight belong to the previous test, so they run before the reset.
     if (this.#nodes.some(({ node }) => node.connectionCount > 0)) await this.#kit.time.settle();
     this.#kit.assertRunning();
     if (log.total === this.#eventCount && this.#checkpoints.every(([, { canRewind }]) => canRewind)) {
-      pump.input(() => {
+      clockController.input(() => {
         for (const [{ process }, checkpoint] of this.#checkpoints) process.deliver(() => checkpoint.rewind());
       });
       return;
@@ -52,16 +52,16 @@ export class BuiltInBaseline implements Baseline {
   }
 
   async #replaceNodes(): Promise<void> {
-    const { pump, members: nodes, topology } = this.#kit;
+    const { clockController, members: nodes, topology } = this.#kit;
     const hasSameTopology = this.#nodes.every(
       ({ node, position }) => node.process.isRunning && positionOf(node) === position,
     );
     // The event log does not show every change, such as that of CLUSTER DELSLOTS.
-    if (!hasSameTopology) this.#kit.clients.returning.onTopologyChange();
+    if (!hasSameTopology) this.#kit.clients.reconnecting.onTopologyChange();
     // After a topology change, a closed connection is what makes a client refresh its slot map.
     const keepsClients = hasSameTopology && this.#nodes.every(({ node }) => isServing(node));
     this.#kit.clients.forgetWrites();
-    pump.input(() => {
+    clockController.input(() => {
       for (const { process } of nodes) process.discard(keepsClients);
     });
     // Open the ports before the start only if no client stays connected. Connected clients could otherwise
@@ -73,7 +73,7 @@ export class BuiltInBaseline implements Baseline {
   }
 
   #takeCheckpoints(): void {
-    this.#checkpoints = this.#nodes.map(({ node }) => [node, new Checkpoint(node.process.node)]);
+    this.#checkpoints = this.#nodes.map(({ node }) => [node, new ResetCheckpoint(node.process.node)]);
     this.#eventCount = this.#kit.log.total;
   }
 }

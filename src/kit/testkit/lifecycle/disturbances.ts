@@ -5,17 +5,17 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { ActiveFaults } from '../faults/active-faults.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Time } from '../time/time.js';
+import type { DeploymentTime } from '../time/time.js';
 import { isInAtomicMigration, openSlots } from './unfinished-migrations.js';
 
-export type DisturbedParts = Core & {
-  readonly time: Time;
+export type DisturbancesKit = DeploymentState & {
+  readonly time: DeploymentTime;
   readonly faults: ActiveFaults;
   readonly builtIn: NodeProcess[];
-  readonly life: { readonly savedSettings: WeakMap<TestNode, () => void> };
+  readonly lifecycle: { readonly savedSettings: WeakMap<TestNode, () => void> };
   readonly hostnames: { readonly delayedMoves: object[]; completeMoves(moves: readonly object[]): void };
 };
 
@@ -23,15 +23,15 @@ interface Disturbance<Item> {
   /** What to wait for after something was undone: the nodes' recovery, or the commands that were released. */
   readonly needs?: 'recovery' | 'settling';
   /** Runs before find() on real servers, whose state is known only after they have been asked. */
-  refresh?(kit: DisturbedParts): Promise<unknown>;
-  find(kit: DisturbedParts): readonly Item[];
+  refresh?(kit: DisturbancesKit): Promise<unknown>;
+  find(kit: DisturbancesKit): readonly Item[];
   /** Compares an item with one from before the test. Default: by identity. */
   isSame?(item: Item, earlier: Item): boolean;
   /**
    * Undoes the items that find() has returned. It also runs if nothing was found.
    * @param earlier the items from before the test, which stay.
    */
-  undo(kit: DisturbedParts, found: readonly Item[], earlier: readonly Item[]): unknown;
+  undo(kit: DisturbancesKit, found: readonly Item[], earlier: readonly Item[]): unknown;
 }
 
 const entry = <Item>(disturbance: Disturbance<Item>): Disturbance<unknown> => disturbance;
@@ -58,11 +58,11 @@ const DISTURBANCES = {
     needs: 'recovery',
     async refresh({ members }) {
       // A waiting SHUTDOWN would complete as soon as the faults end.
-      await Promise.all(members.map(({ instance }) => instance.abortShutdown?.()));
-      await Promise.all(members.map(({ instance }) => instance.noticeExit?.()));
+      await Promise.all(members.map(({ backendNode }) => backendNode.abortShutdown?.()));
+      await Promise.all(members.map(({ backendNode }) => backendNode.noticeExit?.()));
     },
     find: ({ faults }) => faults.active,
-    async undo({ members, network, pump }, faults) {
+    async undo({ members, network, clockController }, faults) {
       for (const fault of faults.toReversed()) fault.dispose();
       // The end of refuseConnections() has only begun to open the port.
       if (faults.length > 0) await Promise.all(members.map(({ ports }) => ports.settled()));
@@ -70,7 +70,7 @@ const DISTURBANCES = {
       network.retransmitNow();
       // Close the connections that a client has given up on without the node noticing. One that is blocked,
       // as in BLPOP, would otherwise take an element that the next test pushes.
-      if (hadLosses) pump.input(() => network.endHalfOpenClients());
+      if (hadLosses) clockController.input(() => network.endHalfOpenClients());
     },
   }),
 
@@ -125,9 +125,11 @@ const DISTURBANCES = {
   slowLoadsOfRealServers: entry({
     needs: 'recovery',
     // A restart may still be under way. Its caller gets the error if it fails.
-    refresh: ({ members }) => Promise.allSettled(members.map(({ instance }) => instance.settled?.())),
+    refresh: ({ members }) => Promise.allSettled(members.map(({ backendNode }) => backendNode.settled?.())),
     find: ({ members }) =>
-      members.flatMap(({ state, instance }) => (state === 'running' ? (instance.finishLoading ?? []) : [])),
+      members.flatMap(({ state, backendNode }) =>
+        state === 'running' ? (backendNode.finishLoading ?? []) : [],
+      ),
     undo: (_kit, loads) => Promise.all(loads.map((finish) => finish())),
   }),
 
@@ -161,14 +163,14 @@ const DISTURBANCES = {
   stalledConnections: entry({
     needs: 'settling',
     find: ({ members }) =>
-      members.flatMap(({ isRunning, instance }) =>
-        [...(isRunning ? instance.node.sessions.values() : [])]
+      members.flatMap(({ isRunning, backendNode }) =>
+        [...(isRunning ? backendNode.node.sessions.values() : [])]
           .filter(({ hasFault }) => hasFault)
-          .map((session) => ({ instance, session })),
+          .map((session) => ({ backendNode, session })),
       ),
     isSame: (one, other) => one.session === other.session,
     undo: (kit, stalled) =>
-      atOnce(kit, stalled, ({ instance, session }) => instance.deliver(() => session.endFaults())),
+      atOnce(kit, stalled, ({ backendNode, session }) => backendNode.deliver(() => session.endFaults())),
   }),
 
   migrations: entry<number | TestNode>({
@@ -187,11 +189,11 @@ type Name = keyof typeof DISTURBANCES;
 const NAMES = Object.keys(DISTURBANCES) as Name[];
 
 export class Disturbances {
-  readonly #kit: DisturbedParts;
+  readonly #kit: DisturbancesKit;
   readonly #earlier = new Map<Name, readonly unknown[]>();
 
   /** @param keepsPresent whether to leave alone what exists now, such as the fault of a `beforeAll` hook. */
-  constructor(kit: DisturbedParts, keepsPresent: boolean) {
+  constructor(kit: DisturbancesKit, keepsPresent: boolean) {
     this.#kit = kit;
     if (keepsPresent && !kit.isStopped)
       for (const name of NAMES) this.#earlier.set(name, DISTURBANCES[name].find(kit));
@@ -229,17 +231,21 @@ export class Disturbances {
   }
 }
 
-function nodesThatAreDown({ members }: Core): TestNode[] {
+function nodesThatAreDown({ members }: DeploymentState): TestNode[] {
   return members.filter(({ state }) => state !== 'running');
 }
 
-function runningProcesses({ builtIn }: DisturbedParts): NodeProcess[] {
+function runningProcesses({ builtIn }: DisturbancesKit): NodeProcess[] {
   return builtIn.filter(({ isRunning }) => isRunning);
 }
 
 /** Handles all items at one instant of the nodes' clock. */
-function atOnce<Item>({ pump }: Core, items: readonly Item[], handle: (item: Item) => unknown): void {
-  if (items.length > 0) pump.input(() => items.forEach(handle));
+function atOnce<Item>(
+  { clockController }: DeploymentState,
+  items: readonly Item[],
+  handle: (item: Item) => unknown,
+): void {
+  if (items.length > 0) clockController.input(() => items.forEach(handle));
 }
 
 /**
@@ -255,7 +261,7 @@ async function despiteErrors<Item>(
   if (errors.length > 0) throw errors[0];
 }
 
-async function restartWithData(kit: DisturbedParts, node: TestNode): Promise<void> {
+async function restartWithData(kit: DisturbancesKit, node: TestNode): Promise<void> {
   try {
     await node.restart({ data: 'kept' });
   } catch (error) {
@@ -263,5 +269,5 @@ async function restartWithData(kit: DisturbedParts, node: TestNode): Promise<voi
     if (Object(error).code !== 'UNSUPPORTED') throw error;
     await node.restart();
   }
-  kit.life.savedSettings.get(node)?.();
+  kit.lifecycle.savedSettings.get(node)?.();
 }

@@ -1,11 +1,11 @@
 /** Compares the nodes and their slots with those of the start, to which every reset returns. */
 
-import { rangeText, shortRanges } from '../../../base/slot-text.js';
-import { counted } from '../../../base/words.js';
+import { abbreviateSlotRanges, slotRangeText } from '../../../base/slot-text.js';
+import { countWithNoun } from '../../../base/words.js';
 import { SlotBitmap, type SlotRanges, slotsIn } from '../../../server/cluster/slots/slot-bitmap.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { SetUps } from './undone-by-reset.js';
+import type { UndoableChanges } from './undone-by-reset.js';
 
 /** Where a node belongs at the start. */
 interface Shard {
@@ -16,7 +16,7 @@ interface Shard {
 
 export type StartingLayout = ReadonlyMap<TestNode, Shard & { readonly isMaster: boolean }>;
 
-export function layoutOf({ members }: Core): StartingLayout {
+export function captureLayout({ members }: DeploymentState): StartingLayout {
   return new Map(
     members.map((node) => {
       const master = node.master ?? node;
@@ -29,11 +29,11 @@ export function layoutOf({ members }: Core): StartingLayout {
  * Lists the nodes that were added or removed, and the slots that have moved to another shard. Each node and
  * each slot has an identity of its own, and several can share one description.
  */
-export function layoutChanges({ members }: Core, start: StartingLayout): SetUps {
+export function layoutChanges({ members }: DeploymentState, start: StartingLayout): UndoableChanges {
   const added = members.filter((node) => !start.has(node));
   const removed = [...start.keys()].filter((node) => !members.includes(node));
   // An added node is not named, because it gets another port each time.
-  const addition = `${counted(added.length, 'node')} ${added.length === 1 ? 'was' : 'were'} added`;
+  const addition = `${countWithNoun(added.length, 'node')} ${added.length === 1 ? 'was' : 'were'} added`;
   return new Map([
     ...added.map(({ name }) => [`added ${name}`, addition] as const),
     ...removed.map(({ name }) => [`removed ${name}`, `${name} was removed`] as const),
@@ -58,6 +58,6 @@ function slotsMovedTo(node: TestNode, start: StartingLayout): [string, string][]
 
 /** Returns the start of a sentence, such as "slot 7 was" or "slots 0-99 200 were". */
 function describeSlots(ranges: SlotRanges): string {
-  const text = shortRanges(ranges.map(rangeText));
+  const text = abbreviateSlotRanges(ranges.map(slotRangeText));
   return /^\d+$/.test(text) ? `slot ${text} was` : `slots ${text} were`;
 }

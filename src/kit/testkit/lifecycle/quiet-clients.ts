@@ -1,9 +1,9 @@
 /** Waits on the clients' clock until they have connected, and have sent what they had to send. */
-import { SHORT_WAIT_MS } from '../../../api/between-tests-plan.js';
-import { holdProcessFor, realNowMs, startClientTimer } from '../../../runtime/natives.js';
+import { DEFAULT_CLIENT_WAIT_MS } from '../../../api/between-tests-plan.js';
+import { keepProcessAliveUntil, realNowMs, startClientTimer } from '../../../runtime/natives.js';
 import type { Session } from '../../../server/commands/session.js';
-import type { Core } from '../core.js';
-import type { Time } from '../time/time.js';
+import type { DeploymentState } from '../deployment-state.js';
+import type { DeploymentTime } from '../time/time.js';
 
 const POLL_MS = 10;
 /**
@@ -28,7 +28,10 @@ interface QuietWait {
   areBack?(waitedMs: number): boolean;
 }
 
-export async function untilQuiet(kit: Core & { readonly time: Time }, wait: QuietWait): Promise<void> {
+export async function untilClientsAreQuiet(
+  kit: DeploymentState & { readonly time: DeploymentTime },
+  wait: QuietWait,
+): Promise<void> {
   const realEndMs = realNowMs() + wait.realLimitMs;
   let [quietMs, busyMs] = [0, 0];
   for (let waitedMs = POLL_MS; waitedMs <= wait.limitMs && realNowMs() < realEndMs; waitedMs += POLL_MS) {
@@ -45,7 +48,7 @@ export async function untilQuiet(kit: Core & { readonly time: Time }, wait: Quie
   }
 }
 
-export function isSilent({ bytesIn }: Session): boolean {
+export function hasSentNothing({ bytesIn }: Session): boolean {
   return bytesIn === 0;
 }
 
@@ -54,14 +57,14 @@ export function isSilent({ bytesIn }: Session): boolean {
  * One that needs no login may also have no handshake at all.
  */
 function owesHandshake(session: Session, waitedMs: number): boolean {
-  return isSilent(session) && (!session.authenticated || waitedMs < SHORT_WAIT_MS);
+  return hasSentNothing(session) && (!session.authenticated || waitedMs < DEFAULT_CLIENT_WAIT_MS);
 }
 
 /**
  * Sleeps for one poll interval on the clients' clock. Under `run`, that is the nodes' clock, which all
  * processes share.
  */
-function sleep(time: Time): Promise<void> {
+function sleep(time: DeploymentTime): Promise<void> {
   if (time.hasCommonClock) return time.advance(POLL_MS);
-  return holdProcessFor(new Promise((resolve) => startClientTimer(POLL_MS, resolve)));
+  return keepProcessAliveUntil(new Promise((resolve) => startClientTimer(POLL_MS, resolve)));
 }

@@ -4,11 +4,11 @@
  * Firing the timers early ends a backoff that could outlast the test runner's timeout for a hook.
  */
 import { type AsyncHook, createHook, type HookCallbacks } from 'node:async_hooks';
-import { captureCallSites, isOutsideNode } from '../../../runtime/call-sites.js';
+import { captureCallSites, isUserlandFrame } from '../../../runtime/call-sites.js';
 import { isClientFile } from '../../../runtime/client-files.js';
 import { DetachedTimeout, RunningTimeout } from '../../../runtime/internals/timers.js';
 import { LIBRARIES, RETRY_SLEEP_FILES } from '../../../runtime/libraries.js';
-import { SavedContext } from '../../../runtime/saved-context.js';
+import { SavedAsyncContext } from '../../../runtime/saved-context.js';
 import { type FakeClock, timersOf } from '../../../server/io/fake-timers.js';
 
 /**
@@ -32,7 +32,7 @@ export class RetryTimers {
    * The retry timers, each with the async context in which it was set. In virtual time, a timer must fire in
    * that context, so that the client reconnects in memory instead of over a real socket.
    */
-  #timers: { readonly timeout: RunningTimeout; readonly context: SavedContext }[] = [];
+  #timers: { readonly timeout: RunningTimeout; readonly context: SavedAsyncContext }[] = [];
   readonly #hook: AsyncHook;
 
   /** Notes the timers that are set from now on. */
@@ -41,7 +41,7 @@ export class RetryTimers {
       if (type !== 'Timeout' || !this.#isRetry(DetachedTimeout.callbackOf(timer), init)) return;
       this.areInUse = true;
       this.#timers = this.#timers.filter(({ timeout }) => !timeout.hasEnded);
-      this.#timers.push({ timeout: new RunningTimeout(timer), context: new SavedContext() });
+      this.#timers.push({ timeout: new RunningTimeout(timer), context: new SavedAsyncContext() });
     };
     this.#hook = createHook({ init, trackPromises: false } as HookCallbacks).enable();
   }
@@ -80,7 +80,7 @@ export class RetryTimers {
     // Recognise a sleep of the form `setTimeout(resolve, ms)`. Both `resolve` and bound functions print as
     // native code, but only `resolve` has an empty name.
     if (!this.includesSleeps || callback.name !== '') return false;
-    const file = captureCallSites(hook, STACK_FRAMES).find(isOutsideNode)?.getFileName() ?? '';
+    const file = captureCallSites(hook, STACK_FRAMES).find(isUserlandFrame)?.getFileName() ?? '';
     return RETRY_SLEEP_FILES.test(file) && isClientFile(file);
   }
 }

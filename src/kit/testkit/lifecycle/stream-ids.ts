@@ -8,16 +8,16 @@ import type { GeneratedStreamIds } from '../../../server/commands/context.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { millisecondsOf, type StreamId } from '../../../server/structures/stream-id.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import { StreamReaders } from './stream-readers.js';
 
 /**
  * For which streams XADD's ids keep increasing across a reset: all that a client has read, only those with an
  * XREAD loop that outlives the test, or none.
  */
-export type RisingStreams = 'read' | 'followed' | 'none';
+export type MonotonicIdMode = 'read' | 'followed' | 'none';
 
-export class StreamIds implements GeneratedStreamIds {
+export class MonotonicStreamIds implements GeneratedStreamIds {
   readonly readers: StreamReaders;
   /** For each stream's key, the id from earlier tests that XADD's new ids must exceed. */
   readonly #ofEarlierTests = new Map<ByteString, StreamId>();
@@ -28,7 +28,7 @@ export class StreamIds implements GeneratedStreamIds {
   #ofThisTest: Map<ByteString, StreamId> | null = null;
   readonly #readKeys = new Set<ByteString>();
 
-  constructor(kit: Core) {
+  constructor(kit: DeploymentState) {
     this.readers = new StreamReaders(kit);
   }
 
@@ -56,7 +56,7 @@ export class StreamIds implements GeneratedStreamIds {
    * Decides which ids the next test's entries must exceed. Call it at the end of a reset.
    * @param isInHook false for a direct reset().
    */
-  beginTest(rising: RisingStreams, isInHook: boolean): void {
+  beginTest(rising: MonotonicIdMode, isInHook: boolean): void {
     const earlier = this.#ofEarlierTests;
     for (const [key, id] of this.#ofThisTest ?? []) if (this.#readKeys.has(key)) earlier.set(key, id);
     if (rising !== 'read') {

@@ -7,7 +7,7 @@ import { warn } from '../../../runtime/warning.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { MIN_STREAM_ID, millisecondsOf, type StreamId } from '../../../server/structures/stream-id.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 
 /**
  * The most readers that are tracked, which bounds the memory for a client that reads ever new streams. The
@@ -28,7 +28,7 @@ interface Reader {
 }
 
 export class StreamReaders {
-  readonly #kit: Core;
+  readonly #kit: DeploymentState;
   /** The readers by connection and key, the least recent first. */
   readonly #readers = new Map<string, Reader>();
   #phase: 'start' | 'reset' | 'test' = 'start';
@@ -40,7 +40,7 @@ export class StreamReaders {
    */
   #limit: 'respected' | 'exceeded' | 'reported' = 'respected';
 
-  constructor(kit: Core) {
+  constructor(kit: DeploymentState) {
     this.#kit = kit;
   }
 
@@ -87,7 +87,9 @@ export class StreamReaders {
     this.#phase = 'reset';
     if (this.#readers.size === 0) return;
     const running = this.#kit.members.filter(({ isRunning }) => isRunning);
-    for (const { session, wait } of running.flatMap(({ instance }) => instance.node.blockedOnKeys.waiters))
+    for (const { session, wait } of running.flatMap(
+      ({ backendNode }) => backendNode.node.blockedOnKeys.waiters,
+    ))
       for (const key of wait.keys) {
         const reader = this.#readers.get(`${connectionOf(session)} ${key}`);
         if (reader !== undefined) reader.isKept = true;

@@ -1,11 +1,11 @@
 /** Finds the slot migrations that a test has left unfinished. */
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /** Whether a node imports a slot from a master that has been replaced. It is unhealthy until that migration ends. */
-export function importsFromReplacedMaster({ members, topology }: Core): boolean {
-  return members.some(({ isRunning, instance }) => {
-    const slots = isRunning ? instance.node.cluster?.state.slots : undefined;
+export function importsFromReplacedMaster({ members, topology }: DeploymentState): boolean {
+  return members.some(({ isRunning, backendNode }) => {
+    const slots = isRunning ? backendNode.node.cluster?.state.slots : undefined;
     return [...(slots?.importingFrom.keys() ?? [])].some((slot) => {
       const epochOf = (node: TestNode): number => topology.epochOfClaim(node, slot) ?? -1;
       const known = members.find(({ id }) => id === slots?.ownerOf(slot)?.id);
@@ -14,15 +14,15 @@ export function importsFromReplacedMaster({ members, topology }: Core): boolean 
   });
 }
 
-export function openSlots({ members }: Core): number[] {
-  const open = members.flatMap(({ isRunning, instance }) => {
-    const slots = isRunning ? instance.node.cluster?.state.slots : undefined;
+export function openSlots({ members }: DeploymentState): number[] {
+  const open = members.flatMap(({ isRunning, backendNode }) => {
+    const slots = isRunning ? backendNode.node.cluster?.state.slots : undefined;
     return slots === undefined ? [] : [...slots.migratingTo.keys(), ...slots.importingFrom.keys()];
   });
   return [...new Set(open)];
 }
 
-export function isInAtomicMigration({ isRunning, instance }: TestNode): boolean {
-  const migrations = isRunning ? instance.builtIn?.node.slotMigrations : undefined;
+export function isInAtomicMigration({ isRunning, backendNode }: TestNode): boolean {
+  const migrations = isRunning ? backendNode.builtIn?.node.slotMigrations : undefined;
   return migrations != null && (migrations.isActive || !migrations.holds.isEmpty);
 }

@@ -1,19 +1,19 @@
 /** Decides which hosts the generated certificates of the nodes list. */
-import { invalid } from '../../../base/arguments.js';
-import type { Core } from '../core.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /** The size limit of a certificate's list of names, whose length is encoded in 16 bits. */
 const MAX_CERTIFIED_BYTES = 60_000;
 
 export class Certificates {
-  readonly #kit: Core;
+  readonly #kit: DeploymentState;
   readonly #usual: () => readonly string[];
   readonly #onChosen: () => void;
   readonly #chosen = new Map<TestNode, readonly string[]>();
 
   /** @param usual gives the hostnames and made-up addresses for the nodes whose names the test has not chosen. */
-  constructor(kit: Core, usual: () => readonly string[], onChosen: () => void) {
+  constructor(kit: DeploymentState, usual: () => readonly string[], onChosen: () => void) {
     this.#onChosen = onChosen;
     this.#kit = kit;
     this.#usual = usual;
@@ -32,7 +32,10 @@ export class Certificates {
   choose(node: TestNode, names: readonly string[]): void {
     const call = 'setCertificateNames()';
     if (this.#kit.backend.issuesCertificates !== true)
-      invalid(call, 'needs the generated certificate: start with tls: true, and without tls-cert-file');
+      throwInvalidArgument(
+        call,
+        'needs the generated certificate: start with tls: true, and without tls-cert-file',
+      );
     checkLength(call, names);
     this.#chosen.set(node, [...names]);
     this.issue();
@@ -53,7 +56,7 @@ export class Certificates {
   issue(usual?: readonly string[]): void {
     const { backend } = this.#kit;
     if (backend.issuesCertificates !== true) return;
-    const chosen = new Map([...this.#chosen].map(([{ instance }, names]) => [instance, names]));
+    const chosen = new Map([...this.#chosen].map(([{ backendNode }, names]) => [backendNode, names]));
     backend.certify?.(usual ?? this.#usual(), chosen);
   }
 
@@ -65,5 +68,8 @@ export class Certificates {
 
 function checkLength(call: string, names: readonly string[]): void {
   if (names.join('...').length > MAX_CERTIFIED_BYTES)
-    invalid(call, `with TLS, all hostnames together may have at most ${MAX_CERTIFIED_BYTES} characters`);
+    throwInvalidArgument(
+      call,
+      `with TLS, all hostnames together may have at most ${MAX_CERTIFIED_BYTES} characters`,
+    );
 }

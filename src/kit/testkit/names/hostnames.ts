@@ -1,4 +1,4 @@
-/** The hostnames of a test: it keeps their records in the name table, and answers the lookups of nodes from the same table. */
+/** The hostnames of a test: it keeps their records in the DNS table, and answers the lookups of nodes from the same table. */
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import type {
   FailedLookup,
@@ -11,25 +11,25 @@ import { warn } from '../../../runtime/warning.js';
 import type { Timer } from '../../../server/time/clock.js';
 import { MIN_CONNECT_MS } from '../../../server/virtual-network/connection.js';
 import { isLoopback } from '../../../server/virtual-network/own-host.js';
-import { CLOSED_PORT, type Resolver, SILENT_ADDRESS } from '../../../server/virtual-network/resolver.js';
-import { canonicalHost, isMalformed } from '../../routing/hosts.js';
-import type { NameTable } from '../../routing/name-table.js';
-import type { Answer } from '../../routing/rule.js';
-import type { Core } from '../core.js';
+import { BLACKHOLE_ADDRESS, CLOSED_PORT, type Resolver } from '../../../server/virtual-network/resolver.js';
+import { canonicalHost, isMalformedHost } from '../../routing/hosts.js';
+import type { DnsTable } from '../../routing/name-table.js';
+import type { LookupResult } from '../../routing/rule.js';
+import type { DeploymentState } from '../deployment-state.js';
 import { Fault, type FaultRegistry } from '../faults/fault.js';
 import type { LinkFaults } from '../faults/link-faults.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { Certificates } from './certificates.js';
-import { NodeAddresses } from './node-addresses.js';
-import { Relocations } from './relocations.js';
+import { RescheduleLog } from './reschedules.js';
+import { SimulatedIps } from './simulated-ips.js';
 
 const NAT_MAP_WARNING =
   'A client with natMap still reaches a rescheduled node, even if it knows only the old IP address, because natMap leads to the real port. To test a change of address, leave out natMap and create the client in inVirtualTime().';
 
-type Parts = Core & {
+type KitSubset = DeploymentState & {
   readonly faults: FaultRegistry;
   readonly links: LinkFaults;
-  readonly nameTable: NameTable;
+  readonly dnsTable: DnsTable;
   readonly time: { advance(durationMs: number): Promise<void> };
 };
 
@@ -50,12 +50,12 @@ interface Entry {
   isReserved: boolean;
   follows: { readonly primary: () => TestNode; readonly delayMs: number } | null;
   /** The active failHostname() faults, with the result that each gives to lookups. The newest applies. */
-  readonly failures: Map<Fault<FailedLookup>, Answer>;
+  readonly failures: Map<Fault<FailedLookup>, LookupResult>;
 }
 
 export class Hostnames implements Resolver {
-  readonly addresses: NodeAddresses;
-  readonly relocations: Relocations;
+  readonly addresses: SimulatedIps;
+  readonly relocations: RescheduleLog;
   readonly certificates: Certificates;
   /**
    * The hostname tables of all deployments of a test file, including this one. Together they act as one DNS.
@@ -63,7 +63,7 @@ export class Hostnames implements Resolver {
   shared: readonly Hostnames[] = [this];
   /** Called when a name or an IP address may lead somewhere else, or to a node in another state. */
   onChange: (() => void) | null = null;
-  readonly #kit: Parts;
+  readonly #kit: KitSubset;
   readonly #entries = new Map<string, Entry>();
   /** The changes of DNS records that are waiting for their delay, by their timers. */
   readonly #moves = new Map<Timer, { readonly entry: Entry; readonly dueMs: number; apply(): void }>();
@@ -73,10 +73,10 @@ export class Hostnames implements Resolver {
   /** The domain suffix of the nodes' own hostnames, with its leading dot. */
   #domain: string | null = null;
 
-  constructor(kit: Parts) {
+  constructor(kit: KitSubset) {
     this.#kit = kit;
-    this.addresses = new NodeAddresses(kit, (name) => this.#entries.get(canonicalHost(name))?.ips ?? []);
-    this.relocations = new Relocations(kit, () => this.#onChanged());
+    this.addresses = new SimulatedIps(kit, (name) => this.#entries.get(canonicalHost(name))?.ips ?? []);
+    this.relocations = new RescheduleLog(kit, () => this.#onChanged());
     const usualHosts = (): string[] => [
       ...this.addresses.own.values(),
       ...[...this.#entries.values()].flatMap(({ name, nodes }) => (nodes.length === 0 ? [] : name)),
@@ -94,7 +94,7 @@ export class Hostnames implements Resolver {
     const delayMs = toMilliseconds(delay, 'delay');
     const entry = this.#replace('pointHostname()', name);
     this.#pointings.set(entry.name, {});
-    this.#kit.pump.input(() => this.#move(entry, [...new Set(nodes)], delayMs));
+    this.#kit.clockController.input(() => this.#move(entry, [...new Set(nodes)], delayMs));
   }
 
   follow(name: string, primary: () => TestNode, { delay = 0 }: HostnameOptions): void {
@@ -102,7 +102,7 @@ export class Hostnames implements Resolver {
     const entry = this.#replace('followPrimary()', name);
     this.#pointings.set(entry.name, {});
     entry.follows = { primary, delayMs };
-    this.#kit.pump.input(() => this.#move(entry, [primary()], 0));
+    this.#kit.clockController.input(() => this.#move(entry, [primary()], 0));
   }
 
   /** Gives a node its own hostname under the option `domain`, without logging an event. */
@@ -136,7 +136,7 @@ export class Hostnames implements Resolver {
     const delayMs = toMilliseconds(delay, 'delay');
     if (this.addresses.areOwn && this.addresses.mayBeBypassed) warn(NAT_MAP_WARNING);
     this.addresses.mayBeBypassed = false;
-    this.#kit.pump.input(() => {
+    this.#kit.clockController.input(() => {
       const formerIp = this.addresses.of(node);
       this.addresses.retire(node);
       this.relocations.add(node, delayMs);
@@ -150,7 +150,8 @@ export class Hostnames implements Resolver {
     for (const blackhole of blackholes) blackhole.dispose();
     // A replica connects as it starts, so a blackhole of its former machine may have dropped that SYN. On the
     // new machine it must get through.
-    if (blackholes.length > 0) this.#kit.pump.input(() => this.#kit.network.restartHandshakesOf(node.name));
+    if (blackholes.length > 0)
+      this.#kit.clockController.input(() => this.#kit.network.restartHandshakesOf(node.name));
     if (this.addresses.areOwn && TOPOLOGIES[this.#kit.topology.kind].hasClusterMode)
       await this.#pingPeers(node);
   }
@@ -160,14 +161,14 @@ export class Hostnames implements Resolver {
    * redirect clients to its old address.
    */
   async #pingPeers({ process }: TestNode): Promise<void> {
-    this.#kit.pump.input(() => process.node.cron.skipPhase());
+    this.#kit.clockController.input(() => process.node.cron.skipPhase());
     await this.#kit.time.advance(MIN_CONNECT_MS);
   }
 
   /**
    * Updates addresses, DNS records and certificates for a node that is new, or has moved to another instance.
    */
-  onInstance(node: TestNode): void {
+  onBackendNode(node: TestNode): void {
     const { addresses, certificates } = this;
     if (addresses.areOwn) {
       if (addresses.own.has(node)) this.relocations.add(node, 0);
@@ -212,18 +213,18 @@ export class Hostnames implements Resolver {
       if (!moves.includes(timer)) continue;
       this.#moves.delete(timer);
       timer.cancel();
-      this.#kit.pump.input(apply);
+      this.#kit.clockController.input(apply);
     }
   }
 
   /** The virtual time until the last delayed change of a DNS record takes effect. */
   get remainingDelayMs(): number {
-    const nowMs = this.#kit.pump.clock.nowMs();
+    const nowMs = this.#kit.clockController.clock.nowMs();
     return Math.max(0, ...[...this.#moves.values()].map(({ dueMs }) => dueMs - nowMs));
   }
 
   /** What a client's lookup of each name would give now. */
-  get answers(): (readonly [name: string, Answer])[] {
+  get answers(): (readonly [name: string, LookupResult])[] {
     return [...this.#entries.values()].flatMap((entry) => {
       const answer = this.#answerForClients(entry, false);
       return answer === undefined ? [] : [[entry.name, answer] as const];
@@ -242,8 +243,8 @@ export class Hostnames implements Resolver {
     const wanted = canonicalHost(host);
     return (
       this.#namedBy(wanted) ??
-      this.#kit.members.find(({ instance }) => {
-        const real = instance.builtIn?.options ?? instance.addressForNodes;
+      this.#kit.members.find(({ backendNode }) => {
+        const real = backendNode.builtIn?.options ?? backendNode.addressForNodes;
         return real.port === port && canonicalHost(real.ip) === wanted;
       })
     );
@@ -256,17 +257,17 @@ export class Hostnames implements Resolver {
   }
 
   /** The master of a node without cluster mode, if that master is in this deployment. */
-  masterOf({ instance }: TestNode): TestNode | undefined {
-    const master = instance.isRunning ? instance.node.replication.masterAddress() : null;
+  masterOf({ backendNode }: TestNode): TestNode | undefined {
+    const master = backendNode.isRunning ? backendNode.node.replication.masterAddress() : null;
     if (master === null) return undefined;
     const atPort = (port: number | undefined): TestNode | undefined =>
-      this.#kit.members.find((node) => node.instance.addressForNodes.port === port);
+      this.#kit.members.find((node) => node.backendNode.addressForNodes.port === port);
     return (
       (this.#entries.size === 0 && !this.addresses.areOwn
         ? undefined
         : this.#namedBy(canonicalHost(master.host))) ??
       atPort(master.port) ??
-      atPort(instance.builtIn?.redirectedPorts.get(`${master.host}:${master.port}`))
+      atPort(backendNode.builtIn?.redirectedPorts.get(`${master.host}:${master.port}`))
     );
   }
 
@@ -278,7 +279,7 @@ export class Hostnames implements Resolver {
 
   lookUp(name: string, counts: boolean, from?: string): ReturnType<Resolver['lookUp']> {
     const entries = this.#entriesOf(name);
-    if (entries.length > 0 ? isMalformed(name) : this.#isMissingInDomain(name)) return 'fails';
+    if (entries.length > 0 ? isMalformedHost(name) : this.#isMissingInDomain(name)) return 'fails';
     const entry = entries.find(hasAddress) ?? entries[0];
     const answer = entry && this.#answer(entry, counts);
     if (answer === undefined || answer === 'hangs') return answer;
@@ -296,10 +297,10 @@ export class Hostnames implements Resolver {
   }
 
   route(ip: string, dialedPort?: number): ReturnType<Resolver['route']> {
-    if (ip === SILENT_ADDRESS.host) return 'swallowed';
+    if (ip === BLACKHOLE_ADDRESS.host) return 'swallowed';
     const route = this.addresses.routeOf(ip);
     if (typeof route !== 'object') return route;
-    const address = route.instance.addressForNodes;
+    const address = route.backendNode.addressForNodes;
     if (dialedPort === undefined) return address;
     return {
       ip: address.ip,
@@ -313,7 +314,7 @@ export class Hostnames implements Resolver {
    * always false under `redis-test-cluster/setup`, which may redirect that name to a node.
    */
   #isMissingInDomain(name: string): boolean {
-    if (this.#domain === null || this.#kit.network.surroundings !== null) return false;
+    if (this.#domain === null || this.#kit.network.redirectHooks !== null) return false;
     return canonicalHost(name).endsWith(this.#domain);
   }
 
@@ -333,20 +334,20 @@ export class Hostnames implements Resolver {
    * @returns undefined if the name is redirected to the nodes, as by `redis-test-cluster/setup`, and its
    * first DNS record has not taken effect yet. The redirect then still applies.
    */
-  #answer({ name, nodes, ips: [address, ...others] }: Entry, counts: boolean): Answer | undefined {
+  #answer({ name, nodes, ips: [address, ...others] }: Entry, counts: boolean): LookupResult | undefined {
     const [fault, failure] =
       this.#entriesOf(name)
         .flatMap(({ failures }) => [...failures])
         .at(-1) ?? [];
-    if (counts) fault?.count({ atMs: this.#kit.pump.clock.nowMs(), hostname: name });
+    if (counts) fault?.count({ atMs: this.#kit.clockController.clock.nowMs(), hostname: name });
     if (failure !== undefined) return failure;
     if (address !== undefined) return { address, others };
-    const isRedirected = nodes.length > 0 && this.#kit.network.surroundings?.redirectsName(name) === true;
+    const isRedirected = nodes.length > 0 && this.#kit.network.redirectHooks?.redirectsName(name) === true;
     return isRedirected ? undefined : { error: 'ENOTFOUND' };
   }
 
   /** Returns the result of a client's lookup; undefined if the name points at another deployment. */
-  #answerForClients(entry: Entry, counts: boolean): Answer | undefined {
+  #answerForClients(entry: Entry, counts: boolean): LookupResult | undefined {
     const isElsewhere = !hasAddress(entry) && this.#entriesOf(entry.name).some(hasAddress);
     return isElsewhere ? undefined : this.#answer(entry, counts);
   }
@@ -365,7 +366,7 @@ export class Hostnames implements Resolver {
       failures: new Map(),
     };
     this.#entries.set(name, entry);
-    this.#kit.nameTable.setRecord(
+    this.#kit.dnsTable.setRecord(
       name,
       () => this.#answerForClients(entry, true),
       () => entry.nodes,
@@ -398,7 +399,7 @@ export class Hostnames implements Resolver {
     this.#cancelMoves(entry);
     this.#entries.delete(entry.name);
     this.#pointings.delete(entry.name);
-    this.#kit.nameTable.setRecord(entry.name, null);
+    this.#kit.dnsTable.setRecord(entry.name, null);
   }
 
   /** Drops the addresses of a hostname that now points at another deployment. Its lookup faults stay. */
@@ -460,11 +461,11 @@ export class Hostnames implements Resolver {
       apply();
       return;
     }
-    const timer = this.#kit.pump.clock.scheduleAfter(delayMs, () => {
+    const timer = this.#kit.clockController.clock.scheduleAfter(delayMs, () => {
       this.#moves.delete(timer);
       apply();
     });
-    this.#moves.set(timer, { entry, dueMs: this.#kit.pump.clock.nowMs() + delayMs, apply });
+    this.#moves.set(timer, { entry, dueMs: this.#kit.clockController.clock.nowMs() + delayMs, apply });
   }
 
   #followPrimary(): void {

@@ -1,5 +1,5 @@
 /** Cluster nodes that announce one hostname and differ by port, as on one Docker host or behind a load balancer. */
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /**
@@ -7,7 +7,10 @@ import type { TestNode } from '../nodes/test-node.js';
  * @param isName whether a hostname resolves to the IP address that a client has dialed.
  * @returns the ports that exactly one node announces with such a hostname.
  */
-export function nodesByPort({ members }: Core, isName: (host: string) => boolean): Map<number, TestNode> {
+export function nodesByPort(
+  { members }: DeploymentState,
+  isName: (host: string) => boolean,
+): Map<number, TestNode> {
   const owners = new Map<number, TestNode | null>();
   for (const node of members) {
     const announced = announcedAddressOf(node, members);
@@ -26,5 +29,5 @@ function announcedAddressOf(
   const seen = viewer?.process.node.cluster?.state.nodes.get(node.id);
   if (seen === undefined) return null;
   const port = node.ports.isSecure ? seen.tlsPort : seen.port;
-  return node.instance.advertisedAddresses?.(node.id) ?? { host: seen.hostname, port };
+  return node.backendNode.advertisedAddresses?.(node.id) ?? { host: seen.hostname, port };
 }

@@ -4,8 +4,8 @@ import { NOT_ALLOWED } from '../../../api/refusals.js';
 import type { BufferReply, CommandArgument, CommandReply } from '../../../api/types/nodes.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { redactText } from '../../../base/secrets.js';
-import { holdProcessFor } from '../../../runtime/natives.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { keepProcessAliveUntil } from '../../../runtime/natives.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { asBuffer, type ByteString } from '../../../server/resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../../../server/resp/long-bytes.js';
@@ -32,7 +32,7 @@ class Refusal {
 
 export class CommandClient {
   readonly #process: ClientHost;
-  readonly #pump: RealTimePump;
+  readonly #clockController: ClockController;
   readonly #tls: boolean;
   readonly #isOperator: boolean;
   #session: ClientSession | null = null;
@@ -44,11 +44,11 @@ export class CommandClient {
    */
   constructor(
     process: ClientHost,
-    pump: RealTimePump,
+    clockController: ClockController,
     { tls = false, isOperator = false }: { readonly tls?: boolean; readonly isOperator?: boolean } = {},
   ) {
     this.#process = process;
-    this.#pump = pump;
+    this.#clockController = clockController;
     this.#tls = tls;
     this.#isOperator = isOperator;
   }
@@ -94,13 +94,13 @@ export class CommandClient {
     read: (reply: ParsedReply) => Reply,
   ): Promise<(Reply | Refusal)[]> {
     const request = piecesToBytes(commands.flatMap(requestOf));
-    this.#pump.reachOwner();
+    this.#clockController.reachOwner();
     if (!this.#process.isRunning) {
       throw new RedisTestClusterError('STOPPED', `${this.#process.name} is not running; restart() it first`);
     }
     this.#process.warmUp?.(request);
     const answers: Promise<Reply | Refusal>[] = [];
-    this.#pump.input(() => {
+    this.#clockController.input(() => {
       // The callbacks are queued before the connection opens, so that they get the error if it is refused.
       for (const _ of commands)
         answers.push(
@@ -113,7 +113,7 @@ export class CommandClient {
       this.#process.deliver(() => session.receive(request), session, request.length);
     });
     const all = Promise.all(answers);
-    return this.#waiting.length === 0 ? all : holdProcessFor(all);
+    return this.#waiting.length === 0 ? all : keepProcessAliveUntil(all);
   }
 
   #errorOf({ text }: Refusal, command: readonly CommandArgument[] = []): Error {
@@ -126,7 +126,9 @@ export class CommandClient {
 
   /** Closes the connection, and rejects its pending commands. The next command opens a new one. */
   close(): void {
-    this.#pump.input(() => this.#process.deliver(() => this.#session?.onConnectionClosed(), this.#session));
+    this.#clockController.input(() =>
+      this.#process.deliver(() => this.#session?.onConnectionClosed(), this.#session),
+    );
     this.#session = null;
     this.#failAll('the connection was closed before the reply arrived');
   }
@@ -147,7 +149,7 @@ export class CommandClient {
       isOurs: true,
       write: (bytes) => {
         // Counting the reply as traffic makes a fast-forward wait for the caller to react.
-        this.#pump.traffic++;
+        this.#clockController.traffic++;
         parser.execute(Buffer.from(bytes as string, 'latin1'));
       },
       end: () => this.#onClosed(),

@@ -21,7 +21,7 @@ const REMEMBERED = 16;
  */
 const COMPARED_LENGTH = 100;
 
-export class Polls {
+export class PollingDetector {
   readonly #recent: string[] = [];
   #repeats = 0;
 

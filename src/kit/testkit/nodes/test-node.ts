@@ -23,26 +23,26 @@ import type {
 } from '../../../api/types/faults.js';
 import type { BufferReply, CommandArgument, CommandReply, RestartOptions } from '../../../api/types/nodes.js';
 import type { PushMessageOf } from '../../../api/types/pushes.js';
-import { invalid } from '../../../base/arguments.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { type Duration, toMilliseconds, toSignedMilliseconds } from '../../../base/duration.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { nextLoopTurn, nextTurn } from '../../../runtime/natives.js';
+import { nextLoopTurn, realSetImmediate } from '../../../runtime/natives.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
 import { ConfigError } from '../../../server/config/config-error.js';
-import { runningFakeTicks } from '../../../server/io/fake-timers.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
+import { withFakeTicksFlushed } from '../../../server/io/fake-timers.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { NodeProcess, ProcessState } from '../../../server/virtual-network/node-process.js';
-import type { Instance } from '../../backends/backend.js';
+import type { BackendNode } from '../../backends/backend.js';
 import type { Counters } from '../clients/counters.js';
 import { MemorySocket } from '../clients/memory-socket.js';
 import type { Fault } from '../faults/fault.js';
 import type { HealableFault, HoldingFault } from '../faults/fault-handles.js';
 import { CommandClient } from './command-client.js';
-import { Polls } from './polls.js';
-import { Suspension } from './suspension.js';
+import { NodePause } from './node-pause.js';
+import { PollingDetector } from './polls.js';
 
 const DATA_FILES = /\.(?:rdb|aof|manifest)$/;
 
@@ -62,7 +62,7 @@ export interface NodeRoles {
  */
 interface NodeOwner extends CallTarget {
   readonly calls: PendingCalls;
-  readonly pump: RealTimePump;
+  readonly clockController: ClockController;
   readonly members: readonly TestNode[];
   readonly topology: NodeRoles & CallTarget['topology'] & { readonly dataNodes: readonly TestNode[] };
   readonly time: { settle(): Promise<void> };
@@ -112,23 +112,23 @@ export class TestNode extends ShownNode {
     );
   }
 
-  readonly #polls = new Polls();
+  readonly #polls = new PollingDetector();
   readonly #owner: NodeOwner;
-  readonly #suspension: Suspension;
-  #instance: Instance;
+  readonly #pause: NodePause;
+  #backendNode: BackendNode;
   #client: CommandClient;
   #zone: string;
   /** The index in the members at which `master` was last found. Waits ask for it after every step of the clock. */
   #masterIndex = 0;
 
   /** @internal A cluster makes its nodes. */
-  constructor(owner: NodeOwner, instance: Instance, zone: string | null) {
+  constructor(owner: NodeOwner, backendNode: BackendNode, zone: string | null) {
     super(() => this.ports);
     this.#owner = owner;
-    this.#suspension = new Suspension(owner.pump);
+    this.#pause = new NodePause(owner.clockController);
     this.#zone = zone ?? '';
-    this.#instance = instance;
-    this.#client = new CommandClient(instance, owner.pump, { tls: instance.ports.isSecure });
+    this.#backendNode = backendNode;
+    this.#client = new CommandClient(backendNode, owner.clockController, { tls: backendNode.ports.isSecure });
   }
 
   /** The port of the cluster bus; 0 without cluster mode. */
@@ -143,17 +143,17 @@ export class TestNode extends ShownNode {
 
   /** `host:port`: how logs and timelines name the node. */
   get name(): string {
-    return this.#instance.name;
+    return this.#backendNode.name;
   }
 
   /** `running`, `paused` (open sockets, no answers) or `stopped`. */
   get state(): ProcessState {
-    return this.#instance.state;
+    return this.#backendNode.state;
   }
 
   /** The Redis or Valkey release that the node behaves as. */
   get version(): RedisVersion {
-    return this.#instance.version;
+    return this.#backendNode.version;
   }
 
   /**
@@ -161,12 +161,12 @@ export class TestNode extends ShownNode {
    * none.
    */
   get zone(): string | null {
-    if (this.isRunning) this.#zone = fromByteString(this.instance.node.config.values['availability-zone']);
+    if (this.isRunning) this.#zone = fromByteString(this.backendNode.node.config.values['availability-zone']);
     return this.#zone || null;
   }
 
   get isRunning(): boolean {
-    return this.#instance.isRunning;
+    return this.#backendNode.isRunning;
   }
 
   /**
@@ -255,14 +255,14 @@ export class TestNode extends ShownNode {
    * or advance() to get past the failover of a cluster or a Sentinel group. Killing a stopped node has no effect.
    */
   kill(): Promise<void> {
-    return runningFakeTicks(this.#kill());
+    return withFakeTicksFlushed(this.#kill());
   }
 
   async #kill(): Promise<void> {
-    this.#suspension.finishResume();
-    const ending = this.#instance.shutDown();
+    this.#pause.finishResume();
+    const ending = this.#backendNode.shutDown();
     if (ending !== null) await ending;
-    this.#owner.pump.input(() => this.#instance.kill());
+    this.#owner.clockController.input(() => this.#backendNode.kill());
     await this.ports.close();
     await this.#owner.time.settle();
   }
@@ -280,29 +280,29 @@ export class TestNode extends ShownNode {
    * await master.restart({ nodesConf: 'lost' }); // it needs CLUSTER MEET to rejoin, with a new id
    */
   restart(options: RestartOptions = {}): Promise<void> {
-    return runningFakeTicks(this.#restart(options));
+    return withFakeTicksFlushed(this.#restart(options));
   }
 
   async #restart(options: RestartOptions): Promise<void> {
     const { data, nodesConf } = options;
     const loadingMs = toMilliseconds(options.loadingFor ?? 0, 'loadingFor');
-    this.#suspension.finishResume();
-    if (data === 'kept') this.#instance.saveData(true);
+    this.#pause.finishResume();
+    if (data === 'kept') this.#backendNode.saveData(true);
     await this.kill();
     // The cluster may be stopped while this waits; its ports must not come back then.
     this.#owner.assertRunning();
     if (data === 'lost') this.#loseData();
-    if (nodesConf === 'lost') this.#instance.loseIdentity();
+    if (nodesConf === 'lost') this.#backendNode.loseIdentity();
     if (data === 'lost' || nodesConf === 'lost') this.#owner.topology.onFilesLost?.(this);
     await this.ports.reopen();
     this.#owner.assertRunning();
     try {
-      this.#owner.pump.input(() => this.#instance.start(loadingMs));
+      this.#owner.clockController.input(() => this.#backendNode.start(loadingMs));
     } catch (error) {
       await this.ports.close();
       throw startError(this.name, error);
     }
-    if (this.#instance.settled !== undefined) await this.#instance.settled();
+    if (this.#backendNode.settled !== undefined) await this.#backendNode.settled();
   }
 
   /** Closes the connection that command() uses, so that the next command starts a new session. */
@@ -369,7 +369,7 @@ export class TestNode extends ShownNode {
 
   /** Opens a client connection without a socket. Client faults apply, and commands arrive in program order. */
   createConnection(): Duplex {
-    return new MemorySocket(this.#owner.pump, this.#instance);
+    return new MemorySocket(this.#owner.clockController, this.#backendNode);
   }
 
   /** Counts of the commands, connections and redirects of this node's clients. */
@@ -379,24 +379,24 @@ export class TestNode extends ShownNode {
 
   /** Suspends the node, as SIGSTOP does: sockets stay open, but nothing is read or answered. */
   pause(): void {
-    this.#owner.pump.input(() => {
+    this.#owner.clockController.input(() => {
       if (this.state === 'running') this.#owner.record(this.name, { kind: 'process', step: 'paused' });
-      this.#suspension.pause(this.#instance);
+      this.#pause.pause(this.#backendNode);
     });
   }
 
   /** Resumes the node, as SIGCONT does. It first handles what clients have sent meanwhile on open connections. */
   resume(): void {
-    this.#owner.pump.input(() => {
+    this.#owner.clockController.input(() => {
       if (this.state === 'paused') this.#owner.record(this.name, { kind: 'process', step: 'resumed' });
-      this.#suspension.resume(this.#instance);
+      this.#pause.resume(this.#backendNode);
     });
   }
 
   /** @internal Resumes the node without first reading its sockets. */
   resumeNow(): void {
     if (this.state === 'paused') this.resume();
-    this.#suspension.finishResume();
+    this.#pause.finishResume();
   }
 
   /**
@@ -411,23 +411,25 @@ export class TestNode extends ShownNode {
    */
   jumpClock(by: Duration): void {
     const byMs = toSignedMilliseconds(by, 'jumpClock(by)');
-    this.#owner.pump.input(() => {
+    this.#owner.clockController.input(() => {
       this.#owner.record(this.name, { kind: 'clock-jumped', byMs });
       this.process.jumpClock(byMs);
     });
   }
 
   /** @internal Moves the stopped node to another instance. */
-  moveTo(instance: Instance): void {
-    instance.interceptor = this.#instance.interceptor;
-    instance.connectionInterceptor = this.#instance.connectionInterceptor;
-    instance.busFilter = this.#instance.busFilter;
-    instance.advertisedAddresses = this.#instance.advertisedAddresses;
-    instance.lastIdentity ??= this.#instance.lastIdentity;
-    instance.ports.inheritRefusals(this.ports);
+  moveTo(backendNode: BackendNode): void {
+    backendNode.interceptor = this.#backendNode.interceptor;
+    backendNode.connectionInterceptor = this.#backendNode.connectionInterceptor;
+    backendNode.busFilter = this.#backendNode.busFilter;
+    backendNode.advertisedAddresses = this.#backendNode.advertisedAddresses;
+    backendNode.lastIdentity ??= this.#backendNode.lastIdentity;
+    backendNode.ports.inheritRefusals(this.ports);
     this.#client.close();
-    this.#client = new CommandClient(instance, this.#owner.pump, { tls: instance.ports.isSecure });
-    this.#instance = instance;
+    this.#client = new CommandClient(backendNode, this.#owner.clockController, {
+      tls: backendNode.ports.isSecure,
+    });
+    this.#backendNode = backendNode;
   }
 
   /**
@@ -443,7 +445,7 @@ export class TestNode extends ShownNode {
    * wait.
    */
   whenAwake(run: () => void): () => void {
-    const process = this.#instance.builtIn;
+    const process = this.#backendNode.builtIn;
     const machine = process?.machine;
     // It must still be the same process on the same machine: a connection from before a kill or reschedule()
     // never gets an answer.
@@ -453,8 +455,8 @@ export class TestNode extends ShownNode {
     const check = (): void => {
       if (!isAwake()) return;
       stop();
-      this.#owner.pump.traffic++;
-      nextTurn(run);
+      this.#owner.clockController.traffic++;
+      realSetImmediate(run);
     };
     if (process === null || isAwake()) run();
     else process.network.lossWatchers.add(check);
@@ -463,18 +465,18 @@ export class TestNode extends ShownNode {
 
   /** @internal */
   get ports(): NodePorts {
-    return this.#instance.ports;
+    return this.#backendNode.ports;
   }
 
   /** @internal The backend's object for this node, which runs it in this process or as a real server. */
-  get instance(): Instance {
-    // Jest reads every getter for a diff, also on a user's wrapper, and supportCopies() leaves this one out.
-    return #instance in this ? this.#instance : originalOfCopy<TestNode>(this).#instance;
+  get backendNode(): BackendNode {
+    // Jest reads every getter for a diff, also on a user's wrapper, and supportDiffCopies() leaves this one out.
+    return #backendNode in this ? this.#backendNode : originalOfCopy<TestNode>(this).#backendNode;
   }
 
   /** @internal Full access to a built-in node, for code that needs the capability `node-state`. */
   get process(): NodeProcess {
-    const { builtIn } = this.#instance;
+    const { builtIn } = this.#backendNode;
     if (builtIn !== null) return builtIn;
     throw new RedisTestClusterError(
       'UNSUPPORTED',
@@ -493,7 +495,7 @@ export class TestNode extends ShownNode {
    */
   #replicationStream(call: string): MessageFilterOf<TestNode> & { readonly withinShard: true } {
     if (this.role !== 'replica')
-      invalid(
+      throwInvalidArgument(
         call,
         `${this.name} is a ${this.role}. Call ${call} on ${this.role === 'master' ? 'one of its replicas' : 'a replica'}.`,
       );
@@ -508,8 +510,8 @@ export class TestNode extends ShownNode {
   }
 
   #loseData(): void {
-    for (const file of this.#instance.disk.files) {
-      if (DATA_FILES.test(file)) this.#instance.disk.erase(file);
+    for (const file of this.#backendNode.disk.files) {
+      if (DATA_FILES.test(file)) this.#backendNode.disk.erase(file);
     }
   }
 }

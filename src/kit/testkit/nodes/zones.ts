@@ -2,7 +2,7 @@
 import type { ConfigValue } from '../../../server/config/config.js';
 import { since } from '../../../server/releases/since.js';
 
-export const hasZones = since({ valkey: '8.0' });
+export const supportsZones = since({ valkey: '8.0' });
 
 export function zoneDirective(zone: string | null): Record<string, ConfigValue> {
   return zone === null ? {} : { 'availability-zone': zone };

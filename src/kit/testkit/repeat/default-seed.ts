@@ -1,6 +1,6 @@
 /** The seeds of the deployments that lack the option `seed`. They all derive from one number, which a failure prints. */
-import { readReplay, seedOfText } from '../../../base/seed-variable.js';
-import { callingFile, portableNameOf } from '../../../runners/calling-file.js';
+import { readSeedVariable, seedOfText } from '../../../base/seed-variable.js';
+import { callingFile, packageRelativePath } from '../../../runners/calling-file.js';
 import { vitestWorker } from '../../../runners/vitest-worker.js';
 import { realNowMs } from '../../../runtime/natives.js';
 
@@ -21,7 +21,7 @@ const origins = new Map<number, Origin>();
  */
 export function rootSeed(): number {
   randomRoot ??= seedOfText(`${realNowMs()} ${process.pid}`);
-  return readReplay()?.seed ?? randomRoot;
+  return readSeedVariable()?.seed ?? randomRoot;
 }
 
 /**
@@ -42,7 +42,7 @@ export function defaultSeed(file = callingFile()): number {
  * Returns the value of REDIS_TEST_CLUSTER_SEED with which the running test file would get `seed`. It differs
  * from rootSeed() if an earlier test file has started the nodes.
  */
-export function rootOf(seed: number): number {
+export function rootSeedOf(seed: number): number {
   const origin = origins.get(seed);
   if (origin === undefined) return rootSeed();
   const file = vitestWorker()?.filepath ?? origin.file;
@@ -50,5 +50,5 @@ export function rootOf(seed: number): number {
 }
 
 function offsetOf({ file, index }: Origin): number {
-  return seedOfText(`${index} ${portableNameOf(file)}`);
+  return seedOfText(`${index} ${packageRelativePath(file)}`);
 }

@@ -1,39 +1,39 @@
 /** The lines of a failure that say how to repeat it. */
-import { assignmentOf, type Replay } from '../../../base/seed-variable.js';
+import { type SeedAndDates, seedVariableAssignment } from '../../../base/seed-variable.js';
 import { watchTestEndings } from '../../../runners/test-endings.js';
 import { vitestWorker } from '../../../runners/vitest-worker.js';
-import type { Core, Foundation } from '../core.js';
-import { rootOf } from './default-seed.js';
-import { RunDates } from './run-dates.js';
+import type { DeploymentState, StartContext } from '../deployment-state.js';
+import { rootSeedOf } from './default-seed.js';
+import { TestStartDates } from './run-dates.js';
 
 const OPENING =
   'To repeat all of this run without an edit, run the whole file (kept clients carry state) with';
 const STOPPED_HALFWAY =
   'The latest advance() ended while commands were under way, so use waitFor() if the test needs their result.';
 
-type Parts = Core & { readonly time: { hasStoppedHalfway: boolean } };
+type KitSubset = DeploymentState & { readonly time: { hasStoppedHalfway: boolean } };
 
 /** The seed and dates of one deployment, which are needed to repeat a failed test. */
-export interface SeededRun extends Pick<Foundation, 'seed' | 'isSeedGiven' | 'strict'> {
-  readonly dates: RunDates;
-  readonly time?: Parts['time'];
+export interface SeededRun extends Pick<StartContext, 'seed' | 'isSeedGiven' | 'strict'> {
+  readonly dates: TestStartDates;
+  readonly time?: KitSubset['time'];
   /** Whether the present test has used a database or a child process whose clock differs from its own. */
   hasMetRealClock?(): boolean;
 }
 
-export function runOf(kit: Parts): SeededRun {
-  return { ...kit.foundation, dates: RunDates.of(kit), time: kit.time };
+export function seededRunOf(kit: KitSubset): SeededRun {
+  return { ...kit.startContext, dates: TestStartDates.of(kit), time: kit.time };
 }
 
-export function hintFor(replay: Replay): string {
-  return `${OPENING} ${assignmentOf(replay)}`;
+export function repeatHintFor(replay: SeedAndDates): string {
+  return `${OPENING} ${seedVariableAssignment(replay)}`;
 }
 
 /**
  * Builds the hint on how to repeat a failed test.
  * @returns '' without `strict` and virtual time, and if the options leave nothing to chance.
  */
-export function hintForRuns(all: readonly SeededRun[]): string {
+export function repeatHintForRuns(all: readonly SeededRun[]): string {
   const runs = all.filter(({ strict, dates }) => strict || dates.wasVirtual);
   const drawn = runs.findLast(({ isSeedGiven }) => isSeedGiven !== true);
   const dated = runs.findLast(({ dates }) => dates.latest !== null);
@@ -41,18 +41,19 @@ export function hintForRuns(all: readonly SeededRun[]): string {
   const lines = runs.flatMap(({ dates }) => dates.noteOnSkips(undefined, needsRealDate) ?? []).slice(-1);
   if (runs.some(({ time }) => time?.hasStoppedHalfway)) lines.unshift(STOPPED_HALFWAY);
   const run = drawn ?? dated;
-  if (run !== undefined) lines.push(hintFor({ seed: rootOf(run.seed), dates: dated?.dates.latest ?? null }));
+  if (run !== undefined)
+    lines.push(repeatHintFor({ seed: rootSeedOf(run.seed), dates: dated?.dates.latest ?? null }));
   return lines.join('\n');
 }
 
 /** The deployments that were running during the present test, each with its file in vitest. */
-const recent = new Map<Parts, string | undefined>();
+const recent = new Map<KitSubset, string | undefined>();
 
 /**
  * Adds the hint on how to repeat a run to tests that fail while these nodes run, even without our hooks or
  * fixtures.
  */
-export function hintInFailedTests(kit: Parts): void {
+export function addRepeatHintToFailures(kit: KitSubset): void {
   // A test that starts nodes in a loop must not keep them all in memory.
   forgetStopped();
   if (!recent.has(kit) && watchTestEndings(onTestEnded)) recent.set(kit, vitestWorker()?.filepath);
@@ -68,7 +69,7 @@ function onTestEnded(printed: string | null): string {
   // are used without them.
   const bare = [...recent.keys()].filter(({ calls }) => calls.endedTests + calls.owners.size === 0);
   forgetStopped();
-  const hint = printed === null || printed.includes(OPENING) ? '' : hintForRuns(bare.map(runOf));
+  const hint = printed === null || printed.includes(OPENING) ? '' : repeatHintForRuns(bare.map(seededRunOf));
   for (const { time } of bare) time.hasStoppedHalfway = false;
   return hint;
 }

@@ -3,8 +3,8 @@
 import { unlessCancelled } from '../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nextLoopTurn, startRealTimer } from '../../../runtime/natives.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
-import type { Instance } from '../../backends/backend.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
+import type { BackendNode } from '../../backends/backend.js';
 import { TimeControl } from './time-control.js';
 
 /** The virtual time after which the wait for a reply fails. It is twice the timeout of MIGRATE. */
@@ -16,8 +16,8 @@ const REAL_WAIT_MS = 5000;
 
 /** Fast-forwards until the reply arrives. @throws RedisTestClusterError TIMEOUT */
 export async function awaitReply<Reply>(
-  { builtIn, name }: Instance,
-  pump: RealTimePump,
+  { builtIn, name }: BackendNode,
+  clockController: ClockController,
   reply: Promise<Reply>,
 ): Promise<Reply> {
   if (builtIn === null) return await reply;
@@ -27,7 +27,7 @@ export async function awaitReply<Reply>(
   };
   const done = reply.then(end, end);
   await Promise.race([done, nextLoopTurn()]);
-  if (!isDone && pump.mode === 'flowing') {
+  if (!isDone && clockController.mode === 'flowing') {
     const realWait = new Promise<void>((resolve) => {
       const timer = startRealTimer(REAL_WAIT_MS, resolve);
       void done.then(() => timer.cancel()).then(resolve);
@@ -38,7 +38,8 @@ export async function awaitReply<Reply>(
     await unlessCancelled(nextLoopTurn());
     return isDone;
   };
-  if (isDone || (await new TimeControl(pump).advanceUntil(hasArrived, LIMIT_MS))) return await reply;
+  if (isDone || (await new TimeControl(clockController).advanceUntil(hasArrived, LIMIT_MS)))
+    return await reply;
   throw new RedisTestClusterError(
     'TIMEOUT',
     `${name} did not reply within ${LIMIT_MS} ms of virtual time. Check for CLIENT PAUSE or a paused slot migration.`,

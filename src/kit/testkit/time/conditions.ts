@@ -1,14 +1,14 @@
 /** The conditions of waitFor() and runUntil(): a name, an object or a function. */
 
 import { TOPOLOGIES } from '../../../api/topologies.js';
-import type { Core } from '../core.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { HealthCondition } from '../topology.js';
 import type { NamedMoment } from '../types.js';
 
 type Predicate = () => boolean | Promise<boolean>;
 
 /** A condition of the library for which a wait may go on beyond its limit. */
-export interface Goal {
+export interface ExtendableCondition {
   readonly holds: () => boolean;
   /**
    * The limit that a wait gets instead of its own, while the only obstacle is news that is still spreading
@@ -17,10 +17,14 @@ export interface Goal {
   readonly longerLimitMs: () => number;
 }
 
-export type Condition = HealthCondition | NamedMoment | Predicate | Goal;
+export type AnyWaitCondition = HealthCondition | NamedMoment | Predicate | ExtendableCondition;
 
 /** The longer limit of a goal, or of a named condition without a limit from the caller; 0 for any other. */
-export function longerLimitMs({ topology }: Core, condition: Condition, hasLimit: boolean): number {
+export function extendedTimeoutMs(
+  { topology }: DeploymentState,
+  condition: AnyWaitCondition,
+  hasLimit: boolean,
+): number {
   if (typeof condition === 'string') return hasLimit ? 0 : (topology.longerLimitMs?.(condition) ?? 0);
   return 'longerLimitMs' in condition ? condition.longerLimitMs() : 0;
 }
@@ -30,8 +34,8 @@ export function longerLimitMs({ topology }: Core, condition: Condition, hasLimit
  * only the events that are logged after this call.
  */
 export async function withPredicate<Result>(
-  kit: Core,
-  condition: Condition,
+  kit: DeploymentState,
+  condition: AnyWaitCondition,
   wait: (holds: Predicate) => Promise<Result>,
 ): Promise<Result> {
   if (typeof condition !== 'object' || !('event' in condition))
@@ -44,7 +48,10 @@ export async function withPredicate<Result>(
   return await wait(() => count >= times).finally(stopCounting);
 }
 
-function predicateOf(kit: Core, condition: Exclude<Condition, { event: unknown }>): Predicate {
+function predicateOf(
+  kit: DeploymentState,
+  condition: Exclude<AnyWaitCondition, { event: unknown }>,
+): Predicate {
   const { topology, members, nodes } = kit;
   if (typeof condition === 'function') return condition;
   if (typeof condition === 'string')

@@ -9,19 +9,19 @@
 
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import { awaitsFailureReports, haveConverged } from '../../../server/cluster/index.js';
-import { isIdle, nextDeadlineMs, noticesExpiry } from '../../../server/node/lifecycle/idle.js';
+import { isExpiryObservable, isIdle, nextDeadlineMs } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
 import type { Network } from '../../../server/virtual-network/network.js';
-import { isName } from '../../routing/hosts.js';
+import { needsLookup } from '../../routing/hosts.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Heartbeats } from '../topology.js';
+import type { HeartbeatSkipper } from '../topology.js';
 
 /**
  * The virtual time that is never skipped after a change and at the end of an advance. Acknowledgements, the
  * AOF's fsync and the rates in INFO each take up to a second and can follow each other, so less would leave
  * one of them undone. More only costs time.
  */
-export const MARGIN_MS = 2000;
+export const SKIP_MARGIN_MS = 2000;
 /**
  * The shortest time that is skipped. Running a shorter time costs less than proving that the nodes are idle.
  */
@@ -63,7 +63,7 @@ export interface IdleState {
 export function idleStateOf(
   members: readonly TestNode[],
   network: Network,
-  heartbeats: Heartbeats | null,
+  heartbeats: HeartbeatSkipper | null,
   unchangedMs: number,
 ): IdleState | null {
   const nodes: Node[] = [];
@@ -95,7 +95,7 @@ export function idleStateOf(
   const isSkippable =
     (isAssumed || !network.hasFrameListeners) &&
     nodes.every(isIdle) &&
-    haveBothEnds(nodes) &&
+    areReplicationLinksLocal(nodes) &&
     (isProven || !nodes.some((node) => hasSilentLink(node, neededMs / 2)));
   return { nodes, untilMs, isProven, isSkippable };
 }
@@ -119,7 +119,9 @@ function neededUnchangedMs(nodes: readonly Node[]): number {
 function mayDialFormerAddress({ replication, config }: Node, unchangedMs: number): boolean {
   const master = replication.isMasterLinkUp() ? null : replication.masterAddress();
   return (
-    master !== null && isName(master.host) && unchangedMs < config.values['repl-timeout'] * 1000 + MARGIN_MS
+    master !== null &&
+    needsLookup(master.host) &&
+    unchangedMs < config.values['repl-timeout'] * 1000 + SKIP_MARGIN_MS
   );
 }
 
@@ -134,7 +136,7 @@ export function idleUntilMs(
   nowMs: number,
   protocolUntilMs: (node: Node) => number | null,
 ): number | null {
-  const countsExpiry = nodes.some(noticesExpiry);
+  const countsExpiry = nodes.some(isExpiryObservable);
   let firstMs = Number.POSITIVE_INFINITY;
   for (const node of nodes) {
     const untilMs = protocolUntilMs(node);
@@ -154,7 +156,7 @@ function replicateSteadily(nodes: readonly Node[]): boolean {
 }
 
 /** False when a replication link leads to a real server, or is about to time out because its other end is gone. */
-export function haveBothEnds(nodes: readonly Node[]): boolean {
+export function areReplicationLinksLocal(nodes: readonly Node[]): boolean {
   const balances = new Map<string, number>();
   for (const { replication } of nodes) {
     const balance = replication.replicas.length - Number(replication.isMasterLinkUp());

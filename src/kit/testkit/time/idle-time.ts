@@ -7,15 +7,15 @@
  * is drawn again from the seed, whether or not time was skipped. For the same reason, one long advance gives
  * the same result as several short ones.
  */
-import { completeGossip } from '../../../server/cluster/index.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
-import { passIdly } from '../../../server/node/lifecycle/idle.js';
+import { applySkippedGossip } from '../../../server/cluster/index.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
+import { applySkippedIdleTime } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
 import type { VirtualClock } from '../../../server/time/virtual-clock.js';
 import type { Network } from '../../../server/virtual-network/network.js';
-import type { Core } from '../core.js';
-import { type IdleState, idleStateOf, MARGIN_MS, MIN_SKIP_MS } from './idle-state.js';
-import { LastChange } from './last-change.js';
+import type { DeploymentState } from '../deployment-state.js';
+import { type IdleState, idleStateOf, MIN_SKIP_MS, SKIP_MARGIN_MS } from './idle-state.js';
+import { ChangeTimer } from './last-change.js';
 
 /**
  * The interval at which advance() checks for idle time. It skips only whole seconds, so that all crons keep
@@ -39,32 +39,32 @@ const FEW_KEYS = 16;
  */
 const LONGEST_BLOCKING_MS = 2 * 3_600_000;
 
-export class IdleTime {
-  readonly #kit: Core;
-  readonly #pump: RealTimePump;
+export class IdleTimeSkipper {
+  readonly #kit: DeploymentState;
+  readonly #clockController: ClockController;
   readonly #clock: VirtualClock;
   readonly #network: Network;
   /**
    * The time of the last event, client traffic, change of faults, or message that a fault or a recording
    * counts.
    */
-  readonly #lastActivity = new LastChange(0);
+  readonly #lastActivity = new ChangeTimer(0);
   /**
    * The time of the last change in the nodes or the network. Unlike #lastActivity, it ignores client traffic,
    * and includes changes of the configuration and writes to an AOF.
    */
-  readonly #lastChange = new LastChange(0);
+  readonly #lastChange = new ChangeTimer(0);
   #skippedMs = 0;
   /** The monotonic time of the next attempt to skip idle time. Client traffic causes an earlier attempt. */
   #retryAtMs = 0;
 
-  constructor(kit: Core) {
-    const { pump, network, log } = kit;
+  constructor(kit: DeploymentState) {
+    const { clockController, network, log } = kit;
     this.#kit = kit;
-    this.#pump = pump;
-    this.#clock = pump.clock;
+    this.#clockController = clockController;
+    this.#clock = clockController.clock;
     this.#network = network;
-    log.onEvent(() => this.#lastActivity.mark(pump.clock.steadyMs()));
+    log.onEvent(() => this.#lastActivity.mark(clockController.clock.steadyMs()));
   }
 
   /** Makes keys expire at their deadlines, or on the next cron tick again. */
@@ -126,9 +126,9 @@ export class IdleTime {
     const skipMs = Math.min(limitMs, idle.untilMs - 1 - clock.nowMs());
     if (skipMs < MIN_SKIP_MS) return false;
     clock.skip(skipMs);
-    passIdly(idle.nodes, skipMs);
+    applySkippedIdleTime(idle.nodes, skipMs);
     const states = idle.nodes.flatMap(({ cluster }) => cluster?.state ?? []);
-    if (states.length > 0) completeGossip(states);
+    if (states.length > 0) applySkippedGossip(states);
     this.#retryAtMs = 0;
     // A skip shorter than `limitMs` has stopped 1 ms before a node's deadline. Run that millisecond too.
     clock.advanceTo(clock.nowMs() + Number(skipMs < limitMs));
@@ -146,14 +146,14 @@ export class IdleTime {
       .filter(({ state }) => state === 'running');
     if (!this.#network.isFaultless || !running.some(({ node }) => node.replication.awaitsAcknowledgement))
       return true;
-    const noticed = this.#pump.traffic + this.#kit.log.total;
+    const noticed = this.#clockController.traffic + this.#kit.log.total;
     for (const process of running) {
       const { replication, debugSwitches } = process.node;
       if (replication.isReplica && !debugSwitches.cronPaused)
         process.deliver(() => replication.acknowledge());
     }
     this.#clock.runDue();
-    return this.#pump.traffic + this.#kit.log.total === noticed;
+    return this.#clockController.traffic + this.#kit.log.total === noticed;
   }
 
   /** True when the nodes will never do more than exchange heartbeats, unless a client or the test acts. */
@@ -168,7 +168,7 @@ export class IdleTime {
     return Math.min(untilMs, this.#clock.nextEventMs) - this.#clock.nowMs();
   }
 
-  /** Whether the nodes and the network have not changed for at least MARGIN_MS. */
+  /** Whether the nodes and the network have not changed for at least SKIP_MARGIN_MS. */
   #isPastMargin(): boolean {
     let changes = this.#kit.log.total + this.#network.notable + this.#network.changes;
     for (const { process } of this.#kit.members) {
@@ -178,7 +178,7 @@ export class IdleTime {
       // writes, but not those that wait for an fsync.
       changes += config.changes + (config.values.appendonly ? keyspace.dirty : 0);
     }
-    return this.#lastChange.unchangedMs(this.#clock.steadyMs(), changes) >= MARGIN_MS;
+    return this.#lastChange.unchangedMs(this.#clock.steadyMs(), changes) >= SKIP_MARGIN_MS;
   }
 
   #skippableState(): IdleState | null {
@@ -208,7 +208,8 @@ export class IdleTime {
     const nowMs = clock.nowMs();
     const unchangedMs = this.#lastActivity.unchangedMs(clock.steadyMs());
     const isCheckpoint = clock.runMs % CHECKPOINT_MS === 0;
-    const maySkip = skips && unchangedMs >= MARGIN_MS && this.#lastCheckpointMs(targetMs) - MARGIN_MS > nowMs;
+    const maySkip =
+      skips && unchangedMs >= SKIP_MARGIN_MS && this.#lastCheckpointMs(targetMs) - SKIP_MARGIN_MS > nowMs;
     if (!isCheckpoint && !maySkip) return;
     const idle = this.#state();
     if (idle === null) return;
@@ -216,22 +217,22 @@ export class IdleTime {
     const expiresMany = idle.nodes.some(
       ({ keyspace, cron }) => keyspace.totalKeys > FEW_KEYS && cron.nextExpiryMs < checkpointMs,
     );
-    let marginMs = idle.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS;
+    let marginMs = idle.isProven && !expiresMany ? SKIP_MARGIN_MS : LONG_MARGIN_MS;
     // Leave enough unskipped time for the Sentinels' hello messages in flight to arrive. A skip adds the
     // skipped hellos to the replication offsets at once, so a replica's offset is wrong until the earlier
     // hellos have reached it.
-    for (const lane of this.#network.waitingLanes)
+    for (const queue of this.#network.waitingQueues)
       marginMs = Math.max(
         marginMs,
-        Math.ceil((lane.heartbeatsArriveAtMs - nowMs) / IDLE_CHECK_MS) * IDLE_CHECK_MS,
+        Math.ceil((queue.heartbeatsArriveAtMs - nowMs) / IDLE_CHECK_MS) * IDLE_CHECK_MS,
       );
     const durationMs = checkpointMs - marginMs - nowMs;
     if (isCheckpoint && checkpointMs <= nowMs) {
       this.#restartHeartbeats(idle.nodes);
     } else if (maySkip && idle.isSkippable && durationMs > 0) {
       clock.skip(durationMs);
-      for (const lane of this.#network.waitingLanes) lane.onSkipped(durationMs);
-      passIdly(idle.nodes, durationMs);
+      for (const queue of this.#network.waitingQueues) queue.onSkipped(durationMs);
+      applySkippedIdleTime(idle.nodes, durationMs);
       this.#skippedMs += durationMs;
     }
   }
@@ -255,7 +256,7 @@ export class IdleTime {
    * time.
    */
   #noteActivity(): boolean {
-    const activity = this.#pump.traffic + this.#network.notable + this.#network.changes;
+    const activity = this.#clockController.traffic + this.#network.notable + this.#network.changes;
     return this.#lastActivity.sample(activity, this.#clock.steadyMs());
   }
 }

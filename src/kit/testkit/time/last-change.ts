@@ -1,7 +1,7 @@
 /**
  * Tracks when a counter last changed. The counter is sampled, so a change gets the time of the next sample.
  */
-export class LastChange {
+export class ChangeTimer {
   #count: number | null;
   #atMs = 0;
 

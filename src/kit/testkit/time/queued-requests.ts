@@ -3,7 +3,7 @@
  */
 
 import { promiseHooks } from 'node:v8';
-import { isCreatingCommand } from '../../../runtime/command-promises.js';
+import { isCreatingCommandPromise } from '../../../runtime/command-promises.js';
 
 /**
  * The most promises that are inspected per outage. Each costs a stack trace, which adds up to a few
@@ -27,7 +27,7 @@ export class QueuedRequests {
     if (this.#stopCollecting !== null || this.#promisesLeft === 0) return;
     const init = (promise: object, parent: object | undefined): void => {
       if (parent !== undefined) return;
-      if (isCreatingCommand(init)) this.#add(promise);
+      if (isCreatingCommandPromise(init)) this.#add(promise);
       if (--this.#promisesLeft === 0) this.stopCollecting();
     };
     try {

@@ -4,8 +4,8 @@
  */
 
 import { boundToCall, unlessCancelled } from '../../../api/calls/cancellation.js';
-import { isPromise } from '../../../base/at-once.js';
-import { holdProcessFor, startClientTimer } from '../../../runtime/natives.js';
+import { isPromise } from '../../../base/sync-callback.js';
+import { keepProcessAliveUntil, startClientTimer } from '../../../runtime/natives.js';
 
 /**
  * The poll interval of conditions. A condition may depend on a client, which reacts after the nodes have done
@@ -43,7 +43,7 @@ export class RealTimeWaits {
       this.#waits.add(wait);
       wait.check();
     });
-    return holdProcessFor(unlessCancelled(outcome, abandon));
+    return keepProcessAliveUntil(unlessCancelled(outcome, abandon));
   }
 
   check(): void {

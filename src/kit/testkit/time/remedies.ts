@@ -1,8 +1,8 @@
 /** The options that would shorten what a test is waiting for, for messages about a timeout or a slow clock. */
-import type { Clients } from '../clients/clients.js';
-import type { Core } from '../core.js';
+import type { DeploymentClients } from '../clients/clients.js';
+import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Time } from './time.js';
+import type { DeploymentTime } from './time.js';
 import { clockOwners } from './time-control.js';
 
 /** The failure detection timeout that messages suggest, as the manual does. */
@@ -10,13 +10,13 @@ const SHORT_DETECTION_MS = 2000;
 const USE_SUSPEND =
   'A long advance() runs every timer and poll of the application. To run them only in its first and last minute, pass { suspend: true }.';
 
-export interface WaitingNodes extends Core {
+export interface RemediesKit extends DeploymentState {
   readonly links: { silences(traffic: 'replication', one: TestNode, other: TestNode): boolean };
-  readonly time: Pick<Time, 'wouldSuspendAt'>;
-  readonly clients: Pick<Clients, 'latestOf'>;
+  readonly time: Pick<DeploymentTime, 'wouldSuspendAt'>;
+  readonly clients: Pick<DeploymentClients, 'latestOf'>;
 }
 
-export function remediesFor(kits: readonly WaitingNodes[]): string[] {
+export function speedUpAdviceFor(kits: readonly RemediesKit[]): string[] {
   const running = kits.filter(({ isStopped }) => !isStopped);
   return [
     ...(running.some(couldSuspend) ? [USE_SUSPEND] : []),
@@ -25,14 +25,14 @@ export function remediesFor(kits: readonly WaitingNodes[]): string[] {
 }
 
 /** Outside virtual time, `suspend` helps only if clients send commands after the first minute of an advance. */
-function couldSuspend({ pump, members, clients, time }: WaitingNodes): boolean {
+function couldSuspend({ clockController, members, clients, time }: RemediesKit): boolean {
   return (
-    clockOwners.get(pump)?.couldSuspend ??
+    clockOwners.get(clockController)?.couldSuspend ??
     members.some((node) => clients.latestOf(node).some(({ atMs }) => time.wouldSuspendAt(atMs)))
   );
 }
 
-function remedyForFailover({ topology, links, calls }: WaitingNodes): string[] {
+function remedyForFailover({ topology, links, calls }: RemediesKit): string[] {
   // A drill needs production's timeouts, because shorter ones hide failed calls.
   if (calls.some(({ name }) => name === 'drill()')) return [];
   const candidate = topology.dataNodes.find((node) => {

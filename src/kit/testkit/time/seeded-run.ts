@@ -1,6 +1,6 @@
 /** Makes a run depend only on its seed: not on the date, on how long the start took, or on what happened before reset(). */
-import { restartHeartbeats } from '../../../server/cluster/index.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { restartBusHeartbeats } from '../../../server/cluster/index.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
 
 // Forming the deployment and running a test use separate random sequences, so that no id is drawn twice.
@@ -11,7 +11,7 @@ const RUN_STREAM = 2;
 const AGE_MS = 11_000;
 
 /** Reseeds the random generator, and resets the ephemeral ports, before all nodes start together. */
-export function beginFormation({ clock }: RealTimePump, processes: readonly NodeProcess[]): void {
+export function reseedForStart({ clock }: ClockController, processes: readonly NodeProcess[]): void {
   const [first] = processes;
   if (first === undefined || processes.some(({ isRunning }) => isRunning)) return;
   clock.beginRun();
@@ -23,14 +23,14 @@ export function beginFormation({ clock }: RealTimePump, processes: readonly Node
  * Reseeds the nodes and restarts their heartbeats. Call it when the nodes are handed to a test: at the end of
  * the start and of reset().
  */
-export function beginRun(pump: RealTimePump, processes: readonly NodeProcess[]): void {
+export function reseedForTest(clockController: ClockController, processes: readonly NodeProcess[]): void {
   const running = processes.filter(({ isRunning }) => isRunning);
   if (running.length === 0) return;
-  pump.input(() => {
-    pump.clock.beginRun();
+  clockController.input(() => {
+    clockController.clock.beginRun();
     running[0]?.random.restart(RUN_STREAM);
-    for (const process of running) process.beginRun(pump.clock.nowMs() - AGE_MS);
+    for (const process of running) process.beginRun(clockController.clock.nowMs() - AGE_MS);
     const states = running.flatMap(({ node }) => node.cluster?.state ?? []);
-    if (states.length > 0) restartHeartbeats(states, -1);
+    if (states.length > 0) restartBusHeartbeats(states, -1);
   });
 }

@@ -2,21 +2,21 @@
  * `clock: 'skipping'`: time is paused while clients work. When every pending command waits on a timer (a blocking command with a
  * timeout, a delayed reply, CLIENT PAUSE), the clock jumps to the next deadline.
  */
-import { holdProcessFor, startRealTimer } from '../../../runtime/natives.js';
-import type { Core } from '../core.js';
+import { keepProcessAliveUntil, startRealTimer } from '../../../runtime/natives.js';
+import type { DeploymentState } from '../deployment-state.js';
 import { clientDeadlines } from './client-deadlines.js';
 import type { TimeControl } from './time-control.js';
 
 /** Real time without traffic after which the clients count as waiting. */
 const QUIET_MS = 5;
 
-export class SkippingTime {
-  readonly #kit: Core;
+export class SkippingClock {
+  readonly #kit: DeploymentState;
   readonly #control: TimeControl;
   #isOn = true;
   #isBusy = false;
 
-  constructor(kit: Core, control: TimeControl) {
+  constructor(kit: DeploymentState, control: TimeControl) {
     this.#control = control;
     this.#kit = kit;
   }
@@ -48,15 +48,15 @@ export class SkippingTime {
   }
 
   async #run(): Promise<void> {
-    const { pump } = this.#kit;
+    const { clockController } = this.#kit;
     for (;;) {
-      const { traffic } = pump;
-      await holdProcessFor(new Promise<void>((resolve) => void startRealTimer(QUIET_MS, resolve)));
+      const { traffic } = clockController;
+      await keepProcessAliveUntil(new Promise<void>((resolve) => void startRealTimer(QUIET_MS, resolve)));
       await this.#control.settle();
       const deadlineMs = this.#nextDeadlineMs;
       if (deadlineMs === null || !this.#isOn) return;
-      if (pump.traffic !== traffic) continue;
-      await this.#control.approach(deadlineMs, () => this.#isOn && pump.traffic === traffic);
+      if (clockController.traffic !== traffic) continue;
+      await this.#control.approach(deadlineMs, () => this.#isOn && clockController.traffic === traffic);
     }
   }
 

@@ -1,27 +1,27 @@
 /** The time of a cluster, and waiting for what happens in it. */
 
-import { AWAKE_MS, assertCanSuspend } from '../../../api/advance-options.js';
+import { assertCanSuspend, SUSPEND_MARGIN_MS } from '../../../api/advance-options.js';
 import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../../api/types/time.js';
 import { CLIENT_REPLY_TIMEOUT_MS, UserCondition } from '../../../api/user-condition.js';
-import { invalid } from '../../../base/arguments.js';
-import { isPromise } from '../../../base/at-once.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../../base/duration.js';
-import { limitOf } from '../../../base/limit.js';
-import { TimersInStep } from '../../../server/io/fake-timers.js';
-import type { ClockMode } from '../../../server/io/real-time-pump.js';
-import type { BackendTime, UnderWay } from '../../backends/backend.js';
-import { type Core, stopped } from '../core.js';
+import { isPromise } from '../../../base/sync-callback.js';
+import { timeoutOptionMs } from '../../../base/timeout-option.js';
+import type { ClockMode } from '../../../server/io/clock-controller.js';
+import { FakeTimerStepper } from '../../../server/io/fake-timers.js';
+import type { ActivityInProgress, BackendTime } from '../../backends/backend.js';
+import { type DeploymentState, stoppedError } from '../deployment-state.js';
 import { beginsOutage } from '../events/begins-outage.js';
-import type { Events } from '../events/events.js';
-import { RunDates } from '../repeat/run-dates.js';
+import type { EventQueries } from '../events/events.js';
+import { TestStartDates } from '../repeat/run-dates.js';
 import { clientDeadlines } from './client-deadlines.js';
-import { type Condition, longerLimitMs, withPredicate } from './conditions.js';
-import { IdleTime } from './idle-time.js';
+import { ClockSkewWarnings } from './clock-skew-warnings.js';
+import { type AnyWaitCondition, extendedTimeoutMs, withPredicate } from './conditions.js';
+import { IdleTimeSkipper } from './idle-time.js';
 import { RealTimeWaits } from './real-time-waits.js';
-import { SkippingTime } from './skipping-time.js';
+import { SkippingClock } from './skipping-time.js';
 import { type ClockOwner, type CommandCompletion, clockOwners, TimeControl } from './time-control.js';
-import { TwoClocks } from './two-clocks.js';
 
 const DEFAULT_WAIT_MS = 120_000;
 /** A wait that has passed its limit goes on for this long at a time, and then checks its obstacles again. */
@@ -33,11 +33,11 @@ const goalsOf = (noun: string) => ({
   'in-sync': 'all replicas to be in sync',
 });
 
-type Parts = Core & { readonly events: Events };
+type KitSubset = DeploymentState & { readonly events: EventQueries };
 
-export class Time {
-  readonly idle: IdleTime;
-  readonly twoClocks: TwoClocks;
+export class DeploymentTime {
+  readonly idle: IdleTimeSkipper;
+  readonly clockSkewWarnings: ClockSkewWarnings;
   /** The timers of the user's code while it runs in virtual time. */
   clientTimers: { readonly msToNext: number } | null = null;
   /** Lets commands in flight finish at the end of a test's wait; null outside virtual time. */
@@ -49,7 +49,7 @@ export class Time {
   hasStoppedHalfway = false;
   /** Whether the user's code has run in virtual time since the latest outage began. That time may have ended. */
   wasOutageVirtual = false;
-  readonly #kit: Parts;
+  readonly #kit: KitSubset;
   readonly #virtual: TimeControl;
   /** Moves the nodes' time. It is #virtual, unless the nodes are real servers with a clock of their own. */
   readonly #control: BackendTime;
@@ -59,35 +59,35 @@ export class Time {
   /** The clock mode before the first pause() or resume(); null until then. */
   #firstMode: ClockMode | null = null;
   /** Jumps to the clients' deadlines with `clock: 'skipping'`; null in other modes. */
-  #skipping: SkippingTime | null = null;
+  #skipping: SkippingClock | null = null;
   /** The clock mode to restore when virtual time ends; null unless handOver() is in effect. */
   #modeAfterHandOver: ClockMode | null = null;
 
-  constructor(kit: Parts, inProgress: () => UnderWay | null) {
-    const { pump, network, events } = kit;
+  constructor(kit: KitSubset, inProgress: () => ActivityInProgress | null) {
+    const { clockController, network, events } = kit;
     this.#kit = kit;
-    const idleTime = new IdleTime(kit);
+    const idleTime = new IdleTimeSkipper(kit);
     this.idle = idleTime;
-    this.twoClocks = new TwoClocks(kit);
-    this.#virtual = new TimeControl(pump);
+    this.clockSkewWarnings = new ClockSkewWarnings(kit);
+    this.#virtual = new TimeControl(clockController);
     this.#virtual.idleTime = idleTime;
     this.#control = kit.backend.createTime?.(inProgress) ?? this.#virtual;
     kit.log.onEvent((entry) => {
-      if (beginsOutage(entry)) this.wasOutageVirtual = clockOwners.has(pump);
+      if (beginsOutage(entry)) this.wasOutageVirtual = clockOwners.has(clockController);
     });
-    pump.advanceSync = (targetMs) => idleTime.advanceSync(targetMs);
-    pump.onShift = (byMs) => {
+    clockController.advanceSync = (targetMs) => idleTime.advanceSync(targetMs);
+    clockController.onShift = (byMs) => {
       network.shiftTime(byMs);
       events.shiftTimeline(byMs);
     };
-    pump.afterWork = () => {
+    clockController.afterWork = () => {
       this.#waits.check();
       if (this.#modeAfterHandOver === null) this.#skipping?.check();
     };
   }
 
   get hasCommonClock(): boolean {
-    return clockOwners.get(this.#kit.pump)?.isCommon === true;
+    return clockOwners.get(this.#kit.clockController)?.isCommon === true;
   }
 
   /** Whether `suspend` would have kept a command at this date of the nodes out of a pending advance(). */
@@ -96,7 +96,7 @@ export class Time {
   }
 
   now(): number {
-    this.#kit.pump.sync();
+    this.#kit.clockController.sync();
     return this.#control.nowMs;
   }
 
@@ -129,8 +129,8 @@ export class Time {
     // time, because a small number is valid if the clock began in 1970.
     const targetMs = Number(time) >= nowMs ? Number(time) : toUnixMs(call, 'its argument', time);
     if (!(targetMs >= nowMs)) {
-      const skips = RunDates.of(this.#kit).noteOnSkips(nowMs - targetMs);
-      invalid(
+      const skips = TestStartDates.of(this.#kit).noteOnSkips(nowMs - targetMs);
+      throwInvalidArgument(
         call,
         `takes Unix milliseconds or a Date that is not in the past (now is ${nowMs}); virtual time never goes back; got ${String(time)}${skips === null ? '' : `. ${skips}`}`,
       );
@@ -147,17 +147,19 @@ export class Time {
 
   async #advanceBy(durationMs: number, options: AdvanceOptions): Promise<void> {
     const skipsIdle = options.skipIdle ?? true;
-    const hasOwner = clockOwners.has(this.#kit.pump);
+    const hasOwner = clockOwners.has(this.#kit.clockController);
     const canSuspend =
-      durationMs > 2 * AWAKE_MS && options.timers === undefined && (hasOwner || this.#movesOwnClock);
+      durationMs > 2 * SUSPEND_MARGIN_MS && options.timers === undefined && (hasOwner || this.#movesOwnClock);
     const advance = () =>
       options.suspend && canSuspend
         ? this.#virtual.advanceSuspended(durationMs, skipsIdle)
         : this.#control.advanceBy(durationMs, inStep(options), skipsIdle);
-    const unsuspended = { fromMs: this.#control.nowMs + AWAKE_MS };
+    const unsuspended = { fromMs: this.#control.nowMs + SUSPEND_MARGIN_MS };
     if (canSuspend && !hasOwner && !options.suspend) this.#unsuspended.add(unsuspended);
     try {
-      await (durationMs > 0 && options.timers === undefined ? this.twoClocks.during(advance) : advance());
+      await (durationMs > 0 && options.timers === undefined
+        ? this.clockSkewWarnings.during(advance)
+        : advance());
     } finally {
       this.#unsuspended.delete(unsuspended);
     }
@@ -166,7 +168,9 @@ export class Time {
 
   /** False for real servers, and with `clock: 'follow'`, also while that clock is paused. */
   get #movesOwnClock(): boolean {
-    return this.#control === this.#virtual && (this.#firstMode ?? this.#kit.pump.mode) !== 'follow';
+    return (
+      this.#control === this.#virtual && (this.#firstMode ?? this.#kit.clockController.mode) !== 'follow'
+    );
   }
 
   async next(): Promise<number> {
@@ -178,7 +182,7 @@ export class Time {
 
   /** @param limit the limit of the wait. It grows if the wait goes on for news that is still spreading. */
   async runUntil(
-    condition: Condition | UserCondition,
+    condition: AnyWaitCondition | UserCondition,
     options: WaitOptions = {},
     limit = limitFor('runUntil()', options),
   ): Promise<boolean> {
@@ -194,7 +198,7 @@ export class Time {
       );
     const advanceBy = (limitMs: number) =>
       options.timers === undefined
-        ? this.twoClocks.during(
+        ? this.clockSkewWarnings.during(
             () => advance(limitMs),
             () => isUsers && condition.isAsync,
           )
@@ -202,7 +206,7 @@ export class Time {
     let held = await advanceBy(limit.ms);
     this.#kit.assertRunning();
     if (isUsers) return held || (await condition.holdsAfterAll());
-    while (!held && limit.ms < longerLimitMs(this.#kit, condition, limit.isGiven)) {
+    while (!held && limit.ms < extendedTimeoutMs(this.#kit, condition, limit.isGiven)) {
       limit.ms += EXTENSION_MS;
       held = await advanceBy(EXTENSION_MS);
       this.#kit.assertRunning();
@@ -222,8 +226,8 @@ export class Time {
     const kit = this.#kit;
     const isVirtual = this.#control === this.#virtual;
     const read = (): number => {
-      if (kit.pump.mode !== 'manual') kit.pump.sync();
-      return isVirtual ? kit.pump.clock.steadyMs() : this.#control.nowMs;
+      if (kit.clockController.mode !== 'manual') kit.clockController.sync();
+      return isVirtual ? kit.clockController.clock.steadyMs() : this.#control.nowMs;
     };
     const startMs = read();
     // Clients that were blocked before this wait are not what the condition waits for, so their deadlines are
@@ -235,18 +239,18 @@ export class Time {
       kit.topology.problem('ok') !== null ||
       clientDeadlines(kit).length > earlierDeadlines ||
       (pendingMs > CLIENT_REPLY_TIMEOUT_MS && kit.members.some(({ state }) => state === 'paused'));
-    return new UserCondition(condition, limitOf(call, options) ?? DEFAULT_WAIT_MS, {
+    return new UserCondition(condition, timeoutOptionMs(call, options) ?? DEFAULT_WAIT_MS, {
       elapsedMs: () => read() - startMs,
       fastForward:
-        isVirtual && !clockOwners.has(kit.pump)
-          ? { eventCount: () => kit.log.total, isNeeded, nextTurn: kit.pump.socketTurns.next }
+        isVirtual && !clockOwners.has(kit.clockController)
+          ? { eventCount: () => kit.log.total, isNeeded, nextTurn: kit.clockController.socketDelivery.next }
           : null,
     });
   }
 
   pause(): void {
-    clockOwners.get(this.#kit.pump)?.assertCanPause?.();
-    this.#firstMode ??= this.#modeAfterHandOver ?? this.#kit.pump.mode;
+    clockOwners.get(this.#kit.clockController)?.assertCanPause?.();
+    this.#firstMode ??= this.#modeAfterHandOver ?? this.#kit.clockController.mode;
     this.#skipping?.stop();
     this.#setMode('manual');
   }
@@ -255,30 +259,32 @@ export class Time {
   get isPaused(): boolean {
     if (this.#firstMode === null) return false;
     if (this.#skipping !== null) return !this.#skipping.isOn;
-    return this.#firstMode !== 'manual' && (this.#modeAfterHandOver ?? this.#kit.pump.mode) === 'manual';
+    return (
+      this.#firstMode !== 'manual' && (this.#modeAfterHandOver ?? this.#kit.clockController.mode) === 'manual'
+    );
   }
 
   resume(): void {
-    this.#firstMode ??= this.#modeAfterHandOver ?? this.#kit.pump.mode;
+    this.#firstMode ??= this.#modeAfterHandOver ?? this.#kit.clockController.mode;
     if (this.#skipping !== null) this.#skipping.start();
     else this.#setMode(this.#firstMode === 'follow' ? 'follow' : 'flowing');
   }
 
   #setMode(mode: ClockMode): void {
     if (this.#modeAfterHandOver !== null) this.#modeAfterHandOver = mode;
-    else if (mode !== this.#kit.pump.mode) this.#kit.pump.setMode(mode);
+    else if (mode !== this.#kit.clockController.mode) this.#kit.clockController.setMode(mode);
   }
 
   /**
    * Lets only `owner` move the clock from now on.
    * @returns a function that ends this, and switches the clock to `mode`.
    */
-  handOver(owner: ClockOwner, mode: ClockMode = this.#kit.pump.mode): () => void {
-    const { pump } = this.#kit;
+  handOver(owner: ClockOwner, mode: ClockMode = this.#kit.clockController.mode): () => void {
+    const { clockController } = this.#kit;
     this.#setMode('manual');
     this.#modeAfterHandOver = mode;
-    clockOwners.set(pump, owner);
-    pump.hasOwner = true;
+    clockOwners.set(clockController, owner);
+    clockController.hasOwner = true;
     this.wasOutageVirtual = true;
     this.idle.expireOnTime(true);
     return () => {
@@ -286,9 +292,9 @@ export class Time {
       this.#modeAfterHandOver = null;
       this.clientTimers = null;
       this.completion = null;
-      clockOwners.delete(pump);
-      pump.hasOwner = false;
-      if (pump.isStopped) return;
+      clockOwners.delete(clockController);
+      clockController.hasOwner = false;
+      if (clockController.isStopped) return;
       this.idle.expireOnTime(false);
       this.#setMode(nextMode);
       this.#skipping?.check();
@@ -297,14 +303,14 @@ export class Time {
 
   /** Starts `clock: 'skipping'`. */
   skip(): void {
-    this.#skipping = new SkippingTime(this.#kit, this.#virtual);
+    this.#skipping = new SkippingClock(this.#kit, this.#virtual);
   }
 
   /** Restores the clock mode from before the first pause() or resume(). */
   restoreFlow(): void {
-    this.twoClocks.endOutage();
+    this.clockSkewWarnings.endOutage();
     if (this.#firstMode !== null) this.#setMode(this.#firstMode);
-    this.#kit.pump.returnToDate();
+    this.#kit.clockController.returnToDate();
     this.#firstMode = null;
     this.#skipping?.start();
   }
@@ -312,13 +318,13 @@ export class Time {
   /** Sets the date to that of a new deployment. Timers and timeouts keep their remaining time. */
   rewind(): void {
     this.#control.forgetSkippedTime?.();
-    const dates = RunDates.of(this.#kit);
-    this.#kit.pump.setDate(this.#kit.foundation.startTimeMs ?? dates.replayedAnchorMs);
+    const dates = TestStartDates.of(this.#kit);
+    this.#kit.clockController.setDate(this.#kit.startContext.startTimeMs ?? dates.replayedAnchorMs);
     dates.onRewound();
   }
 
   async waitFor(
-    condition: Condition | UserCondition,
+    condition: AnyWaitCondition | UserCondition,
     options: WaitOptions = {},
     explain?: () => string | undefined,
   ): Promise<number> {
@@ -338,7 +344,11 @@ export class Time {
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
-    await this.waitInRealTime(condition, () => options.what ?? 'a condition', limitOf('when()', options));
+    await this.waitInRealTime(
+      condition,
+      () => options.what ?? 'a condition',
+      timeoutOptionMs('when()', options),
+    );
   }
 
   /**
@@ -364,8 +374,8 @@ export class Time {
 
   /** Rejects the pending waitInRealTime() calls, because the nodes have stopped. */
   endWaits(): void {
-    this.twoClocks.endOutage();
-    this.#waits.failAll(stopped(this.#kit));
+    this.clockSkewWarnings.endOutage();
+    this.#waits.failAll(stoppedError(this.#kit));
   }
 
   /** Waits until the sockets have no more traffic. */
@@ -400,10 +410,10 @@ function cancellable(
 }
 
 function limitFor(call: string, options: WaitOptions): { ms: number; readonly isGiven: boolean } {
-  const givenMs = limitOf(call, options);
+  const givenMs = timeoutOptionMs(call, options);
   return { ms: givenMs ?? DEFAULT_WAIT_MS, isGiven: givenMs !== undefined };
 }
 
-function inStep({ timers }: StepOptions): TimersInStep | null {
-  return timers === undefined ? null : new TimersInStep(timers);
+function inStep({ timers }: StepOptions): FakeTimerStepper | null {
+  return timers === undefined ? null : new FakeTimerStepper(timers);
 }

@@ -1,9 +1,9 @@
 /** The ports that the nodes of a cluster announce in place of their own, and whether those lead to them. */
 
-import { invalid } from '../../../base/arguments.js';
-import { type BackendOptions, directive, type NodeAddress } from '../../backends/backend.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
+import { type BackendOptions, configuredDirective, type NodeAddress } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
-import { STANDARD_PORTS } from '../../testkit/names/node-addresses.js';
+import { STANDARD_PORTS } from '../../testkit/names/simulated-ips.js';
 
 /**
  * Applies directives such as `cluster-announce-port` to nodes that have IP addresses of their own. Real nodes
@@ -12,13 +12,15 @@ import { STANDARD_PORTS } from '../../testkit/names/node-addresses.js';
  * @returns a function that maps a node's address to the address that its peers know.
  * @throws RedisTestClusterError INVALID_ARGUMENT if real nodes could not reach each other with this `config`.
  */
-export function announcedBy(
+export function announcedAddressMapper(
   config: BackendOptions['config'],
   tls: boolean,
 ): (address: NodeAddress) => NodeAddress {
-  const port = Number(directive(config, tls ? 'cluster-announce-tls-port' : 'cluster-announce-port'));
-  const busPort = Number(directive(config, 'cluster-announce-bus-port'));
-  const ip = directive(config, 'cluster-announce-ip');
+  const port = Number(
+    configuredDirective(config, tls ? 'cluster-announce-tls-port' : 'cluster-announce-port'),
+  );
+  const busPort = Number(configuredDirective(config, 'cluster-announce-bus-port'));
+  const ip = configuredDirective(config, 'cluster-announce-ip');
   if (ip !== '') refuse('cluster-announce-ip', 'every node would announce the same address');
   if (busPort > 0 && busPort !== STANDARD_PORTS.bus)
     refuse('cluster-announce-bus-port', `only port ${STANDARD_PORTS.bus} leads to the bus of every node`);
@@ -26,16 +28,16 @@ export function announcedBy(
 }
 
 function refuse(name: string, reason: string): never {
-  return invalid(
+  return throwInvalidArgument(
     'startCluster()',
     `with ownAddresses and this ${name} in config, ${reason}, so the nodes cannot form a cluster. Remove the directive, send it with CONFIG SET after the start, or set formed: false`,
   );
 }
 
 /** Whether a replica dials a port at which its master does not listen. Such a cluster forms, and never gets in sync. */
-export function hasMisledReplica({ hostnames, members }: Kit): boolean {
-  return members.some(({ instance, master }) => {
-    const dialed = instance.node.replication.masterAddress();
+export function hasReplicaOnWrongPort({ hostnames, members }: Kit): boolean {
+  return members.some(({ backendNode, master }) => {
+    const dialed = backendNode.node.replication.masterAddress();
     return dialed !== null && master !== null && !hostnames.addresses.isClientPort(master, dialed.port);
   });
 }
@@ -49,11 +51,11 @@ export function wronglyAnnouncedPort({
   hostnames,
 }: Pick<Kit, 'members' | 'hostnames'>): string | null {
   for (const replica of members) {
-    const replication = replica.isRunning ? replica.instance.builtIn?.node.replication : undefined;
+    const replication = replica.isRunning ? replica.backendNode.builtIn?.node.replication : undefined;
     const dialed = replication?.isMasterLinkUp() === false ? replication.masterAddress() : null;
     const master = dialed === null ? null : replica.master;
     if (dialed === null || master?.isRunning !== true || dialed.port === master.port) continue;
-    const { values } = master.instance.node.config;
+    const { values } = master.backendNode.node.config;
     const name = (['cluster-announce-port', 'cluster-announce-tls-port'] as const).find(
       (one) => values[one] === dialed.port,
     );

@@ -1,14 +1,14 @@
 /** Adds, removes and replaces nodes, and redistributes their slots. */
 
 import { uninterrupted, unlessCancelled } from '../../../api/calls/cancellation.js';
-import { invalid, show } from '../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { chooseVersion } from '../../../server/io/choose-version.js';
-import { listOf } from '../../testkit/faults/message-filter.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
-import { runOn } from '../../testkit/nodes/operator.js';
+import { toArray } from '../../testkit/faults/message-filter.js';
+import { runOnNode } from '../../testkit/nodes/admin-commands.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { hasZones } from '../../testkit/nodes/zones.js';
+import { supportsZones } from '../../testkit/nodes/zones.js';
 import type {
   AddNodeOptions,
   RebalanceOptions,
@@ -17,50 +17,57 @@ import type {
   RollingReplaceOptions,
 } from '../../testkit/types.js';
 import type { ClusterKit } from './cluster-topology.js';
-import { failover } from './moves/failover.js';
-import { lacksElection } from './moves/failover-plan.js';
-import { join, leave } from './moves/membership.js';
-import { checkMaster } from './moves/node-commands.js';
-import { moveSlots, planRebalance, planReshard, slotsOf } from './moves/resharding.js';
+import { failOverCluster } from './moves/failover.js';
+import { cannotHoldElection } from './moves/failover-plan.js';
+import { joinCluster, leaveCluster } from './moves/membership.js';
+import { requireRunningMaster } from './moves/node-commands.js';
+import { moveSlots, planRebalance, planReshard, slotListOf } from './moves/resharding.js';
 import {
   problemApartFromLag,
   untilOkApartFromLag,
   untilReplicasAreListed,
   untilSettled,
 } from './moves/settling.js';
-import { createInstance, librariesToCopy, planNewNode } from './new-node.js';
-import { readinessProblem } from './readiness.js';
+import { createBackendNode, librariesToCopy, planNewNode } from './new-node.js';
+import { whyClusterIsNotOk } from './readiness.js';
 
 export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Promise<TestNode> {
   const call = 'addNode()';
   await untilSettled(kit);
   const { replicaOf, zone } = options;
   const version = chooseVersion(options.version) ?? kit.backend.version;
-  const master = replicaOf === undefined ? null : checkMaster(call, 'replicaOf', replicaOf);
+  const master = replicaOf === undefined ? null : requireRunningMaster(call, 'replicaOf', replicaOf);
   const libraries =
     options.functions && master === null ? await librariesToCopy(kit, actingMasters(kit), version) : [];
-  const instance = await createInstance(
+  const backendNode = await createBackendNode(
     kit,
     planNewNode({ version, master, zone }, kit.topology.shape.zones, kit.members),
   );
   kit.assertRunning();
-  const node = kit.addNode(instance);
+  const node = kit.addNode(backendNode);
   try {
-    kit.pump.input(() => instance.start());
+    kit.clockController.input(() => backendNode.start());
     if (node.zone !== zone && zone)
-      invalid(call, 'zone conflicts with availability-zone in config. Use the option zones instead.');
-    if (instance.settled !== undefined) await instance.settled();
-    for (const code of libraries) await runOn(node, kit.pump, 'FUNCTION', 'LOAD', 'REPLACE', code);
+      throwInvalidArgument(
+        call,
+        'zone conflicts with availability-zone in config. Use the option zones instead.',
+      );
+    if (backendNode.settled !== undefined) await backendNode.settled();
+    for (const code of libraries)
+      await runOnNode(node, kit.clockController, 'FUNCTION', 'LOAD', 'REPLACE', code);
     kit.addresses.assign(node);
   } catch (error) {
     await uninterrupted(() => node.kill());
-    await instance.ports.close();
-    kit.topology.drop(instance);
+    await backendNode.ports.close();
+    kit.topology.drop(backendNode);
     if (error instanceof ConfigError)
-      invalid(call, `release ${version} does not start with this cluster's config: ${error.message}`);
+      throwInvalidArgument(
+        call,
+        `release ${version} does not start with this cluster's config: ${error.message}`,
+      );
     throw error;
   }
-  await join(kit, node, master);
+  await joinCluster(kit, node, master);
   return node;
 }
 
@@ -73,11 +80,11 @@ function actingMasterOf(kit: ClusterKit, node: TestNode): TestNode | null {
   const master = node.role === 'master' ? node : node.master;
   if (master === null || !master.isRunning || master.role === 'replica') {
     // The replica's master is outdated, as after a missed failover, so look up the owner of one of its slots.
-    const slot = stateOf(node)?.myself.replicaOf?.slots.ranges[0]?.[0];
+    const slot = clusterStateOf(node)?.myself.replicaOf?.slots.ranges[0]?.[0];
     return slot === undefined ? (master?.master ?? master) : kit.nodes.nodeForSlot(slot);
   }
   if (!kit.nodes.isReplaced(master)) return master;
-  return kit.nodes.nodeForSlot(slotsOf(master)[0] as number);
+  return kit.nodes.nodeForSlot(slotListOf(master)[0] as number);
 }
 
 /**
@@ -89,15 +96,21 @@ export async function removeNode(kit: ClusterKit, node: TestNode, successor?: Te
   await untilSettled(kit);
   // Some node must be running, because the others have to forget the node.
   if (!kit.members.some(({ isRunning }) => isRunning))
-    invalid(call, 'no node is running; restart() one first');
+    throwInvalidArgument(call, 'no node is running; restart() one first');
   const others = actingMasters(kit).filter((master) => master !== node && master.state === 'running');
-  const slots = kit.nodes.isReplaced(node) ? [] : slotsOf(node);
+  const slots = kit.nodes.isReplaced(node) ? [] : slotListOf(node);
   if (slots.length > 0) {
     if (others.length === 0)
-      invalid(call, `${node.name} is the last running master. Add another master to take its slots.`);
+      throwInvalidArgument(
+        call,
+        `${node.name} is the last running master. Add another master to take its slots.`,
+      );
     if (node.state !== 'running') {
       const remedy = node.state === 'paused' ? 'resume() it, or kill() it and failover()' : 'failover()';
-      invalid(call, `${node.name} is ${node.state} and has ${slots.length} slots; ${remedy} first`);
+      throwInvalidArgument(
+        call,
+        `${node.name} is ${node.state} and has ${slots.length} slots; ${remedy} first`,
+      );
     }
     const share = slots.length / others.length;
     await moveSlots(
@@ -111,27 +124,27 @@ export async function removeNode(kit: ClusterKit, node: TestNode, successor?: Te
   }
   const newMaster =
     successor ?? others.toSorted((one, other) => one.replicas.length - other.replicas.length)[0] ?? null;
-  await leave(kit, node, node.role === 'master' || slots.length > 0 ? newMaster : null);
+  await leaveCluster(kit, node, node.role === 'master' || slots.length > 0 ? newMaster : null);
   await node.kill();
-  kit.topology.drop(node.instance);
+  kit.topology.drop(node.backendNode);
   kit.clients.onNodeRemoved();
 }
 
 export async function reshard(kit: ClusterKit, options: ReshardOptions): Promise<{ readonly moved: number }> {
   const call = 'reshard()';
   await untilSettled(kit);
-  const to = checkMaster(call, 'to', options.to);
+  const to = requireRunningMaster(call, 'to', options.to);
   const from =
     options.from === undefined
       ? actingMasters(kit).filter((master) => master !== to)
-      : [...new Set(listOf(options.from))].map((node) => checkMaster(call, 'from', node));
-  if (from.includes(to)) invalid(call, `from and to are both ${to.name}`);
-  const available = from.reduce((sum, node) => sum + slotsOf(node).length, 0);
+      : [...new Set(toArray(options.from))].map((node) => requireRunningMaster(call, 'from', node));
+  if (from.includes(to)) throwInvalidArgument(call, `from and to are both ${to.name}`);
+  const available = from.reduce((sum, node) => sum + slotListOf(node).length, 0);
   const { slots } = options;
   if (slots > available)
-    invalid(
+    throwInvalidArgument(
       call,
-      `slots must be a whole number from 1 to ${available}, the number that the source masters own; got ${show(slots)}`,
+      `slots must be a whole number from 1 to ${available}, the number that the source masters own; got ${describeValue(slots)}`,
     );
   const moves = planReshard(from, to, slots);
   await moveSlots(kit, moves);
@@ -146,12 +159,12 @@ export async function rebalance(
   await untilSettled(kit);
   const { weights = new Map<TestNode, number>(), threshold = 2 } = options;
   for (const node of weights.keys()) {
-    checkMaster(call, 'weights', node);
+    requireRunningMaster(call, 'weights', node);
   }
   const weightOf = (node: TestNode): number => weights.get(node) ?? 1;
   const masters = actingMasters(kit).filter(({ state }) => state === 'running');
   if (masters.every((node) => weightOf(node) === 0))
-    invalid(call, 'at least one master needs a weight above 0');
+    throwInvalidArgument(call, 'at least one master needs a weight above 0');
   const moves = planRebalance(masters, weightOf, threshold);
   await moveSlots(kit, moves);
   return { moved: moves.length };
@@ -167,21 +180,21 @@ export async function rollingReplace(
   const { onStep } = options;
   const problem = problemApartFromLag(kit);
   if (problem !== null)
-    invalid(call, `the cluster must be ok: ${readinessProblem(kit, () => true) ?? problem}`);
+    throwInvalidArgument(call, `the cluster must be ok: ${whyClusterIsNotOk(kit, () => true) ?? problem}`);
   const steps: Replacement[] = [];
   // First replace the masters that have lost their slots in a failover. The node that took over from such a
   // master may have no replica. Replica migration would otherwise move a replica to it that we have just
   // added to a different shard.
   const deposed = kit.nodes.masters.filter((master) => kit.nodes.isReplaced(master));
   for (const replaced of [...deposed, ...kit.nodes.replicas, ...actingMasters(kit)]) {
-    const isEmpty = replaced.role === 'master' && lacksElection(replaced, kit.backend);
+    const isEmpty = replaced.role === 'master' && cannotHoldElection(replaced, kit.backend);
     const master = isEmpty ? null : actingMasterOf(kit, replaced);
     const by = await addNode(kit, {
       ...(master !== null && { replicaOf: master }),
-      ...(replaced.zone !== null && hasZones(kit.backend.version) && { zone: replaced.zone }),
+      ...(replaced.zone !== null && supportsZones(kit.backend.version) && { zone: replaced.zone }),
     });
     // If the new replica has migrated to a master without one, another replica takes over.
-    if (master === replaced) await failover(kit, by.master === replaced ? by : replaced);
+    if (master === replaced) await failOverCluster(kit, by.master === replaced ? by : replaced);
     await untilOkApartFromLag(kit);
     await removeNode(kit, replaced, isEmpty ? by : undefined);
     await untilOkApartFromLag(kit);

@@ -2,25 +2,25 @@
 
 import type { CommandArgument, OneOrMore } from '../../../api/types/nodes.js';
 import type { Announcement, DisputeOptions } from '../../../api/types/topology.js';
-import { invalid, show } from '../../../base/arguments.js';
-import { Todo } from '../../../server/cluster/cluster-state.js';
+import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
+import { BeforeSleepFlag } from '../../../server/cluster/cluster-state.js';
 import { REJOIN_DELAY_MAX_MS } from '../../../server/cluster/constants.js';
 import { asAnnouncedIp } from '../../../server/cluster/membership/announced-address.js';
 import { until } from '../../../server/releases/since.js';
 import { Fault } from '../../testkit/faults/fault.js';
-import { listOf } from '../../testkit/faults/message-filter.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
-import { runOn } from '../../testkit/nodes/operator.js';
+import { toArray } from '../../testkit/faults/message-filter.js';
+import { runOnNode } from '../../testkit/nodes/admin-commands.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { zoneDirective } from '../../testkit/nodes/zones.js';
 import type { MissedNews } from '../../testkit/types.js';
-import { isOutOfTouch, isStarting } from '../replication.js';
+import { isCutOffFromBus, isLoadingData } from '../replication.js';
 import type { ClusterKit } from './cluster-topology.js';
-import { checkMaster } from './moves/node-commands.js';
+import { requireRunningMaster } from './moves/node-commands.js';
 import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/settling.js';
-import { isNews, withoutNews } from './moves/stale-view.js';
-import { createInstance } from './new-node.js';
-import { goalOf, nodesInTheWay, scopeOf, willHearOf } from './obstacles.js';
+import { changesView, withoutViewChanges } from './moves/stale-view.js';
+import { createBackendNode } from './new-node.js';
+import { nodeObstacles, nodeSubsetOf, noObstaclesCondition, willLearnByPing } from './obstacles.js';
 
 /** Matches Redis 6, which has no hostnames, and whose CONFIG SET takes only one directive. */
 const isRedis6 = until('7.0');
@@ -28,7 +28,7 @@ const isRedis6 = until('7.0');
 /** The active staleView() faults of each node, which can have several at once. */
 const staleViews = new WeakMap<TestNode, Set<Fault<MissedNews>>>();
 
-export async function announce(
+export async function announceAddresses(
   kit: ClusterKit,
   nodes: OneOrMore<TestNode>,
   how: Announcement,
@@ -45,17 +45,18 @@ export async function announce(
   set('cluster-announce-bus-port', busPort);
   set('cluster-announce-hostname', hostname);
   set('cluster-preferred-endpoint-type', type);
-  if (settings.length === 0) invalid(call, 'needs one of ip, port, busPort, hostname, preferredEndpointType');
-  const chosen = listOf(nodes);
+  if (settings.length === 0)
+    throwInvalidArgument(call, 'needs one of ip, port, busPort, hostname, preferredEndpointType');
+  const chosen = toArray(nodes);
   const old = chosen.find(({ version }) => isRedis6(version));
   if (old !== undefined && (hostname ?? type) !== undefined)
-    invalid(
+    throwInvalidArgument(
       call,
       `hostname and preferredEndpointType need Redis 7.0 or later; ${old.name} is ${old.version}`,
     );
   for (const node of chosen)
     for (const pairs of isRedis6(node.version) ? settings : [settings.flat()])
-      await runOn(node, kit.pump, 'CONFIG', 'SET', ...pairs);
+      await runOnNode(node, kit.clockController, 'CONFIG', 'SET', ...pairs);
   for (const node of chosen) await untilKnown(kit, node, ip);
   kit.hostnames.onChange?.();
 }
@@ -63,22 +64,22 @@ export async function announce(
 export async function changeAddress(kit: ClusterKit, node: TestNode): Promise<void> {
   await untilSettled(kit);
   const wasOk = problemApartFromLag(kit) === null;
-  const isServing = (): boolean => stateOf(node)?.ok === true;
+  const isServing = (): boolean => clusterStateOf(node)?.ok === true;
   const wasServing = isServing();
-  const instance = await createInstance(kit, {
-    disk: node.instance.disk,
+  const backendNode = await createBackendNode(kit, {
+    disk: node.backendNode.disk,
     version: node.version,
     config: zoneDirective(node.zone),
   });
   kit.assertRunning();
-  if (node.isRunning) node.instance.saveData(true);
+  if (node.isRunning) node.backendNode.saveData(true);
   await node.kill();
-  node.moveTo(instance);
-  kit.pump.input(() => {
-    kit.hostnames.onInstance(node);
-    kit.links.onInstance(node);
-    kit.clients.onInstance(node);
-    instance.start();
+  node.moveTo(backendNode);
+  kit.clockController.input(() => {
+    kit.hostnames.onBackendNode(node);
+    kit.links.onBackendNode(node);
+    kit.clients.onBackendNode(node);
+    backendNode.start();
   });
   await untilKnown(kit, node);
   await bringReplicasAlong(kit, node);
@@ -94,34 +95,35 @@ async function bringReplicasAlong(kit: ClusterKit, master: TestNode): Promise<vo
   for (const replica of master.replicas) {
     if (
       replica.state !== 'running' ||
-      isStarting(replica) ||
+      isLoadingData(replica) ||
       // Skip a replica that is cut off: CLUSTER REPLICATE would only break a link that it still believes to
       // be up.
       kit.links.separates('replication', master, replica) ||
-      stateOf(replica)?.nodes.get(master.id)?.busPort !== stateOf(master)?.myself.busPort ||
-      replica.instance.node.replication.masterAddress()?.port === master.port
+      clusterStateOf(replica)?.nodes.get(master.id)?.busPort !== clusterStateOf(master)?.myself.busPort ||
+      replica.backendNode.node.replication.masterAddress()?.port === master.port
     )
       continue;
-    await runOn(replica, kit.pump, 'CLUSTER', 'REPLICATE', master.id);
+    await runOnNode(replica, kit.clockController, 'CLUSTER', 'REPLICATE', master.id);
   }
 }
 
-export function staleView(kit: ClusterKit, node: TestNode): Fault<MissedNews> {
+export function injectStaleView(kit: ClusterKit, node: TestNode): Fault<MissedNews> {
   const faults = staleViews.get(node) ?? new Set();
   staleViews.set(node, faults);
   const fault: Fault<MissedNews> = new Fault(kit.faults, `${node.name} has a stale view`, () => {
     faults.delete(fault);
-    if (faults.size === 0) node.instance.busFilter = null;
+    if (faults.size === 0) node.backendNode.busFilter = null;
   });
   faults.add(fault);
-  node.instance.busFilter = (message) => {
-    const state = stateOf(node);
+  node.backendNode.busFilter = (message) => {
+    const state = clusterStateOf(node);
     if (state === null) return null;
-    if (isNews(message, state)) {
+    if (changesView(message, state)) {
       const from = kit.members.find(({ id }) => id === message.sender) ?? null;
-      for (const one of faults) one.count({ atMs: kit.pump.clock.nowMs(), from, type: message.type });
+      for (const one of faults)
+        one.count({ atMs: kit.clockController.clock.nowMs(), from, type: message.type });
     }
-    return withoutNews(message, state);
+    return withoutViewChanges(message, state);
   };
   return fault;
 }
@@ -134,10 +136,10 @@ export async function disputeSlot(
 ): Promise<Fault<MissedNews>> {
   const call = 'disputeSlot()';
   if (claimants[0] === claimants[1])
-    invalid(call, `takes an array of two different masters, got ${show(claimants)}`);
-  const nodes = claimants.map((node) => checkMaster(call, 'claimants', node));
+    throwInvalidArgument(call, `takes an array of two different masters, got ${describeValue(claimants)}`);
+  const nodes = claimants.map((node) => requireRunningMaster(call, 'claimants', node));
   const { epochs } = options;
-  const stale = nodes.map((node) => staleView(kit, node));
+  const stale = nodes.map((node) => injectStaleView(kit, node));
   try {
     for (const [index, node] of nodes.entries()) await claim(kit, node, slot, epochs?.[index]);
     await kit.time.advance(0);
@@ -158,19 +160,19 @@ async function claim(
   epoch: number | undefined,
 ): Promise<void> {
   if (epoch !== undefined) setEpoch(kit, node, epoch);
-  const state = stateOf(node);
+  const state = clusterStateOf(node);
   if (state?.slots.ownerOf(slot) === state?.myself) return;
-  await runOn(node, kit.pump, 'CLUSTER', 'SETSLOT', slot, 'NODE', node.id);
+  await runOnNode(node, kit.clockController, 'CLUSTER', 'SETSLOT', slot, 'NODE', node.id);
 }
 
 function setEpoch(kit: ClusterKit, { process }: TestNode, epoch: number): void {
-  kit.pump.input(() =>
+  kit.clockController.input(() =>
     process.deliver(() => {
       const state = process.node.cluster?.state;
       if (state === undefined) return;
       state.myself.configEpoch = epoch;
       state.currentEpoch = Math.max(state.currentEpoch, epoch);
-      state.doBeforeSleep(Todo.SAVE_CONFIG);
+      state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
     }),
   );
 }
@@ -181,18 +183,18 @@ function setEpoch(kit: ClusterKit, { process }: TestNode, epoch: number): void {
  */
 async function untilKnown(kit: ClusterKit, node: TestNode, ip = ''): Promise<void> {
   const { members, links } = kit;
-  const viewers = scopeOf(
+  const viewers = nodeSubsetOf(
     members,
     (viewer) =>
       viewer !== node &&
       viewer.state === 'running' &&
       !links.separates('bus', viewer, node) &&
-      !isOutOfTouch(links, viewer),
+      !isCutOffFromBus(links, viewer),
   );
   const isOutdated = (viewer: TestNode): boolean => {
-    const own = stateOf(node)?.myself;
-    const seen = own && stateOf(viewer)?.nodes.get(own.id);
-    if (own === undefined || seen === undefined || isOutOfTouch(links, node)) return false;
+    const own = clusterStateOf(node)?.myself;
+    const seen = own && clusterStateOf(viewer)?.nodes.get(own.id);
+    if (own === undefined || seen === undefined || isCutOffFromBus(links, node)) return false;
     return (
       seen.port !== own.port ||
       seen.tlsPort !== own.tlsPort ||
@@ -202,7 +204,9 @@ async function untilKnown(kit: ClusterKit, node: TestNode, ip = ''): Promise<voi
     );
   };
   await kit.time.waitFor(
-    goalOf(kit, () => nodesInTheWay(viewers, isOutdated, (viewer) => willHearOf(kit, viewer, node))),
+    noObstaclesCondition(kit, () =>
+      nodeObstacles(viewers, isOutdated, (viewer) => willLearnByPing(kit, viewer, node)),
+    ),
     { what: `all nodes to know where ${node.name} is` },
   );
 }

@@ -4,8 +4,8 @@ import { checkCalls } from '../../../api/check-calls.js';
 import type { HitOptions } from '../../../api/types/faults.js';
 import type { AddressMap, OneOrMore } from '../../../api/types/nodes.js';
 import type { Announcement, DisputeOptions, FailoverOptions } from '../../../api/types/topology.js';
-import { acrossBuilds } from '../../../base/realms.js';
-import type { Foundation } from '../../testkit/core.js';
+import { shareInstanceofAcrossBuilds } from '../../../base/realms.js';
+import type { StartContext } from '../../testkit/deployment-state.js';
 import type { Fault } from '../../testkit/faults/fault.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -22,13 +22,13 @@ import type {
   ReshardOptions,
   RollingReplaceOptions,
 } from '../../testkit/types.js';
-import { Deployment, type Services } from '../deployment.js';
+import { Deployment, type DeploymentServices } from '../deployment.js';
 import { addNode, rebalance, removeNode, reshard, rollingReplace } from './cluster-members.js';
 import { ClusterTopology } from './cluster-topology.js';
-import { announce, changeAddress, disputeSlot, staleView } from './cluster-views.js';
+import { announceAddresses, changeAddress, disputeSlot, injectStaleView } from './cluster-views.js';
 import { migrateSlot, migrateSlotAtomically } from './migrate-slot.js';
 import type { AtomicMove } from './moves/atomic-move.js';
-import { type FailoverResult, failover } from './moves/failover.js';
+import { type FailoverResult, failOverCluster } from './moves/failover.js';
 import type { SlotMove } from './moves/slot-move.js';
 
 /**
@@ -40,21 +40,21 @@ import type { SlotMove } from './moves/slot-move.js';
  */
 export class Cluster extends Deployment {
   static {
-    acrossBuilds(Cluster, 'Cluster');
+    shareInstanceofAcrossBuilds(Cluster, 'Cluster');
     checkCalls(
       Cluster,
       '',
-      ({ parts }) => parts.calls,
-      ({ parts }) => parts,
+      ({ kit }) => kit.calls,
+      ({ kit }) => kit,
     );
   }
 
   /** @internal */
-  declare readonly parts: Kit<ClusterTopology>;
+  declare readonly kit: Kit<ClusterTopology>;
 
   /** @internal */
-  constructor(foundation: Foundation, services: Services, shape: ClusterTopology['shape']) {
-    super(foundation, services, (kit) => new ClusterTopology(kit, shape));
+  constructor(startContext: StartContext, services: DeploymentServices, shape: ClusterTopology['shape']) {
+    super(startContext, services, (kit) => new ClusterTopology(kit, shape));
   }
 
   /**
@@ -62,7 +62,7 @@ export class Cluster extends Deployment {
    * frozen or cut off stays in the list even after a failover, until it learns that it has been replaced.
    */
   get masters(): TestNode[] {
-    return this.parts.nodes.masters;
+    return this.kit.nodes.masters;
   }
 
   /**
@@ -70,22 +70,22 @@ export class Cluster extends Deployment {
    * @throws RedisTestClusterError NO_SUCH_NODE for an unassigned slot; INVALID_SLOT.
    */
   nodeForSlot(slot: number): TestNode {
-    return this.parts.nodes.nodeForSlot(slot);
+    return this.kit.nodes.nodeForSlot(slot);
   }
 
   /** The master that owns the key's slot, running or not. After a crash, it is the stopped master until the failover. */
   nodeForKey(key: string | Uint8Array): TestNode {
-    return this.parts.nodes.nodeForKey(key);
+    return this.kit.nodes.nodeForKey(key);
   }
 
   /** `{ host, port }` of all nodes: the startup nodes for ioredis, iovalkey and valkey-glide. */
   get seeds(): { host: string; port: number }[] {
-    return this.parts.nodes.seeds;
+    return this.kit.nodes.seeds;
   }
 
   /** `{ url }` of all nodes, for node-redis's createCluster(). */
   get rootNodes(): { url: string }[] {
-    return this.parts.nodes.rootNodes;
+    return this.kit.nodes.rootNodes;
   }
 
   /**
@@ -94,7 +94,7 @@ export class Cluster extends Deployment {
    * @since 0.5.0
    */
   get url(): string {
-    return this.parts.nodes.url;
+    return this.kit.nodes.url;
   }
 
   /**
@@ -103,7 +103,7 @@ export class Cluster extends Deployment {
    * cluster.dropMessages({ type: 'FAILOVER_AUTH_ACK', probability: 0.5 });
    */
   dropMessages(filter: MessageFilter & HitOptions = {}): Fault<Message> {
-    return this.parts.links.drop('dropMessages()', filter);
+    return this.kit.links.drop('dropMessages()', filter);
   }
 
   // Topology changes
@@ -124,7 +124,7 @@ export class Cluster extends Deployment {
    * const pending = cluster.failover(master, { mode: 'crash', after: { commands: 37 } }); // in the middle of a pipeline
    */
   failover(target: TestNode, options: FailoverOptions = {}): Promise<FailoverResult> {
-    return failover(this.parts, target, options);
+    return failOverCluster(this.kit, target, options);
   }
 
   /**
@@ -147,7 +147,7 @@ export class Cluster extends Deployment {
    */
   migrateSlot(options: AtomicMigrateOptions): Promise<AtomicMove>;
   migrateSlot(options: MigrateSlotOptions | AtomicMigrateOptions): Promise<SlotMove | AtomicMove> {
-    return isAtomic(options) ? migrateSlotAtomically(this.parts, options) : migrateSlot(this.parts, options);
+    return isAtomic(options) ? migrateSlotAtomically(this.kit, options) : migrateSlot(this.kit, options);
   }
 
   /**
@@ -159,7 +159,7 @@ export class Cluster extends Deployment {
    * await cluster.rebalance();
    */
   addNode(options: AddNodeOptions = {}): Promise<TestNode> {
-    return addNode(this.parts, options);
+    return addNode(this.kit, options);
   }
 
   /**
@@ -170,7 +170,7 @@ export class Cluster extends Deployment {
    * await cluster.removeNode(cluster.masters[2]);
    */
   removeNode(node: TestNode): Promise<void> {
-    return removeNode(this.parts, node);
+    return removeNode(this.kit, node);
   }
 
   /**
@@ -181,7 +181,7 @@ export class Cluster extends Deployment {
    * await cluster.reshard({ to: await cluster.addNode(), slots: 1000 });
    */
   reshard(options: ReshardOptions): Promise<{ readonly moved: number }> {
-    return reshard(this.parts, options);
+    return reshard(this.kit, options);
   }
 
   /**
@@ -193,7 +193,7 @@ export class Cluster extends Deployment {
    * await cluster.rebalance({ weights: new Map([[master, 2]]) });
    */
   rebalance(options: RebalanceOptions = {}): Promise<{ readonly moved: number }> {
-    return rebalance(this.parts, options);
+    return rebalance(this.kit, options);
   }
 
   /**
@@ -208,7 +208,7 @@ export class Cluster extends Deployment {
    * await cluster.rollingReplace({ onStep: async () => void (await redis.incr('counter')) });
    */
   rollingReplace(options: RollingReplaceOptions = {}): Promise<readonly Replacement[]> {
-    return rollingReplace(this.parts, options);
+    return rollingReplace(this.kit, options);
   }
 
   // Addresses and views
@@ -222,7 +222,7 @@ export class Cluster extends Deployment {
    * await cluster.announce(cluster.nodes, { preferredEndpointType: 'hostname' });
    */
   announce(nodes: OneOrMore<TestNode>, how: Announcement): Promise<void> {
-    return announce(this.parts, nodes, how);
+    return announceAddresses(this.kit, nodes, how);
   }
 
   /**
@@ -237,13 +237,13 @@ export class Cluster extends Deployment {
    * const redis = new Redis.Cluster(cluster.seeds, { natMap });
    */
   mapAddresses(addresses: ClientAddresses | null): AddressMap {
-    return this.parts.addresses.map(addresses);
+    return this.kit.addresses.map(addresses);
   }
 
   /** Maps the addresses of mapAddresses() to the real ones, for ioredis's `natMap` and node-redis's `nodeAddressMap`. */
   get natMap(): AddressMap {
-    this.parts.hostnames.addresses.mayBeBypassed = true;
-    return this.parts.addresses.natMap;
+    this.kit.hostnames.addresses.mayBeBypassed = true;
+    return this.kit.addresses.natMap;
   }
 
   /**
@@ -257,7 +257,7 @@ export class Cluster extends Deployment {
    * await cluster.changeAddress(cluster.masters[0]);
    */
   changeAddress(node: TestNode): Promise<void> {
-    return changeAddress(this.parts, node);
+    return changeAddress(this.kit, node);
   }
 
   /**
@@ -268,7 +268,7 @@ export class Cluster extends Deployment {
    * await cluster.migrateSlot({ slot: 42, to: other, pauseAt: 'node-src' }); // the node misses this change
    */
   staleView(node: TestNode): Fault<MissedNews> {
-    return staleView(this.parts, node);
+    return injectStaleView(this.kit, node);
   }
 
   /**
@@ -284,7 +284,7 @@ export class Cluster extends Deployment {
     claimants: readonly [TestNode, TestNode],
     options: DisputeOptions = {},
   ): Promise<Fault<MissedNews>> {
-    return disputeSlot(this.parts, slot, claimants, options);
+    return disputeSlot(this.kit, slot, claimants, options);
   }
 }
 

@@ -1,10 +1,10 @@
 /** Waiting for nodes that were just started with their nodes.conf to be one healthy cluster. */
 
 import { RedisTestClusterError } from '../../../base/error.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { TimeControl } from '../../testkit/time/time-control.js';
-import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
+import { READY_TIMEOUT_MS } from '../../testkit/topology.js';
 
 /**
  * The most nodes for which each replica broadcasts its replication offset at the start. In a larger cluster a
@@ -18,19 +18,22 @@ const MAX_ANNOUNCED = 200;
  * take seconds to spread that in a small cluster, and minutes among a hundred nodes. So each replica
  * broadcasts its offset at once, as it would after a promotion.
  */
-export async function announceReplicas(pump: RealTimePump, nodes: readonly TestNode[]): Promise<void> {
+export async function announceReplicas(
+  clockController: ClockController,
+  nodes: readonly TestNode[],
+): Promise<void> {
   const replicas = nodes.filter((node) => node.process.node.cluster?.state.myself.isReplica === true);
   let streaming = 0;
   const allStream = (): boolean => {
     while ((replicas[streaming]?.process.node.replication.offset() ?? 0) > 0) streaming++;
     const next = replicas[streaming];
-    if (next !== undefined) assertAdmitted(next);
+    if (next !== undefined) assertReplicaAccepted(next);
     return streaming === replicas.length;
   };
   // After a timeout, the wait for 'ok' that follows reports the reason.
-  if (!(await new TimeControl(pump).advanceUntil(allStream, FORMATION_LIMIT_MS))) return;
+  if (!(await new TimeControl(clockController).advanceUntil(allStream, READY_TIMEOUT_MS))) return;
   const to = nodes.length <= MAX_ANNOUNCED ? 'all' : 'my-master';
-  pump.input(() => {
+  clockController.input(() => {
     for (const { process } of replicas) process.deliver(() => process.node.cluster?.announce(to));
   });
 }
@@ -40,8 +43,8 @@ export async function announceReplicas(pump: RealTimePump, nodes: readonly TestN
  * does not help.
  * @throws RedisTestClusterError START_FAILED with the master's error.
  */
-export function assertAdmitted(replica: TestNode): void {
-  const refusal = replica.isRunning ? (replica.instance.builtIn?.node.replication.refusal ?? null) : null;
+export function assertReplicaAccepted(replica: TestNode): void {
+  const refusal = replica.isRunning ? (replica.backendNode.builtIn?.node.replication.refusal ?? null) : null;
   if (refusal === null) return;
   throw new RedisTestClusterError(
     'START_FAILED',

@@ -1,8 +1,8 @@
 /** The nodes.conf files of a formed cluster, as redis-cli --cluster create leaves them: nodes started with these need no handshakes. */
 
-import { rangeText } from '../../../base/slot-text.js';
+import { slotRangeText } from '../../../base/slot-text.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
-import { FormedView } from '../../../server/cluster/membership/formed-view.js';
+import { PreconfiguredView } from '../../../server/cluster/membership/preconfigured-view.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { since } from '../../../server/releases/since.js';
@@ -13,7 +13,7 @@ import type { NodeAddress } from '../../backends/backend.js';
 const savesBothPorts = since('7.2');
 
 /** A master and its replicas, as a cluster starts with them. */
-export interface Shard {
+export interface InitialShard {
   readonly replicas: number;
   /** Default: an even share. */
   readonly slots?: SlotRanges | undefined;
@@ -22,7 +22,7 @@ export interface Shard {
 }
 
 /** The place of a node: the index of its shard, and 0 for the master, 1 for the first replica, and so on. */
-interface Seat {
+interface NodePosition {
   readonly shard: number;
   readonly round: number;
 }
@@ -40,7 +40,7 @@ export interface PlannedNode {
 }
 
 /** The order of the nodes, as redis-cli assigns them: the masters, then each master's first replica, and so on. */
-export function seatsOf(shards: readonly Shard[]): Seat[] {
+export function nodeOrderOf(shards: readonly InitialShard[]): NodePosition[] {
   return shards
     .flatMap(({ replicas }, shard) => Array.from({ length: 1 + replicas }, (_, round) => ({ shard, round })))
     .sort((one, other) => one.round - other.round);
@@ -49,13 +49,13 @@ export function seatsOf(shards: readonly Shard[]): Seat[] {
 /** Assigns ids, slots and epochs as redis-cli does. @param addresses one for each seat. */
 export function planCluster(
   addresses: readonly NodeAddress[],
-  shards: readonly Shard[],
+  shards: readonly InitialShard[],
   random: Random,
 ): PlannedNode[] {
   const shardIds = shards.map(() => random.hex(40));
-  const evenShares = slotRanges(shards.length);
-  return seatsOf(shards).map(({ shard, round }, index) => {
-    const { ids, slots = evenShares.slice(shard, shard + 1) } = shards[shard] as Shard;
+  const evenShares = evenSlotRanges(shards.length);
+  return nodeOrderOf(shards).map(({ shard, round }, index) => {
+    const { ids, slots = evenShares.slice(shard, shard + 1) } = shards[shard] as InitialShard;
     const isMaster = round === 0;
     return {
       ...(addresses[index] as NodeAddress),
@@ -72,7 +72,7 @@ export function planCluster(
  * The slot range of each master, as clusterManagerCommandCreate of redis-cli.c computes it. It adds in single
  * precision, which affects the result with many masters.
  */
-export function slotRanges(masters: number): (readonly [number, number])[] {
+export function evenSlotRanges(masters: number): (readonly [number, number])[] {
   const share = Math.fround(SLOT_COUNT / masters);
   const ranges: (readonly [number, number])[] = [];
   let first = 0;
@@ -97,13 +97,16 @@ interface NodesConfForm {
  * The nodes.conf of each planned node; the files differ only in the flag `myself`. The current epoch is the
  * number of nodes, because redis-cli gives every node an epoch, replicas too.
  */
-export function nodesConfsOf(nodes: readonly PlannedNode[], form: NodesConfForm): string[] {
-  const nodesConf = nodesConfOf(nodes, form);
+export function renderNodesConfs(nodes: readonly PlannedNode[], form: NodesConfForm): string[] {
+  const nodesConf = nodesConfRenderer(nodes, form);
   return nodes.map((_, index) => nodesConf(index));
 }
 
 /** Returns a function that renders the nodes.conf of the node with a given index. */
-export function nodesConfOf(nodes: readonly PlannedNode[], form: NodesConfForm): (index: number) => string {
+export function nodesConfRenderer(
+  nodes: readonly PlannedNode[],
+  form: NodesConfForm,
+): (index: number) => string {
   let lines: readonly string[] | null = null;
   return (index) => {
     lines ??= nodes.map((node) => lineOf(node, nodes, form));
@@ -114,8 +117,8 @@ export function nodesConfOf(nodes: readonly PlannedNode[], form: NodesConfForm):
 }
 
 /** The planned cluster as an in-memory view that all nodes share. */
-export function viewOf(nodes: readonly PlannedNode[], tls: boolean): FormedView {
-  return new FormedView(
+export function formedViewOf(nodes: readonly PlannedNode[], tls: boolean): PreconfiguredView {
+  return new PreconfiguredView(
     nodes.map((node, index) => ({
       ...node,
       port: tls ? 0 : node.port,
@@ -142,6 +145,6 @@ function lineOf(
     String(heardAtMs),
     String((master ?? node).configEpoch),
     'connected',
-    ...node.slots.map(rangeText),
+    ...node.slots.map(slotRangeText),
   ].join(' ');
 }

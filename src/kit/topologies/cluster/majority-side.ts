@@ -3,9 +3,9 @@
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Scope } from './obstacles.js';
+import type { NodeSubset } from './obstacles.js';
 
-type Parts = Pick<Kit, 'links'> & { readonly members: readonly TestNode[] };
+type KitSubset = Pick<Kit, 'links'> & { readonly members: readonly TestNode[] };
 
 const NO_NODES: ReadonlySet<TestNode> = new Set();
 
@@ -14,14 +14,16 @@ export function hasSlots(view: ClusterState, { id }: TestNode): boolean {
 }
 
 /** The running masters that partitions keep from a majority of the masters, and the nodes on their side. */
-export function cutOffNodes({ members, links }: Parts): ReadonlySet<TestNode> {
+export function cutOffNodes({ members, links }: KitSubset): ReadonlySet<TestNode> {
   if (!links.isCutting) return NO_NODES;
   const running = members.filter(({ state }) => state === 'running');
   const byName = new Map(members.map((node) => [node.name, node]));
-  const shards = running[0]?.instance.node.cluster?.state.nodes.list.filter(({ slots }) => slots.count > 0);
+  const shards = running[0]?.backendNode.node.cluster?.state.nodes.list.filter(
+    ({ slots }) => slots.count > 0,
+  );
   const size = shards?.length ?? 0;
   const minority = running.filter((node) => {
-    const view = node.instance.node.cluster?.state;
+    const view = node.backendNode.node.cluster?.state;
     if (view === undefined) return false;
     // A cluster's only master is always a majority, so it counts as cut off only if it is isolated.
     if (size === 1 && view.myself.slots.count > 0) return links.isolates('bus', node);
@@ -34,7 +36,7 @@ export function cutOffNodes({ members, links }: Parts): ReadonlySet<TestNode> {
 }
 
 /** Caches the members that are not cut off, because finding them can take a step for each pair of nodes. */
-export class MajoritySide implements Scope {
+export class MajoritySide implements NodeSubset {
   readonly #kit: Kit;
   #nodes: readonly TestNode[] = [];
   /** The values that the cached nodes depend on, in the order in which #updateInputs() reads them. */
@@ -74,10 +76,10 @@ export class MajoritySide implements Scope {
     };
     note(network.changes);
     note(members.length);
-    for (const { instance } of members) {
-      const { state } = instance;
-      const view = state === 'running' ? instance.node.cluster?.state : undefined;
-      note(view ?? instance);
+    for (const { backendNode } of members) {
+      const { state } = backendNode;
+      const view = state === 'running' ? backendNode.node.cluster?.state : undefined;
+      note(view ?? backendNode);
       note(view === undefined ? state : view.nodes.changes + view.slots.changes);
       note(view?.myself.isMaster);
     }

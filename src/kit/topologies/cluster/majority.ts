@@ -1,19 +1,19 @@
 /** Explains a failover that cannot happen, because too few masters are left to vote for a replica. */
 
 import type { Kit } from '../../testkit/kit.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 
 /**
  * Explains that too few masters can vote in a failover. Undefined if some running replica reaches a majority
  * of the masters that have slots, or if no replica is running.
  */
-export function missingMajority({ members, links }: Kit): string | undefined {
+export function explainMissingMajority({ members, links }: Kit): string | undefined {
   const running = members.filter(({ state }) => state === 'running');
   const replicas = running.filter(({ role }) => role === 'replica');
   const voters = running.filter(({ slots }) => slots.length > 0);
   const shardsSeenBy = (replica: TestNode): number =>
-    stateOf(replica)?.nodes.list.filter(({ slots }) => slots.count > 0).length ?? 0;
+    clusterStateOf(replica)?.nodes.list.filter(({ slots }) => slots.count > 0).length ?? 0;
   const votesFor = (replica: TestNode): number =>
     voters.filter((voter) => !links.silences('bus', voter, replica)).length;
   const shards = Math.max(0, ...replicas.map(shardsSeenBy));

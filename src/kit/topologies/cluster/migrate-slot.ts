@@ -3,13 +3,13 @@
 import { slotForKey } from '../../../../fixtures/keys.js';
 import { uninterrupted } from '../../../api/calls/cancellation.js';
 import { checkValue } from '../../../api/check-value.js';
-import { movePoint } from '../../../api/methods/topology.js';
-import { invalid } from '../../../base/arguments.js';
+import { migrationPausePointSchema } from '../../../api/methods/topology.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import type { AtomicMigrateOptions, MigrateSlotOptions } from '../../testkit/types.js';
 import type { ClusterKit } from './cluster-topology.js';
 import { AtomicMove } from './moves/atomic-move.js';
-import { checkMaster } from './moves/node-commands.js';
-import { DEFAULT_BATCH } from './moves/pace.js';
+import { requireRunningMaster } from './moves/node-commands.js';
+import { DEFAULT_MIGRATE_BATCH } from './moves/pace.js';
 import { hasStaleAddress, untilSettled } from './moves/settling.js';
 import { SlotMove } from './moves/slot-move.js';
 
@@ -19,7 +19,7 @@ export async function migrateSlotAtomically(
 ): Promise<AtomicMove> {
   const call = 'migrateSlot()';
   if ((options as MigrateSlotOptions).batch !== undefined)
-    invalid(call, 'batch does not apply to an atomic migration');
+    throwInvalidArgument(call, 'batch does not apply to an atomic migration');
   if (hasStaleAddress(kit)) await untilSettled(kit);
   const move = new AtomicMove(kit, endsOf(kit, call, options));
   try {
@@ -34,9 +34,9 @@ export async function migrateSlotAtomically(
 export async function migrateSlot(kit: ClusterKit, options: MigrateSlotOptions): Promise<SlotMove> {
   const call = 'migrateSlot()';
   await untilSettled(kit);
-  const { pauseAt, batch = DEFAULT_BATCH } = options;
+  const { pauseAt, batch = DEFAULT_MIGRATE_BATCH } = options;
   const { slot: moving, source, target } = endsOf(kit, call, options);
-  if (pauseAt !== undefined) checkValue(call, movePoint(), pauseAt, 'pauseAt');
+  if (pauseAt !== undefined) checkValue(call, migrationPausePointSchema(), pauseAt, 'pauseAt');
   const move = new SlotMove(kit, moving, source, target, batch);
   await move.begin();
   try {
@@ -56,12 +56,13 @@ function endsOf(
   call: string,
   { slot, key, to }: Pick<MigrateSlotOptions, 'slot' | 'key' | 'to'>,
 ): Pick<SlotMove, 'slot' | 'source' | 'target'> {
-  if ((slot === undefined) === (key === undefined)) invalid(call, 'takes either a slot or a key');
+  if ((slot === undefined) === (key === undefined))
+    throwInvalidArgument(call, 'takes either a slot or a key');
   const moving = slot ?? slotForKey(key as string);
   const source = kit.nodes.nodeForSlot(moving);
-  const target = checkMaster(call, 'to', to);
-  if (source === target) invalid(call, `${target.name} already owns slot ${moving}`);
+  const target = requireRunningMaster(call, 'to', to);
+  if (source === target) throwInvalidArgument(call, `${target.name} already owns slot ${moving}`);
   if (source.state !== 'running')
-    invalid(call, `${source.name}, which has slot ${moving}, is ${source.state}`);
+    throwInvalidArgument(call, `${source.name}, which has slot ${moving}, is ${source.state}`);
   return { slot: moving, source, target };
 }

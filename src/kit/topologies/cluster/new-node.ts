@@ -3,17 +3,17 @@
  * libraries to copy to it, and creates it.
  */
 
-import { assertAble } from '../../../api/refusals.js';
-import { invalid } from '../../../base/arguments.js';
+import { assertBackendSupports } from '../../../api/refusals.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { modulesProblem } from '../../../server/modules/index.js';
-import { isReadable, RDB_VERSION_72, RDB_VERSION_VALKEY } from '../../../server/rdb/rdb-file.js';
+import { canReadRdbVersion, RDB_VERSION_72, RDB_VERSION_VALKEY } from '../../../server/rdb/rdb-file.js';
 import { type RedisVersion, releaseOf } from '../../../server/releases/releases.js';
 import { isSince } from '../../../server/releases/since.js';
-import type { Instance, NodePlan } from '../../backends/backend.js';
+import type { BackendNode, NewNodeOptions } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
-import { bytesFrom } from '../../testkit/nodes/operator.js';
+import { runOnNodeForBytes } from '../../testkit/nodes/admin-commands.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { emptiestZone, hasZones, zoneDirective } from '../../testkit/nodes/zones.js';
+import { emptiestZone, supportsZones, zoneDirective } from '../../testkit/nodes/zones.js';
 
 const CALL = 'addNode()';
 
@@ -28,11 +28,14 @@ export function planNewNode(
   { version, master, zone }: NewNode,
   zones: readonly string[],
   members: readonly TestNode[],
-): NodePlan {
+): NewNodeOptions {
   if (master !== null) checkRdbFormat(version, master);
-  if (!hasZones(version)) {
+  if (!supportsZones(version)) {
     if (zone !== undefined)
-      invalid(CALL, `zone needs Valkey, such as version: 'valkey-9.1' (this node would be ${version})`);
+      throwInvalidArgument(
+        CALL,
+        `zone needs Valkey, such as version: 'valkey-9.1' (this node would be ${version})`,
+      );
     return { version };
   }
   const peers =
@@ -49,8 +52,11 @@ function checkRdbFormat(version: RedisVersion, master: TestNode): void {
   const writes = releaseOf(master.version).rdbVersion;
   // A Valkey 9 master sends the RDB format of Redis 7.2 to a replica that cannot read Valkey's own format.
   const sends = writes >= RDB_VERSION_VALKEY && reads < RDB_VERSION_VALKEY ? RDB_VERSION_72 : writes;
-  if (isReadable(sends, reads, master.instance.node.config.values['rdb-version-check'] === 'relaxed')) return;
-  invalid(
+  if (
+    canReadRdbVersion(sends, reads, master.backendNode.node.config.values['rdb-version-check'] === 'relaxed')
+  )
+    return;
+  throwInvalidArgument(
     CALL,
     `a ${version} node cannot replicate ${master.name} (${master.version}), because it cannot read RDB format version ${sends}. Choose another version, or copy the data with snapshot() and restore().`,
   );
@@ -62,30 +68,42 @@ function checkRdbFormat(version: RedisVersion, master: TestNode): void {
  * @returns the source code of each library. Unlike FUNCTION DUMP, it also loads on an older release.
  */
 export async function librariesToCopy(
-  { pump }: Kit,
+  { clockController }: Kit,
   masters: readonly TestNode[],
   version: RedisVersion,
 ): Promise<Buffer[]> {
   const running = masters.filter(({ state }) => state === 'running');
   if (running.length === 0)
-    invalid(CALL, 'functions needs a running master to copy from; restart() or resume() one first');
+    throwInvalidArgument(
+      CALL,
+      'functions needs a running master to copy from; restart() or resume() one first',
+    );
   for (const master of running.filter((node) => isSince(node.version, '7.0'))) {
-    const libraries = (await bytesFrom(master, pump, 'FUNCTION', 'LIST', 'WITHCODE')) as Buffer[][];
+    const libraries = (await runOnNodeForBytes(
+      master,
+      clockController,
+      'FUNCTION',
+      'LIST',
+      'WITHCODE',
+    )) as Buffer[][];
     if (libraries.length === 0) continue;
     if (!isSince(version, '7.0'))
-      invalid(CALL, `functions needs version '7.0' or later (this node would be ${version})`);
+      throwInvalidArgument(CALL, `functions needs version '7.0' or later (this node would be ${version})`);
     return libraries.map((fields) => fields.at(-1) as Buffer);
   }
   return [];
 }
 
-export async function createInstance({ backend, members }: Kit, plan: NodePlan): Promise<Instance> {
+export async function createBackendNode(
+  { backend, members }: Kit,
+  plan: NewNodeOptions,
+): Promise<BackendNode> {
   const { version = backend.version } = plan;
   if (version !== backend.version)
-    assertAble('addNode() of another release', backend, { needs: ['mixed-releases'] });
+    assertBackendSupports('addNode() of another release', backend, { needs: ['mixed-releases'] });
   const problem = modulesProblem(backend.modulesFor?.(version) ?? [], version);
-  if (problem !== null) invalid(CALL, problem);
-  backend.reusePortsExcept?.(members.map(({ instance }) => instance));
-  const [instance] = await backend.createNodes(1, () => [plan]);
-  return instance as Instance;
+  if (problem !== null) throwInvalidArgument(CALL, problem);
+  backend.reusePortsExcept?.(members.map(({ backendNode }) => backendNode));
+  const [backendNode] = await backend.createNodes(1, () => [plan]);
+  return backendNode as BackendNode;
 }

@@ -4,9 +4,9 @@
  */
 
 import type { Kit } from '../../testkit/kit.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Goal } from '../../testkit/time/conditions.js';
+import type { ExtendableCondition } from '../../testkit/time/conditions.js';
 
 /** In a cluster of up to this many nodes, news spreads well within the usual limit of a wait. */
 const FEW_NODES = 32;
@@ -18,7 +18,7 @@ const FEW_NODES = 32;
 const NEWS_MS_PER_NODE = 10_000;
 
 /** One thing that keeps a goal from holding. */
-export interface Obstacle {
+export interface WaitObstacle {
   /** A quick check. It may be true only if a full search would find an obstacle too. */
   stands(): boolean;
   /** Whether it ends by itself, when a node gets a message that no fault keeps from it. */
@@ -26,14 +26,14 @@ export interface Obstacle {
 }
 
 /** The nodes that a goal is about. They can change during the wait. */
-export interface Scope {
+export interface NodeSubset {
   readonly nodes: readonly TestNode[];
   /** Whether `nodes` has both. It may answer false if it would take long to find out. */
   has(one: TestNode, other?: TestNode): boolean;
 }
 
 /** The members that `counts` selects. */
-export function scopeOf(members: readonly TestNode[], counts: (node: TestNode) => boolean): Scope {
+export function nodeSubsetOf(members: readonly TestNode[], counts: (node: TestNode) => boolean): NodeSubset {
   const has = (node: TestNode): boolean => counts(node) && members.includes(node);
   return {
     get nodes() {
@@ -47,8 +47,11 @@ export function scopeOf(members: readonly TestNode[], counts: (node: TestNode) =
  * A goal that holds when there is no obstacle.
  * @param search yields the obstacles one by one, so that a check can stop at the first.
  */
-export function goalOf({ members }: Pick<Kit, 'members'>, search: () => Iterable<Obstacle>): Goal {
-  let last: Obstacle | undefined;
+export function noObstaclesCondition(
+  { members }: Pick<Kit, 'members'>,
+  search: () => Iterable<WaitObstacle>,
+): ExtendableCondition {
+  let last: WaitObstacle | undefined;
   return {
     holds() {
       if (last?.stands() === true) return false;
@@ -64,29 +67,29 @@ export function goalOf({ members }: Pick<Kit, 'members'>, search: () => Iterable
 }
 
 /** Yields an obstacle for each node of the scope for which `isInTheWay` is true. */
-export function* nodesInTheWay(
-  scope: Scope,
+export function* nodeObstacles(
+  scope: NodeSubset,
   isInTheWay: (node: TestNode) => boolean,
   isNews: (node: TestNode) => boolean = () => false,
-): Generator<Obstacle> {
+): Generator<WaitObstacle> {
   for (const node of scope.nodes)
     if (isInTheWay(node))
       yield { stands: () => scope.has(node) && isInTheWay(node), isNews: () => isNews(node) };
 }
 
 /** Whether the viewer flags the subject as PFAIL or FAIL. */
-export function suspects(viewer: TestNode, subject: TestNode): boolean {
-  const seen = stateOf(viewer)?.nodes.get(subject.id);
+export function flagsAsFailing(viewer: TestNode, subject: TestNode): boolean {
+  const seen = clusterStateOf(viewer)?.nodes.get(subject.id);
   return seen !== undefined && (seen.isFailing || seen.isPossiblyFailing);
 }
 
 /** Whether the next ping between the two nodes will update the viewer's entry for the subject. */
-export function willHearOf({ links }: Pick<Kit, 'links'>, viewer: TestNode, subject: TestNode): boolean {
+export function willLearnByPing({ links }: Pick<Kit, 'links'>, viewer: TestNode, subject: TestNode): boolean {
   return (
     subject.state === 'running' &&
-    stateOf(viewer)?.nodes.get(subject.id) !== undefined &&
-    !suspects(viewer, subject) &&
-    viewer.instance.busFilter === null &&
+    clusterStateOf(viewer)?.nodes.get(subject.id) !== undefined &&
+    !flagsAsFailing(viewer, subject) &&
+    viewer.backendNode.busFilter === null &&
     !links.silences('bus', viewer, subject)
   );
 }

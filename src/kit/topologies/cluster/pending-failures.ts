@@ -4,30 +4,33 @@
  */
 
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
-import type { UnderWay } from '../../backends/backend.js';
+import type { ActivityInProgress } from '../../backends/backend.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 
 /**
  * Describes a node failure that the cluster has yet to detect or recover from; null if there is none.
  * @param problem why the cluster is not healthy; null if it is.
  */
-export function pendingFailures(nodes: readonly TestNode[], problem: string | null): UnderWay | null {
+export function pendingFailures(
+  nodes: readonly TestNode[],
+  problem: string | null,
+): ActivityInProgress | null {
   if (problem === null) return unnoticedFailure(nodes);
   const lost = nodes.find((node) => !node.isRunning && isIrreplaceable(node, nodes));
   return lost === undefined
-    ? { words: problem, isTransient: true }
-    : { words: `${lost.name} is stopped`, isTransient: false };
+    ? { description: problem, isTransient: true }
+    : { description: `${lost.name} is stopped`, isTransient: false };
 }
 
 /** Reports a stopped node that not all others have flagged as failing yet; null if there is none. */
-function unnoticedFailure(nodes: readonly TestNode[]): UnderWay | null {
+function unnoticedFailure(nodes: readonly TestNode[]): ActivityInProgress | null {
   const stopped = nodes.find(
     (node) =>
       !node.isRunning && viewsOf(node, nodes).some((seen) => !seen.isFailing && !seen.isPossiblyFailing),
   );
   return stopped === undefined
     ? null
-    : { words: `the failure of ${stopped.name} has not been detected`, isTransient: true };
+    : { description: `the failure of ${stopped.name} has not been detected`, isTransient: true };
 }
 
 /** Whether the node is a master that no automatic failover can replace. */
@@ -40,5 +43,5 @@ function isIrreplaceable(node: TestNode, nodes: readonly TestNode[]): boolean {
 function viewsOf({ id }: TestNode, nodes: readonly TestNode[]): ClusterNode[] {
   return nodes
     .filter(({ isRunning }) => isRunning)
-    .flatMap(({ instance }) => instance.node.cluster?.state.nodes.get(id) ?? []);
+    .flatMap(({ backendNode }) => backendNode.node.cluster?.state.nodes.get(id) ?? []);
 }

@@ -7,16 +7,16 @@
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
 import {
-  beginToServe,
   followMyMaster,
-  hearIntroductions,
-  introductionOf,
+  initialPingOf,
+  receiveInitialPings,
+  skipWritableDelay,
 } from '../../../server/cluster/membership/preconfigured-start.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
-import { passIdly } from '../../../server/node/lifecycle/idle.js';
-import { joinMembers, type Member } from '../../../server/virtual-network/lazy-links.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
+import { applySkippedIdleTime } from '../../../server/node/lifecycle/idle.js';
+import { type LinkedNode, linkAllNodes } from '../../../server/virtual-network/lazy-links.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
-import { beginFormation } from '../../testkit/time/seeded-run.js';
+import { reseedForStart } from '../../testkit/time/seeded-run.js';
 import { syncReplicasNow } from '../replication.js';
 
 /**
@@ -24,33 +24,34 @@ import { syncReplicasNow } from '../replication.js';
  * @param startTimeMs the virtual time at which the user gets the cluster; the nodes are idle until then. Null
  * for right away.
  */
-export function startTogether(
-  pump: RealTimePump,
+export function startAsFormedCluster(
+  clockController: ClockController,
   processes: readonly NodeProcess[],
   startTimeMs: number | null,
 ): void {
-  let members: readonly Member[] = [];
-  pump.input(() => {
-    beginFormation(pump, processes);
+  let members: readonly LinkedNode[] = [];
+  clockController.input(() => {
+    reseedForStart(clockController, processes);
     for (const process of processes) process.start();
     members = processes.map((process) => ({ process, state: stateOf(process) }));
-    joinMembers(members);
+    linkAllNodes(members);
     for (const { process, state } of members) {
       process.deliver(() => {
-        beginToServe(state);
+        skipWritableDelay(state);
         followMyMaster(state);
       });
     }
   });
 
-  syncReplicasNow(pump, processes);
+  syncReplicasNow(clockController, processes);
 
   // Give the replicas an offset above 0, as their master's first ping does, so that CLUSTER SLOTS lists them.
-  if (startTimeMs === null) pump.input(() => pingReplicas(processes));
-  else skipIdleUntil(pump, processes, startTimeMs);
-  pump.input(() => {
-    const introductions = new Map(members.map(({ state }) => [state.myself.id, introductionOf(state)]));
-    for (const { process, state } of members) process.deliver(() => hearIntroductions(state, introductions));
+  if (startTimeMs === null) clockController.input(() => pingReplicas(processes));
+  else skipIdleUntil(clockController, processes, startTimeMs);
+  clockController.input(() => {
+    const introductions = new Map(members.map(({ state }) => [state.myself.id, initialPingOf(state)]));
+    for (const { process, state } of members)
+      process.deliver(() => receiveInitialPings(state, introductions));
   });
 }
 
@@ -66,11 +67,15 @@ export function keepReplicasInPlace(processes: readonly NodeProcess[]): void {
 }
 
 /** Skips the clock forward to `timeMs`, unless an event is due before then. */
-export function skipIdleUntil(pump: RealTimePump, processes: readonly NodeProcess[], timeMs: number): void {
-  const restMs = timeMs - pump.clock.nowMs();
-  if (restMs <= 0 || pump.clock.nextEventMs <= timeMs) return;
+export function skipIdleUntil(
+  clockController: ClockController,
+  processes: readonly NodeProcess[],
+  timeMs: number,
+): void {
+  const restMs = timeMs - clockController.clock.nowMs();
+  if (restMs <= 0 || clockController.clock.nextEventMs <= timeMs) return;
   const nodes = processes.map(({ node }) => node);
-  pump.skip(restMs, () => passIdly(nodes, restMs));
+  clockController.skip(restMs, () => applySkippedIdleTime(nodes, restMs));
 }
 
 /**

@@ -4,9 +4,9 @@ import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import { isDataTooOld } from '../../../server/cluster/failover/election.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
 import type { Kit } from '../../testkit/kit.js';
-import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { missingMajority } from './majority.js';
+import { explainMissingMajority } from './majority.js';
 import { cutOffNodes } from './majority-side.js';
 
 /** The masters that are stopped, paused or cut off, and whose slots no other node has taken over. */
@@ -37,14 +37,15 @@ export function electionObstacles(kit: Kit): string[] {
 
 /** Why the replica cannot be elected, as the end of a sentence and a remedy; null if it can. */
 function obstacleOf(kit: Kit, replica: TestNode): string | null {
-  const state = stateOf(replica);
+  const state = clusterStateOf(replica);
   if (state === null)
     return 'is stopped. Bring the master back, because a restarted replica must sync before it can be elected.';
   if (replica.state === 'paused') return 'is paused. Call its resume().';
   if (isCutOffFromVoters(kit, replica, state))
     return 'is cut off from the masters that would elect it. End the partition or the other fault on its links.';
   // A forced failover needs votes too.
-  const orForce = missingMajority(kit) === undefined ? ", or use failover(replica, { mode: 'force' })" : '';
+  const orForce =
+    explainMissingMajority(kit) === undefined ? ", or use failover(replica, { mode: 'force' })" : '';
   if (state.myself.hasFlag(NodeFlag.NOFAILOVER))
     return `is forbidden to fail over by cluster-replica-no-failover. Set that to no${orForce}.`;
   if (!isDataTooOld(state, state.host.nowMs())) return null;

@@ -1,24 +1,26 @@
 /** Why the Sentinels have not replaced a primary that is dead or cut off, for timeouts and the web UI. */
-import { counted, listed } from '../../../base/words.js';
+import { abbreviateList, countWithNoun } from '../../../base/words.js';
 import type { SentinelView } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { priorityOf } from '../replication.js';
-import type { Roster } from './roster.js';
+import { replicaPriorityOf } from '../replication.js';
+import type { MemberList } from './member-list.js';
 
 interface Group {
   readonly primary: TestNode;
   readonly dataNodes: readonly TestNode[];
   readonly sentinels: readonly TestNode[];
-  readonly roster: Pick<Roster, 'announcementProblem'>;
+  readonly memberList: Pick<MemberList, 'announcementProblem'>;
   viewOf(sentinel: TestNode): SentinelView | undefined;
   reaches(sentinel: TestNode, node: TestNode): boolean;
 }
 
 /** @returns the reason if wrong announced addresses hide all of these replicas from the Sentinels; else null. */
-export function unknownReplicas(group: Group, replicas: readonly TestNode[]): string | null {
+export function whyReplicasAreUnknown(group: Group, replicas: readonly TestNode[]): string | null {
   const problems = replicas.map((node) =>
-    group.sentinels.some((one) => group.reaches(one, node)) ? null : group.roster.announcementProblem(node),
+    group.sentinels.some((one) => group.reaches(one, node))
+      ? null
+      : group.memberList.announcementProblem(node),
   );
   return problems.includes(null) ? null : (problems[0] ?? null);
 }
@@ -43,7 +45,7 @@ export function failoverObstacle(
   const quorum = Math.min(...views.map((view) => view.quorum));
   const majority = (sentinels.length >> 1) + 1;
   if (primary.state === 'running' && missing.length < quorum)
-    return `a partition separates ${listed(missing.map(({ name }) => name))} from the primary`;
+    return `a partition separates ${abbreviateList(missing.map(({ name }) => name))} from the primary`;
   if (running.length < quorum) return 'too few Sentinels run for the quorum';
   if (running.length < majority)
     return `a leader needs the votes of ${majority} Sentinels, a majority of all`;
@@ -51,19 +53,19 @@ export function failoverObstacle(
   const leaders = missing.filter((one) => running.filter((other) => reaches(one, other)).length >= needed);
   if (leaders.length === 0) return `a partition keeps every Sentinel from the ${needed} votes that it needs`;
   const replicas = dataNodes.filter((node) => node !== primary && node.state === 'running');
-  const eligible = replicas.filter((node) => priorityOf(node) > 0);
+  const eligible = replicas.filter((node) => replicaPriorityOf(node) > 0);
   if (replicas.length === 0) return 'no replica is running';
   if (eligible.length === 0) return 'every running replica has replica-priority 0';
   if (!leaders.some((leader) => eligible.some((node) => reaches(leader, node))))
     return 'a partition separates the Sentinels from the replicas';
-  const misannounced = sentinels.flatMap((one) => topology.roster.announcementProblem(one) ?? []);
+  const misannounced = sentinels.flatMap((one) => topology.memberList.announcementProblem(one) ?? []);
   const hidden = needed > 1 && misannounced.length === sentinels.length ? misannounced[0] : undefined;
-  const unknown = hidden ?? unknownReplicas(topology, eligible);
+  const unknown = hidden ?? whyReplicasAreUnknown(topology, eligible);
   if (unknown !== null || which === 'lasting') return unknown;
   const tilted = views.filter(({ isTilted }) => isTilted).length;
   if (views.length - tilted < quorum)
-    return `TILT mode, after a pause or a clock jump, holds back ${counted(tilted, 'Sentinel')}`;
-  const { port } = primary.instance.addressForNodes;
+    return `TILT mode, after a pause or a clock jump, holds back ${countWithNoun(tilted, 'Sentinel')}`;
+  const { port } = primary.backendNode.addressForNodes;
   const waiting = views.filter((view) => view.peerAt(port)?.isDown === false);
   if (views.length - waiting.length >= quorum) return null;
   return `down-after-milliseconds (${Math.min(...waiting.map(({ downAfterMs }) => downAfterMs))}) has not passed yet`;

@@ -2,14 +2,14 @@
 import { assertNotCancelled, uninterrupted } from '../../../api/calls/cancellation.js';
 import { MAX_REPLICAS, MAX_SENTINELS } from '../../../api/start-options.js';
 import type { AddReplicaOptions } from '../../../api/types/topology.js';
-import { invalid } from '../../../base/arguments.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { chooseVersion } from '../../../server/io/choose-version.js';
 import type { Kit } from '../../testkit/kit.js';
-import { runOn } from '../../testkit/nodes/operator.js';
+import { runOnNode } from '../../testkit/nodes/admin-commands.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { createInstance, planNewNode } from '../cluster/new-node.js';
-import { followsOldAddress, hasStreamFault, isStarting, syncProblem } from '../replication.js';
+import { createBackendNode, planNewNode } from '../cluster/new-node.js';
+import { followsOldAddress, hasReplicationFault, isLoadingData, syncProblem } from '../replication.js';
 import { failoverObstacle } from './failover-obstacle.js';
 import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
 import { promotionLimitMs } from './sentinel-failover.js';
@@ -24,14 +24,17 @@ const DISCOVERY_MS = 60_000;
 
 type GroupKit = Kit<SentinelTopology>;
 
-export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Promise<TestNode> {
+export async function addGroupReplica(kit: GroupKit, options: AddReplicaOptions): Promise<TestNode> {
   const call = 'addNode()';
   const { topology } = kit;
   let master = await primaryToJoin(kit, call);
-  if (topology.dataNodes.length > MAX_REPLICAS) invalid(call, `a group has at most ${MAX_REPLICAS} replicas`);
+  if (topology.dataNodes.length > MAX_REPLICAS)
+    throwInvalidArgument(call, `a group has at most ${MAX_REPLICAS} replicas`);
   const version = chooseVersion(options.version) ?? kit.backend.version;
   const release = planNewNode({ version, master, zone: undefined }, [], []);
-  const node = await topology.roster.add('redis', (plan) => createInstance(kit, { ...release, ...plan }));
+  const node = await topology.memberList.add('redis', (plan) =>
+    createBackendNode(kit, { ...release, ...plan }),
+  );
   await start(kit, call, node);
   const isFound = (): boolean =>
     node.master !== null &&
@@ -48,10 +51,10 @@ export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Pro
     // Point the new replica at the new primary, because a failover reconfigures only the replicas that the
     // Sentinels had already discovered.
     master = topology.primary;
-    const { ip, port } = topology.roster.addressOf(master);
-    await runOn(node, kit.pump, 'REPLICAOF', ip, port);
+    const { ip, port } = topology.memberList.addressOf(master);
+    await runOnNode(node, kit.clockController, 'REPLICAOF', ip, port);
     // Ignore an error, as a Sentinel does, because the command CONFIG may be disabled.
-    await runOn(node, kit.pump, 'CONFIG', 'REWRITE').catch(() => {});
+    await runOnNode(node, kit.clockController, 'CONFIG', 'REWRITE').catch(() => {});
   }
 }
 
@@ -60,8 +63,8 @@ export async function addSentinel(kit: GroupKit): Promise<SentinelNode> {
   const { topology, members } = kit;
   await primaryToJoin(kit, call);
   if (topology.sentinels.length >= MAX_SENTINELS)
-    invalid(call, `a group has at most ${MAX_SENTINELS} Sentinels`);
-  const node = await topology.roster.add('sentinel', (plan) => createInstance(kit, plan));
+    throwInvalidArgument(call, `a group has at most ${MAX_SENTINELS} Sentinels`);
+  const node = await topology.memberList.add('sentinel', (plan) => createBackendNode(kit, plan));
   await start(kit, call, node);
   const isFound = (): boolean =>
     members.every((other) => hasFound(kit, node, other)) &&
@@ -78,16 +81,17 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   const { topology, members, time } = kit;
   // An overlapping call may have removed the node.
   if (!members.includes(node)) return;
-  if (node === topology.primary) invalid(call, `${node.name} is the primary. Call failover() first.`);
+  if (node === topology.primary)
+    throwInvalidArgument(call, `${node.name} is the primary. Call failover() first.`);
   if (topology.sentinels.every((one) => one === node))
-    invalid(call, `${node.name} is the last Sentinel. Call addSentinel() first.`);
+    throwInvalidArgument(call, `${node.name} is the last Sentinel. Call addSentinel() first.`);
   await runningPrimary(kit, call);
   // Remove a Sentinel after a pending failover, which may need its vote. Remove a replica before that
   // failover, so that it is not promoted.
   const isSentinel = !topology.dataNodes.includes(node);
   if (isSentinel) await untilSafeToReset(kit);
   await node.kill();
-  topology.roster.remove(node);
+  topology.memberList.remove(node);
   if (!isSentinel) await untilSafeToReset(kit);
   // Reset the Sentinels one at a time, because a Sentinel that knows no others could elect itself.
   for (const sentinel of topology.sentinels) {
@@ -96,7 +100,7 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
     // for the coming failover.
     const { primary } = topology;
     if (isFailoverAhead(kit) && kit.links.separates('replication', sentinel, primary)) continue;
-    await runOn(sentinel, kit.pump, 'SENTINEL', 'RESET', topology.shape.name);
+    await runOnNode(sentinel, kit.clockController, 'SENTINEL', 'RESET', topology.shape.name);
     await time.settle();
     await time.runUntil(() => members.every((other) => hasFound(kit, sentinel, other)), {
       timeout: DISCOVERY_MS,
@@ -114,11 +118,11 @@ async function untilSafeToReset(kit: GroupKit): Promise<void> {
   const willReconfigure = (sentinel: TestNode, node: TestNode): boolean =>
     node !== topology.primary &&
     node.state === 'running' &&
-    !isStarting(node) &&
+    !isLoadingData(node) &&
     node.master !== topology.primary &&
     knows(topology, sentinel, node) &&
     !links.silences('replication', sentinel, node) &&
-    !topology.roster.isUnresolvable(node);
+    !topology.memberList.isUnresolvable(node);
   const isDone = (sentinel: TestNode): boolean =>
     sentinel.state !== 'running' ||
     links.silences('replication', sentinel, topology.primary) ||
@@ -139,7 +143,7 @@ async function untilSafeToReset(kit: GroupKit): Promise<void> {
  */
 function knows(topology: SentinelTopology, sentinel: TestNode, node: TestNode): boolean {
   const view = topology.viewOf(sentinel);
-  const { ip: host, port } = topology.roster.addressOf(node);
+  const { ip: host, port } = topology.memberList.addressOf(node);
   return view?.peerAt(port) !== undefined || view?.hasReplicaNamed?.(host) === true;
 }
 
@@ -185,24 +189,30 @@ async function runningPrimary({ topology, time, hostnames }: GroupKit, call: str
   const running = topology.sentinels.filter((one) => one.state === 'running' && topology.viewOf(one));
   const isLost = running.length > 0 && running.every((one) => topology.namedBy(one) === undefined);
   if (hostnames.addresses.areOwn && isLost)
-    invalid(
+    throwInvalidArgument(
       call,
       `the Sentinels do not know the current address of the primary ${primary.name}, as after reschedule(). Advance the clock past down-after-milliseconds, so that they find or replace it.`,
     );
   if (primary.state === 'running') return primary;
-  return invalid(call, `the primary ${primary.name} is ${primary.state}. Call waitFor('ok') first.`);
+  return throwInvalidArgument(
+    call,
+    `the primary ${primary.name} is ${primary.state}. Call waitFor('ok') first.`,
+  );
 }
 
 async function start(kit: GroupKit, call: string, node: TestNode): Promise<void> {
   try {
-    kit.pump.input(() => node.instance.start());
-    await node.instance.settled?.();
+    kit.clockController.input(() => node.backendNode.start());
+    await node.backendNode.settled?.();
     kit.addresses.assign(node);
   } catch (error) {
     await uninterrupted(() => node.kill());
-    kit.topology.roster.remove(node);
+    kit.topology.memberList.remove(node);
     if (error instanceof ConfigError)
-      invalid(call, `release ${node.version} does not start with this group's config: ${error.message}`);
+      throwInvalidArgument(
+        call,
+        `release ${node.version} does not start with this group's config: ${error.message}`,
+      );
     throw error;
   }
 }
@@ -213,21 +223,21 @@ async function start(kit: GroupKit, call: string, node: TestNode): Promise<void>
  */
 function hasFound(kit: GroupKit, sentinel: TestNode, other: TestNode): boolean {
   const { topology, links } = kit;
-  const { primary, roster } = topology;
+  const { primary, memberList } = topology;
   // Give up on a member whose hostname will still resolve to its old address when the discovery times out.
-  const isNameLate = kit.hostnames.remainingDelayMs > DISCOVERY_MS && roster.hasOutdatedName(other);
+  const isNameLate = kit.hostnames.remainingDelayMs > DISCOVERY_MS && memberList.hasOutdatedName(other);
   const isCutOff = (node: TestNode): boolean =>
-    node.state !== 'running' || isStarting(node) || links.separates('replication', node, primary);
+    node.state !== 'running' || isLoadingData(node) || links.separates('replication', node, primary);
   return (
     other === sentinel ||
     topology.reaches(sentinel, other) ||
     [sentinel, other].some(isCutOff) ||
     links.silences('replication', sentinel, other) ||
     followsOldAddress(kit, other) ||
-    (hasStreamFault(links, other) && !other.instance.node.replication.isMasterLinkUp()) ||
-    (other !== primary && (roster.isUnresolvable(other) || isNameLate)) ||
+    (hasReplicationFault(links, other) && !other.backendNode.node.replication.isMasterLinkUp()) ||
+    (other !== primary && (memberList.isUnresolvable(other) || isNameLate)) ||
     // Sentinels discover data nodes in the primary's list of replicas, so they never find one that is still a
     // master, or that announces a wrong address.
-    (other !== primary && (other.role === 'master' || roster.announcementProblem(other) !== null))
+    (other !== primary && (other.role === 'master' || memberList.announcementProblem(other) !== null))
   );
 }

@@ -11,7 +11,7 @@ export function rediscoveryMs(
   { topology, hostnames }: Kit<SentinelTopology>,
   nodes: readonly TestNode[],
 ): number {
-  if (!nodes.some((node) => node.instance.builtIn?.machine)) return 0;
+  if (!nodes.some((node) => node.backendNode.builtIn?.machine)) return 0;
   const running = topology.sentinels.filter(({ state }) => state === 'running');
   return (
     hostnames.remainingDelayMs + Math.max(0, ...running.map((one) => topology.viewOf(one)?.downAfterMs ?? 0))
@@ -23,5 +23,5 @@ export function rediscoveryMs(
  * although it may still consider the node connected.
  */
 export function usesOldAddress(topology: SentinelTopology, sentinel: TestNode, node: TestNode): boolean {
-  return topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port)?.isAtOldAddress === true;
+  return topology.viewOf(sentinel)?.peerAt(node.backendNode.addressForNodes.port)?.isAtOldAddress === true;
 }

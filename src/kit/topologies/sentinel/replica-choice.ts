@@ -4,7 +4,7 @@
  */
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { isStarting } from '../replication.js';
+import { isLoadingData } from '../replication.js';
 import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -27,10 +27,13 @@ const FIRST_OFFSET_MS = 12_000;
  * replication offset, and a loading replica reports 1. In a new group, the healthy replicas report less until
  * they have replicated a Sentinel's hello message.
  */
-export async function untilAheadOfLoading({ topology, time }: Kit<SentinelTopology>): Promise<void> {
+export async function untilLoadingReplicasRankLower({
+  topology,
+  time,
+}: Kit<SentinelTopology>): Promise<void> {
   const { primary } = topology;
-  const isLoaded = (): boolean => !primary.replicas.some(isStarting);
-  if (primary.state !== 'running' || primary.instance.node.replication.offset() > 1) return;
+  const isLoaded = (): boolean => !primary.replicas.some(isLoadingData);
+  if (primary.state !== 'running' || primary.backendNode.node.replication.offset() > 1) return;
   await time.runUntil(isLoaded, { timeout: FIRST_OFFSET_MS });
 }
 
@@ -44,9 +47,9 @@ export async function untilPrefersLiveReplica(
   candidates: readonly TestNode[],
 ): Promise<boolean> {
   const { topology, links, time } = kit;
-  const peerOf = (node: TestNode) => topology.viewOf(leader)?.peerAt(node.instance.addressForNodes.port);
+  const peerOf = (node: TestNode) => topology.viewOf(leader)?.peerAt(node.backendNode.addressForNodes.port);
   const isSilent = (node: TestNode): boolean =>
-    node.state !== 'running' || isStarting(node) || links.silences('replication', leader, node);
+    node.state !== 'running' || isLoadingData(node) || links.silences('replication', leader, node);
   const hasMoved = (node: TestNode): boolean => usesOldAddress(topology, leader, node);
   const mayChoose = (node: TestNode): boolean => {
     const peer = peerOf(node);
@@ -56,7 +59,9 @@ export async function untilPrefersLiveReplica(
   // A paused or loading replica still accepts TCP connections, so the Sentinel will soon reconnect to it, and
   // could then promote it.
   const isAboutToReturn = (node: TestNode): boolean =>
-    (node.state === 'paused' || isStarting(node)) && peerOf(node)?.isConnected === false && mayChoose(node);
+    (node.state === 'paused' || isLoadingData(node)) &&
+    peerOf(node)?.isConnected === false &&
+    mayChoose(node);
   const prefersLiveReplica = (): boolean => {
     const view = topology.viewOf(leader);
     // A real Sentinel does not report which replica it prefers, so wait until it has ruled out every
@@ -73,7 +78,7 @@ export async function untilPrefersLiveReplica(
   if (prefersLiveReplica() || candidates.every(isSilent)) return false;
   await time.runUntil(prefersLiveReplica, {
     timeout:
-      candidates.some(hasMoved) || topology.dataNodes.some(isStarting)
+      candidates.some(hasMoved) || topology.dataNodes.some(isLoadingData)
         ? RECONNECT_MS + rediscoveryMs(kit, candidates)
         : MAX_SILENCE_MS + 1000,
   });

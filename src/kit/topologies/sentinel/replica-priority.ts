@@ -1,8 +1,8 @@
 /** Steers which replica the Sentinels promote, as an operator would: with `replica-priority`, of which the lowest above 0 wins. */
 import type { Kit } from '../../testkit/kit.js';
-import { pipelineOn, runOn } from '../../testkit/nodes/operator.js';
+import { pipelineOnNode, runOnNode } from '../../testkit/nodes/admin-commands.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { priorityOf } from '../replication.js';
+import { replicaPriorityOf } from '../replication.js';
 import { rediscoveryMs } from './rediscovery.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -10,16 +10,16 @@ import type { SentinelTopology } from './sentinel-topology.js';
 const NOTICE_MS = 25_000;
 
 /** Runs `work` while the Sentinels prefer `wanted` to its rivals, and then restores the priorities. */
-export async function whilePreferring(
+export async function withPreferredReplica(
   kit: Kit<SentinelTopology>,
   wanted: TestNode,
   rivals: readonly TestNode[],
   work: () => Promise<void>,
 ): Promise<void> {
-  const { topology, time, pump, links } = kit;
-  const changes = [wanted, ...rivals.filter((node) => priorityOf(node) === 1)].map((node) => ({
+  const { topology, time, clockController, links } = kit;
+  const changes = [wanted, ...rivals.filter((node) => replicaPriorityOf(node) === 1)].map((node) => ({
     node,
-    before: priorityOf(node),
+    before: replicaPriorityOf(node),
     meanwhile: node === wanted ? 1 : 2,
   }));
   const hasNoticed = (sentinel: TestNode): boolean =>
@@ -27,7 +27,7 @@ export async function whilePreferring(
     changes.every(
       ({ node, meanwhile }) =>
         links.silences('replication', sentinel, node) ||
-        topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port)?.priority === meanwhile,
+        topology.viewOf(sentinel)?.peerAt(node.backendNode.addressForNodes.port)?.priority === meanwhile,
     );
   // Wait longer if a failover is still in progress, because until its end a Sentinel does not list the old
   // primary as a replica.
@@ -35,7 +35,7 @@ export async function whilePreferring(
   const busyMs = isBusy ? topology.shape.failoverTimeoutMs : 0;
   try {
     for (const { node, meanwhile } of changes)
-      await runOn(node, pump, 'CONFIG', 'SET', 'replica-priority', meanwhile);
+      await runOnNode(node, clockController, 'CONFIG', 'SET', 'replica-priority', meanwhile);
     await time.waitFor(() => topology.sentinels.every(hasNoticed), {
       timeout: NOTICE_MS + busyMs + rediscoveryMs(kit, [wanted, ...rivals]),
       what: `the Sentinels to see the replica-priority of ${wanted.name}`,
@@ -45,7 +45,7 @@ export async function whilePreferring(
     // CONFIG REWRITE is needed, because the Sentinels have made the nodes save the temporary priorities.
     for (const { node, before } of changes)
       if (node.state === 'running')
-        await pipelineOn(node, pump, [
+        await pipelineOnNode(node, clockController, [
           ['CONFIG', 'SET', 'replica-priority', before],
           ['CONFIG', 'REWRITE'],
         ]);

@@ -1,7 +1,7 @@
 /** A client's connection to a Sentinel, without a socket. */
 import type { Duplex } from 'node:stream';
 import { bytesToByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
-import { decodeItem, ReplyDecoder, type ReplyItem } from '../../../server/resp/reply-decoder.js';
+import { decodeReplyItem, ReplyDecoder, type ReplyItem } from '../../../server/resp/reply-decoder.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
 
 export type SentinelReply = string | null | SentinelReply[];
@@ -28,7 +28,7 @@ export class SentinelClient {
 
   constructor(stream: Duplex, options: ClientOptions) {
     const decoder = new ReplyDecoder((frame) => {
-      const item = decodeItem(frame);
+      const item = decodeReplyItem(frame);
       const caller = this.#waiting.shift();
       if (caller === undefined) this.onMessage(replyOf(item));
       else if (item.type === '-') caller.reject(new Error(String(replyOf(item))));

@@ -1,10 +1,10 @@
 /** The sentinel.conf with which a Sentinel of a group starts, until it has rewritten it. */
 import type { ConfigValue } from '../../../server/config/config.js';
-import { directive } from '../../backends/backend.js';
+import { configuredDirective } from '../../backends/backend.js';
 
 type Directives = Readonly<Record<string, ConfigValue>>;
 
-export interface GroupShape {
+export interface GroupSettings {
   readonly name: string;
   /** The initial number of replicas. */
   readonly replicas: number;
@@ -23,7 +23,7 @@ export interface GroupShape {
   readonly sentinelConfig: Directives;
 }
 
-export interface Place {
+export interface HostAndPort {
   readonly host: string;
   readonly port: number;
 }
@@ -32,15 +32,15 @@ export interface Place {
 interface Knowledge {
   readonly id: string;
   readonly hostname: string | null;
-  readonly primary: Place;
-  readonly replicas: readonly Place[];
-  readonly sentinels: readonly (Place & { readonly id: string })[];
+  readonly primary: HostAndPort;
+  readonly replicas: readonly HostAndPort[];
+  readonly sentinels: readonly (HostAndPort & { readonly id: string })[];
 }
 
 /**
  * The arguments of a Sentinel's `sentinel` directives. Those of the user come last, and so take precedence.
  */
-export function sentinelLines(shape: GroupShape, known: Knowledge): string[] {
+export function sentinelConfigLines(shape: GroupSettings, known: Knowledge): string[] {
   const { name, quorum, downAfterMs, failoverTimeoutMs, config } = shape;
   const { id, hostname, primary, replicas, sentinels } = known;
   return [
@@ -59,22 +59,22 @@ export function sentinelLines(shape: GroupShape, known: Knowledge): string[] {
 }
 
 /** The value that the user gave a global `sentinel` directive; undefined if none. */
-export function sentinelSetting(shape: GroupShape, setting: string): string | undefined {
+export function sentinelSetting(shape: GroupSettings, setting: string): string | undefined {
   const lines = linesOfUser(shape).map((line) => line.trim().split(/\s+/));
   return lines.findLast(([name]) => name?.toLowerCase() === setting)?.[1]?.replace(/^(["'])(.*)\1$/, '$2');
 }
 
-function linesOfUser({ sentinelConfig }: GroupShape): string[] {
+function linesOfUser({ sentinelConfig }: GroupSettings): string[] {
   return [sentinelConfig['sentinel'] ?? []].flat().map(String);
 }
 
 /** Sentinels log in as the default user if it has `requirepass`, and otherwise as the replicas do. */
 function loginLines(name: string, config: Directives): string[] {
   const line = (option: string, from: string): string[] => {
-    const value = directive(config, from);
+    const value = configuredDirective(config, from);
     return value === '' ? [] : [`${option} ${name} ${quoted(value)}`];
   };
-  return directive(config, 'requirepass') === ''
+  return configuredDirective(config, 'requirepass') === ''
     ? [...line('auth-user', 'masteruser'), ...line('auth-pass', 'masterauth')]
     : line('auth-pass', 'requirepass');
 }

@@ -4,23 +4,28 @@
  */
 import { isIP } from 'node:net';
 import { Duplex } from 'node:stream';
-import { nextTurn } from '../../../runtime/natives.js';
+import { realSetImmediate } from '../../../runtime/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
 import { canonicalHost } from '../../routing/hosts.js';
-import { presentRules } from '../../routing/router.js';
-import { firstAnswer } from '../../routing/rule.js';
-import { hangUp } from '../../testkit/clients/ioredis-connector.js';
+import { currentRoutingRules } from '../../routing/router.js';
+import { firstRuleResult } from '../../routing/rule.js';
+import { closeAfterFlush } from '../../testkit/clients/ioredis-connector.js';
 import type { Kit } from '../../testkit/kit.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelClient } from './sentinel-client.js';
-import type { Place } from './sentinel-config.js';
-import { type Emit, type RedisOptions, SentinelDiscovery, type Target } from './sentinel-discovery.js';
+import type { HostAndPort } from './sentinel-config.js';
+import {
+  type DiscoveredAddress,
+  type ErrorEmitter,
+  type IoredisSentinelOptions,
+  SentinelDiscovery,
+} from './sentinel-discovery.js';
 
 /** @returns the class that ioredis instantiates for each client. */
 export function sentinelConnector(kit: Kit): unknown {
   return class extends SentinelConnector {
-    constructor(options: RedisOptions) {
+    constructor(options: IoredisSentinelOptions) {
       super(kit, options);
     }
   };
@@ -30,14 +35,14 @@ class SentinelConnector {
   /** Whether the client wants to be connected. ioredis reads this field on every connector. */
   connecting = false;
   readonly #kit: Kit;
-  readonly #options: RedisOptions;
+  readonly #options: IoredisSentinelOptions;
   readonly #discovery: SentinelDiscovery;
   /** Functions that each end one subscription of the failover detector. */
   #subscriptions: (() => void)[] = [];
   #stream: Duplex | null = null;
-  #role: Target['role'] | undefined;
+  #role: DiscoveredAddress['role'] | undefined;
 
-  constructor(kit: Kit, options: RedisOptions) {
+  constructor(kit: Kit, options: IoredisSentinelOptions) {
     if (options.sentinels?.length === 0) throw new Error('Requires at least one sentinel to connect to.');
     if (options.sentinels != null && !options.name) throw new Error('Requires the name of master.');
     this.#kit = kit;
@@ -45,7 +50,7 @@ class SentinelConnector {
     this.#discovery = new SentinelDiscovery(options, (place) => this.#open(place));
   }
 
-  async connect(emit: Emit): Promise<Duplex> {
+  async connect(emit: ErrorEmitter): Promise<Duplex> {
     this.connecting = true;
     const { sentinels, port, failoverDetector } = this.#options;
     const target = sentinels == null ? undefined : await this.#discovery.find(emit);
@@ -65,7 +70,7 @@ class SentinelConnector {
     this.connecting = false;
     this.#discovery.cancel();
     this.#unsubscribe();
-    if (this.#stream !== null) hangUp(this.#stream);
+    if (this.#stream !== null) closeAfterFlush(this.#stream);
   }
 
   /** ioredis connects again if the node does not have the role that the Sentinel said. */
@@ -76,9 +81,9 @@ class SentinelConnector {
   }
 
   /** Connects as a socket would. The Sentinels that the user has listed are also found by their port alone. */
-  #open({ host, port }: Place): Duplex {
+  #open({ host, port }: HostAndPort): Duplex {
     const { rules, hostnames, members } = this.#kit;
-    const outcome = firstAnswer([...rules, ...presentRules()], (rule) =>
+    const outcome = firstRuleResult([...rules, ...currentRoutingRules()], (rule) =>
       rule.route(canonicalHost(host), port, false),
     );
     if (outcome === 'hangs') return new DeadEnd(`getaddrinfo EAI_AGAIN ${host}`, LOOKUP_TIMEOUT_MS);
@@ -105,7 +110,7 @@ class SentinelConnector {
    * Stays subscribed to a Sentinel, with the delays of sentinelReconnectStrategy.
    * @returns a function that ends the subscription.
    */
-  #subscribe(place: Place): () => void {
+  #subscribe(place: HostAndPort): () => void {
     const { name, sentinelReconnectStrategy } = this.#options;
     let client: SentinelClient;
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -148,7 +153,7 @@ class DeadEnd extends Duplex {
   constructor(message: string, afterMs = 0) {
     super({ read: () => undefined, write: (_chunk, _encoding, done) => done() });
     const fail = () => this.destroy(Object.assign(new Error(message), { code: message.split(' ')[1] }));
-    const failure = afterMs === 0 ? void nextTurn(fail) : setTimeout(fail, afterMs);
+    const failure = afterMs === 0 ? void realSetImmediate(fail) : setTimeout(fail, afterMs);
     this.once('close', () => {
       clearTimeout(failure);
       clearTimeout(this.#timer);

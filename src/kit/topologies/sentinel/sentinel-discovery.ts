@@ -1,7 +1,7 @@
 /** Asks the Sentinels for a node in the order, and with the messages, of ioredis's own discovery. */
 import type { Duplex } from 'node:stream';
 import { SentinelClient, type SentinelReply } from './sentinel-client.js';
-import type { Place } from './sentinel-config.js';
+import type { HostAndPort } from './sentinel-config.js';
 
 /** A replica or a Sentinel as a Sentinel describes it. */
 type Fields = Readonly<Record<string, string>>;
@@ -9,13 +9,13 @@ type Preference = { readonly ip: string; readonly port: string; readonly prio?: 
 type Strategy = ((attempts: number) => unknown) | null;
 
 /** The options of ioredis, with its defaults filled in. */
-export interface RedisOptions {
+export interface IoredisSentinelOptions {
   readonly port?: number;
   readonly name?: string | null;
-  readonly sentinels?: readonly Partial<Place>[] | null;
+  readonly sentinels?: readonly Partial<HostAndPort>[] | null;
   readonly role?: 'master' | 'slave' | 'slave-master';
   readonly preferredSlaves?: Preference | readonly Preference[] | ((all: Fields[]) => Fields | null);
-  readonly natMap?: Readonly<Record<string, Place>> | ((address: string) => Place | null) | null;
+  readonly natMap?: Readonly<Record<string, HostAndPort>> | ((address: string) => HostAndPort | null) | null;
   readonly updateSentinels?: boolean;
   readonly connectTimeout?: number;
   readonly sentinelUsername?: string;
@@ -27,20 +27,20 @@ export interface RedisOptions {
   readonly failoverDetector?: boolean;
 }
 
-export interface Target extends Place {
+export interface DiscoveredAddress extends HostAndPort {
   readonly role: 'master' | 'slave';
 }
 
-export type Emit = (event: string, error: Error) => void;
+export type ErrorEmitter = (event: string, error: Error) => void;
 
 const CLOSED = 'Connection is closed.';
 
 export class SentinelDiscovery {
   isWanted = false;
-  readonly #options: RedisOptions;
-  readonly #open: (place: Place) => Duplex;
+  readonly #options: IoredisSentinelOptions;
+  readonly #open: (place: HostAndPort) => Duplex;
   /** The known Sentinels, in the order in which they are asked next. */
-  #known: Place[];
+  #known: HostAndPort[];
   /**
    * The position in the list of Sentinels: how many have been asked in the current pass. The next lookup
    * continues from this position, unless keepLastSentinel() is called.
@@ -48,7 +48,7 @@ export class SentinelDiscovery {
   #asked = 0;
   #client: SentinelClient | null = null;
 
-  constructor(options: RedisOptions, open: (place: Place) => Duplex) {
+  constructor(options: IoredisSentinelOptions, open: (place: HostAndPort) => Duplex) {
     this.#options = options;
     this.#open = open;
     this.#known = (options.sentinels ?? []).map(({ host, port }) => ({
@@ -58,7 +58,7 @@ export class SentinelDiscovery {
   }
 
   /** The known Sentinels, beginning with the one that answered last. */
-  get sentinels(): Place[] {
+  get sentinels(): HostAndPort[] {
     return rotated(this.#known, this.#asked - 1);
   }
 
@@ -68,7 +68,7 @@ export class SentinelDiscovery {
   }
 
   /** A new connection to a Sentinel, which logs in before its first command. */
-  connect(place: Place): SentinelClient {
+  connect(place: HostAndPort): SentinelClient {
     const { connectTimeout, sentinelCommandTimeout, sentinelUsername, sentinelPassword } = this.#options;
     const login = sentinelPassword ? ['AUTH', sentinelUsername || 'default', sentinelPassword] : null;
     return new SentinelClient(this.#open(place), {
@@ -84,12 +84,15 @@ export class SentinelDiscovery {
   }
 
   /** Goes round the Sentinels until one names a node, or sentinelRetryStrategy gives up. */
-  async find(emit: Emit): Promise<Target> {
+  async find(emit: ErrorEmitter): Promise<DiscoveredAddress> {
     const { role = 'master', sentinelRetryStrategy } = this.#options;
     this.isWanted = true;
     this.#known = rotated(this.#known, this.#asked);
     let reason = '';
-    const ask = async (place: Place, wanted: Target['role']): Promise<Target | 'none' | 'failed'> => {
+    const ask = async (
+      place: HostAndPort,
+      wanted: DiscoveredAddress['role'],
+    ): Promise<DiscoveredAddress | 'none' | 'failed'> => {
       const found = await this.#ask(place, wanted).catch((error: Error) => error);
       if (!this.isWanted) throw new Error(CLOSED);
       if (found !== null && 'role' in found) return found;
@@ -104,7 +107,7 @@ export class SentinelDiscovery {
       return 'failed';
     };
     for (let attempts = 1; ; attempts++) {
-      const withoutReplica: Place[] = [];
+      const withoutReplica: HostAndPort[] = [];
       this.#asked = 0;
       for (const place of this.#known) {
         this.#asked++;
@@ -134,7 +137,7 @@ export class SentinelDiscovery {
     }
   }
 
-  async #ask(sentinel: Place, role: Target['role']): Promise<Target | null> {
+  async #ask(sentinel: HostAndPort, role: DiscoveredAddress['role']): Promise<DiscoveredAddress | null> {
     const { preferredSlaves, updateSentinels = true } = this.#options;
     const name = String(this.#options.name);
     const client = this.connect(sentinel);
@@ -155,12 +158,12 @@ export class SentinelDiscovery {
     }
   }
 
-  #add(place: Place): void {
+  #add(place: HostAndPort): void {
     if (!this.#known.some(({ host, port }) => host === place.host && port === place.port))
       this.#known.push(place);
   }
 
-  #translate(announcedHost: unknown, announcedPort: unknown): Place {
+  #translate(announcedHost: unknown, announcedPort: unknown): HostAndPort {
     const { natMap } = this.#options;
     const key = `${announcedHost}:${announcedPort}`;
     const mapped = typeof natMap === 'function' ? natMap(key) : natMap?.[key];
@@ -168,7 +171,7 @@ export class SentinelDiscovery {
   }
 }
 
-function rotated(places: readonly Place[], first: number): Place[] {
+function rotated(places: readonly HostAndPort[], first: number): HostAndPort[] {
   const at = Math.max(0, first);
   return [...places.slice(at), ...places.slice(0, at)];
 }
@@ -187,7 +190,10 @@ function listOf(reply: SentinelReply, excluded: RegExp): Fields[] {
  * Chooses a replica by `preferredSlaves`. If none matches, it is the first replica: ioredis picks one at
  * random, which a seed could not repeat.
  */
-function preferred(replicas: Fields[], preference: RedisOptions['preferredSlaves']): Fields | undefined {
+function preferred(
+  replicas: Fields[],
+  preference: IoredisSentinelOptions['preferredSlaves'],
+): Fields | undefined {
   if (typeof preference === 'function') return (replicas.length > 0 && preference(replicas)) || replicas[0];
   const ranked = [preference ?? []].flat().sort((one, other) => (one.prio ?? 1) - (other.prio ?? 1));
   const matches = ranked.flatMap((one) =>

@@ -2,19 +2,25 @@
 
 import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import type { FailoverResultOf } from '../../../api/types/topology.js';
-import { invalid } from '../../../base/arguments.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { coordinatesFailovers } from '../../../server/sentinel/state.js';
+import { hasCoordinatedFailover } from '../../../server/sentinel/state.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
-import { runOn } from '../../testkit/nodes/operator.js';
+import { runOnNode } from '../../testkit/nodes/admin-commands.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelFailoverOptions } from '../../testkit/types.js';
 import { replicaObstacles } from '../replica-obstacles.js';
-import { isHeldBack, isStarting, priorityOf, syncProblem, warnUnlessHandedOver } from '../replication.js';
-import { unknownReplicas } from './failover-obstacle.js';
-import { untilAheadOfLoading, untilPrefersLiveReplica } from './replica-choice.js';
-import { whilePreferring } from './replica-priority.js';
+import {
+  isLaggingByFault,
+  isLoadingData,
+  replicaPriorityOf,
+  syncProblem,
+  warnIfFailoverLostWrites,
+} from '../replication.js';
+import { whyReplicasAreUnknown } from './failover-obstacle.js';
+import { untilLoadingReplicasRankLower, untilPrefersLiveReplica } from './replica-choice.js';
+import { withPreferredReplica } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
 const CALL = 'failover()';
@@ -62,7 +68,7 @@ export function promotionLimitMs(topology: SentinelTopology): number {
   return TILT_MS + electionLimitMs(downAfterMs, topology.shape.failoverTimeoutMs);
 }
 
-export async function failOver(
+export async function failOverGroup(
   kit: GroupKit,
   options: SentinelFailoverOptions,
 ): Promise<FailoverResultOf<TestNode, Partition>> {
@@ -76,7 +82,7 @@ export async function failOver(
   const plan = planOf(kit, options);
   const { demoted, candidates } = plan;
   const startMs = time.now();
-  if (demoted.replicas.some(isStarting)) await untilAheadOfLoading(kit);
+  if (demoted.replicas.some(isLoadingData)) await untilLoadingReplicasRankLower(kit);
   let partition: Partition | null = null;
   const replacePrimary = async (): Promise<void> => {
     if (oldMaster === 'partitioned') partition = links.partition(CALL, [demoted], undefined, {});
@@ -86,9 +92,9 @@ export async function failOver(
   };
   const rivals = candidates.filter((node) => node !== to);
   if (to === undefined || rivals.length === 0) await replacePrimary();
-  else await whilePreferring(kit, to, rivals, replacePrimary);
+  else await withPreferredReplica(kit, to, rivals, replacePrimary);
   const promoted = topology.primary;
-  if (mode === 'graceful') warnUnlessHandedOver(links, demoted, promoted);
+  if (mode === 'graceful') warnIfFailoverLostWrites(links, demoted, promoted);
   if (to !== undefined && promoted !== to)
     throw new RedisTestClusterError(
       'COMMAND_FAILED',
@@ -98,7 +104,9 @@ export async function failOver(
   // it has marked the replica as down. If failover() waited as long, the test could no longer write to the
   // old primary.
   const isSilent = (node: TestNode): boolean =>
-    node.state !== 'running' || isHeldBack(links, node) || links.silences('replication', node, promoted);
+    node.state !== 'running' ||
+    isLaggingByFault(links, node) ||
+    links.silences('replication', node, promoted);
   const isConvertible =
     demoted.state === 'running' &&
     (!isSilent(demoted) ||
@@ -121,7 +129,7 @@ function planOf(
   { topology, backend }: GroupKit,
   { mode = 'force', to, oldMaster }: SentinelFailoverOptions,
 ): Plan {
-  if (mode === 'graceful' && !coordinatesFailovers(backend.version))
+  if (mode === 'graceful' && !hasCoordinatedFailover(backend.version))
     throw new RedisTestClusterError(
       'UNSUPPORTED',
       `${CALL}: mode 'graceful' needs Valkey 9. Start with version: 'valkey-9.1', or use mode: 'force'.`,
@@ -131,20 +139,21 @@ function planOf(
   const views = running.flatMap((node) => topology.viewOf(node) ?? []);
   const watching = running.filter((node) => topology.namedBy(node) === demoted);
   const candidates = demoted.replicas.filter(
-    (node) => node.state === 'running' && !isStarting(node) && priorityOf(node) > 0,
+    (node) => node.state === 'running' && !isLoadingData(node) && replicaPriorityOf(node) > 0,
   );
   const late = (to === undefined ? (candidates.length === 0 ? topology.dataNodes : []) : [to]).find(
-    (node) => node !== demoted && node.state === 'running' && (node.master !== demoted || isStarting(node)),
+    (node) =>
+      node !== demoted && node.state === 'running' && (node.master !== demoted || isLoadingData(node)),
   );
   if (late !== undefined)
-    invalid(
+    throwInvalidArgument(
       CALL,
       `${late.name} is not ready: the Sentinels have not made it a replica of ${demoted.name} yet. Call waitFor('ok') first. ${replicaObstacles([late]) ?? ''}`.trimEnd(),
     );
   if (to !== undefined && !candidates.includes(to))
-    invalid(CALL, `to must be a running replica with a replica-priority above 0, got ${to}`);
+    throwInvalidArgument(CALL, `to must be a running replica with a replica-priority above 0, got ${to}`);
   if (candidates.length === 0)
-    invalid(
+    throwInvalidArgument(
       CALL,
       `there is no running replica with a replica-priority above 0. ${topology.dataNodes.length === 1 ? 'Call addNode() first.' : 'Restart or resume one first.'}`,
     );
@@ -158,14 +167,17 @@ function planOf(
         : running.some((node) => topology.viewOf(node) !== undefined && topology.namedBy(node) === undefined)
           ? `The others still have an old address of ${demoted.name}, as after reschedule(). Advance the clock past down-after-milliseconds, so that they fail over by themselves, or find it again by its hostname.`
           : `The others name another primary, or do not monitor ${shape.name}. Call waitFor('ok') first.`;
-    invalid(
+    throwInvalidArgument(
       CALL,
       `needs ${needed} running Sentinels that know the primary, but has ${watching.length}. ${remedy}`,
     );
   }
   if (mode === 'graceful' && (demoted.state !== 'running' || oldMaster === 'partitioned'))
-    invalid(CALL, "a graceful failover needs a running primary that can be reached. Use mode: 'force'.");
-  const unknown = unknownReplicas(topology, to === undefined ? candidates : [to]);
+    throwInvalidArgument(
+      CALL,
+      "a graceful failover needs a running primary that can be reached. Use mode: 'force'.",
+    );
+  const unknown = whyReplicasAreUnknown(topology, to === undefined ? candidates : [to]);
   if (unknown !== null)
     throw new RedisTestClusterError(
       'COMMAND_FAILED',
@@ -179,7 +191,7 @@ async function request(
   { demoted, watching, candidates, limitMs }: Plan,
   flags: readonly string[],
 ): Promise<void> {
-  const { topology, links, pump, time } = kit;
+  const { topology, links, clockController, time } = kit;
   const reaches = (sentinel: TestNode) => (node: TestNode) => !links.separates('replication', sentinel, node);
   const leader =
     watching.find((sentinel) => candidates.every(reaches(sentinel))) ??
@@ -200,9 +212,11 @@ async function request(
   // Skip SENTINEL FAILOVER if the Sentinels have replaced a dead primary by themselves during the waits
   // above.
   if (hasWaited && topology.primary !== demoted) return;
-  await runOn(leader, pump, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags).catch((error: Error) => {
-    if (!hasWaited || !error.message.includes('INPROG')) throw error;
-  });
+  await runOnNode(leader, clockController, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags).catch(
+    (error: Error) => {
+      if (!hasWaited || !error.message.includes('INPROG')) throw error;
+    },
+  );
 }
 
 /**
@@ -238,7 +252,7 @@ async function untilPromoted(
     .finally(stopWatching);
   if (topology.primary !== demoted) return;
   throw events.timeout(
-    `waited ${ms} ms of ${demoted.instance.builtIn === null ? 'real' : 'virtual'} time for ${what}`,
+    `waited ${ms} ms of ${demoted.backendNode.builtIn === null ? 'real' : 'virtual'} time for ${what}`,
     `${abort}. Check the faults on the replicas, and the permissions of the Sentinels' user.\n${replicaObstacles(candidates) ?? ''}`.trimEnd(),
   );
 }
@@ -263,7 +277,9 @@ function untilFollowed(
       topology.reaches(sentinel, promoted) &&
       (stage !== 'end' || topology.viewOf(sentinel)?.isFailingOver === false));
   const canSync = (node: TestNode): boolean =>
-    node.master === promoted && !isHeldBack(links, node) && !links.silences('replication', node, promoted);
+    node.master === promoted &&
+    !isLaggingByFault(links, node) &&
+    !links.silences('replication', node, promoted);
   const isInSync = (): boolean => stage === 'name' || syncProblem(candidates.filter(canSync)) === null;
   return time.runUntil(() => watching.every(knows) && isInSync(), { timeout });
 }

@@ -2,17 +2,17 @@
 import { checkCalls } from '../../../api/check-calls.js';
 import type { AddressMap } from '../../../api/types/nodes.js';
 import type { AddReplicaOptions, FailoverResultOf } from '../../../api/types/topology.js';
-import type { Foundation } from '../../testkit/core.js';
+import type { StartContext } from '../../testkit/deployment-state.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { ClientAddresses, SentinelFailoverOptions } from '../../testkit/types.js';
-import type { Services } from '../deployment.js';
+import type { DeploymentServices } from '../deployment.js';
 import { PrimaryDeployment } from '../primary-deployment.js';
-import { addReplica, addSentinel, removeMember } from './group-members.js';
-import type { GroupShape } from './sentinel-config.js';
+import { addGroupReplica, addSentinel, removeMember } from './group-members.js';
+import type { GroupSettings } from './sentinel-config.js';
 import { sentinelConnector } from './sentinel-connector.js';
-import { failOver } from './sentinel-failover.js';
+import { failOverGroup } from './sentinel-failover.js';
 import type { SentinelNode } from './sentinel-node.js';
 import { SentinelTopology } from './sentinel-topology.js';
 
@@ -31,27 +31,27 @@ export class SentinelGroup extends PrimaryDeployment {
     checkCalls(
       SentinelGroup,
       '',
-      ({ parts }) => parts.calls,
-      ({ parts }) => parts,
+      ({ kit }) => kit.calls,
+      ({ kit }) => kit,
     );
   }
 
   /** @internal */
-  declare readonly parts: Kit<SentinelTopology>;
+  declare readonly kit: Kit<SentinelTopology>;
 
   /** @internal */
-  constructor(foundation: Foundation, services: Services, shape: GroupShape) {
-    super(foundation, services, (kit) => new SentinelTopology(kit, shape));
+  constructor(startContext: StartContext, services: DeploymentServices, shape: GroupSettings) {
+    super(startContext, services, (kit) => new SentinelTopology(kit, shape));
   }
 
   /** The name under which the Sentinels monitor the primary. */
   get name(): string {
-    return this.parts.topology.shape.name;
+    return this.kit.topology.shape.name;
   }
 
   /** The Sentinels, running or not. Give them to a client as its list of `{ host, port }`, or kill, pause or partition them. */
   get sentinels(): SentinelNode[] {
-    return [...this.parts.topology.sentinels];
+    return [...this.kit.topology.sentinels];
   }
 
   /**
@@ -61,7 +61,7 @@ export class SentinelGroup extends PrimaryDeployment {
    * const redis = new Redis({ name: group.name, sentinels: group.sentinels, Connector: group.Connector });
    */
   override get Connector(): never {
-    return sentinelConnector(this.parts) as never;
+    return sentinelConnector(this.kit) as never;
   }
 
   /**
@@ -77,7 +77,7 @@ export class SentinelGroup extends PrimaryDeployment {
    * const { promoted } = await group.failover({ mode: 'crash' });
    */
   failover(options: SentinelFailoverOptions = {}): Promise<FailoverResultOf<TestNode, Partition>> {
-    return this.inTurn(() => failOver(this.parts, options));
+    return this.inTurn(() => failOverGroup(this.kit, options));
   }
 
   /**
@@ -90,7 +90,7 @@ export class SentinelGroup extends PrimaryDeployment {
    * await group.failover({ to: replica });
    */
   addNode(options: AddReplicaOptions = {}): Promise<TestNode> {
-    return this.inTurn(() => addReplica(this.parts, options));
+    return this.inTurn(() => addGroupReplica(this.kit, options));
   }
 
   /**
@@ -99,7 +99,7 @@ export class SentinelGroup extends PrimaryDeployment {
    * @throws RedisTestClusterError INVALID_ARGUMENT while the primary is not running; PORT_IN_USE, START_FAILED; TIMEOUT.
    */
   addSentinel(): Promise<SentinelNode> {
-    return this.inTurn(() => addSentinel(this.parts));
+    return this.inTurn(() => addSentinel(this.kit));
   }
 
   /**
@@ -111,7 +111,7 @@ export class SentinelGroup extends PrimaryDeployment {
    * @throws RedisTestClusterError INVALID_ARGUMENT for the primary and the last Sentinel, and while the primary is not running.
    */
   removeNode(node: TestNode): Promise<void> {
-    return this.inTurn(() => removeMember(this.parts, node));
+    return this.inTurn(() => removeMember(this.kit, node));
   }
 
   /**
@@ -126,7 +126,7 @@ export class SentinelGroup extends PrimaryDeployment {
    * const redis = new Redis({ name: group.name, sentinels: group.sentinels, natMap });
    */
   mapAddresses(addresses: ClientAddresses | null): AddressMap {
-    this.parts.addresses.map(addresses);
+    this.kit.addresses.map(addresses);
     return this.natMap;
   }
 
@@ -135,13 +135,13 @@ export class SentinelGroup extends PrimaryDeployment {
    * `natMap` and node-redis's `nodeAddressMap`.
    */
   get natMap(): AddressMap {
-    const { addresses, hostnames, topology } = this.parts;
+    const { addresses, hostnames, topology } = this.kit;
     hostnames.addresses.mayBeBypassed = true;
     const mapped = addresses.natMap;
     // With `ownAddresses`, the map needs the hostnames too, because the nodes and Sentinels still announce
     // them.
-    if (hostnames.addresses.areOwn) return { ...topology.roster.hostnameMap, ...mapped };
-    return Object.keys(mapped).length > 0 ? mapped : topology.roster.hostnameMap;
+    if (hostnames.addresses.areOwn) return { ...topology.memberList.hostnameMap, ...mapped };
+    return Object.keys(mapped).length > 0 ? mapped : topology.memberList.hostnameMap;
   }
 
   /** The group's name and seed, and one line per node and Sentinel. */

@@ -3,16 +3,21 @@
  * heartbeats repeat exactly, so time can be skipped up to the next timeout, even while nodes are down. Under
  * faults, testkit/time/idle-time.ts skips instead, after a minute without a change.
  */
-import { isIdle, passIdly } from '../../../server/node/lifecycle/idle.js';
+import { applySkippedIdleTime, isIdle } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
 import { HELLO_CHANNEL } from '../../../server/replication/primary-side.js';
 import { lastInfoRoundMs, sentinelIdleUntilMs } from '../../../server/sentinel/idle.js';
 import { type Sentinel, sentinelOf } from '../../../server/sentinel/sentinel.js';
 import { globMatches } from '../../../server/structures/glob.js';
-import type { Core } from '../../testkit/core.js';
-import { haveBothEnds, idleUntilMs, MARGIN_MS, MIN_SKIP_MS } from '../../testkit/time/idle-state.js';
-import { LastChange } from '../../testkit/time/last-change.js';
-import type { Heartbeats } from '../../testkit/topology.js';
+import type { DeploymentState } from '../../testkit/deployment-state.js';
+import {
+  areReplicationLinksLocal,
+  idleUntilMs,
+  MIN_SKIP_MS,
+  SKIP_MARGIN_MS,
+} from '../../testkit/time/idle-state.js';
+import { ChangeTimer } from '../../testkit/time/last-change.js';
+import type { HeartbeatSkipper } from '../../testkit/topology.js';
 
 const SECOND_MS = 1000;
 /**
@@ -40,10 +45,10 @@ interface Skip {
   readonly durationMs: number;
 }
 
-export class SentinelHeartbeats implements Heartbeats {
-  readonly #kit: Core;
-  readonly #lastChange = new LastChange();
-  readonly #lastChangeOrCommand = new LastChange();
+export class SentinelHeartbeats implements HeartbeatSkipper {
+  readonly #kit: DeploymentState;
+  readonly #lastChange = new ChangeTimer();
+  readonly #lastChangeOrCommand = new ChangeTimer();
   #events = 0;
   /**
    * When a replica last logged an attempt to connect to its master, on the monotonic clock. A replica that
@@ -53,10 +58,10 @@ export class SentinelHeartbeats implements Heartbeats {
   /** The earliest time of the next attempt to skip idle time, on the monotonic clock. */
   #retryAtMs = 0;
 
-  constructor(kit: Core) {
+  constructor(kit: DeploymentState) {
     this.#kit = kit;
     kit.log.onEvent(({ event }) => {
-      if (event.kind === 'sync-started') this.#attemptAtMs = kit.pump.clock.steadyMs();
+      if (event.kind === 'sync-started') this.#attemptAtMs = kit.clockController.clock.steadyMs();
       else this.#events++;
     });
   }
@@ -67,7 +72,10 @@ export class SentinelHeartbeats implements Heartbeats {
     // rejected Sentinel keeps retrying, and connects as soon as any client leaves.
     for (const { process } of this.#kit.members)
       if (process.isRunning) changes += process.node.config.changes + process.node.stats.rejectedConnections;
-    return idleUntilOf(node, this.#lastChange.unchangedMs(this.#kit.pump.clock.steadyMs(), changes));
+    return idleUntilOf(
+      node,
+      this.#lastChange.unchangedMs(this.#kit.clockController.clock.steadyMs(), changes),
+    );
   }
 
   restart(): void {
@@ -75,29 +83,33 @@ export class SentinelHeartbeats implements Heartbeats {
   }
 
   skip(targetMs: number): number | null {
-    const { clock } = this.#kit.pump;
+    const { clock } = this.#kit.clockController;
     if (!this.#repeatsExactly) return null;
     const reportsAttempts = clock.steadyMs() - this.#attemptAtMs <= SECOND_MS;
-    const skip = this.#planSkip(targetMs - MARGIN_MS, reportsAttempts);
+    const skip = this.#planSkip(targetMs - SKIP_MARGIN_MS, reportsAttempts);
     if (skip === null) return 0;
     if (reportsAttempts) {
       this.#whileSuspended(skip, (endMs) => clock.advanceTo(endMs));
     } else {
       clock.skip(skip.durationMs);
-      passIdly(skip.nodes, skip.durationMs);
+      applySkippedIdleTime(skip.nodes, skip.durationMs);
     }
     return skip.durationMs;
   }
 
   runUntil(condition: () => Answer, targetMs: number): Answer {
-    const { pump } = this.#kit;
-    const { clock } = pump;
-    const skip = this.#repeatsExactly ? this.#planSkip(targetMs - MARGIN_MS, true) : null;
+    const { clockController } = this.#kit;
+    const { clock } = clockController;
+    const skip = this.#repeatsExactly ? this.#planSkip(targetMs - SKIP_MARGIN_MS, true) : null;
     if (skip === null) return false;
     return this.#whileSuspended(skip, (endMs) => {
-      const before = this.#changes + pump.traffic;
-      while (clock.nowMs() < endMs && !pump.isStopped && this.#changes + pump.traffic === before) {
-        pump.jumpTo(Math.min(endMs, clock.nowMs() + ASK_MS, clock.nextDueAtMs() ?? endMs));
+      const before = this.#changes + clockController.traffic;
+      while (
+        clock.nowMs() < endMs &&
+        !clockController.isStopped &&
+        this.#changes + clockController.traffic === before
+      ) {
+        clockController.jumpTo(Math.min(endMs, clock.nowMs() + ASK_MS, clock.nextDueAtMs() ?? endMs));
         const answer = condition();
         if (answer !== false) return answer;
       }
@@ -124,17 +136,20 @@ export class SentinelHeartbeats implements Heartbeats {
    * all nodes skip it. It is then rounded down to whole seconds, so that periodic tasks keep their timing.
    */
   #planSkip(limitMs: number, suspends: boolean): Skip | null {
-    const { pump, members } = this.#kit;
-    const { clock } = pump;
+    const { clockController, members } = this.#kit;
+    const { clock } = clockController;
     const steadyMs = clock.steadyMs();
-    const unchangedMs = this.#lastChangeOrCommand.unchangedMs(steadyMs, this.#changes + pump.traffic);
-    if (unchangedMs < MARGIN_MS || steadyMs < this.#retryAtMs || limitMs <= clock.nowMs()) return null;
+    const unchangedMs = this.#lastChangeOrCommand.unchangedMs(
+      steadyMs,
+      this.#changes + clockController.traffic,
+    );
+    if (unchangedMs < SKIP_MARGIN_MS || steadyMs < this.#retryAtMs || limitMs <= clock.nowMs()) return null;
     this.#retryAtMs = steadyMs + RETRY_MS;
     const nodes = members.flatMap(({ process }) => (process.isRunning ? process.node : []));
     // Do not suspend the Sentinels while a primary is running. Their hello messages would be missing from the
     // primary's replication stream.
     if (suspends && nodes.some(({ sentinel, isReplica }) => sentinel === null && !isReplica)) return null;
-    if (!haveBothEnds(nodes)) return null;
+    if (!areReplicationLinksLocal(nodes)) return null;
     const untilMs = idleUntilMs(nodes, clock.nowMs(), (node) =>
       isIdle(node) ? idleUntilOf(node, unchangedMs) : null,
     );
@@ -154,7 +169,7 @@ export class SentinelHeartbeats implements Heartbeats {
    * advance the clock by up to `durationMs`.
    */
   #whileSuspended<Result>({ nodes, sentinels, durationMs }: Skip, run: (endMs: number) => Result): Result {
-    const { clock } = this.#kit.pump;
+    const { clock } = this.#kit.clockController;
     const startMs = clock.steadyMs();
     for (const sentinel of sentinels) {
       sentinel.suspend();

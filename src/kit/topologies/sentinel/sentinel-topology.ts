@@ -1,23 +1,23 @@
 /** A primary, its replicas and the Sentinels that watch them. The test kit only reads what the Sentinels have decided. */
 import type { ClusterLogEntry } from '../../../api/types/events.js';
-import { directive, type SentinelView, type UnderWay } from '../../backends/backend.js';
-import { behindNat } from '../../routing/nat.js';
+import { type ActivityInProgress, configuredDirective, type SentinelView } from '../../backends/backend.js';
+import { natRule } from '../../routing/nat.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import {
-  FORMATION_LIMIT_MS,
   type HealthCondition,
-  type Heartbeats,
+  type HeartbeatSkipper,
+  READY_TIMEOUT_MS,
   type Topology,
 } from '../../testkit/topology.js';
-import { withoutReplacedSide } from '../cut-off.js';
+import { withoutCutOffPrimary } from '../cut-off.js';
 import { syncProblem, syncReplicasNow } from '../replication.js';
 import { failoverObstacle, failoverTimeoutAdvice } from './failover-obstacle.js';
-import { Roster } from './roster.js';
-import type { GroupShape } from './sentinel-config.js';
+import { MemberList } from './member-list.js';
+import type { GroupSettings } from './sentinel-config.js';
 import { SentinelHeartbeats } from './sentinel-heartbeats.js';
 import { SentinelNode } from './sentinel-node.js';
-import { viewOf } from './sentinel-view.js';
+import { sentinelViewOf } from './sentinel-view.js';
 
 /**
  * How long a group may take to settle. That is longer than TILT, and than a manual failover takes to convert
@@ -27,9 +27,9 @@ const SETTLING_MS = 35_000;
 
 export class SentinelTopology implements Topology {
   readonly kind = 'sentinel';
-  readonly heartbeats: Heartbeats;
-  readonly shape: GroupShape;
-  readonly roster: Roster;
+  readonly heartbeats: HeartbeatSkipper;
+  readonly shape: GroupSettings;
+  readonly memberList: MemberList;
   readonly dataNodes: readonly TestNode[];
   readonly sentinels: readonly SentinelNode[];
   readonly #kit: Kit;
@@ -41,13 +41,13 @@ export class SentinelTopology implements Topology {
   /** The master with which each node last synchronized, if that has changed since the start. */
   readonly #lastMasters = new Map<TestNode, TestNode>();
 
-  constructor(kit: Kit, shape: GroupShape) {
+  constructor(kit: Kit, shape: GroupSettings) {
     this.#kit = kit;
     this.shape = shape;
-    this.roster = new Roster(kit, shape, this);
-    this.dataNodes = this.roster.dataNodes;
-    this.sentinels = this.roster.sentinels;
-    kit.rules.push(behindNat((host, port) => kit.addresses.isMapped(host, port)));
+    this.memberList = new MemberList(kit, shape, this);
+    this.dataNodes = this.memberList.dataNodes;
+    this.sentinels = this.memberList.sentinels;
+    kit.rules.push(natRule((host, port) => kit.addresses.isMapped(host, port)));
     this.heartbeats = new SentinelHeartbeats(kit);
     kit.log.onEvent((entry) => this.#onEvent(entry));
   }
@@ -73,14 +73,14 @@ export class SentinelTopology implements Topology {
 
   /** Creates and starts the nodes. */
   async form(): Promise<void> {
-    await this.roster.create();
-    this.roster.publishAddresses(this.#kit.members);
+    await this.memberList.create();
+    this.memberList.publishAddresses(this.#kit.members);
     await this.start();
   }
 
   /** What a Sentinel knows about the group; undefined if it is stopped or no longer monitors it. */
   viewOf(sentinel: TestNode): SentinelView | undefined {
-    return viewOf(sentinel.instance, this.shape.name, this.#kit.hostnames);
+    return sentinelViewOf(sentinel.backendNode, this.shape.name, this.#kit.hostnames);
   }
 
   /** The data node that a Sentinel gives to clients. */
@@ -116,7 +116,7 @@ export class SentinelTopology implements Topology {
     const { primary } = this;
     const { members } = this.#kit;
     const counted =
-      condition === 'ok' ? withoutReplacedSide(this.#kit, primary, (node) => this.isCutOff(node)) : members;
+      condition === 'ok' ? withoutCutOffPrimary(this.#kit, primary, (node) => this.isCutOff(node)) : members;
     const counts = (node: TestNode): boolean =>
       node.state === 'running' && (counted === members || counted.includes(node));
     const watching = this.sentinels.filter(counts);
@@ -142,7 +142,7 @@ export class SentinelTopology implements Topology {
       return `the primary ${primary.name} is ${primary.state}, and the Sentinels have not replaced it (${watching.length} of ${this.sentinels.length} run, the quorum is ${this.shape.quorum})`;
     if (watching.length === 0) return 'no Sentinel is running';
     if (primary.role === 'replica') return `the primary ${primary.name} has become a replica`;
-    if (primary.instance.builtIn?.node.loading === true)
+    if (primary.backendNode.builtIn?.node.loading === true)
       return `the primary ${primary.name} is loading its data`;
     for (const sentinel of watching) {
       const unseen = [primary, ...replicas].find(
@@ -171,15 +171,15 @@ export class SentinelTopology implements Topology {
 
   #noContact(sentinel: TestNode, node: TestNode): string {
     const symptom = `the Sentinel ${sentinel.name} has no contact with ${node.name}`;
-    const seen = this.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port);
+    const seen = this.viewOf(sentinel)?.peerAt(node.backendNode.addressForNodes.port);
     const remedy = 'Set auth-user and auth-pass in sentinelConfig: { sentinel: [...] }.';
     if (seen?.refusal != null) return `${symptom}, which refuses its login (${seen.refusal}). ${remedy}`;
-    const cause = node === this.primary ? null : this.roster.announcementProblem(node);
+    const cause = node === this.primary ? null : this.memberList.announcementProblem(node);
     if (cause !== null) return `${symptom}: ${cause}`;
     // A real Sentinel does not report why its connection was closed, so a refused login is suggested if the
     // nodes have ACL users.
-    const hasUsers = ['user', 'aclfile'].some((name) => directive(this.shape.config, name) !== '');
-    return node.instance.builtIn === null && hasUsers
+    const hasUsers = ['user', 'aclfile'].some((name) => configuredDirective(this.shape.config, name) !== '');
+    return node.backendNode.builtIn === null && hasUsers
       ? `${symptom}, which may refuse its login (see its ACL LOG). ${remedy}`
       : symptom;
   }
@@ -188,19 +188,19 @@ export class SentinelTopology implements Topology {
     return { option: 'downAfter', ms: this.shape.downAfterMs };
   }
 
-  whatIsPending(): UnderWay | null {
+  whatIsPending(): ActivityInProgress | null {
     const { primary, sentinels, shape } = this;
     const watching = sentinels.filter(({ isRunning }) => isRunning);
     const canFailOver =
       watching.length >= Math.max(shape.quorum, (sentinels.length >> 1) + 1) &&
       primary.replicas.some(({ isRunning }) => isRunning);
     if (!primary.isRunning && !canFailOver)
-      return { words: `${primary.name} is stopped`, isTransient: false };
-    const words =
+      return { description: `${primary.name} is stopped`, isTransient: false };
+    const description =
       watching.length === 0
         ? syncProblem(this.dataNodes)
         : (this.problem('ok') ?? watching.map((one) => this.#unsettled(one)).find((text) => text !== null));
-    return words == null ? null : { words, isTransient: true, withinMs: SETTLING_MS };
+    return description == null ? null : { description, isTransient: true, withinMs: SETTLING_MS };
   }
 
   remember(): void {
@@ -210,19 +210,19 @@ export class SentinelTopology implements Topology {
   async restore(): Promise<void> {
     // Roles need no separate step, because they are in the configuration files, which are restored with the
     // disks.
-    await this.roster.restore();
-    this.roster.publishAddresses(this.#kit.members);
+    await this.memberList.restore();
+    this.memberList.publishAddresses(this.#kit.members);
   }
 
   async start(): Promise<void> {
     this.#newest = null;
     this.#lastMasters.clear();
     this.#kit.startNodes(this.dataNodes);
-    const builtIn = this.dataNodes.flatMap(({ instance }) => instance.builtIn ?? []);
-    if (builtIn.length > 0) syncReplicasNow(this.#kit.pump, builtIn);
+    const builtIn = this.dataNodes.flatMap(({ backendNode }) => backendNode.builtIn ?? []);
+    if (builtIn.length > 0) syncReplicasNow(this.#kit.clockController, builtIn);
     // Wait until the replicas are in sync, because a Sentinel that saw one unsynchronized would keep that
     // view for ten seconds.
-    else await this.#kit.time.waitFor('in-sync', { timeout: FORMATION_LIMIT_MS });
+    else await this.#kit.time.waitFor('in-sync', { timeout: READY_TIMEOUT_MS });
     this.#kit.startNodes(this.sentinels);
     await this.untilReady();
   }
@@ -232,12 +232,12 @@ export class SentinelTopology implements Topology {
     // Do not wait for replicas or Sentinels that announce a wrong address. A real Sentinel group also starts
     // despite that mistake, which shows only in a failover.
     const unreachable = this.#kit.members.filter(
-      (node) => node !== this.primary && this.roster.announcementProblem(node) !== null,
+      (node) => node !== this.primary && this.memberList.announcementProblem(node) !== null,
     );
-    if (unreachable.length === 0) await time.waitFor('ok', { timeout: FORMATION_LIMIT_MS });
+    if (unreachable.length === 0) await time.waitFor('ok', { timeout: READY_TIMEOUT_MS });
     else
       await time.waitFor(() => this.#symptom('ok', unreachable) === null, {
-        timeout: FORMATION_LIMIT_MS,
+        timeout: READY_TIMEOUT_MS,
         what: 'the Sentinels to connect to the primary',
       });
     const knowsOthers = (sentinel: TestNode): boolean =>
@@ -245,17 +245,17 @@ export class SentinelTopology implements Topology {
         (other) => other === sentinel || this.reaches(sentinel, other) || unreachable.includes(other),
       );
     await time.waitFor(() => this.sentinels.every(knowsOthers), {
-      timeout: FORMATION_LIMIT_MS,
+      timeout: READY_TIMEOUT_MS,
       what: 'the Sentinels to connect to each other',
     });
   }
 
   idOf(node: TestNode): string {
-    return this.roster.idOf(node);
+    return this.memberList.idOf(node);
   }
 
   onFilesLost(node: TestNode): void {
-    if (node instanceof SentinelNode) this.roster.forgetState(node);
+    if (node instanceof SentinelNode) this.memberList.forgetState(node);
   }
 
   onPolled(node: TestNode): void {
@@ -265,7 +265,7 @@ export class SentinelTopology implements Topology {
 
   isReplica(node: TestNode): boolean {
     return node.isRunning
-      ? node.instance.node.isReplica
+      ? node.backendNode.node.isReplica
       : node !== this.primary && this.dataNodes.includes(node);
   }
 
@@ -288,12 +288,12 @@ export class SentinelTopology implements Topology {
   }
 
   #nodeAt(port: number | undefined): TestNode | undefined {
-    return this.dataNodes.find(({ instance }) => instance.addressForNodes.port === port);
+    return this.dataNodes.find(({ backendNode }) => backendNode.addressForNodes.port === port);
   }
 
   /** Whether the Sentinel is connected to the node, has its INFO and does not consider it down. */
   reaches(sentinel: TestNode, node: TestNode): boolean {
-    const seen = this.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port);
+    const seen = this.viewOf(sentinel)?.peerAt(node.backendNode.addressForNodes.port);
     return seen?.isConnected === true && !seen.isDown;
   }
 
@@ -302,8 +302,8 @@ export class SentinelTopology implements Topology {
     const view = this.viewOf(sentinel);
     if (view?.isTilted === true) return `the Sentinel ${sentinel.name} is in TILT`;
     const stopped = this.#kit.members.find(
-      ({ isRunning, instance }) =>
-        !isRunning && view?.peerAt(instance.addressForNodes.port)?.isDown === false,
+      ({ isRunning, backendNode }) =>
+        !isRunning && view?.peerAt(backendNode.addressForNodes.port)?.isDown === false,
     );
     return stopped === undefined ? null : `the failure of ${stopped.name} has not been detected`;
   }
@@ -316,11 +316,11 @@ export class SentinelTopology implements Topology {
     if (event.kind === 'sentinel' && ['+promoted-slave', '+switch-master'].includes(event.event))
       this.#notePromotion();
     if (event.kind === 'sentinel' && ['+sentinel', '+sentinel-address-switch'].includes(event.event))
-      for (const sentinel of this.sentinels) this.roster.containAddress(sentinel);
+      for (const sentinel of this.sentinels) this.memberList.containAddress(sentinel);
     if (event.kind !== 'sync-started' && event.kind !== 'partial-resync') return;
     const node = this.dataNodes.find((one) => one.name === name);
     if (node === undefined) return;
-    this.roster.containAddress(node);
+    this.memberList.containAddress(node);
     this.#noteMaster(node);
   }
 

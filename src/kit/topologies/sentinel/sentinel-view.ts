@@ -1,22 +1,26 @@
 /** What a Sentinel knows about its group, whether it is built in or a real one. */
-import type { Address } from '../../../server/sentinel/address.js';
+import type { InstanceAddress } from '../../../server/sentinel/address.js';
 import { nextFailoverAtMs, selectReplica } from '../../../server/sentinel/failover.js';
 import { sentinelOf } from '../../../server/sentinel/index.js';
 import { isLoopback } from '../../../server/virtual-network/own-host.js';
-import type { Instance, SentinelView } from '../../backends/backend.js';
+import type { BackendNode, SentinelView } from '../../backends/backend.js';
 import type { Hostnames } from '../../testkit/names/hostnames.js';
 
 /** A Sentinel's view of the named primary; undefined if the Sentinel is stopped or does not monitor it. */
-export function viewOf(instance: Instance, name: string, hostnames: Hostnames): SentinelView | undefined {
-  if (!instance.isRunning) return undefined;
-  if (instance.builtIn === null) return instance.sentinelView;
-  const sentinel = sentinelOf(instance.builtIn.node);
+export function sentinelViewOf(
+  backendNode: BackendNode,
+  name: string,
+  hostnames: Hostnames,
+): SentinelView | undefined {
+  if (!backendNode.isRunning) return undefined;
+  if (backendNode.builtIn === null) return backendNode.sentinelView;
+  const sentinel = sentinelOf(backendNode.builtIn.node);
   const primary = sentinel.primaries.get(name);
   if (primary === undefined) return undefined;
   // An address identifies a member only if its IP address matches as well as its port.
-  const realIp = instance.builtIn.options.ip;
+  const realIp = backendNode.builtIn.options.ip;
   const { addresses } = hostnames;
-  const portOf = ({ ip, port }: Address): number => {
+  const portOf = ({ ip, port }: InstanceAddress): number => {
     if (ip === realIp) return addresses.areOwn && isLoopback(ip) ? -1 : port;
     // With `ownAddresses`, a Sentinel still lists a moved node's former IP address, as if it were another
     // node.

@@ -15,14 +15,14 @@ export async function openPrimaryEndpoint(
   host: string,
   wanted: number | null,
   primary: () => NodePorts,
-  life: Lifecycle,
+  lifecycle: Lifecycle,
 ): Promise<number> {
   const server = createServer({ noDelay: true }, (socket) => primary().adopt(socket)).unref();
   const port = await bindPort(host, wanted, async (choice) => {
     await onListening(server, { host, port: choice });
     return choice;
   });
-  life.onStop(() => {
+  lifecycle.onStop(() => {
     // The nodes own the open connections and close them.
     server.close();
     return giveBackPort(port);

@@ -2,14 +2,14 @@
 
 import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import type { FailoverMode, FailoverResultOf } from '../../../api/types/topology.js';
-import { invalid } from '../../../base/arguments.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
-import { runOn } from '../../testkit/nodes/operator.js';
+import { runOnNode } from '../../testkit/nodes/admin-commands.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { Time } from '../../testkit/time/time.js';
+import type { DeploymentTime } from '../../testkit/time/time.js';
 import type { ServerFailoverOptions } from '../../testkit/types.js';
-import { followsOldAddress, isHeldBack, preferUndisturbed, syncProblem } from '../replication.js';
+import { bestFailoverCandidates, followsOldAddress, isLaggingByFault, syncProblem } from '../replication.js';
 import type { StandaloneTopology } from './standalone-topology.js';
 
 const CALL = 'failover()';
@@ -18,7 +18,7 @@ const CATCH_UP_MS = 30_000;
 /** How long the other nodes get to resynchronize. Those behind a fault are not waited for. */
 const RESYNC_MS = 15_000;
 
-export async function failOver(
+export async function failOverServer(
   kit: Kit<StandaloneTopology>,
   options: ServerFailoverOptions,
 ): Promise<FailoverResultOf<TestNode, Partition>> {
@@ -35,12 +35,12 @@ export async function failOver(
   const mode = options.mode ?? (isReachable ? 'graceful' : 'force');
   const oldMaster = options.oldMaster ?? (mode === 'crash' || !demoted.isRunning ? 'dead' : 'replica');
   if (mode === 'graceful' && oldMaster === 'partitioned')
-    invalid(
+    throwInvalidArgument(
       CALL,
       "a graceful failover needs a running, reachable primary. Use mode: 'force'. A graceful failover cannot have oldMaster: 'partitioned'.",
     );
   if (mode === 'graceful' && !isReachable)
-    invalid(CALL, "a graceful failover needs a running, reachable primary. Use mode: 'force'.");
+    throwInvalidArgument(CALL, "a graceful failover needs a running, reachable primary. Use mode: 'force'.");
 
   const startMs = time.now();
   const partition = oldMaster === 'partitioned' ? links.partition(CALL, [demoted], undefined, {}) : null;
@@ -48,7 +48,7 @@ export async function failOver(
   if (oldMaster === 'dead' || (mode === 'crash' && partition === null)) await demoted.kill();
   if (mode !== 'graceful') await topology.promote(promoted);
   if (oldMaster === 'replica' && !demoted.isRunning) await demoted.restart();
-  const canSync = (node: TestNode): boolean => node.master === promoted && !isHeldBack(links, node);
+  const canSync = (node: TestNode): boolean => node.master === promoted && !isLaggingByFault(links, node);
   await time.runUntil(() => syncProblem(members.filter(canSync)) === null, { timeout: RESYNC_MS });
   return { promoted, demoted, ms: time.now() - startMs, partition };
 }
@@ -58,11 +58,11 @@ export async function failOver(
  * READONLY.
  */
 async function handOver(
-  { pump, time, topology }: Kit<StandaloneTopology>,
+  { clockController, time, topology }: Kit<StandaloneTopology>,
   primary: TestNode,
   replica: TestNode,
 ): Promise<void> {
-  await runOn(primary, pump, 'CLIENT', 'PAUSE', 2 * CATCH_UP_MS, 'WRITE');
+  await runOnNode(primary, clockController, 'CLIENT', 'PAUSE', 2 * CATCH_UP_MS, 'WRITE');
   try {
     const hasPassedPause = await watchPausedOffset(time, primary, replica);
     await time.waitFor(() => syncProblem([replica]) === null || hasPassedPause(), {
@@ -71,7 +71,7 @@ async function handOver(
     });
     await topology.promote(replica);
   } finally {
-    if (primary.state === 'running') await runOn(primary, pump, 'CLIENT', 'UNPAUSE');
+    if (primary.state === 'running') await runOnNode(primary, clockController, 'CLIENT', 'UNPAUSE');
   }
 }
 
@@ -80,12 +80,16 @@ async function handOver(
  * real server does not report the offset of its last write. Its current offset is used instead, because only
  * pings follow during the pause.
  */
-async function watchPausedOffset(time: Time, primary: TestNode, replica: TestNode): Promise<() => boolean> {
-  if (primary.instance.builtIn !== null) return () => false;
+async function watchPausedOffset(
+  time: DeploymentTime,
+  primary: TestNode,
+  replica: TestNode,
+): Promise<() => boolean> {
+  if (primary.backendNode.builtIn !== null) return () => false;
   await time.settle();
-  const offset = primary.instance.node.replication.offset();
+  const offset = primary.backendNode.node.replication.offset();
   return () => {
-    const { replication } = replica.instance.node;
+    const { replication } = replica.backendNode.node;
     return replication.isMasterLinkUp() && replication.offset() >= offset;
   };
 }
@@ -98,16 +102,18 @@ function candidateOf(kit: Kit, wanted: TestNode | undefined, mode: FailoverMode)
   const { members, links } = kit;
   const replicas = members.filter(({ state, role }) => state === 'running' && role === 'replica');
   if (wanted !== undefined)
-    return replicas.includes(wanted) ? wanted : invalid(CALL, `to must be a running replica, got ${wanted}`);
+    return replicas.includes(wanted)
+      ? wanted
+      : throwInvalidArgument(CALL, `to must be a running replica, got ${wanted}`);
   const cutOff = new Set(links.partitions.flatMap(({ sides }) => sides?.group ?? []));
   const reachable = replicas.filter((node) => !cutOff.has(node.name) && !followsOldAddress(kit, node));
-  const offset = ({ instance }: TestNode): number => instance.node.replication.offset();
-  const [best] = preferUndisturbed(links, reachable.length > 0 ? reachable : replicas, mode).toSorted(
+  const offset = ({ backendNode }: TestNode): number => backendNode.node.replication.offset();
+  const [best] = bestFailoverCandidates(links, reachable.length > 0 ? reachable : replicas, mode).toSorted(
     (one, other) => offset(other) - offset(one),
   );
   const remedy =
     members.length === 1
       ? 'Use startServer({ replicas: 1 }). For the setup entry or run, add a replica to the option server or to the Compose file.'
       : 'Restart or resume one first.';
-  return best ?? invalid(CALL, `there is no running replica to promote. ${remedy}`);
+  return best ?? throwInvalidArgument(CALL, `there is no running replica to promote. ${remedy}`);
 }

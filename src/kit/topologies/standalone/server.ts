@@ -2,15 +2,15 @@
 
 import { checkCalls } from '../../../api/check-calls.js';
 import type { FailoverResultOf } from '../../../api/types/topology.js';
-import { acrossBuilds } from '../../../base/realms.js';
-import type { Foundation } from '../../testkit/core.js';
+import { shareInstanceofAcrossBuilds } from '../../../base/realms.js';
+import type { StartContext } from '../../testkit/deployment-state.js';
 import type { Partition } from '../../testkit/faults/link-faults.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { ServerFailoverOptions } from '../../testkit/types.js';
-import type { Services } from '../deployment.js';
+import type { DeploymentServices } from '../deployment.js';
 import { PrimaryDeployment } from '../primary-deployment.js';
-import { failOver } from './server-failover.js';
+import { failOverServer } from './server-failover.js';
 import { StandaloneTopology } from './standalone-topology.js';
 
 /**
@@ -25,21 +25,21 @@ import { StandaloneTopology } from './standalone-topology.js';
  */
 export class Server extends PrimaryDeployment {
   static {
-    acrossBuilds(Server, 'Server');
+    shareInstanceofAcrossBuilds(Server, 'Server');
     checkCalls(
       Server,
       '',
-      ({ parts }) => parts.calls,
-      ({ parts }) => parts,
+      ({ kit }) => kit.calls,
+      ({ kit }) => kit,
     );
   }
 
   /** @internal */
-  declare readonly parts: Kit<StandaloneTopology>;
+  declare readonly kit: Kit<StandaloneTopology>;
 
   /** @internal */
-  constructor(foundation: Foundation, services: Services) {
-    super(foundation, services, (kit) => new StandaloneTopology(kit));
+  constructor(startContext: StartContext, services: DeploymentServices) {
+    super(startContext, services, (kit) => new StandaloneTopology(kit));
   }
 
   /** The IP address for clients. */
@@ -49,7 +49,7 @@ export class Server extends PrimaryDeployment {
 
   /** The port for clients. It never changes: with replicas it is a primary endpoint that leads to the current primary. */
   get port(): number {
-    return this.parts.topology.endpoint.port;
+    return this.kit.topology.endpoint.port;
   }
 
   /** `redis://host:port`, or `rediss://host:port` with TLS. It contains no password. */
@@ -69,7 +69,7 @@ export class Server extends PrimaryDeployment {
    * const { promoted } = await server.failover({ mode: 'crash' });
    */
   failover(options: ServerFailoverOptions = {}): Promise<FailoverResultOf<TestNode, Partition>> {
-    return this.inTurn(() => failOver(this.parts, options));
+    return this.inTurn(() => failOverServer(this.kit, options));
   }
 
   /** The server's URL and seed, and one line per node. */

@@ -1,15 +1,15 @@
 /** A server without cluster mode and its replicas. The test kit plays the control plane that says which node is the primary. */
 
 import { NODE_ID_LENGTH } from '../../../server/cluster/constants.js';
-import type { NodeEvent } from '../../../server/node/ports.js';
+import type { NodeEvent } from '../../../server/node/node-host.js';
 import { savedMasterOf } from '../../../server/node/settings/config-file.js';
-import type { Instance, NodeAddress, NodePlan, UnderWay } from '../../backends/backend.js';
+import type { ActivityInProgress, BackendNode, NewNodeOptions, NodeAddress } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
-import { runOn } from '../../testkit/nodes/operator.js';
+import { runOnNode } from '../../testkit/nodes/admin-commands.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { FORMATION_LIMIT_MS, type HealthCondition, type Topology } from '../../testkit/topology.js';
-import { withoutReplacedSide } from '../cut-off.js';
-import { isStarting, syncProblem, syncReplicasNow } from '../replication.js';
+import { type HealthCondition, READY_TIMEOUT_MS, type Topology } from '../../testkit/topology.js';
+import { withoutCutOffPrimary } from '../cut-off.js';
+import { isLoadingData, syncProblem, syncReplicasNow } from '../replication.js';
 import { openPrimaryEndpoint } from './primary-endpoint.js';
 
 export class StandaloneTopology implements Topology {
@@ -46,7 +46,7 @@ export class StandaloneTopology implements Topology {
   get primary(): TestNode {
     const primary = this.#primary ?? (this.#kit.members[0] as TestNode);
     const master = this.#followedBy(primary);
-    this.#primary = master?.isRunning === true && !master.instance.node.isReplica ? master : primary;
+    this.#primary = master?.isRunning === true && !master.backendNode.node.isReplica ? master : primary;
     if (this.#primary !== primary) this.#formerPrimaries.add(primary);
     return this.#primary;
   }
@@ -63,18 +63,23 @@ export class StandaloneTopology implements Topology {
 
   /** Creates and starts the nodes. @param port of the primary endpoint; null: a free one. */
   async form(replicas: number, port: number | null): Promise<void> {
-    const { backend, life } = this.#kit;
-    const instances = await backend.createNodes(1 + replicas, (addresses) =>
+    const { backend, lifecycle } = this.#kit;
+    const backendNodes = await backend.createNodes(1 + replicas, (addresses) =>
       addresses.map((_, index) => this.#planOf(index)),
     );
-    for (const instance of instances) this.#add(instance);
+    for (const backendNode of backendNodes) this.#add(backendNode);
     await this.start();
     if (replicas === 0) return;
-    this.#endpointPort = await openPrimaryEndpoint(this.primary.host, port, () => this.primary.ports, life);
+    this.#endpointPort = await openPrimaryEndpoint(
+      this.primary.host,
+      port,
+      () => this.primary.ports,
+      lifecycle,
+    );
   }
 
   /** As form(), but synchronously, for a built-in server without replicas. Such a server is ready as soon as it runs. */
-  formAtOnce(create: (plan: NodePlan) => Instance): void {
+  formAtOnce(create: (plan: NewNodeOptions) => BackendNode): void {
     this.#add(create(this.#planOf(0)));
     this.#startNodes();
   }
@@ -82,7 +87,7 @@ export class StandaloneTopology implements Topology {
   /** Makes a replica the primary. Nodes that a partition separates from it learn of this when the partition heals. */
   async promote(replica: TestNode): Promise<void> {
     const former = this.primary;
-    await runOn(replica, this.#kit.pump, 'REPLICAOF', 'NO', 'ONE');
+    await runOnNode(replica, this.#kit.clockController, 'REPLICAOF', 'NO', 'ONE');
     this.#primary = replica;
     this.#formerPrimaries.add(former);
     this.#record(replica, {
@@ -103,7 +108,7 @@ export class StandaloneTopology implements Topology {
     const { primary } = this;
     const members =
       condition === 'ok'
-        ? withoutReplacedSide(this.#kit, primary, (former) => this.#isCutOff(former))
+        ? withoutCutOffPrimary(this.#kit, primary, (former) => this.#isCutOff(former))
         : this.#kit.members;
     const stray = members.find(
       (node) => node !== primary && node.state === 'running' && node.master !== primary,
@@ -113,18 +118,18 @@ export class StandaloneTopology implements Topology {
     if (primary.state !== 'running')
       return `the primary ${primary.name} is ${primary.state}, and there is no automatic failover. Call failover(), or ${primary.isRunning ? 'resume()' : 'restart()'} on the node.`;
     if (primary.role === 'replica') return `the primary ${primary.name} has become a replica`;
-    if (primary.instance.builtIn?.node.loading === true)
+    if (primary.backendNode.builtIn?.node.loading === true)
       return `the primary ${primary.name} is loading its data`;
     if (this.#kit.links.isolates('replication', primary))
       return `the primary ${primary.name} is cut off by a partition, and there is no automatic failover. Call failover() or heal().`;
     return syncProblem(members.filter((node) => !mayLag?.(node)));
   }
 
-  whatIsPending(): UnderWay | null {
+  whatIsPending(): ActivityInProgress | null {
     const { primary } = this;
-    if (!primary.isRunning) return { words: `${primary.name} is stopped`, isTransient: false };
+    if (!primary.isRunning) return { description: `${primary.name} is stopped`, isTransient: false };
     const problem = this.problem('ok');
-    return problem === null ? null : { words: problem, isTransient: true };
+    return problem === null ? null : { description: problem, isTransient: true };
   }
 
   remember(): void {
@@ -150,7 +155,7 @@ export class StandaloneTopology implements Topology {
   }
 
   async untilReady(): Promise<void> {
-    await this.#kit.time.waitFor('ok', { timeout: FORMATION_LIMIT_MS });
+    await this.#kit.time.waitFor('ok', { timeout: READY_TIMEOUT_MS });
   }
 
   idOf(node: TestNode): string {
@@ -158,7 +163,7 @@ export class StandaloneTopology implements Topology {
   }
 
   isReplica(node: TestNode): boolean {
-    return node.isRunning ? node.instance.node.isReplica : node !== this.primary;
+    return node.isRunning ? node.backendNode.node.isReplica : node !== this.primary;
   }
 
   masterIdOf(node: TestNode): string | undefined {
@@ -178,14 +183,14 @@ export class StandaloneTopology implements Topology {
     return this.primary;
   }
 
-  #planOf(index: number): NodePlan {
+  #planOf(index: number): NewNodeOptions {
     return {
       replicaOf: () => {
         const node = this.#kit.members[index] as TestNode;
         const primary = this.#primaryKnownTo(node);
         return node === primary
           ? null
-          : (this.#savedMaster(node, primary) ?? primary.instance.addressForNodes);
+          : (this.#savedMaster(node, primary) ?? primary.backendNode.addressForNodes);
       },
     };
   }
@@ -195,7 +200,7 @@ export class StandaloneTopology implements Topology {
    * has replaced that master since.
    */
   #savedMaster(node: TestNode, primary: TestNode): NodeAddress | null {
-    const { builtIn } = node.instance;
+    const { builtIn } = node.backendNode;
     const saved = builtIn === null ? null : savedMasterOf(builtIn.storage);
     if (saved === null) return null;
     const master = this.#kit.hostnames.nodeAt(saved.host, saved.port);
@@ -209,13 +214,13 @@ export class StandaloneTopology implements Topology {
     return isOutdated ? null : { ip: saved.host, port: saved.port, busPort: 0 };
   }
 
-  #add(instance: Instance): void {
-    this.#ids.set(this.#kit.addNode(instance), this.#kit.backend.random.hex(NODE_ID_LENGTH));
+  #add(backendNode: BackendNode): void {
+    this.#ids.set(this.#kit.addNode(backendNode), this.#kit.backend.random.hex(NODE_ID_LENGTH));
   }
 
   #startNodes(): void {
     this.#kit.startNodes();
-    syncReplicasNow(this.#kit.pump, this.#kit.builtIn);
+    syncReplicasNow(this.#kit.clockController, this.#kit.builtIn);
   }
 
   #followedBy(node: TestNode): TestNode | undefined {
@@ -237,15 +242,15 @@ export class StandaloneTopology implements Topology {
 
   async #inform(): Promise<void> {
     for (const node of this.#uninformed.keys()) {
-      if (node.state === 'paused' || isStarting(node) || this.#isCutOff(node)) continue;
+      if (node.state === 'paused' || isLoadingData(node) || this.#isCutOff(node)) continue;
       this.#uninformed.delete(node);
       if (!node.isRunning) continue;
-      const { id, instance } = this.primary;
-      const { ip, port } = instance.addressForNodes;
-      const isReal = node.instance.builtIn === null;
+      const { id, backendNode } = this.primary;
+      const { ip, port } = backendNode.addressForNodes;
+      const isReal = node.backendNode.builtIn === null;
       if (isReal) this.#turning.add(node);
       try {
-        await runOn(node, this.#kit.pump, 'REPLICAOF', ip, port);
+        await runOnNode(node, this.#kit.clockController, 'REPLICAOF', ip, port);
         this.#record(node, { kind: 'became-replica', of: id });
         if (isReal) await this.#kit.time.settle();
       } finally {

@@ -1,6 +1,6 @@
 /** The causes of a slow clock in virtual time, and what a warning tells the user to do about each kind. */
 import type { OutsidePeers } from '../../../api/types/time.js';
-import type { Cause, SocketKind, WorkKind } from '../../waiting/cause.js';
+import type { HoldCause, SocketHoldKind, WorkKind } from '../../waiting/cause.js';
 
 type LoopKind = 'loop' | 'immediate-loop' | 'work-loop' | 'command-loop' | 'crowded-timers';
 type OwnKind =
@@ -11,47 +11,62 @@ type OwnKind =
   | 'used-up-timeout'
   | 'intended';
 
-export type SlowKind = WorkKind | SocketKind | LoopKind | OwnKind;
+export type SlowCauseKind = WorkKind | SocketHoldKind | LoopKind | OwnKind;
 /** A reason for a slow clock. Its text completes "because of". */
-export type SlowCause = Cause<SlowKind>;
+export type SlowCause = HoldCause<SlowCauseKind>;
 
-function cause<Kind extends SlowKind>(kind: Kind, what: string): Cause<Kind> {
+function cause<Kind extends SlowCauseKind>(kind: Kind, what: string): HoldCause<Kind> {
   return { kind, what };
 }
 
-export const WORKER_REPLY = cause('worker-reply', 'a reply from a worker thread');
-export const EARLIER_TIMER = cause('earlier-timer', 'a timer of a client that connected before the call');
-export const IMMEDIATE_LOOP = cause(
+export const WORKER_REPLY_CAUSE = cause('worker-reply', 'a reply from a worker thread');
+export const EARLIER_TIMER_CAUSE = cause(
+  'earlier-timer',
+  'a timer of a client that connected before the call',
+);
+export const IMMEDIATE_LOOP_CAUSE = cause(
   'immediate-loop',
   'code that never waits, such as a loop around setImmediate()',
 );
-export const BUSY_WAIT = cause('loop', 'code that never waits, such as a loop around Date.now()');
-export const BLOCKING_SLEEP = cause('blocking-sleep', 'sleeps that block the thread with Atomics.wait()');
-export const MESSAGE_LOOP = cause('loop', 'code that never waits, such as a loop around postMessage()');
-export const WORK_LOOP = cause('work-loop', 'code that never waits, such as a loop around a file operation');
-export const COMMAND_LOOP = cause(
+export const BUSY_WAIT_CAUSE = cause('loop', 'code that never waits, such as a loop around Date.now()');
+export const BLOCKING_SLEEP_CAUSE = cause(
+  'blocking-sleep',
+  'sleeps that block the thread with Atomics.wait()',
+);
+export const MESSAGE_LOOP_CAUSE = cause('loop', 'code that never waits, such as a loop around postMessage()');
+export const WORK_LOOP_CAUSE = cause(
+  'work-loop',
+  'code that never waits, such as a loop around a file operation',
+);
+export const COMMAND_LOOP_CAUSE = cause(
   'command-loop',
   'code that never waits, such as a loop around a Redis command',
 );
-export const TRAFFIC_LOOP = cause('loop', 'a loop that sends commands during a wait or a topology change');
-export const SELF_ADVANCING_TIMERS = cause('fake-timers', 'fake timers that advance by themselves');
-export const CROWDED_TIMERS = cause('crowded-timers', 'short sleeps with much work between them');
-export const LONG_COMPUTATION = cause('computation', 'a long computation that reads the clock');
-export const LONG_SCRIPT = cause('work', 'a Lua script that is still running');
-export const USED_UP_TIMEOUT = cause('used-up-timeout', 'a test that has used up the option timeout');
-export const REMOTE_CLIENT = cause(
+export const TRAFFIC_LOOP_CAUSE = cause(
+  'loop',
+  'a loop that sends commands during a wait or a topology change',
+);
+export const SELF_ADVANCING_TIMERS_CAUSE = cause('fake-timers', 'fake timers that advance by themselves');
+export const CROWDED_TIMERS_CAUSE = cause('crowded-timers', 'short sleeps with much work between them');
+export const LONG_COMPUTATION_CAUSE = cause('computation', 'a long computation that reads the clock');
+export const LONG_SCRIPT_CAUSE = cause('work', 'a Lua script that is still running');
+export const USED_UP_TIMEOUT_CAUSE = cause('used-up-timeout', 'a test that has used up the option timeout');
+export const REMOTE_CLIENT_CAUSE = cause(
   'remote-client',
   'a child process or a worker thread that is connected to the nodes',
 );
-export const GLIDE_CLIENT = cause('work', 'valkey-glide');
-export const ALWAYS_REAL_TIME = cause('intended', "the option outsidePeers: 'always-real-time'");
-export const OUTSIDE_TESTS = cause('intended', 'code that runs before the first hook or after the last');
-export const INNER_SUITE = cause('intended', 'a suite with a clock of its own');
+export const GLIDE_CLIENT_CAUSE = cause('work', 'valkey-glide');
+export const ALWAYS_REAL_TIME_CAUSE = cause('intended', "the option outsidePeers: 'always-real-time'");
+export const OUTSIDE_TESTS_CAUSE = cause(
+  'intended',
+  'code that runs before the first hook or after the last',
+);
+export const INNER_SUITE_CAUSE = cause('intended', 'a suite with a clock of its own');
 
 const FOR_IDLERS = 'For a process or a worker that idles, call its unref().';
 const FOR_DATABASES = "For PostgreSQL, MySQL or MongoDB, set outsidePeers: 'databases'.";
 
-const ADVICE: Readonly<Record<SlowKind, string | null>> = {
+const ADVICE: Readonly<Record<SlowCauseKind, string | null>> = {
   'earlier-timer': 'Create that client inside.',
   'used-up-timeout': 'If its waits are expected, use advance() or raise that option.',
   'fake-timers': 'Remove them, since virtual time skips the waits too.',
@@ -91,6 +106,6 @@ export function describeRealSpeed({ kind, what }: SlowCause, outsidePeers: Outsi
 /**
  * A cause's text without digits, so that causes that differ only in a port or a count are reported together.
  */
-export function topicOf({ what }: SlowCause): string {
+export function causeGroupOf({ what }: SlowCause): string {
   return what.replace(/\d+/g, '');
 }

@@ -28,7 +28,7 @@ interface Stretch {
   checks: number;
 }
 
-export class ExpiryPolls {
+export class ExpiryPollDetector {
   #exchanges = 0;
   #stretch: Stretch | null = null;
 

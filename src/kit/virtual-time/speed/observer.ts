@@ -2,30 +2,30 @@
  * Warns when virtual time passes slowly, and names the cause. It only observes the loop that moves the clock,
  * so a warning cannot change a run.
  */
-import { debug } from '../../../runtime/debug.js';
+import { debugTrace } from '../../../runtime/debug.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { warn } from '../../../runtime/warning.js';
-import { remediesFor } from '../../testkit/time/remedies.js';
-import { CHILD_PROCESS } from '../../waiting/real-work.js';
+import { speedUpAdviceFor } from '../../testkit/time/remedies.js';
+import { CHILD_PROCESS_CAUSE } from '../../waiting/real-work.js';
 import type { Application } from '../application.js';
-import type { DriverState, Obstacles } from '../driver-state.js';
-import type { NodeClocks } from '../node-clocks.js';
+import type { DriverState, JumpObstacles } from '../driver/driver-state.js';
+import type { NodeClocks } from '../driver/node-clocks.js';
 import {
-  BLOCKING_SLEEP,
-  BUSY_WAIT,
-  COMMAND_LOOP,
-  CROWDED_TIMERS,
+  BLOCKING_SLEEP_CAUSE,
+  BUSY_WAIT_CAUSE,
+  COMMAND_LOOP_CAUSE,
+  CROWDED_TIMERS_CAUSE,
+  causeGroupOf,
   describeRealSpeed,
-  EARLIER_TIMER,
-  IMMEDIATE_LOOP,
-  LONG_COMPUTATION,
-  MESSAGE_LOOP,
+  EARLIER_TIMER_CAUSE,
+  IMMEDIATE_LOOP_CAUSE,
+  LONG_COMPUTATION_CAUSE,
+  MESSAGE_LOOP_CAUSE,
   type SlowCause,
-  TRAFFIC_LOOP,
-  topicOf,
-  WORK_LOOP,
+  TRAFFIC_LOOP_CAUSE,
+  WORK_LOOP_CAUSE,
 } from './causes.js';
-import { BusyPeriod, HeldTime, SlowReplies, SlowSleeps, Stalls } from './totals.js';
+import { BusyPeriod, HeldTimeTotal, SlowReplyTotal, SlowSleepTotals, StallTotal } from './totals.js';
 
 /**
  * The real time after which a slow clock is reported. It comes before a runner's timeout, which says nothing
@@ -53,7 +53,7 @@ const TRAFFIC_ROUNDS = 2000;
  */
 const ROUNDS_PER_CHECK = 200;
 
-/** The causes that this process has already warned of, as topicOf() gives them. */
+/** The causes that this process has already warned of, as causeGroupOf() gives them. */
 const warnedOf = new Set<string>();
 
 export class SpeedObserver {
@@ -63,20 +63,20 @@ export class SpeedObserver {
   readonly #report = (cause: SlowCause, realMs: number): void => {
     if (realMs >= WARN_AFTER_MS) this.warnOf(cause);
   };
-  readonly #earlierTimers = new HeldTime();
+  readonly #earlierTimers = new HeldTimeTotal();
   /**
    * The real time for which continuous Redis commands have kept the clock from jumping during a call such as
    * advance().
    */
-  readonly #traffic = new HeldTime();
-  readonly #stalls = new Stalls();
-  readonly #slowSleeps = new SlowSleeps(this.#report);
-  readonly #slowReplies = new SlowReplies(this.#report);
+  readonly #traffic = new HeldTimeTotal();
+  readonly #stalls = new StallTotal();
+  readonly #slowSleeps = new SlowSleepTotals(this.#report);
+  readonly #slowReplies = new SlowReplyTotal(this.#report);
   /**
    * Adds up the real time spent waiting for expiries. A loop around exec() that polls for a key to expire has
    * neither a timer nor a blocked client.
    */
-  readonly #slowExpiries = new SlowSleeps(this.#report);
+  readonly #slowExpiries = new SlowSleepTotals(this.#report);
   /** Why the clock is running at real speed now, although the test has not asked for that. */
   #cause: SlowCause | undefined;
   /** The real time since which the clock has run at real speed without the test asking for that. */
@@ -102,15 +102,15 @@ export class SpeedObserver {
   warnOf(cause: SlowCause): void {
     // The wait for an outage to end between tests gets no warning: no test has asked for it, and it has its
     // own limit.
-    if (this.#nodes.kits.some(({ life }) => life.isEndingOutage)) return;
+    if (this.#nodes.kits.some(({ lifecycle }) => lifecycle.isEndingOutage)) return;
     this.#application.slowClock.isExplained = true;
-    const topic = topicOf(cause);
+    const topic = causeGroupOf(cause);
     if (warnedOf.has(topic)) return;
     warnedOf.add(topic);
     const { isWholeFile, outsidePeers } = this.#driver.options;
     // Do not suggest options such as `suspend` while the clock runs at real speed. They would not remove the
     // cause, for which the warning has its own advice.
-    const remedies = this.#driver.isFlowing ? [] : remediesFor(this.#nodes.kits);
+    const remedies = this.#driver.isFlowing ? [] : speedUpAdviceFor(this.#nodes.kits);
     const text = [describeRealSpeed(cause, outsidePeers), ...remedies].join(' ');
     warn(`${isWholeFile ? 'virtual time' : 'inVirtualTime()'}: ${text}`);
   }
@@ -119,13 +119,13 @@ export class SpeedObserver {
   onTurn(): void {
     const { clock, slowClock } = this.#application;
     const { busyWaitMs, isComputing } = clock;
-    if (isComputing) this.#report(LONG_COMPUTATION, busyWaitMs);
+    if (isComputing) this.#report(LONG_COMPUTATION_CAUSE, busyWaitMs);
     else if (busyWaitMs > 0) {
       slowClock.busyWaitsMs += busyWaitMs;
-      this.#report(BUSY_WAIT, slowClock.busyWaitsMs);
+      this.#report(BUSY_WAIT_CAUSE, slowClock.busyWaitsMs);
     }
     if (slowClock.blockingSleepsMs < WARN_AFTER_MS) return;
-    this.warnOf(BLOCKING_SLEEP);
+    this.warnOf(BLOCKING_SLEEP_CAUSE);
     slowClock.blockingSleepsMs = 0;
   }
 
@@ -134,13 +134,13 @@ export class SpeedObserver {
    * or runs at real speed.
    * @param isSpinning whether the application is in a busy loop.
    */
-  onRound(obstacles: Obstacles, isSpinning: boolean): void {
+  onRound(obstacles: JumpObstacles, isSpinning: boolean): void {
     this.#cause = blame(obstacles);
     this.#watchHold(obstacles);
     this.#watchRealSpeed();
     if (this.#driver.options.isWholeFile) this.#attributeRound(obstacles, isSpinning);
     this.#slowReplies.onRound(this.#cause);
-    if (debug.enabled) this.#explain(obstacles);
+    if (debugTrace.enabled) this.#explain(obstacles);
   }
 
   onHoldEnded(): void {
@@ -152,7 +152,7 @@ export class SpeedObserver {
     if (realMs > MAX_PASS_MS) this.#application.expiryPolls.clear();
   }
 
-  beforeTimers({ demand }: Obstacles): void {
+  beforeTimers({ demand }: JumpObstacles): void {
     const cause = demand?.kind === 'used-up-timeout' ? demand : this.#cause;
     if (cause === undefined && this.#slowSleeps.isEmpty) return;
     this.#slowSleeps.onRound(cause, this.#application.clock.monotonicMs, this.#driver.msToNextWakeUp);
@@ -161,9 +161,12 @@ export class SpeedObserver {
   onExchange(): void {
     const { expiryPolls } = this.#application;
     if (this.#driver.isFlowing) expiryPolls.clear();
-    else this.#report(COMMAND_LOOP, expiryPolls.onExchange(this.#nodes));
+    else this.#report(COMMAND_LOOP_CAUSE, expiryPolls.onExchange(this.#nodes));
     const isLooping = this.#driver.rounds > TRAFFIC_ROUNDS && !this.#driver.isFlowing;
-    this.#report(TRAFFIC_LOOP, this.#traffic.count(isLooping && Number.isFinite(this.#nodes.msToNextWait)));
+    this.#report(
+      TRAFFIC_LOOP_CAUSE,
+      this.#traffic.count(isLooping && Number.isFinite(this.#nodes.msToNextWait)),
+    );
   }
 
   /**
@@ -186,13 +189,13 @@ export class SpeedObserver {
     if (this.#busyPeriod === null) return;
     this.#busyPeriod.onRound(hasExchanged);
     if (this.#driver.rounds % ROUNDS_PER_CHECK === 0 && this.#driver.isTimeAwaited)
-      this.#report(IMMEDIATE_LOOP, this.#busyPeriod.realMs);
+      this.#report(IMMEDIATE_LOOP_CAUSE, this.#busyPeriod.realMs);
   }
 
   /** Called when a loop of postMessage() calls moves the clock. */
   onMessageTime(): void {
     this.#messagingSinceMs ??= realNowMs();
-    if (this.#driver.isTimeAwaited) this.#report(MESSAGE_LOOP, realNowMs() - this.#messagingSinceMs);
+    if (this.#driver.isTimeAwaited) this.#report(MESSAGE_LOOP_CAUSE, realNowMs() - this.#messagingSinceMs);
   }
 
   onQuiet(): void {
@@ -209,11 +212,11 @@ export class SpeedObserver {
     this.#application.expiryPolls.clear();
     this.#application.sockets.contacts.onJumped(durationMs);
     this.#application.sockets.overtaken.onJumped(durationMs);
-    if (!debug.enabled) return;
+    if (!debugTrace.enabled) return;
     const goal = Number.isFinite(toWakeUpMs)
       ? `${toWakeUpMs === toWaitMs ? 'a wait of the handle ends' : 'the next timer is due'} in ${toWakeUpMs} ms`
       : 'no timer is pending, so only the nodes can go on';
-    debug('the clock jumped %d ms, because all code was waiting: %s', durationMs, goal);
+    debugTrace('the clock jumped %d ms, because all code was waiting: %s', durationMs, goal);
   }
 
   beforeAdvance(): void {
@@ -225,7 +228,11 @@ export class SpeedObserver {
     const { connections, heldTime } = this.#application;
     if (this.#wasSilent) this.#slowReplies.onAdvanced(passedMs, connections.hasPending);
     if (this.#toExpiryMs !== null) {
-      this.#slowExpiries.onRound(this.#flowsForChild ? CHILD_PROCESS : undefined, startMs, this.#toExpiryMs);
+      this.#slowExpiries.onRound(
+        this.#flowsForChild ? CHILD_PROCESS_CAUSE : undefined,
+        startMs,
+        this.#toExpiryMs,
+      );
       this.#slowExpiries.onRound(undefined, startMs + passedMs, this.#toExpiryMs - passedMs);
     }
     heldTime.onAdvanced(passedMs);
@@ -235,7 +242,7 @@ export class SpeedObserver {
     return this.#cause?.kind === 'child';
   }
 
-  #watchHold({ holding, isHeld, demand }: Obstacles): void {
+  #watchHold({ holding, isHeld, demand }: JumpObstacles): void {
     const { connections, heldTime } = this.#application;
     const { maxHoldMs } = this.#driver.options;
     if (
@@ -243,14 +250,14 @@ export class SpeedObserver {
       holding.length > 0 &&
       (connections.hasPending || this.#driver.msToNextWakeUp < maxHoldMs)
     )
-      this.#report(WORK_LOOP, this.#stalls.onDelay(holding, isHeld));
+      this.#report(WORK_LOOP_CAUSE, this.#stalls.onDelay(holding, isHeld));
     // Warn if many short stops of the clock for I/O add up. `maxHold` does not limit them, because it starts
     // anew after each Redis command or sleep in between.
     if (isHeld && holding.some(({ kind, isIntended }) => isIntended !== true && kind !== 'earlier-timer'))
-      this.#report(WORK_LOOP, heldTime.lagMs - maxHoldMs);
+      this.#report(WORK_LOOP_CAUSE, heldTime.lagMs - maxHoldMs);
     heldTime.count(isHeld);
     this.#report(
-      EARLIER_TIMER,
+      EARLIER_TIMER_CAUSE,
       this.#earlierTimers.count(isHeld && holding.some(({ kind }) => kind === 'earlier-timer')),
     );
   }
@@ -269,22 +276,23 @@ export class SpeedObserver {
   }
 
   /** Chooses the cause that the slow-clock warning blames for the real time until the next call. */
-  #attributeRound({ isHeld }: Obstacles, isSpinning: boolean): void {
+  #attributeRound({ isHeld }: JumpObstacles, isSpinning: boolean): void {
     const { slowClock, messages } = this.#application;
     if (this.#cause !== undefined) slowClock.onRound(this.#cause);
-    else if (isHeld) slowClock.onRound(WORK_LOOP);
-    else if (isSpinning) slowClock.onRound(messages > this.#seenMessages ? MESSAGE_LOOP : IMMEDIATE_LOOP);
-    else slowClock.onRound(this.#driver.rounds > LOOPING_ROUNDS ? COMMAND_LOOP : CROWDED_TIMERS);
+    else if (isHeld) slowClock.onRound(WORK_LOOP_CAUSE);
+    else if (isSpinning)
+      slowClock.onRound(messages > this.#seenMessages ? MESSAGE_LOOP_CAUSE : IMMEDIATE_LOOP_CAUSE);
+    else slowClock.onRound(this.#driver.rounds > LOOPING_ROUNDS ? COMMAND_LOOP_CAUSE : CROWDED_TIMERS_CAUSE);
     this.#seenMessages = messages;
   }
 
-  #explain({ demand, holding, work, peers, isHeld }: Obstacles): void {
+  #explain({ demand, holding, work, peers, isHeld }: JumpObstacles): void {
     const cause = demand ?? holding[0] ?? work[0] ?? peers[0];
     const explanation =
       cause === undefined
         ? ''
         : `${isHeld ? 'stands still' : 'runs at real speed'}, because of ${cause.what}`;
-    if (explanation !== this.#explanation && explanation !== '') debug('the clock %s', explanation);
+    if (explanation !== this.#explanation && explanation !== '') debugTrace('the clock %s', explanation);
     this.#explanation = explanation;
   }
 }
@@ -293,7 +301,7 @@ export class SpeedObserver {
  * Chooses the cause that a warning names when the clock runs at real speed. A child process's pipes are named
  * only if the child itself is unref()ed.
  */
-function blame({ holding, work, peers, demand, isHeld }: Obstacles): SlowCause | undefined {
+function blame({ holding, work, peers, demand, isHeld }: JumpObstacles): SlowCause | undefined {
   if (isHeld || demand !== null || work.length + peers.length === 0) return undefined;
   const unintended = work.filter(({ isIntended }) => isIntended !== true);
   return holding[0] ?? unintended.find(({ kind }) => kind !== 'pipe') ?? peers[0] ?? unintended[0];

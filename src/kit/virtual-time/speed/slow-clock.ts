@@ -3,7 +3,7 @@
  * the other checks miss.
  */
 import { realMonotonicMs } from '../../../runtime/natives.js';
-import { CROWDED_TIMERS, type SlowCause } from './causes.js';
+import { CROWDED_TIMERS_CAUSE, type SlowCause } from './causes.js';
 
 /**
  * The most real time that one iteration of a waiting loop adds to the slow-clock total. Anything longer is a
@@ -13,7 +13,7 @@ const MAX_PASS_MS = 250;
 /** A clock that is this many times faster than real time does not count as slow. */
 const ENOUGH_SPEED = 2;
 
-export class SlowClock {
+export class SlowClockMeter {
   /** The real time of the waits since the clock was last fast. */
   slowMs = 0;
   /** The real time of the loops in this test that have waited by reading the clock. */
@@ -38,7 +38,9 @@ export class SlowClock {
 
   /** The cause that has taken the largest part of `slowMs`. */
   get cause(): SlowCause {
-    return [...this.#msByCause.values()].sort((one, other) => other.ms - one.ms)[0]?.cause ?? CROWDED_TIMERS;
+    return (
+      [...this.#msByCause.values()].sort((one, other) => other.ms - one.ms)[0]?.cause ?? CROWDED_TIMERS_CAUSE
+    );
   }
 
   /** Blames `cause` for the real time until the next call, for the slow-clock warning. */

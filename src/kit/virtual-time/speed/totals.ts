@@ -1,6 +1,6 @@
 /** Sums of real time, for delays that are each too short for a warning. */
 import { realMonotonicMs } from '../../../runtime/natives.js';
-import { type SlowCause, topicOf } from './causes.js';
+import { causeGroupOf, type SlowCause } from './causes.js';
 
 /**
  * Busy code counts as a busy loop if it has Redis traffic in fewer than one in this many rounds of the clock
@@ -9,7 +9,7 @@ import { type SlowCause, topicOf } from './causes.js';
 const ROUNDS_PER_EXCHANGE = 10;
 
 /** Adds up the real time for which the clock was stopped, over many short stops. */
-export class HeldTime {
+export class HeldTimeTotal {
   #totalMs = 0;
   #lagMs = 0;
   #seenMs: number | null = null;
@@ -53,7 +53,7 @@ export class HeldTime {
  * Adds up the real time lost when I/O stops the clock for a whole `maxHold` while a command or a timer is
  * waiting. That happens when a loop of file reads polls for the effect of that command or timer.
  */
-export class Stalls {
+export class StallTotal {
   /** The real time at which the current stop of the clock began to delay something. */
   #sinceMs: number | null = null;
   #totalMs = 0;
@@ -83,7 +83,7 @@ export class Stalls {
 
 /** Adds time to the total of a cause, and returns the new total. */
 function addTo(totals: Map<string, number>, cause: SlowCause, tookMs: number): number {
-  const topic = topicOf(cause);
+  const topic = causeGroupOf(cause);
   const totalMs = (totals.get(topic) ?? 0) + tookMs;
   totals.set(topic, totalMs);
   return totalMs;
@@ -100,7 +100,7 @@ interface Stretch {
  * Adds up, by cause, the time spent waiting for timers at real speed instead of jumping. A wait counts only
  * once its timer is due. If the timer is cleared, as a query's timeout is, a jump would have saved nothing.
  */
-export class SlowSleeps {
+export class SlowSleepTotals {
   readonly #report: (cause: SlowCause, totalMs: number) => void;
   readonly #totals = new Map<string, number>();
   /** The periods at real speed whose timers are still pending. The last one is due first. */
@@ -146,7 +146,7 @@ export class SlowSleeps {
  * Adds up the time that clients spend waiting at real speed for a timer of the nodes, such as the timeout of
  * BLPOP or a key's expiry.
  */
-export class SlowReplies {
+export class SlowReplyTotal {
   readonly #report: (cause: SlowCause, totalMs: number) => void;
   readonly #totals = new Map<string, number>();
   #cause: SlowCause | undefined;

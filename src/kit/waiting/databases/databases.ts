@@ -3,13 +3,13 @@
  * far their clocks are off.
  */
 import type { Socket } from 'node:net';
-import { escaped } from '../../../base/arguments.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { tapSocket } from '../../../runtime/net/socket-tap.js';
 import { warn } from '../../../runtime/warning.js';
-import { Conversation } from './conversation.js';
-import { MAX_REQUEST_BYTES, OWES_REPLY } from './protocol.js';
-import { type PushTrigger, pushTriggerIn, useOfClock } from './statements.js';
+import { DatabaseConnectionTracker } from './connection-tracker.js';
+import { MAX_REQUEST_BYTES, OWES_REPLY_TEXT } from './protocol.js';
+import { findClockUse, type PushTrigger, pushTriggerIn } from './statements.js';
 
 /** The smallest difference between virtual time and a database's clock that is reported. */
 const MIN_GAP_MS = 1000;
@@ -32,7 +32,7 @@ const TIME =
 const CAMEL_CASE_TIME = /[a-z](?:At|On|Date|Time|Timestamp|Until)["\0]/;
 const WAY_OUT = "set outsidePeers: 'always-real-time'";
 
-export interface DatabaseUser {
+export interface DatabaseApplication {
   activity: number;
   readonly clock: { readonly dateMs: number };
   readonly isActive: boolean;
@@ -41,7 +41,7 @@ export interface DatabaseUser {
 }
 
 interface Connection {
-  readonly conversation: Conversation;
+  readonly conversation: DatabaseConnectionTracker;
   /** Connections are numbered in the order in which they were opened. */
   readonly number: number;
   /** A name such as "PostgreSQL at 127.0.0.1:5432"; null unless the peer is known to be a database. */
@@ -55,13 +55,13 @@ interface Connection {
   hasLocked?: boolean;
 }
 
-export class Databases {
+export class DatabaseConnections {
   /**
    * Describes the first statement that has calculated with a database's clock. It stays set, because each
    * jump would falsify the next such statement.
    */
   clockInUse: string | null = null;
-  readonly #application: DatabaseUser;
+  readonly #application: DatabaseApplication;
   readonly #connections = new WeakMap<Socket, Connection>();
   /**
    * The statements that let a database send unrequested messages on more connections than the one that ran
@@ -83,7 +83,7 @@ export class Databases {
   /** Whether this test's requests to PostgreSQL, or its replies, have had a date or the name of a time. */
   #hasSeenTime = false;
 
-  constructor(application: DatabaseUser) {
+  constructor(application: DatabaseApplication) {
     this.#application = application;
   }
 
@@ -94,7 +94,9 @@ export class Databases {
 
   /** Watches a socket for database traffic. Call it before the socket connects. */
   follow(socket: Socket): void {
-    const conversation = new Conversation((statement) => this.#onStatement(connection, statement));
+    const conversation = new DatabaseConnectionTracker((statement) =>
+      this.#onStatement(connection, statement),
+    );
     const connection: Connection = { conversation, number: ++this.#opened, name: null, trigger: null };
     this.#connections.set(socket, connection);
     tapSocket(socket, (direction, bytes) => {
@@ -108,7 +110,11 @@ export class Databases {
         this.#askedInTest.set(conversation.product, connection.name);
       if (conversation.product === POSTGRES) this.#hasSeenTime ||= mentionsTime(bytes);
       if (direction === 'replies') this.#unanswered.delete(socket);
-      else if (connection.hasWritten && bytes.length > GOODBYE_BYTES && conversation.whyActive === OWES_REPLY)
+      else if (
+        connection.hasWritten &&
+        bytes.length > GOODBYE_BYTES &&
+        conversation.whyActive === OWES_REPLY_TEXT
+      )
         this.#unanswered.set(socket, connection);
       // The database driver may need more turns of the event loop to hand the reply on.
       this.#application.activity++;
@@ -202,9 +208,9 @@ export class Databases {
       this.#pushTriggers.set(product, { ...trigger, upTo });
     }
     if (this.clockInUse !== null || !this.#application.isActive) return;
-    const use = useOfClock(statement);
+    const use = findClockUse(statement);
     if (use === null) return;
-    const what = `uses the clock of ${connection.name ?? product} ("${escaped(use)}")`;
+    const what = `uses the clock of ${connection.name ?? product} ("${escapeControlCharacters(use)}")`;
     this.clockInUse = `a statement that ${what}`;
     const gap = this.#gap();
     if (gap !== null)

@@ -1,13 +1,13 @@
 /** Counts the requests of the MongoDB wire protocol against their last replies. */
 import {
   CannotFollow,
-  Framer,
+  type DatabaseProtocol,
   MAX_REPLY_BYTES,
   MAX_REQUEST_BYTES,
+  MessageFramer,
   type OnStatement,
-  OWES_REPLY,
-  type Protocol,
-  SENT_UNASKED,
+  OWES_REPLY_TEXT,
+  UNSOLICITED_MESSAGE_TEXT,
 } from './protocol.js';
 
 const [OP_QUERY, OP_COMPRESSED, OP_MSG] = [2004, 2012, 2013];
@@ -28,17 +28,19 @@ const opCodeOf = (message: Buffer): number => message.readInt32LE(12);
 const hasMoreToCome = (message: Buffer): boolean =>
   opCodeOf(message) === OP_MSG && (message.readInt32LE(16) & MORE_TO_COME) !== 0;
 
-export function startsMongoDb(request: Buffer): boolean {
+export function isMongoDbHandshake(request: Buffer): boolean {
   return (
     request.length >= 16 && request.readInt32LE(8) === 0 && [OP_QUERY, OP_MSG].includes(opCodeOf(request))
   );
 }
 
-export class MongoDb implements Protocol {
+export class MongoDbProtocol implements DatabaseProtocol {
   readonly name = 'MongoDB';
-  readonly requests = new Framer(MAX_REQUEST_BYTES, messageLength, (message) => this.#onRequest(message));
-  readonly replies = new Framer(MAX_REPLY_BYTES, messageLength, (message) => {
-    if (!hasMoreToCome(message) && --this.#open < 0) throw new CannotFollow(SENT_UNASKED);
+  readonly requests = new MessageFramer(MAX_REQUEST_BYTES, messageLength, (message) =>
+    this.#onRequest(message),
+  );
+  readonly replies = new MessageFramer(MAX_REPLY_BYTES, messageLength, (message) => {
+    if (!hasMoreToCome(message) && --this.#open < 0) throw new CannotFollow(UNSOLICITED_MESSAGE_TEXT);
   });
   statementCount = 0;
   readonly #onStatement: OnStatement;
@@ -50,7 +52,7 @@ export class MongoDb implements Protocol {
   }
 
   get owed(): string | null {
-    return this.#open === 0 ? null : this.#isMonitor ? OWES_HELLO : OWES_REPLY;
+    return this.#open === 0 ? null : this.#isMonitor ? OWES_HELLO : OWES_REPLY_TEXT;
   }
 
   #onRequest(message: Buffer): void {

@@ -1,13 +1,13 @@
 /** Follows the replies to the commands of the MySQL protocol, which MariaDB also speaks. */
 import {
   CannotFollow,
-  Framer,
+  type DatabaseProtocol,
   MAX_REPLY_BYTES,
   MAX_REQUEST_BYTES,
+  MessageFramer,
   type OnStatement,
-  OWES_REPLY,
-  type Protocol,
-  SENT_UNASKED,
+  OWES_REPLY_TEXT,
+  UNSOLICITED_MESSAGE_TEXT,
 } from './protocol.js';
 
 const HEADER_BYTES = 4;
@@ -41,14 +41,14 @@ const packetLength = (start: Buffer): number | null =>
   start.length < HEADER_BYTES ? null : HEADER_BYTES + start.readUIntLE(0, 3);
 const integerBytes = (first: number): number => (first < 251 ? 1 : first === 252 ? 3 : first === 253 ? 4 : 9);
 
-export function startsMySql(greeting: Buffer): boolean {
+export function isMySqlHandshake(greeting: Buffer): boolean {
   return greeting[3] === 0 && greeting[4] === 10 && greeting.length === packetLength(greeting);
 }
 
-export class MySql implements Protocol {
+export class MySqlProtocol implements DatabaseProtocol {
   readonly name = 'MySQL';
-  readonly requests = new Framer(MAX_REQUEST_BYTES, packetLength, (packet) => this.#onRequest(packet));
-  readonly replies = new Framer(MAX_REPLY_BYTES, packetLength, (packet, length) =>
+  readonly requests = new MessageFramer(MAX_REQUEST_BYTES, packetLength, (packet) => this.#onRequest(packet));
+  readonly replies = new MessageFramer(MAX_REPLY_BYTES, packetLength, (packet, length) =>
     this.#onReply(packet.subarray(HEADER_BYTES), length - HEADER_BYTES),
   );
   statementCount = 0;
@@ -64,7 +64,7 @@ export class MySql implements Protocol {
   }
 
   get owed(): string | null {
-    return this.#reader === null ? null : OWES_REPLY;
+    return this.#reader === null ? null : OWES_REPLY_TEXT;
   }
 
   #onRequest(packet: Buffer): void {
@@ -86,7 +86,7 @@ export class MySql implements Protocol {
     const isContinuation = this.#isContinued;
     this.#isContinued = length === MAX_PAYLOAD_BYTES;
     if (isContinuation) return;
-    if (this.#reader === null) throw new CannotFollow(SENT_UNASKED);
+    if (this.#reader === null) throw new CannotFollow(UNSOLICITED_MESSAGE_TEXT);
     // A full packet starts a row, even if its first byte is that of EOF.
     if (this.#isContinued) return;
     if (payload[0] === ERROR || this.#reader.next(payload).done) this.#reader = null;

@@ -1,13 +1,13 @@
 /** Counts the requests of the PostgreSQL protocol, version 3, against the replies that end them. */
 import {
   CannotFollow,
-  Framer,
+  type DatabaseProtocol,
   MAX_REPLY_BYTES,
   MAX_REQUEST_BYTES,
+  MessageFramer,
   type OnStatement,
-  OWES_REPLY,
-  type Protocol,
-  SENT_UNASKED,
+  OWES_REPLY_TEXT,
+  UNSOLICITED_MESSAGE_TEXT,
 } from './protocol.js';
 
 const SSL_REQUEST = 80_877_103;
@@ -24,7 +24,7 @@ const isStartup = (message: Buffer): boolean => message.readUInt16BE(4) === 3;
 const typeOf = (message: Buffer): string => String.fromCharCode(message.readUInt8(0));
 const typedLength = (start: Buffer): number | null => (start.length < 5 ? null : 1 + start.readInt32BE(1));
 
-export function startsPostgres(request: Buffer): boolean {
+export function isPostgresHandshake(request: Buffer): boolean {
   if (request.length < 8 || request.length !== request.readInt32BE(0)) return false;
   return isStartup(request) || request.readInt32BE(4) === SSL_REQUEST;
 }
@@ -42,14 +42,14 @@ function parametersOf(message: Buffer, formatsAt: number): string[] {
   return words;
 }
 
-export class Postgres implements Protocol {
+export class PostgresProtocol implements DatabaseProtocol {
   readonly name = 'PostgreSQL';
-  readonly requests = new Framer(
+  readonly requests = new MessageFramer(
     MAX_REQUEST_BYTES,
     (start) => (this.#hasStarted ? typedLength(start) : start.length < 4 ? null : start.readInt32BE(0)),
     (message) => this.#onRequest(message),
   );
-  readonly replies = new Framer(
+  readonly replies = new MessageFramer(
     MAX_REPLY_BYTES,
     (start) => (this.#awaitsSslAnswer ? 1 : typedLength(start)),
     (message) => this.#onReply(typeOf(message)),
@@ -74,7 +74,7 @@ export class Postgres implements Protocol {
   }
 
   get owed(): string | null {
-    return this.#sent.length > 0 ? OWES_REPLY : null;
+    return this.#sent.length > 0 ? OWES_REPLY_TEXT : null;
   }
 
   #onRequest(message: Buffer): void {
@@ -117,7 +117,7 @@ export class Postgres implements Protocol {
   #onReply(type: string): void {
     const request = this.#sent[this.#ended];
     if (this.#awaitsSslAnswer) this.#awaitsSslAnswer = false;
-    else if (type === 'A' || request === undefined) throw new CannotFollow(SENT_UNASKED);
+    else if (type === 'A' || request === undefined) throw new CannotFollow(UNSOLICITED_MESSAGE_TEXT);
     else if (ENDS.get(request)?.includes(type)) this.#ended++;
     else if (type === 'E' && EXTENDED.includes(request)) {
       const sync = this.#sent.indexOf('S', this.#ended);

@@ -6,10 +6,10 @@ export const MAX_REQUEST_BYTES = 1024 * 1024;
 export const MAX_REPLY_BYTES = 64;
 
 /** Follows both directions of one connection, to know whether the server owes a reply. */
-export interface Protocol {
+export interface DatabaseProtocol {
   readonly name: string;
-  readonly requests: Framer;
-  readonly replies: Framer;
+  readonly requests: MessageFramer;
+  readonly replies: MessageFramer;
   /**
    * What the server still owes, worded to complete "the database, which …". Null if every request is
    * answered.
@@ -21,8 +21,8 @@ export interface Protocol {
 
 export type OnStatement = (text: string) => void;
 
-export const OWES_REPLY = 'owes a reply';
-export const SENT_UNASKED = 'has sent a message that was not asked for';
+export const OWES_REPLY_TEXT = 'owes a reply';
+export const UNSOLICITED_MESSAGE_TEXT = 'has sent a message that was not asked for';
 
 /** The connection cannot be followed any further. The message completes "the database, which …". */
 export class CannotFollow extends Error {}
@@ -30,7 +30,7 @@ export class CannotFollow extends Error {}
 const EMPTY = Buffer.alloc(0);
 
 /** Cuts a stream into messages, and keeps only the start of each. */
-export class Framer {
+export class MessageFramer {
   readonly #maxKept: number;
   readonly #lengthOf: (start: Buffer) => number | null;
   readonly #onMessage: (start: Buffer, length: number) => void;

@@ -111,7 +111,7 @@ export interface PushTrigger {
 }
 
 /** @returns the text that compares or calculates with the database's clock. Storing a time stamp does not count. */
-export function useOfClock(statement: string): string | null {
+export function findClockUse(statement: string): string | null {
   if (!NAMES_CLOCK.test(statement)) return null;
   // Search the raw text first, because in a binary message, bytes can look like a comment without being one.
   const use = useIn(statement) ?? (/--|\/\*/.test(statement) ? useIn(withoutComments(statement)) : undefined);

@@ -1,7 +1,7 @@
 /** Reads from /proc what a sleeping process waits for. */
 import { readdirSync, readlinkSync } from 'node:fs';
-import { procFile } from '../../../cli/starters.js';
-import { type ProcessState, sleepingStateOf } from './process-table.js';
+import { readProcFile } from '../../../cli/process-tree.js';
+import { guessStateFromName, type OsProcessState } from './process-table.js';
 
 interface SystemCall {
   /** The number of the system call on x64. `arm64` is absent if that architecture lacks the call. */
@@ -39,26 +39,27 @@ const NO_TIMEOUT = /^0x(0|f{8}|f{16})$/;
  * Finds out what a process waits for when its main thread is asleep. Only the main thread's system call is
  * checked for a timeout, because the idle threads of a thread pool always wait with one.
  */
-export function stateOfSleeper(pid: number, name: string, hasThreads: boolean): ProcessState {
+export function sleepingProcessState(pid: number, name: string, hasThreads: boolean): OsProcessState {
   if (hasThreads && !areThreadsAsleep(pid)) return 'running';
-  if (procFile(pid, 'timers') !== '') return 'real-time';
+  if (readProcFile(pid, 'timers') !== '') return 'real-time';
   const { arch } = process;
-  const [number = '', ...args] = procFile(pid, 'syscall').trim().split(' ');
+  const [number = '', ...args] = readProcFile(pid, 'syscall').trim().split(' ');
   if (number === 'running') return 'running';
   // Guess the state from the process name if the system call is unknown. Do so for Node.js too, because even
   // an idle `node --watch` waits with a timeout, for its garbage collector.
-  if (number === '' || name === 'node' || (arch !== 'x64' && arch !== 'arm64')) return sleepingStateOf(name);
+  if (number === '' || name === 'node' || (arch !== 'x64' && arch !== 'arm64'))
+    return guessStateFromName(name);
   const call = Object.values(CALLS).find((one) => one[arch] === Number(number));
   if (call === undefined) return 'real-time';
   if (call.timeoutAt !== undefined && !NO_TIMEOUT.test(args[call.timeoutAt] ?? '')) return 'real-time';
   if (call.awaits === 'input' && !isInput(pid, Number(args[0]))) return 'real-time';
-  return hasThreads || call.awaits === 'event' ? sleepingStateOf(name) : 'passive';
+  return hasThreads || call.awaits === 'event' ? guessStateFromName(name) : 'passive';
 }
 
 function areThreadsAsleep(pid: number): boolean {
   try {
     return readdirSync(`/proc/${pid}/task`).every((id) =>
-      /\) S [^)]*$/.test(procFile(pid, `task/${id}/stat`)),
+      /\) S [^)]*$/.test(readProcFile(pid, `task/${id}/stat`)),
     );
   } catch {
     return false;

@@ -1,14 +1,14 @@
 /** The process table of Linux. */
 import { openSync, readdirSync, readlinkSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
-import { procFile } from '../../../cli/starters.js';
-import { stateOfSleeper } from './proc-state.js';
+import { readProcFile } from '../../../cli/process-tree.js';
+import { sleepingProcessState } from './proc-state.js';
 import {
   type KnownProcesses,
   type ProcessEntry,
   type ProcessTable,
-  type Reading,
-  SHELL,
+  type ProcessTableSnapshot,
+  SHELL_PROCESS_NAME,
 } from './process-table.js';
 
 /**
@@ -54,7 +54,7 @@ export class ProcTable implements ProcessTable {
     this.#mark = mark;
   }
 
-  read({ accounted, started }: KnownProcesses): Reading {
+  read({ accounted, started }: KnownProcesses): ProcessTableSnapshot {
     const ours = this.#ours;
     for (const pid of [...accounted, ...started]) ours.add(pid);
     if (!this.#update()) return 'changing';
@@ -96,7 +96,7 @@ export class ProcTable implements ProcessTable {
     for (const pid of pids) {
       if (this.#seen.has(pid)) continue;
       const before = statusOf(pid);
-      const isMarked = this.#ours.has(pid) || procFile(pid, 'environ').includes(this.#mark);
+      const isMarked = this.#ours.has(pid) || readProcFile(pid, 'environ').includes(this.#mark);
       const status = statusOf(pid);
       if (status !== null && (isMarked || this.#ours.has(status.parent) || this.#isAdopted(status))) {
         this.#ours.add(pid);
@@ -130,7 +130,12 @@ function entryOf(pid: number, { parent, title, letter, threads }: Status): Proce
   const name = /^(redis|valkey)-|MainThread$/.test(title)
     ? (interpreterOf(pid) ?? title.replace(/.*MainThread$/, 'node'))
     : title;
-  return { pid, parent, name, state: letter === 'S' ? stateOfSleeper(pid, name, threads > 1) : 'running' };
+  return {
+    pid,
+    parent,
+    name,
+    state: letter === 'S' ? sleepingProcessState(pid, name, threads > 1) : 'running',
+  };
 }
 
 /**
@@ -140,7 +145,7 @@ function entryOf(pid: number, { parent, title, letter, threads }: Status): Proce
 function interpreterOf(pid: number): string | null {
   try {
     const path = readlinkSync(`/proc/${pid}/exe`);
-    return path === process.execPath ? 'node' : (SHELL.exec(basename(path))?.[0] ?? null);
+    return path === process.execPath ? 'node' : (SHELL_PROCESS_NAME.exec(basename(path))?.[0] ?? null);
   } catch (error) {
     // /proc/PID/exe is missing while a process exits.
     return Object(error).code === 'ENOENT' ? 'node' : null;
@@ -149,7 +154,7 @@ function interpreterOf(pid: number): string | null {
 
 /** Parses /proc/PID/stat. Returns null if there is no such process. */
 function statusOf(pid: number): Status | null {
-  const [, title = '', letter, rest = ''] = /^\d+ \((.*)\) (\w) (.*)/s.exec(procFile(pid, 'stat')) ?? [];
+  const [, title = '', letter, rest = ''] = /^\d+ \((.*)\) (\w) (.*)/s.exec(readProcFile(pid, 'stat')) ?? [];
   if (letter === undefined) return null;
   const numbers = rest.split(' ');
   const [parent = 0, group = 0, session = 0] = numbers.map(Number);

@@ -7,13 +7,13 @@
  * - `passive`: only its input or the end of a child can wake it.
  * - `asleep`: the table does not show what it waits for.
  */
-export type ProcessState = 'running' | 'real-time' | 'passive' | 'asleep';
+export type OsProcessState = 'running' | 'real-time' | 'passive' | 'asleep';
 
 export interface ProcessEntry {
   readonly pid: number;
   readonly parent: number;
   readonly name: string;
-  readonly state: ProcessState;
+  readonly state: OsProcessState;
 }
 
 export interface KnownProcesses {
@@ -27,19 +27,19 @@ export interface KnownProcesses {
  * A snapshot of the process table. It is `changing` if processes started or ended during the read, and
  * `unavailable` if the system has no table.
  */
-export type Reading = readonly ProcessEntry[] | 'changing' | 'unavailable';
+export type ProcessTableSnapshot = readonly ProcessEntry[] | 'changing' | 'unavailable';
 
 export interface ProcessTable {
   /** Whether reading the table takes too long to do before every clock jump. */
   readonly isSlow: boolean;
-  read(known: KnownProcesses): Reading | Promise<Reading>;
+  read(known: KnownProcesses): ProcessTableSnapshot | Promise<ProcessTableSnapshot>;
 }
 
-export const SHELL = /^(sh|bash|dash|zsh|ash|ksh)$/;
+export const SHELL_PROCESS_NAME = /^(sh|bash|dash|zsh|ash|ksh)$/;
 const FILTER = /^(cat|tee|grep|sed|awk|head)$/;
 
 /** Guesses the state of a sleeping process from its name, when its system call cannot be seen. */
-export function sleepingStateOf(name: string): ProcessState {
+export function guessStateFromName(name: string): OsProcessState {
   if (/^g?timeout$/.test(name)) return 'real-time';
-  return SHELL.test(name) || FILTER.test(name) ? 'passive' : 'asleep';
+  return SHELL_PROCESS_NAME.test(name) || FILTER.test(name) ? 'passive' : 'asleep';
 }

@@ -2,11 +2,11 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import {
+  guessStateFromName,
   type KnownProcesses,
   type ProcessEntry,
   type ProcessTable,
-  type Reading,
-  sleepingStateOf,
+  type ProcessTableSnapshot,
 } from './process-table.js';
 
 /** The output columns of `ps`. The process name comes last, because it can contain spaces. */
@@ -36,12 +36,12 @@ interface Row extends ProcessEntry {
 }
 
 /** Runs `ps` and returns its output, which is empty if it has failed. */
-export type Ps = (args: readonly string[]) => Promise<string>;
+export type PsRunner = (args: readonly string[]) => Promise<string>;
 
 export class PsTable implements ProcessTable {
   readonly isSlow = true;
   readonly #mark: string;
-  readonly #ps: Ps;
+  readonly #ps: PsRunner;
   /** The pids of the processes that belong to the user's command. */
   readonly #ours = new Set<number>();
   /** The pids of processes whose environment shows that they do not belong to the command. */
@@ -50,12 +50,12 @@ export class PsTable implements ProcessTable {
   #listed = '';
 
   /** @param mark a text that is in the environment of every process of the command. */
-  constructor(mark: string, ps: Ps = runPs) {
+  constructor(mark: string, ps: PsRunner = runPs) {
     this.#mark = mark;
     this.#ps = ps;
   }
 
-  async read({ accounted, started }: KnownProcesses): Promise<Reading> {
+  async read({ accounted, started }: KnownProcesses): Promise<ProcessTableSnapshot> {
     const rows = rowsIn(await this.#ps(['-A', '-ww', ...COLUMNS]));
     if (!rows.has(process.pid)) return 'unavailable';
     const ours = this.#ours;
@@ -124,7 +124,7 @@ function rowsIn(output: string): Map<number, Row> {
       group: Number(group),
       age: NEGATIVE_AGE.test(elapsed) ? 0 : Number(elapsed.replace(/\D/g, '')),
       name,
-      state: SLEEPING.test(state) ? sleepingStateOf(name) : 'running',
+      state: SLEEPING.test(state) ? guessStateFromName(name) : 'running',
       isZombie: state.startsWith('Z'),
     });
   }

@@ -4,20 +4,20 @@
 
 import { posix } from 'node:path';
 import { fromByteString } from '../../../server/resp/byte-string.js';
-import { predictSteps } from '../../../shell/predict.js';
-import { type Step, UNKNOWN } from '../../../shell/step.js';
+import { predictProgramCalls } from '../../../shell/predict.js';
+import { type ProgramCall, UNKNOWN_TEXT } from '../../../shell/program-call.js';
 import type { Image } from '../images/image.js';
 import { DATA_FOLDER } from '../images/server-command.js';
 import type { Service } from './service.js';
 
 /** The address of a node in a command. The host is empty if it is known only when the script runs. */
-export type NodeAddress = readonly [host: string, port: number];
+export type HostPortPair = readonly [host: string, port: number];
 
-export interface Creation {
+export interface ClusterCreation {
   /** The number of replicas for each master. */
   readonly replicas: number;
   /** The addresses of the cluster's nodes, as far as the service's definition lists them. */
-  readonly addresses: readonly NodeAddress[];
+  readonly addresses: readonly HostPortPair[];
   readonly isAllItDoes: boolean;
   /**
    * The service that runs `redis-cli --cluster create`, or null if an image creates the cluster by itself.
@@ -40,11 +40,11 @@ const STARTS_SERVER = /(redis|valkey)-server|\/bitnami\/\S*run\.sh/;
 /**
  * Returns the program calls and the text of a service's command, including the mounted scripts that it runs.
  */
-function commandOf(service: Service): { readonly steps: Step[]; readonly text: string } {
+function commandOf(service: Service): { readonly steps: ProgramCall[]; readonly text: string } {
   const argv = [service.words('entrypoint') ?? [], service.words('command') ?? []].flat();
   const folder = posix.resolve('/', service.text('working_dir') ?? DATA_FOLDER);
   const texts = [...argv];
-  const steps = predictSteps(argv, {
+  const steps = predictProgramCalls(argv, {
     variables: Object.fromEntries(service.variables),
     folder,
     scriptsOf: ({ words }) =>
@@ -66,9 +66,10 @@ function commandOf(service: Service): { readonly steps: Step[]; readonly text: s
 /**
  * Whether a command is `--cluster create`. In a script file, it counts only if all its arguments are known.
  */
-function isCreation({ words, file }: Step): boolean {
+function isCreation({ words, file }: ProgramCall): boolean {
   return (
-    valueOfFlag(words, /^--cluster$/) === 'create' && (file === undefined || !words.join().includes(UNKNOWN))
+    valueOfFlag(words, /^--cluster$/) === 'create' &&
+    (file === undefined || !words.join().includes(UNKNOWN_TEXT))
   );
 }
 
@@ -76,7 +77,7 @@ function valueOfFlag(words: readonly string[], flag: RegExp): string | undefined
   return words.find((_, index) => flag.test(words[index - 1] ?? ''));
 }
 
-function addressesIn(text: string): NodeAddress[] {
+function addressesIn(text: string): HostPortPair[] {
   return [...text.toLowerCase().matchAll(/([\w.-]*):(\d+)/g)].map(([, host = '', port]) => [
     host,
     Number(port),
@@ -84,7 +85,7 @@ function addressesIn(text: string): NodeAddress[] {
 }
 
 /** Returns the new node of each `--cluster add-node` of a service, or null where its address is not written out. */
-export function addedNodesIn(service: Service): (NodeAddress | null)[] {
+export function addedNodesIn(service: Service): (HostPortPair | null)[] {
   return commandOf(service)
     .steps.filter(({ words }) => valueOfFlag(words, /^--cluster$/) === 'add-node')
     .map(({ words }) => {
@@ -97,7 +98,7 @@ export function addedNodesIn(service: Service): (NodeAddress | null)[] {
  * Describes the cluster that a service creates, or returns null if it creates none.
  * @throws UnsupportedContainer
  */
-export function creationIn(service: Service, image: Image | null): Creation | null {
+export function clusterCreationIn(service: Service, image: Image | null): ClusterCreation | null {
   const { steps, text } = commandOf(service);
   const variables = new Map(service.variables);
   const bitnami = (name: string): string | undefined =>
@@ -117,7 +118,7 @@ export function creationIn(service: Service, image: Image | null): Creation | nu
   const given = valueOfFlag(command ?? [], /^(-a|--pass)$/);
   const password = given ?? variables.get('REDISCLI_AUTH') ?? variables.get('VALKEYCLI_AUTH') ?? '';
   const isUnknown =
-    password.includes(UNKNOWN) ||
+    password.includes(UNKNOWN_TEXT) ||
     text.includes('CLI_AUTH') ||
     valueOfFlag(command ?? [], /^(-u|--user)$/) !== undefined;
   return {

@@ -2,25 +2,30 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { escaped, invalid, show } from '../../../base/arguments.js';
+import { describeValue, escapeControlCharacters, throwInvalidArgument } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { ownValue } from '../../../base/own-values.js';
 import { SENTINEL_PORT } from '../../../kit/addresses/urls.js';
 import type { SetupOptions } from '../../../project/options.js';
-import { titleOf } from '../../../server/releases/releases.js';
+import { releaseTitleOf } from '../../../server/releases/releases.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { imageOf } from '../images/image.js';
-import { addedNodesIn, type Creation, creationIn, type NodeAddress } from './cluster-creation.js';
-import { type Declared, declaredIn, withEnvFiles } from './compose-file.js';
+import {
+  addedNodesIn,
+  type ClusterCreation,
+  clusterCreationIn,
+  type HostPortPair,
+} from './cluster-creation.js';
+import { type DeclaredService, readDeclaredServices, withEnvFiles } from './compose-file.js';
 import { Dockerfile } from './dockerfile.js';
-import { differencesIn, type Group, groupsOf } from './groups.js';
-import { warningOfGuessedShape } from './guessed-shape.js';
+import { differingDirectives, groupServers, type ServerGroup } from './groups.js';
+import { guessedTopologyWarning } from './guessed-topology.js';
 import { assertSpelling, SERVICE_KEYS } from './keys.js';
-import { accepts, loginOf } from './links.js';
+import { acceptsLogin, replicationLoginOf } from './links.js';
 import { type ComposedServer, serversOf } from './servers.js';
 import { Service } from './service.js';
 import { networkOwnerOf } from './shared-network.js';
-import type { Lookup } from './variables.js';
+import type { VariableLookup } from './variables.js';
 
 /** The addresses that a Compose file gives to one node or Sentinel. */
 export interface ServiceAddresses {
@@ -28,11 +33,11 @@ export interface ServiceAddresses {
   readonly deployment: number;
   /** The index of the node in its deployment, counting data nodes first and then Sentinels. */
   readonly member: number;
-  readonly topology: Group['kind'];
+  readonly topology: ServerGroup['kind'];
   readonly addresses: readonly string[];
 }
 
-export interface Composition {
+export interface ComposeSetup {
   readonly options: Pick<SetupOptions, 'servers' | 'cluster' | 'sentinel' | 'unreachable'>;
   readonly seats: readonly ServiceAddresses[];
   /**
@@ -65,24 +70,30 @@ const KINDS = ['server', 'cluster', 'sentinel'];
  * Converts Compose files to the launcher's options. Each file overrides those before it.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export async function readCompose(files: readonly string[], environment = process.env): Promise<Composition> {
-  const call = `run ${files.map((one) => `--compose ${escaped(one)}`).join(' ')}`;
+export async function readCompose(
+  files: readonly string[],
+  environment = process.env,
+): Promise<ComposeSetup> {
+  const call = `run ${files.map((one) => `--compose ${escapeControlCharacters(one)}`).join(' ')}`;
   const file = files.join(' and ');
   const paths = files.map((one) => resolve(one));
   const folder = dirname(paths[0] ?? '');
   const reading = new Reading();
   try {
-    const own: Lookup = (name) => ownValue(environment, name);
+    const own: VariableLookup = (name) => ownValue(environment, name);
     const lookUp = withEnvFiles(own, folder);
-    const all = declaredIn(paths, lookUp, folder);
+    const all = readDeclaredServices(paths, lookUp, folder);
     for (const declared of all) await reading.add(declared, all, lookUp);
   } catch (error) {
     if (!(error instanceof UnsupportedContainer)) throw error;
-    invalid(call, `${error.message}. Give the path of a Compose file that "docker compose config" accepts`);
+    throwInvalidArgument(
+      call,
+      `${error.message}. Give the path of a Compose file that "docker compose config" accepts`,
+    );
   }
-  const rank = ({ kind, nodes }: Group): number =>
+  const rank = ({ kind, nodes }: ServerGroup): number =>
     2 * KINDS.indexOf(kind) + Number(!nodes[0].published.includes(USUAL_PORT));
-  const groups = groupsOf(reading.servers, reading.creations[0], reading.addedNodes, (server, why) => {
+  const groups = groupServers(reading.servers, reading.creations[0], reading.addedNodes, (server, why) => {
     reading.skip(server.service, why);
     // With `network_mode: service:NAME`, the skipped server's ports are published by the service NAME. Make
     // those addresses unreachable too.
@@ -107,12 +118,12 @@ export async function readCompose(files: readonly string[], environment = proces
   const taken = new Set(seats.flatMap(({ addresses }) => addresses));
   // `addresses` is set explicitly, so that only the first server gets the default addresses such as port
   // 6379.
-  const ofKind = (kind: Group['kind']) =>
+  const ofKind = (kind: ServerGroup['kind']) =>
     groups.flatMap((one) => (one.kind === kind ? { ...one.options, addresses: [] } : []));
   const [[cluster], [sentinel]] = [ofKind('cluster'), ofKind('sentinel')];
   const unreachable = reading.unreachable.filter((address) => !taken.has(address));
   const isClusterCreated = reading.creations.length > 0;
-  const guesses = isClusterCreated ? [] : groups.flatMap(warningOfGuessedShape);
+  const guesses = isClusterCreated ? [] : groups.flatMap(guessedTopologyWarning);
   const warnings = [...reading.skipped, ...guesses, ...warningsOf(groups), ...overrideNotesOf(files)];
   const notes = notesOf(groups, isClusterCreated);
   if (!taken.has(USUAL_ADDRESS) && !unreachable.includes(USUAL_ADDRESS)) {
@@ -123,7 +134,7 @@ export async function readCompose(files: readonly string[], environment = proces
     if (publishes) unreachable.push(USUAL_ADDRESS);
     const result = publishes
       ? 'so it refuses connections unless the option addresses lists it'
-      : `but here it leads to ${escaped(names[0] ?? '')}, unless the option unreachable or passThrough lists it`;
+      : `but here it leads to ${escapeControlCharacters(names[0] ?? '')}, unless the option unreachable or passThrough lists it`;
     notes.push(`No server is published at ${USUAL_ADDRESS}, ${result}.`);
   }
   return {
@@ -137,18 +148,20 @@ export async function readCompose(files: readonly string[], environment = proces
     missingTopologies: (['cluster', 'sentinel'] as const).filter(
       (kind) => reading.hasSkippedRedis && ofKind(kind).length === 0,
     ),
-    usage: escaped(`stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`),
-    report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...warnings, ...notes])}`,
-    warnings: warnings.length === 0 ? null : `from ${escaped(file)}:${indented(warnings)}`,
-    details: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...notes])}`,
+    usage: escapeControlCharacters(
+      `stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`,
+    ),
+    report: `from ${escapeControlCharacters(file)}:${indented([...groups.flatMap(linesOf), ...warnings, ...notes])}`,
+    warnings: warnings.length === 0 ? null : `from ${escapeControlCharacters(file)}:${indented(warnings)}`,
+    details: `from ${escapeControlCharacters(file)}:${indented([...groups.flatMap(linesOf), ...notes])}`,
   };
 }
 
 class Reading {
   readonly servers: ComposedServer[] = [];
   readonly unreachable: string[] = [];
-  readonly creations: Creation[] = [];
-  readonly addedNodes: (NodeAddress | null)[] = [];
+  readonly creations: ClusterCreation[] = [];
+  readonly addedNodes: (HostPortPair | null)[] = [];
   readonly #others: string[] = [];
   readonly #causes = new Map<string, string>();
 
@@ -157,9 +170,9 @@ class Reading {
   }
 
   get skipped(): string[] {
-    const others = this.#others.map(escaped).join(', ');
+    const others = this.#others.map(escapeControlCharacters).join(', ');
     return [
-      ...[...this.#causes].map(([name, why]) => `skipped ${escaped(name)}, because ${why}.`),
+      ...[...this.#causes].map(([name, why]) => `skipped ${escapeControlCharacters(name)}, because ${why}.`),
       ...(others === ''
         ? []
         : [
@@ -168,7 +181,11 @@ class Reading {
     ];
   }
 
-  async add(declared: Declared, all: readonly Declared[], lookUp: Lookup): Promise<void> {
+  async add(
+    declared: DeclaredService,
+    all: readonly DeclaredService[],
+    lookUp: VariableLookup,
+  ): Promise<void> {
     let service: Service | undefined;
     try {
       service = new Service(declared);
@@ -179,11 +196,13 @@ class Reading {
       const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
       const { profiles } = service;
       if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
-        throw new UnsupportedContainer(`its profile ${show(profiles[0])} is not in COMPOSE_PROFILES`);
+        throw new UnsupportedContainer(
+          `its profile ${describeValue(profiles[0])} is not in COMPOSE_PROFILES`,
+        );
       assertSpelling(service.keys, SERVICE_KEYS);
       service.assertForms();
       this.addedNodes.push(...addedNodesIn(service));
-      const creation = creationIn(service, image);
+      const creation = clusterCreationIn(service, image);
       // The image grokzen/redis-cluster forms a cluster from the nodes in its own container. Do not record
       // that cluster yet, because the checks below may still skip the service.
       const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
@@ -193,12 +212,16 @@ class Reading {
         throw new UnsupportedContainer('it is built from a Dockerfile');
       if (reference === '') throw new UnsupportedContainer('it names no image');
       if (image === null)
-        throw new UnsupportedContainer(`its image ${show(reference)} is none of those that have a stand-in`);
+        throw new UnsupportedContainer(
+          `its image ${describeValue(reference)} is none of those that have a stand-in`,
+        );
       const servers = await serversOf(service, image, dockerfile, networkOwnerOf(service, all));
       for (const port of servers.flatMap(({ published }) => published)) {
         const other = this.servers.find(({ published }) => published.includes(port));
         if (other !== undefined)
-          throw new UnsupportedContainer(`${escaped(other.service.name)} has published port ${port} already`);
+          throw new UnsupportedContainer(
+            `${escapeControlCharacters(other.service.name)} has published port ${port} already`,
+          );
       }
       this.servers.push(...servers);
       if (joinsOwnNodes) this.creations.push(creation);
@@ -209,7 +232,7 @@ class Reading {
   }
 
   /** Records a skipped service, and makes its addresses unreachable so that they lead to no other server. */
-  skip(service: Service | Declared, why: string): void {
+  skip(service: Service | DeclaredService, why: string): void {
     const unset = service instanceof Service ? [...service.unset].join(', ') : '';
     this.#causes.set(service.name, unset === '' ? why : `${why} (no value is set for ${unset})`);
     try {
@@ -267,7 +290,7 @@ function addressesOf({ published, hosts, ports }: ComposedServer): string[] {
   ];
 }
 
-function linesOf({ kind, nodes, sentinels, options }: Group): string[] {
+function linesOf({ kind, nodes, sentinels, options }: ServerGroup): string[] {
   const [first] = nodes;
   const { name = '', masters = 1 } = options as { name?: string; masters?: number };
   const features = [
@@ -275,11 +298,13 @@ function linesOf({ kind, nodes, sentinels, options }: Group): string[] {
     Boolean(options.config?.['requirepass']) && 'a password',
   ].filter(Boolean);
   const release =
-    titleOf(first.image.version) + (features.length > 0 ? ` with ${features.join(' and ')}` : '');
+    releaseTitleOf(first.image.version) + (features.length > 0 ? ` with ${features.join(' and ')}` : '');
   return [...nodes, ...sentinels].map((server, index) => {
     const ofCluster = `a ${index < masters ? 'master' : 'replica'} of the cluster`;
     const follower =
-      server.role === 'sentinel' ? `a Sentinel of ${show(name)}` : `a replica of ${first.service.name}`;
+      server.role === 'sentinel'
+        ? `a Sentinel of ${describeValue(name)}`
+        : `a replica of ${first.service.name}`;
     const role =
       kind === 'cluster'
         ? `${ofCluster}${index === 0 ? `, ${release}` : ''}`
@@ -287,16 +312,18 @@ function linesOf({ kind, nodes, sentinels, options }: Group): string[] {
           ? release
           : follower;
     const addresses = addressesOf(server).join(', ');
-    return escaped(`took ${server.service.name}: ${role}${addresses === '' ? '' : `, at ${addresses}`}.`);
+    return escapeControlCharacters(
+      `took ${server.service.name}: ${role}${addresses === '' ? '' : `, at ${addresses}`}.`,
+    );
   });
 }
 
 /** Returns warnings about mistakes in the Compose file, and about settings that the nodes do not apply. */
-function warningsOf(groups: readonly Group[]): string[] {
+function warningsOf(groups: readonly ServerGroup[]): string[] {
   const notes = groups.flatMap((group) => {
     const members = [...group.nodes, ...group.sentinels];
     const [first] = group.nodes;
-    const differences = differencesIn(group);
+    const differences = differingDirectives(group);
     if (members.some(({ image }) => image.version !== first.image.version))
       differences.unshift('the release');
     const monitors =
@@ -306,7 +333,9 @@ function warningsOf(groups: readonly Group[]): string[] {
       group.kind === 'sentinel' || (group.kind === 'cluster' && Number(group.options.replicas) > 0);
     const { unlisted = [] } = group;
     const seeded = group.nodes.filter(({ dataFiles }) => dataFiles.length > 0);
-    const lockedOut = group.nodes.filter((one) => group.nodes.length > 1 && !accepts(first, ...loginOf(one)));
+    const lockedOut = group.nodes.filter(
+      (one) => group.nodes.length > 1 && !acceptsLogin(first, ...replicationLoginOf(one)),
+    );
     return [
       first.image.notice,
       isPromotable &&
@@ -338,7 +367,7 @@ function warningsOf(groups: readonly Group[]): string[] {
 }
 
 /** Returns notes on the differences from Docker that need no action from the user. */
-function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] {
+function notesOf(groups: readonly ServerGroup[], isClusterCreated: boolean): string[] {
   const notes = groups.flatMap((group) => {
     const members = [...group.nodes, ...group.sentinels];
     const announced = members.flatMap(({ lines }) =>
@@ -371,18 +400,18 @@ function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] 
 }
 
 function distinct(notes: readonly unknown[]): string[] {
-  return [...new Set(notes.filter((note) => typeof note === 'string'))].map(escaped);
+  return [...new Set(notes.filter((note) => typeof note === 'string'))].map(escapeControlCharacters);
 }
 
 /** Returns the override files, such as compose.override.yml, that Compose applies unless it is given -f. */
-export function overridesOf(file: string): string[] {
+export function overrideFilesOf(file: string): string[] {
   return ['yml', 'yaml']
     .map((ending) => file.replace(/(?<=compose\.)ya?ml$/, `override.${ending}`))
     .filter((other) => other !== file && existsSync(other));
 }
 
 function overrideNotesOf([file = '', ...others]: readonly string[]): string[] {
-  const unread = others.length === 0 ? overridesOf(file).map(escaped) : [];
+  const unread = others.length === 0 ? overrideFilesOf(file).map(escapeControlCharacters) : [];
   return unread.map((other) => `${other} is not read. To apply it, add --compose ${other}.`);
 }
 

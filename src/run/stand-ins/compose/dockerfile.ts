@@ -1,11 +1,11 @@
 /** Reads a Dockerfile that adds a configuration or a start script to an image. https://docs.docker.com/reference/dockerfile/ */
 import { existsSync, statSync } from 'node:fs';
 import { basename, posix, resolve } from 'node:path';
-import { show } from '../../../base/arguments.js';
+import { describeValue } from '../../../base/arguments.js';
 import { splitCommand } from '../../../shell/compose-words.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Mount, MountedFiles } from '../images/mounted-files.js';
-import { readText } from './compose-file.js';
+import { readTextFile } from './compose-file.js';
 import { interpolate } from './variables.js';
 
 /** The key `build` of a service. */
@@ -40,7 +40,7 @@ export class Dockerfile {
   constructor(build: Build) {
     this.#build = build;
     const file = resolve(build.context, build.dockerfile);
-    const [preamble = [], ...stages] = stagesIn(build.inline ?? (existsSync(file) ? readText(file) : ''));
+    const [preamble = [], ...stages] = stagesIn(build.inline ?? (existsSync(file) ? readTextFile(file) : ''));
     for (const [name, text] of preamble) if (name === 'ARG') this.#declare(this.#words(text));
     const isTarget = ([from]: Instruction[]): boolean =>
       build.target === undefined || from?.[1].endsWith(` ${build.target}`) === true;
@@ -77,7 +77,7 @@ export class Dockerfile {
         if (code !== 0)
           throw new UnsupportedContainer(`a RUN instruction of its Dockerfile exits with ${code}`);
       } else if (!UNNOTICED.test(name))
-        throw new UnsupportedContainer(`its Dockerfile has the instruction ${show(name)}`);
+        throw new UnsupportedContainer(`its Dockerfile has the instruction ${describeValue(name)}`);
     }
     return image;
   }
@@ -94,7 +94,9 @@ export class Dockerfile {
       const source = resolve(this.#build.context, `./${path}`);
       const found = statSync(source, { throwIfNoEntry: false });
       if (found === undefined)
-        throw new UnsupportedContainer(`its Dockerfile copies ${show(path)}, which is no file or folder`);
+        throw new UnsupportedContainer(
+          `its Dockerfile copies ${describeValue(path)}, which is no file or folder`,
+        );
       // Every copied file counts as executable, because the emulated chmod has no effect.
       return {
         source,

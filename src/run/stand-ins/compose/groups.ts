@@ -3,17 +3,17 @@
  * cluster.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { escaped, show } from '../../../base/arguments.js';
+import { describeValue, escapeControlCharacters } from '../../../base/arguments.js';
 import type { SetupOptions } from '../../../project/options.js';
 import type { ConfigLine, ConfigValue } from '../../../server/config/config.js';
 import { quoteArgument } from '../../../server/config/quote-argument.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
-import { LOOPBACK, settingIn } from '../images/server-mistakes.js';
-import type { Creation, NodeAddress } from './cluster-creation.js';
-import { mistakeOfCreation, mistakeOfFollower } from './links.js';
+import { directiveValueIn, LOOPBACK_BIND_PATTERN } from '../images/server-mistakes.js';
+import type { ClusterCreation, HostPortPair } from './cluster-creation.js';
+import { whyCannotReachPrimary, whyClusterCreateFails } from './links.js';
 import { type ComposedServer, isSentinelLine } from './servers.js';
 
-export interface Group {
+export interface ServerGroup {
   readonly kind: 'server' | 'cluster' | 'sentinel';
   /** The data nodes of the group, in the same order as the `nodes` of its deployment. */
   readonly nodes: readonly [ComposedServer, ...ComposedServer[]];
@@ -46,21 +46,21 @@ type Skip = (server: ComposedServer, why: string) => void;
  * Groups the servers of a Compose file into deployments.
  * @param added the nodes that `--cluster add-node` joins, with null for an unknown address.
  */
-export function groupsOf(
+export function groupServers(
   servers: readonly ComposedServer[],
-  creation: Creation | undefined,
-  added: readonly (NodeAddress | null)[],
+  creation: ClusterCreation | undefined,
+  added: readonly (HostPortPair | null)[],
   skip: Skip,
-): Group[] {
+): ServerGroup[] {
   const mistakeOf = (server: ComposedServer): string | null => {
     const primary = primaryOf(server, servers);
     if (primary === undefined) return null;
-    const [own, other] = [server, primary].map(({ lines }) => settingIn(lines, 'requirepass'));
+    const [own, other] = [server, primary].map(({ lines }) => directiveValueIn(lines, 'requirepass'));
     const differs = server.role === 'data' && own !== '' && own !== other;
     return (
-      mistakeOfFollower(server, primary) ??
+      whyCannotReachPrimary(server, primary) ??
       (differs
-        ? `its password is not that of ${escaped(primary.service.name)}, and the nodes of a group share one`
+        ? `its password is not that of ${escapeControlCharacters(primary.service.name)}, and the nodes of a group share one`
         : null)
     );
   };
@@ -76,9 +76,9 @@ export function groupsOf(
       server.follows === null
         ? 'its configuration monitors no primary'
         : (mistakeOf(server) ??
-            `it follows ${show(server.follows.join(':'))}, which is none of the primaries that were taken`),
+            `it follows ${describeValue(server.follows.join(':'))}, which is none of the primaries that were taken`),
     );
-  const groups: Group[] = [];
+  const groups: ServerGroup[] = [];
   for (const primary of servers.filter((one) => rootOf(one) === one)) {
     const followers = servers.filter((one) => one !== primary && rootOf(one) === primary);
     const nodes = [primary, ...followers.filter(({ role }) => role === 'data')] as const;
@@ -101,12 +101,12 @@ export function groupsOf(
 
 function clusterOf(
   all: readonly ComposedServer[],
-  creation: Creation | undefined,
-  added: readonly (NodeAddress | null)[],
+  creation: ClusterCreation | undefined,
+  added: readonly (HostPortPair | null)[],
   skip: Skip,
-): Group[] {
+): ServerGroup[] {
   const { replicas = 0, addresses = [] } = creation ?? {};
-  const isAt = ({ hosts, ports, published }: ComposedServer, [host, port]: NodeAddress): boolean =>
+  const isAt = ({ hosts, ports, published }: ComposedServer, [host, port]: HostPortPair): boolean =>
     all.some((one) => one.hosts.includes(host))
       ? hosts.includes(host) && ports.includes(port)
       : published.includes(port);
@@ -132,10 +132,10 @@ function clusterOf(
         : 'it is not part of the first cluster that the file creates, and the launcher has only one',
     );
   const masters = nodes.length / (1 + replicas);
-  const mistake = creation === undefined ? null : mistakeOfCreation(creation, nodes);
+  const mistake = creation === undefined ? null : whyClusterCreateFails(creation, nodes);
   if (mistake !== null) {
     for (const one of nodes)
-      skip(one, `${escaped(creation?.by?.name ?? '')} cannot create the cluster: ${mistake}`);
+      skip(one, `${escapeControlCharacters(creation?.by?.name ?? '')} cannot create the cluster: ${mistake}`);
     return [];
   }
   if (isKnown && new Set(listed).size < listed.length) {
@@ -161,7 +161,7 @@ function clusterOf(
 /**
  * Returns the directives in which the servers of a group differ. All of them get the first server's values.
  */
-export function differencesIn({ nodes, sentinels }: Group): string[] {
+export function differingDirectives({ nodes, sentinels }: ServerGroup): string[] {
   const names = [nodes, sentinels].flatMap(([first, ...rest]) => {
     const own = configOf(first?.lines ?? []);
     return rest.flatMap(({ lines, values }) => {
@@ -192,14 +192,14 @@ function primaryOf(follower: ComposedServer, servers: readonly ComposedServer[])
       role === 'data' &&
       ports.includes(port),
   );
-  if (local !== undefined && LOOPBACK.test(host)) return local;
+  if (local !== undefined && LOOPBACK_BIND_PATTERN.test(host)) return local;
   const named = servers.filter(({ hosts }) => hosts.includes(host));
   const isOutside = named.length === 0 && /^localhost$|[.:]/.test(host);
   const data = (isOutside ? servers : named).filter(({ role }) => role === 'data');
   return data.find((one) => (isOutside ? one.published : one.ports).includes(port));
 }
 
-function optionsOf(nodes: Group['nodes']) {
+function optionsOf(nodes: ServerGroup['nodes']) {
   const [{ image, modules, lines, values, aclFile }] = nodes;
   const logins = nodes.flatMap((one) =>
     one.lines.filter(({ name }) => /^(master|primary)(auth|user)$/.test(name)),

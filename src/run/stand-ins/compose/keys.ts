@@ -2,12 +2,12 @@
  * Classifies the keys of a Compose file as applied, irrelevant or ignored.
  * https://docs.docker.com/reference/compose-file/services/
  */
-import { didYouMean, show } from '../../../base/arguments.js';
+import { describeValue, didYouMean } from '../../../base/arguments.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
-export const TOP_KEYS = words('version name include services networks volumes configs secrets models');
+export const TOP_LEVEL_KEYS = words('version name include services networks volumes configs secrets models');
 
 const APPLIED =
   words(`image build command entrypoint environment env_file working_dir volumes tmpfs configs secrets ports
@@ -33,7 +33,8 @@ export const SERVICE_KEYS = [...APPLIED, ...UNNOTICED, ...WITHOUT_EFFECT];
 export function assertSpelling(keys: readonly string[], known: readonly string[]): void {
   for (const key of keys.filter((one) => !known.includes(one) && !one.startsWith('x-'))) {
     const hint = didYouMean(key, known);
-    if (hint !== '') throw new UnsupportedContainer(`Compose has no key ${show(key)} (${hint.slice(2)})`);
+    if (hint !== '')
+      throw new UnsupportedContainer(`Compose has no key ${describeValue(key)} (${hint.slice(2)})`);
   }
 }
 

@@ -4,24 +4,24 @@
  */
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
-import { escaped, show } from '../../../base/arguments.js';
+import { describeValue, escapeControlCharacters } from '../../../base/arguments.js';
 import { byteStringToBytes, toByteString } from '../../../server/resp/byte-string.js';
-import { MIN_MASTERS, mastersAmong } from '../cluster-plan.js';
-import { LOOPBACK, settingIn } from '../images/server-mistakes.js';
-import type { Creation } from './cluster-creation.js';
+import { MIN_MASTERS, masterCountFor } from '../cluster-plan.js';
+import { directiveValueIn, LOOPBACK_BIND_PATTERN } from '../images/server-mistakes.js';
+import type { ClusterCreation } from './cluster-creation.js';
 import { type ComposedServer, isSentinelLine } from './servers.js';
 import type { Service } from './service.js';
 
 /** Why a replica or a Sentinel would not work with the server that it follows; null if it would. */
-export function mistakeOfFollower(follower: ComposedServer, primary: ComposedServer): string | null {
+export function whyCannotReachPrimary(follower: ComposedServer, primary: ComposedServer): string | null {
   const { service, lines, role, follows, image, lookedUp } = follower;
   const host = follows?.[0] ?? '';
   const noRoute = mistakeInRoute(service, host, primary);
   if (noRoute !== null) return noRoute;
-  const name = escaped(primary.service.name);
+  const name = escapeControlCharacters(primary.service.name);
   if (role === 'data') {
-    const [user, password] = loginOf(follower);
-    if (accepts(primary, user, password))
+    const [user, password] = replicationLoginOf(follower);
+    if (acceptsLogin(primary, user, password))
       return maySync(rulesOf(primary, user, password)) ? null : `its user may not run PSYNC on ${name}`;
     return password === ''
       ? `it has no masterauth, and ${name} needs a password`
@@ -35,17 +35,18 @@ export function mistakeOfFollower(follower: ComposedServer, primary: ComposedSer
   // Before Redis 6.2, Sentinel resolved hostnames without `resolve-hostnames yes`.
   const resolves = /^yes$/i.test(option('resolve-hostnames')) || (image.older ?? 7) < 6.2;
   if (!resolves && isIP(host) === 0 && !lookedUp.includes(host))
-    return `it monitors the name ${show(host)} without 'sentinel resolve-hostnames yes'`;
+    return `it monitors the name ${describeValue(host)} without 'sentinel resolve-hostnames yes'`;
   // A wrong auth-pass is harmless if the primary needs none, because a Sentinel ignores the reply to AUTH.
-  if (accepts(primary, '', '') || accepts(primary, option('auth-user'), option('auth-pass'))) return null;
+  if (acceptsLogin(primary, '', '') || acceptsLogin(primary, option('auth-user'), option('auth-pass')))
+    return null;
   return option('auth-pass') === ''
     ? `it has no 'sentinel auth-pass', and ${name} needs a password`
     : `${name} does not accept its 'sentinel auth-pass'`;
 }
 
 /** Returns why `redis-cli --cluster create` would fail under Docker, or null if the file shows no reason. */
-export function mistakeOfCreation(
-  { by, addresses, password, replicas, isConfirmed }: Creation,
+export function whyClusterCreateFails(
+  { by, addresses, password, replicas, isConfirmed }: ClusterCreation,
   nodes: readonly ComposedServer[],
 ): string | null {
   if (by === null) return null;
@@ -54,24 +55,25 @@ export function mistakeOfCreation(
     const named = nodes.filter(({ hosts }) => hosts.includes(host));
     const node = named.find(({ ports }) => ports.includes(port));
     if (node === undefined && (named.length > 0 || (hasNames && /^[a-z][\w-]*$/.test(host))))
-      return `${show(`${host}:${port}`)} is none of the nodes that were taken`;
+      return `${describeValue(`${host}:${port}`)} is none of the nodes that were taken`;
     const noRoute = node === undefined ? null : mistakeInRoute(by, host, node);
     if (noRoute !== null) return noRoute;
   }
   const isLocked = (node: ComposedServer): boolean =>
-    password !== null && !accepts(node, '', '') && !accepts(node, '', toByteString(password));
+    password !== null && !acceptsLogin(node, '', '') && !acceptsLogin(node, '', toByteString(password));
   const locked = nodes.find(isLocked);
-  if (locked !== undefined) return `it does not have the password of ${escaped(locked.service.name)}`;
+  if (locked !== undefined)
+    return `it does not have the password of ${escapeControlCharacters(locked.service.name)}`;
   const isOfRedis = !by.text('image')?.includes('valkey');
-  if (isOfRedis && mastersAmong(Math.max(nodes.length, addresses.length), replicas) < MIN_MASTERS)
+  if (isOfRedis && masterCountFor(Math.max(nodes.length, addresses.length), replicas) < MIN_MASTERS)
     return `redis-cli needs at least ${MIN_MASTERS} masters`;
   return isConfirmed ? null : 'nothing answers the question of redis-cli, so it needs --cluster-yes';
 }
 
 /** Returns the `masteruser` and `masterauth` with which a server authenticates to its primary. */
-export function loginOf({ lines }: ComposedServer): [user: string, password: string] {
+export function replicationLoginOf({ lines }: ComposedServer): [user: string, password: string] {
   const last = (ending: string): string =>
-    settingIn(lines, `primary${ending}`) || settingIn(lines, `master${ending}`);
+    directiveValueIn(lines, `primary${ending}`) || directiveValueIn(lines, `master${ending}`);
   return [last('user'), last('auth')];
 }
 
@@ -81,11 +83,13 @@ function mistakeInRoute(
   { service, hosts, networkOwner }: ComposedServer,
 ): string | null {
   if (from === service || from.name === networkOwner) return null;
-  if (LOOPBACK.test(host) && !from.has('network_mode'))
-    return `${show(host)} is its own container, and not that of ${escaped(service.name)}`;
+  if (LOOPBACK_BIND_PATTERN.test(host) && !from.has('network_mode'))
+    return `${describeValue(host)} is its own container, and not that of ${escapeControlCharacters(service.name)}`;
   const [own, other] = [from.networks, service.networks];
   if (!hosts.includes(host) || own === null || other === null) return null;
-  return own.some((one) => other.includes(one)) ? null : `it shares no network with ${escaped(service.name)}`;
+  return own.some((one) => other.includes(one))
+    ? null
+    : `it shares no network with ${escapeControlCharacters(service.name)}`;
 }
 
 /** Whether ACL rules allow replication. SYNC is enough, because a replica tries it if PSYNC is denied. */
@@ -112,12 +116,12 @@ function rulesOf({ lines, aclFile }: ComposedServer, user: string, password: str
     ...lines.filter((line) => line.name === 'user').map(({ args }) => args.flatMap((arg) => arg.split(' '))),
     ...ofFile,
   ];
-  const required = settingIn(lines, 'requirepass');
+  const required = directiveValueIn(lines, 'requirepass');
   const usual = name === 'default' ? ['', 'on', '+@all', required === '' ? 'nopass' : `>${required}`] : [];
   return (users.findLast(([one]) => one === name) ?? usual).slice(1);
 }
 
-export function accepts(server: ComposedServer, user: string, password: string): boolean {
+export function acceptsLogin(server: ComposedServer, user: string, password: string): boolean {
   const rules = rulesOf(server, user, password);
   if (rules.findLast((rule) => /^(on|off)$/i.test(rule))?.toLowerCase() !== 'on') return false;
   // AUTH with one argument is an error for a default user without a password.

@@ -7,24 +7,24 @@ import { isPlainObject } from '../../../base/arguments.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
 /** The sequence of keys that leads to a value in a YAML document. */
-export type Path = readonly string[];
+export type YamlPath = readonly string[];
 
 /** One definition of a service as it is written, before its variables are replaced. */
-export interface Layer {
+export interface ServiceDefinition {
   readonly fields: Fields;
   /** The folder against which this definition's relative paths are resolved. */
   readonly folder: string;
   /** The whole Compose file, for its top-level sections such as `configs` and `secrets`. */
   readonly document: Fields;
   /** The fields that this definition does not inherit, because they are tagged `!reset` or `!override`. */
-  readonly replaces: readonly Path[];
+  readonly replaces: readonly YamlPath[];
 }
 
 /**
  * Removes the tags `!override` and `!reset`, and the values tagged `!reset`. Returns the tagged key paths.
  */
-export function takeMergeTags(document: Document): Path[] {
-  const paths: Path[] = [];
+export function takeMergeTags(document: Document): YamlPath[] {
+  const paths: YamlPath[] = [];
   visit(document, {
     Pair(_, pair, ancestors) {
       const { value } = pair;
@@ -39,7 +39,7 @@ export function takeMergeTags(document: Document): Path[] {
 }
 
 /** Removes from each definition of a service the fields that a later definition replaces. */
-export function withoutReplaced(layers: readonly Layer[]): Layer[] {
+export function withoutOverriddenFields(layers: readonly ServiceDefinition[]): ServiceDefinition[] {
   return layers.map((layer, index) => ({
     ...layer,
     fields: layers
@@ -49,12 +49,12 @@ export function withoutReplaced(layers: readonly Layer[]): Layer[] {
   }));
 }
 
-function replacedBy({ fields, replaces }: Layer): Path[] {
+function replacedBy({ fields, replaces }: ServiceDefinition): YamlPath[] {
   // Even null replaces an earlier `command` or `entrypoint`, and restores the image's default.
   return [...replaces, ...['command', 'entrypoint'].filter((key) => key in fields).map((key) => [key])];
 }
 
-function without(fields: Fields, [key = '', ...rest]: Path): Fields {
+function without(fields: Fields, [key = '', ...rest]: YamlPath): Fields {
   if (!Object.hasOwn(fields, key)) return fields;
   const { [key]: value, ...others } = fields;
   if (rest.length === 0) return others;
@@ -62,6 +62,6 @@ function without(fields: Fields, [key = '', ...rest]: Path): Fields {
 }
 
 /** Removes duplicates, keeping the last item for each key. */
-export function lastOfEach<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
+export function dedupeKeepingLast<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
   return [...new Map(items.map((item) => [keyOf(item), item])).values()];
 }

@@ -25,8 +25,8 @@ export async function composeProjectsFrom(start: string): Promise<ComposeProject
     const text = textOfFile(file) ?? '';
     if (!/compose/.test(relative(start, file)) && !/^(\xef\xbb\xbf)?(services|include):/m.test(text))
       continue;
-    const { overridesOf, readCompose } = await import('./compose.js');
-    const files = [file, ...overridesOf(file)];
+    const { overrideFilesOf, readCompose } = await import('./compose.js');
+    const files = [file, ...overrideFilesOf(file)];
     const seatsWith = (variables: object): Promise<readonly ServiceAddresses[]> =>
       readCompose(files, { ...variables, ...process.env }).then(
         ({ seats }) => seats,

@@ -8,7 +8,7 @@ const FLOAT = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i;
  * Rewrites unquoted numbers and booleans as the strings that Compose passes on. In a command list they become
  * numbers, so that they are rejected as in Compose.
  */
-export function respellScalars(document: Document): void {
+export function stringifyScalars(document: Document): void {
   visit(document, {
     Scalar(key, node, path) {
       if (key === 'key' || node.type !== 'PLAIN' || node.tag !== undefined) return;

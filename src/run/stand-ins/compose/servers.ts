@@ -1,19 +1,24 @@
 /** The Redis servers that the containers of a Compose service would run. */
 
 import { posix } from 'node:path';
-import { escaped, show } from '../../../base/arguments.js';
+import { describeValue, escapeControlCharacters } from '../../../base/arguments.js';
 import { Config, type ConfigLine, type ConfigValues } from '../../../server/config/config.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { type ModuleName, modulesOf } from '../../../server/modules/index.js';
-import { wordsOf } from '../../../server/releases/releases.js';
+import { termsFor } from '../../../server/releases/releases.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Image } from '../images/image.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { ignoredModuleArguments, moduleDirectivesOf } from '../images/module-arguments.js';
-import { MountedFiles, sourceOf } from '../images/mounted-files.js';
-import { configurationOf, ServerCommand, serverCommandOf, shellOf } from '../images/server-command.js';
-import { settingIn, usualProtection } from '../images/server-mistakes.js';
+import { hostPathOf, MountedFiles } from '../images/mounted-files.js';
+import {
+  containerShellOf,
+  readContainerConfig,
+  ServerCommand,
+  serverCommandOf,
+} from '../images/server-command.js';
+import { defaultProtectedMode, directiveValueIn } from '../images/server-mistakes.js';
 import type { BuiltImage, Dockerfile } from './dockerfile.js';
 import type { Service } from './service.js';
 import type { NetworkOwner } from './shared-network.js';
@@ -91,7 +96,7 @@ function runInBuild(
   image: Image,
   files: MountedFiles,
 ): Promise<number> {
-  const shell = shellOf(
+  const shell = containerShellOf(
     { image, command, entrypoint: undefined, variables: [...variables], folder },
     files,
     {},
@@ -109,12 +114,14 @@ function serverOf(
 ): ComposedServer {
   const [{ version }, { isOnHost }, { startup }] = [image, owner, command];
   const missing = (path: string): never => {
-    const source = sourceOf(posix.resolve(command.folder, path), service.mounts);
-    const place = source === null ? '' : ` (it would be ${escaped(source)})`;
-    throw new UnsupportedContainer(`it reads ${show(path)}, which is not a file in its volumes${place}`);
+    const source = hostPathOf(posix.resolve(command.folder, path), service.mounts);
+    const place = source === null ? '' : ` (it would be ${escapeControlCharacters(source)})`;
+    throw new UnsupportedContainer(
+      `it reads ${describeValue(path)}, which is not a file in its volumes${place}`,
+    );
   };
   try {
-    const all = configurationOf(command, image, files, missing, isOnHost);
+    const all = readContainerConfig(command, image, files, missing, isOnHost);
     const loaded = all.flatMap((line) => moduleLoadedBy(line, version) ?? []);
     const modules = [...new Set([...(startup.hasModules ? image.modules : []), ...loaded])];
     const lines = all
@@ -123,7 +130,7 @@ function serverOf(
       .map((line) => (isOnHost ? line : seenFromOutside(line)));
     const { isSentinel } = command;
     const { values } = new Config(
-      [usualProtection(image, command), ...lines],
+      [defaultProtectedMode(image, command), ...lines],
       version,
       isSentinel,
       modulesOf(version, modules),
@@ -137,7 +144,7 @@ function serverOf(
     const folder = posix.resolve(command.folder, all.findLast(({ name }) => name === 'dir')?.args[0] ?? '');
     if (values['tls-port'] !== 0)
       for (const name of ['tls-cert-file', 'tls-key-file', 'tls-ca-cert-file']) {
-        const given = fromByteString(settingIn(lines, name));
+        const given = fromByteString(directiveValueIn(lines, name));
         const path = posix.resolve(folder, given);
         if (given === '' && name !== 'tls-ca-cert-file')
           throw new UnsupportedContainer(`it has a tls-port but no ${name}`);
@@ -171,7 +178,7 @@ function serverOf(
 function dataFilesIn(files: MountedFiles, folder: string, image: Image, values: ConfigValues): string[] {
   const { dbfilename, appendonly, appendfilename, appenddirname } = values;
   const aofNames = appendonly ? [appendfilename, `${appenddirname}/${appendfilename}.manifest`] : [];
-  const ofBitnami = image.kind.startsWith('bitnami') ? [`/bitnami/${wordsOf(image.version).name}/data`] : [];
+  const ofBitnami = image.kind.startsWith('bitnami') ? [`/bitnami/${termsFor(image.version).name}/data`] : [];
   const paths = [folder, ...ofBitnami].flatMap((one) =>
     [dbfilename, ...aofNames].map((name) => posix.join(one, fromByteString(name))),
   );

@@ -3,20 +3,20 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { posix, resolve } from 'node:path';
-import { isPlainObject, show } from '../../../base/arguments.js';
+import { describeValue, isPlainObject } from '../../../base/arguments.js';
 import { ownValue } from '../../../base/own-values.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
-import { type Split, splitCommand } from '../../../shell/compose-words.js';
+import { type SplitCommand, splitCommand } from '../../../shell/compose-words.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { CONTAINER_NAME } from '../images/image.js';
 import { type Mount, MountedFiles } from '../images/mounted-files.js';
-import { type Declared, listOf, readText } from './compose-file.js';
+import { asList, type DeclaredService, readTextFile } from './compose-file.js';
 import type { Build } from './dockerfile.js';
 import { isIgnored } from './keys.js';
-import { type Fields, type Layer, lastOfEach } from './merge.js';
-import { interpolate, type Lookup, parseEnvFile } from './variables.js';
+import { dedupeKeepingLast, type Fields, type ServiceDefinition } from './merge.js';
+import { interpolate, parseEnvFile, type VariableLookup } from './variables.js';
 
-export interface Published {
+export interface PortMapping {
   readonly host: number;
   readonly container: number;
 }
@@ -38,11 +38,11 @@ export class Service {
   readonly name: string;
   /** The interpolation variables that the service has used, and that are not set. */
   readonly unset = new Set<string>();
-  readonly #layers: readonly Layer[];
-  readonly #lookUp: Lookup;
-  readonly #defines: Declared['defines'];
+  readonly #layers: readonly ServiceDefinition[];
+  readonly #lookUp: VariableLookup;
+  readonly #defines: DeclaredService['defines'];
 
-  constructor(declared: Declared) {
+  constructor(declared: DeclaredService) {
     this.name = declared.name;
     this.#layers = declared.layers();
     this.#lookUp = declared.lookUp;
@@ -90,7 +90,7 @@ export class Service {
     if (this.has('extra_hosts')) return null;
     if (this.has('network_mode')) return this.isOnHost ? [] : null;
     const names = this.#all('networks').flatMap(([value, , document]) =>
-      (isPlainObject(value) ? Object.keys(value) : listOf(value).map(String)).map((key) =>
+      (isPlainObject(value) ? Object.keys(value) : asList(value).map(String)).map((key) =>
         String(Object(ownValue(Object(document['networks']), key)).name ?? key),
       ),
     );
@@ -109,7 +109,7 @@ export class Service {
     return this.#split(field)?.words;
   }
 
-  #split(field: string): Split | undefined {
+  #split(field: string): SplitCommand | undefined {
     const value = this.#last(field);
     if (value === undefined) return undefined;
     if (typeof value === 'string') return splitCommand(value, field);
@@ -129,7 +129,7 @@ export class Service {
     }
     const name = this.text('container_name');
     if (name && !CONTAINER_NAME.test(name))
-      throw new UnsupportedContainer(`${show(name)} is no valid container_name`);
+      throw new UnsupportedContainer(`${describeValue(name)} is no valid container_name`);
   }
 
   /**
@@ -140,7 +140,7 @@ export class Service {
     const namesIn = (field: string): string[] =>
       this.#layers
         .flatMap(({ fields: { [field]: value } }) =>
-          isPlainObject(value) ? Object.keys(value) : listOf(value),
+          isPlainObject(value) ? Object.keys(value) : asList(value),
         )
         .map((item) => (isPlainObject(item) ? (item['type'] === 'bind' ? '' : (item['source'] ?? '')) : item))
         .flatMap((item) => /^\w[\w.-]*(?=$|:\/)/.exec(String(item)) ?? []);
@@ -151,14 +151,14 @@ export class Service {
         )
         .map(
           (name) =>
-            `Compose rejects this file by itself, because it does not define ${show(name)}, which ${this.name} has under ${field}.`,
+            `Compose rejects this file by itself, because it does not define ${describeValue(name)}, which ${this.name} has under ${field}.`,
         ),
     );
     const cut = ['entrypoint', 'command'].flatMap((field) => {
       const operator = this.#split(field)?.endsAt;
       return operator === undefined
         ? []
-        : `As in Compose, the ${field} of ${this.name} ends before ${show(operator)}. Put that word in quotes, or use sh -c.`;
+        : `As in Compose, the ${field} of ${this.name} ends before ${describeValue(operator)}. Put that word in quotes, or use sh -c.`;
     });
     return [...missing, ...cut];
   }
@@ -187,7 +187,8 @@ export class Service {
   get scale(): number {
     const replicas = this.#all('deploy').flatMap(([deploy]) => Object(deploy).replicas ?? []);
     const given: unknown = this.#last('scale') ?? replicas.at(-1) ?? '1';
-    if (!/^\d{1,2}$/.test(String(given))) throw new UnsupportedContainer(`it has ${show(given)} replicas`);
+    if (!/^\d{1,2}$/.test(String(given)))
+      throw new UnsupportedContainer(`it has ${describeValue(given)} replicas`);
     return Number(given);
   }
 
@@ -196,7 +197,7 @@ export class Service {
     const networks = this.#all('networks').flatMap(([value]) =>
       isPlainObject(value) ? Object.values(value) : [],
     );
-    const given = networks.flatMap((one) => [...listOf(Object(one).aliases), Object(one).ipv4_address]);
+    const given = networks.flatMap((one) => [...asList(Object(one).aliases), Object(one).ipv4_address]);
     const hosts = [this.name, this.text('container_name'), this.text('hostname'), ...given];
     return [
       ...new Set(hosts.flatMap((host) => (typeof host === 'string' && host ? host.toLowerCase() : []))),
@@ -204,7 +205,7 @@ export class Service {
   }
 
   /** The published TCP ports, except those whose host port Docker would choose. */
-  get ports(): Published[] {
+  get ports(): PortMapping[] {
     const all = this.#items('ports').flatMap(([item]) => {
       const { target, published, protocol = 'tcp' } = Object(item) as Fields;
       if (isPlainObject(item) && target === undefined)
@@ -212,7 +213,7 @@ export class Service {
       const text = isPlainObject(item) ? `${published ?? ''}:${target}/${protocol}` : String(item).trim();
       const [, host, hostEnd, first, last = first, kind = 'tcp'] = PORTS.exec(text) ?? [];
       if (first === undefined || [host, hostEnd, first, last].some((port) => Number(port) > MAX_PORT))
-        throw new UnsupportedContainer(`${show(text)} in its ports is no port mapping`);
+        throw new UnsupportedContainer(`${describeValue(text)} in its ports is no port mapping`);
       if (kind.toLowerCase() !== 'tcp' || !Number(host)) return [];
       // A host port range for a single container port is divided among the containers of the service.
       const step = last === first ? 0 : 1;
@@ -222,14 +223,16 @@ export class Service {
         container: Number(first) + step * index,
       }));
     });
-    return lastOfEach(all, ({ host, container }) => `${host}:${container}`);
+    return dedupeKeepingLast(all, ({ host, container }) => `${host}:${container}`);
   }
 
   get variables(): [string, string][] {
     const fromFiles = this.#items('env_file').flatMap(([item, folder]) => {
       const { path, required } = isPlainObject(item) ? item : { path: item, required: 'true' };
       const file = resolve(folder, String(path));
-      return required === 'false' && !existsSync(file) ? [] : [...parseEnvFile(readText(file), this.#lookUp)];
+      return required === 'false' && !existsSync(file)
+        ? []
+        : [...parseEnvFile(readTextFile(file), this.#lookUp)];
     });
     return [...fromFiles, ...this.#pairsIn(this.#all('environment').map(([value]) => value))];
   }
@@ -258,9 +261,9 @@ export class Service {
     const pairs = values.flatMap((value): unknown[][] =>
       isPlainObject(value)
         ? Object.entries(value)
-        : listOf(value).map((pair) => String(pair).split(/=(.*)/s, 2)),
+        : asList(value).map((pair) => String(pair).split(/=(.*)/s, 2)),
     );
-    return lastOfEach(pairs, ([name]) => String(name)).flatMap(([name, given]): [string, string][] => {
+    return dedupeKeepingLast(pairs, ([name]) => String(name)).flatMap(([name, given]): [string, string][] => {
       const value = given ?? this.#lookUp(String(name));
       return value === undefined ? [] : [[String(name), String(value)]];
     });
@@ -291,7 +294,7 @@ export class Service {
         isReadOnly: given['read_only'] === 'true' || mode.split(',').includes('ro'),
       };
     });
-    return lastOfEach(all, ({ target }) => target);
+    return dedupeKeepingLast(all, ({ target }) => target);
   }
 
   /** The service's `configs` and `secrets`, each as a host file or an inline text. */
@@ -309,7 +312,7 @@ export class Service {
         return typeof text === 'string' ? { text, target: path } : [];
       }),
     );
-    return lastOfEach(all, ({ target }) => target);
+    return dedupeKeepingLast(all, ({ target }) => target);
   }
 
   #last(field: string): unknown {
@@ -324,7 +327,7 @@ export class Service {
 
   #items(field: string): [item: unknown, folder: string, document: Fields][] {
     return this.#all(field).flatMap(([value, ...rest]) =>
-      listOf(value).map((item): [unknown, string, Fields] => [item, ...rest]),
+      asList(value).map((item): [unknown, string, Fields] => [item, ...rest]),
     );
   }
 

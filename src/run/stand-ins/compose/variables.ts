@@ -1,8 +1,8 @@
 /** Variables in a Compose file and in its .env files. https://docs.docker.com/reference/compose-file/interpolation/ */
-import { show } from '../../../base/arguments.js';
+import { describeValue } from '../../../base/arguments.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 
-export type Lookup = (name: string) => string | undefined;
+export type VariableLookup = (name: string) => string | undefined;
 
 const ENTRY =
   /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:'((?:\\'|[^'])*)'|"((?:\\.|[^"\\])*)"|([^\n]*))/gms;
@@ -20,7 +20,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
  * @param onUnset is called for a variable without a value or default, which becomes an empty string.
  * @throws UnsupportedContainer
  */
-export function interpolate(text: string, lookUp: Lookup, onUnset: (name: string) => void): string {
+export function interpolate(text: string, lookUp: VariableLookup, onUnset: (name: string) => void): string {
   let [result, at] = ['', 0];
   for (let next = text.indexOf('$'); next >= 0; next = text.indexOf('$', at)) {
     const isBraced = text[next + 1] === '{';
@@ -42,11 +42,11 @@ function closingBrace(text: string, start: number): number {
   throw new UnsupportedContainer('one of its variables has no closing brace');
 }
 
-function replacementOf(expression: string, lookUp: Lookup, onUnset: (name: string) => void): string {
+function replacementOf(expression: string, lookUp: VariableLookup, onUnset: (name: string) => void): string {
   const [, name, colon, operator, other = ''] =
     /^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$/s.exec(expression) ?? [];
   if (name === undefined)
-    throw new UnsupportedContainer(`Compose has no such variable as ${show(`\${${expression}}`)}`);
+    throw new UnsupportedContainer(`Compose has no such variable as ${describeValue(`\${${expression}}`)}`);
   const value = lookUp(name);
   const isSet = value !== undefined && (colon !== ':' || value !== '');
   if (operator === (isSet ? '+' : '-')) return interpolate(other, lookUp, onUnset);
@@ -59,13 +59,13 @@ function replacementOf(expression: string, lookUp: Lookup, onUnset: (name: strin
  * Parses a .env file of Compose. Unlike in Node.js, variables are interpolated, except in single quotes.
  * @throws UnsupportedContainer
  */
-export function parseEnvFile(text: string, lookUp: Lookup): Map<string, string> {
+export function parseEnvFile(text: string, lookUp: VariableLookup): Map<string, string> {
   const values = new Map<string, string>();
   for (const [, name = '', single, double, plain = ''] of text.replaceAll('\r\n', '\n').matchAll(ENTRY)) {
     const given =
       double?.replace(/\\(.)/gs, (all, letter: string) => ESCAPES[letter] ?? all) ??
       plain.replace(/[ \t]+#.*/s, '').trim();
-    const known: Lookup = (other) => lookUp(other) ?? values.get(other);
+    const known: VariableLookup = (other) => lookUp(other) ?? values.get(other);
     values.set(name, single?.replaceAll("\\'", "'") ?? interpolate(given, known, () => undefined));
   }
   return values;

@@ -1,12 +1,12 @@
 /** The arguments that Bitnami's images make of their variables. https://github.com/bitnami/containers/tree/main/bitnami/redis */
-import { wordsOf } from '../../../server/releases/releases.js';
+import { termsFor } from '../../../server/releases/releases.js';
 import type { ShellEnvironment } from '../../../shell/tools.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Image } from './image.js';
 
 /** Converts the variables of a Bitnami container to server arguments, or throws UnsupportedContainer. */
 export function bitnamiArguments({ kind, version }: Image, shell: ShellEnvironment): string[] {
-  const { name } = wordsOf(version);
+  const { name } = termsFor(version);
   const prefix = name.toUpperCase();
   const value = (suffix: string): string => {
     const names = [suffix, suffix.replace('MASTER', 'PRIMARY')].map((one) => `${prefix}_${one}`);

@@ -1,13 +1,13 @@
 /** Recognises the images of Redis and Valkey by their names, and finds the release for a tag. */
-import { show } from '../../../base/arguments.js';
+import { describeValue } from '../../../base/arguments.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../../../server/modules/index.js';
 import {
-  LAST_STACK,
+  LAST_REDIS_STACK_VERSION,
   nearestVersion,
   readVersion,
-  servedByNotice,
+  versionFallbackNotice,
 } from '../../../server/releases/read-version.js';
-import { type RedisVersion, titleOf } from '../../../server/releases/releases.js';
+import { type RedisVersion, releaseTitleOf } from '../../../server/releases/releases.js';
 
 export interface Image {
   /** The family of the image, which determines how a container starts its server. */
@@ -71,13 +71,13 @@ const LAST_ON_SYSTEM: readonly (readonly [RegExp, string])[] = [
  */
 export function imageOf(reference: string): Image | null {
   const [, name = '', tag, digest] = /^([^@]*?)(?::([^:/@]*))?(@.*)?$/s.exec(reference.toLowerCase()) ?? [];
-  const shown = show(reference.replace(/@.*/, '@…'));
+  const shown = describeValue(reference.replace(/@.*/, '@…'));
   if (OF_MODULES.test(name))
     return {
       kind: 'official',
-      version: LAST_STACK,
+      version: LAST_REDIS_STACK_VERSION,
       modules: MODULE_NAMES,
-      notice: servedByNotice(shown, LAST_STACK),
+      notice: versionFallbackNotice(shown, LAST_REDIS_STACK_VERSION),
       loader: 'command',
     };
   const kind = KINDS.find(([pattern]) => pattern.test(name))?.[1];
@@ -85,7 +85,7 @@ export function imageOf(reference: string): Image | null {
   const family = /valkey[^/]*$/.test(name) ? 'valkey' : 'redis';
   const release = kind === 'official' && family === 'redis' ? releaseIn(tag ?? '') : (tag ?? '');
   const [, major, minor] = /^v?(\d{1,2})(?:\.(\d{1,3}))?(?![\da-z])/.exec(release) ?? [];
-  const newest = kind === 'stack' ? LAST_STACK : (readVersion(family) as RedisVersion);
+  const newest = kind === 'stack' ? LAST_REDIS_STACK_VERSION : (readVersion(family) as RedisVersion);
   const isNewest = digest === undefined && /^(latest|alpine|[a-z]+(?<!unstable|edge)$|$)/.test(tag ?? '');
   const named = major === undefined ? undefined : readVersion(`${family}:${major}.${minor ?? 'x'}`);
   const nearest =
@@ -101,10 +101,10 @@ export function imageOf(reference: string): Image | null {
     version,
     modules: hasModules ? MODULE_NAMES : [],
     notice: name.endsWith('-bundle')
-      ? `${shown} is served by ${titleOf(version)} without its modules, which are not built in.`
+      ? `${shown} is served by ${releaseTitleOf(version)} without its modules, which are not built in.`
       : isExact
         ? null
-        : servedByNotice(shown, version),
+        : versionFallbackNotice(shown, version),
     isAlpine: kind === 'official' && /alpine/.test(tag ?? ''),
     ...(kind === 'official' && { loader: 'entrypoint' }),
     ...(Number(major) < 7 && { older: Number(`${major}.${minor ?? 2}`) }),
@@ -125,13 +125,13 @@ function releaseIn(tag: string): string {
 
 function mistakeIn(reference: string, name: string, tag: string | undefined): string | null {
   if (!/(^|\/)[a-z-]+(:\w[\w.-]*)?(@.+)?$/.test(reference) || /^\/|\/\/|\s/.test(reference))
-    return `${show(reference)} is no valid name of an image`;
+    return `${describeValue(reference)} is no valid name of an image`;
   if (/^(valkey(-bundle)?|redis-stack(-server)?)$/.test(name))
-    return `its image is called ${show(`${name.replace(/-.*/, '')}/${name}`)} on Docker Hub`;
+    return `its image is called ${describeValue(`${name.replace(/-.*/, '')}/${name}`)} on Docker Hub`;
   const isStray = (word: string, index: number): boolean =>
     !TAG_WORD.test(word) || (index === 0 && word.startsWith('v'));
   const word = VENDOR_IMAGE.test(name) ? tag?.split('-').find(isStray) : undefined;
   return word === undefined
     ? null
-    : `its tag has the word ${show(word)}, which no known tag of that image has`;
+    : `its tag has the word ${describeValue(word)}, which no known tag of that image has`;
 }

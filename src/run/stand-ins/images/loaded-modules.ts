@@ -15,10 +15,10 @@ const FILES: Readonly<Record<ModuleName, RegExp>> = {
  * the release cannot have that module.
  */
 export function moduleLoadedBy({ name, args }: ConfigLine, version: RedisVersion): ModuleName | undefined {
-  const module = name === 'loadmodule' ? moduleIn(args[0] ?? '') : undefined;
+  const module = name === 'loadmodule' ? moduleOfFile(args[0] ?? '') : undefined;
   return module !== undefined && modulesProblem([module], version) === null ? module : undefined;
 }
 
-export function moduleIn(file: string): ModuleName | undefined {
+export function moduleOfFile(file: string): ModuleName | undefined {
   return (Object.keys(FILES) as ModuleName[]).find((one) => FILES[one].test(file));
 }

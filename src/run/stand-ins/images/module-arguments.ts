@@ -1,9 +1,9 @@
 /** Turns the arguments of `loadmodule` into the directives that Redis 8 has for them. */
-import { escaped } from '../../../base/arguments.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import type { ModuleName } from '../../../server/modules/index.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
-import { moduleIn } from './loaded-modules.js';
+import { moduleOfFile } from './loaded-modules.js';
 
 const DIRECTIVES: Readonly<Record<ModuleName, Readonly<Record<string, string>>>> = {
   json: {},
@@ -69,11 +69,11 @@ export function ignoredModuleArguments(lines: readonly ConfigLine[]): string[] {
   return lines
     .flatMap((line) => [...argumentsOf(line)])
     .filter(({ directive }) => directive === undefined)
-    .map(({ word }) => escaped(fromByteString(word.replace(/=.*/s, '=...'))));
+    .map(({ word }) => escapeControlCharacters(fromByteString(word.replace(/=.*/s, '=...'))));
 }
 
 function* argumentsOf({ name, args }: ConfigLine) {
-  const module = name === 'loadmodule' ? moduleIn(args[0] ?? '') : undefined;
+  const module = name === 'loadmodule' ? moduleOfFile(args[0] ?? '') : undefined;
   if (module === undefined) return;
   const rest = args.slice(1);
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {

@@ -1,7 +1,7 @@
 /** An in-memory view of a container's files. Mounts are read from the host, but are never written to. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import type { Files } from '../../../shell/tools.js';
+import type { ContainerFiles } from '../../../shell/tools.js';
 
 export interface Mount {
   /** A file or folder of this machine. */
@@ -16,7 +16,7 @@ export interface Mount {
 const OF_IMAGES =
   /^\/(data|tmp|etc|home|root|mnt|media|srv|opt|run(\/valkey)?|s?bin|lib|var(\/(log|lib|lib\/redis-stack|run|tmp|cache|local|opt))?|usr(\/local)?(\/(s?bin|etc|lib|share|src))?)?$|^\/(dev|proc|bitnami|opt\/bitnami|opt\/redis-stack)(\/|$)/;
 
-export class MountedFiles implements Files {
+export class MountedFiles implements ContainerFiles {
   #mounts: readonly Mount[];
   readonly #below: MountedFiles | undefined;
   readonly #written = new Map<string, string>();
@@ -49,7 +49,7 @@ export class MountedFiles implements Files {
   has(path: string): boolean {
     if (this.#written.has(path)) return true;
     if (this.#removed.some((one) => isWithin(path, one))) return false;
-    const source = sourceOf(path, this.#mounts);
+    const source = hostPathOf(path, this.#mounts);
     return source === null ? (this.#below?.has(path) ?? false) : existsSync(source);
   }
 
@@ -62,7 +62,7 @@ export class MountedFiles implements Files {
       ...this.#made,
       ...this.#written.keys(),
     ];
-    const source = sourceOf(path, this.#mounts);
+    const source = hostPathOf(path, this.#mounts);
     return known.some((one) => isWithin(one, path)) || (source !== null && existsSync(source));
   }
 
@@ -82,14 +82,14 @@ export class MountedFiles implements Files {
   }
 
   isExecutable(path: string): boolean {
-    const source = sourceOf(path, this.#mounts);
+    const source = hostPathOf(path, this.#mounts);
     if (process.platform === 'win32' || this.#written.has(path) || textOfFile(source) === null) return true;
     return ((innermost(path, this.#mounts)?.mode ?? statSync(source as string).mode) & 0o111) !== 0;
   }
 
   read(path: string): string | null {
     if (this.#removed.some((one) => isWithin(path, one))) return this.#written.get(path) ?? null;
-    const source = sourceOf(path, this.#mounts);
+    const source = hostPathOf(path, this.#mounts);
     return (
       this.#written.get(path) ?? (source === null ? this.#below?.read(path) : textOfFile(source)) ?? null
     );
@@ -106,7 +106,7 @@ export class MountedFiles implements Files {
 }
 
 /** Returns the host path for a container path, using the innermost mount, or null if no mount contains it. */
-export function sourceOf(path: string, mounts: readonly Mount[]): string | null {
+export function hostPathOf(path: string, mounts: readonly Mount[]): string | null {
   const mount = innermost(path, mounts);
   return mount === undefined ? null : join(mount.source, restOf(path, mount.target));
 }

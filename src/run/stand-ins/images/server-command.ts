@@ -1,18 +1,23 @@
 /** Follows the entrypoint and the command of a container up to the start of its server, and reads that server's configuration. */
 import { posix } from 'node:path';
-import { show } from '../../../base/arguments.js';
+import { describeValue } from '../../../base/arguments.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import { parseCommandLine, parseConfigFile } from '../../../server/config/config-file.js';
-import { titleOf } from '../../../server/releases/releases.js';
+import { releaseTitleOf } from '../../../server/releases/releases.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { Shell } from '../../../shell/interpreter.js';
-import type { Files, Program, ShellEnvironment, Streams } from '../../../shell/tools.js';
+import type {
+  ContainerFiles,
+  EmulatedProgram,
+  ShellEnvironment,
+  StdioStreams,
+} from '../../../shell/tools.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { bitnamiArguments } from './bitnami.js';
 import type { Image } from './image.js';
-import { moduleIn, moduleLoadedBy } from './loaded-modules.js';
+import { moduleLoadedBy, moduleOfFile } from './loaded-modules.js';
 import { stackModuleFlags } from './module-arguments.js';
-import { assertServes } from './server-mistakes.js';
+import { assertServerReachable } from './server-mistakes.js';
 
 export interface ContainerStart {
   readonly image: Image;
@@ -63,13 +68,13 @@ const MAX_INCLUDES = 100;
 /**
  * The programs with which start scripts wait for other services. They succeed at once, because all are ready.
  */
-const WAITS: Readonly<Record<string, Program>> = {
+const WAITS: Readonly<Record<string, EmulatedProgram>> = {
   ...Object.fromEntries(['sleep', 'ping', 'nc', 'nslookup'].map((name) => [name, () => 0])),
   'redis-cli': ping,
   'valkey-cli': ping,
 };
 
-function ping(args: readonly string[], { print }: Streams): number {
+function ping(args: readonly string[], { print }: StdioStreams): number {
   if (args.at(-1)?.toLowerCase() !== 'ping')
     throw new UnsupportedContainer('it sends commands to another server');
   print('PONG\n');
@@ -77,13 +82,17 @@ function ping(args: readonly string[], { print }: Streams): number {
 }
 
 const missing =
-  (name: string): Program =>
+  (name: string): EmulatedProgram =>
   (_, { printError }) => {
     printError(`${name}: not found\n`);
     return 127;
   };
 
-export function shellOf(start: ContainerStart, files: Files, programs: Record<string, Program>): Shell {
+export function containerShellOf(
+  start: ContainerStart,
+  files: ContainerFiles,
+  programs: Record<string, EmulatedProgram>,
+): Shell {
   const variables = start.variables.map(([name, value]) => [name, toByteString(value)] as const);
   return new Shell(files, variables, start.folder || DATA_FOLDER, {
     ...programs,
@@ -97,7 +106,7 @@ export function shellOf(start: ContainerStart, files: Files, programs: Record<st
  * @param files the container's files, which its scripts may change.
  * @throws UnsupportedContainer
  */
-export async function serverCommandOf(start: ContainerStart, files: Files): Promise<ServerCommand> {
+export async function serverCommandOf(start: ContainerStart, files: ContainerFiles): Promise<ServerCommand> {
   const { image } = start;
   if (image.mistake !== undefined) throw new UnsupportedContainer(image.mistake);
   const lookedUp: string[] = [];
@@ -105,7 +114,7 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     (
       argvOf: (args: readonly string[], shell: ShellEnvironment) => readonly string[],
       hasModules = true,
-    ): Program =>
+    ): EmulatedProgram =>
     (args, { isFollowed = false, stdin }, shell) => {
       const startup = { hasModules, isFollowed, lookedUp, stdin };
       throw new ServerCommand(argvOf(args, shell).map(fromByteString), shell.folder, startup);
@@ -134,13 +143,13 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     serve((args) => [...args, '--sentinel'], false),
   ];
   // The image's entrypoint is also available as a program, because a custom script may call it.
-  const entrypoint: Program = (args, streams, shell) => {
+  const entrypoint: EmulatedProgram = (args, streams, shell) => {
     const [program = '', ...rest] = withServer(args);
     return /(^|\/)redis-server$/.test(program) && image.loader === 'entrypoint'
       ? serve(() => rest)(rest, streams, shell)
       : shell.run([program, ...rest], streams);
   };
-  const shell = shellOf(start, files, {
+  const shell = containerShellOf(start, files, {
     'redis-server': server,
     'redis-sentinel': sentinel,
     ...(image.version.startsWith('valkey') && { 'valkey-server': server, 'valkey-sentinel': sentinel }),
@@ -167,7 +176,7 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     throw thrown;
   }
   throw new UnsupportedContainer(
-    `its command starts no server${errors === '' ? '' : ` (${show(errors.trim())})`}`,
+    `its command starts no server${errors === '' ? '' : ` (${describeValue(errors.trim())})`}`,
   );
 }
 
@@ -175,11 +184,11 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
  * Throws if Docker could not execute a container's first program. Later programs are not checked, because a
  * script may repair them first.
  */
-function assertExecutable(path: string, files: Files): void {
+function assertExecutable(path: string, files: ContainerFiles): void {
   if (files.isExecutable?.(path) === false)
-    throw new UnsupportedContainer(`its script ${show(path)} is not executable`);
+    throw new UnsupportedContainer(`its script ${describeValue(path)} is not executable`);
   if (/^#!.*\r\n/.test(files.read(path) ?? ''))
-    throw new UnsupportedContainer(`its script ${show(path)} has Windows line endings`);
+    throw new UnsupportedContainer(`its script ${describeValue(path)} has Windows line endings`);
 }
 
 /**
@@ -188,7 +197,7 @@ function assertExecutable(path: string, files: Files): void {
  */
 function replacedEntrypoint(
   { image, entrypoint, command = [], folder }: ContainerStart,
-  files: Files,
+  files: ContainerFiles,
 ): string[] | null {
   const [program = '', ...args] = entrypoint ?? (image.kind === 'official' ? [ENTRYPOINT] : []);
   const path = posix.resolve(program.includes('/') ? folder || DATA_FOLDER : '/usr/local/bin', program);
@@ -223,10 +232,10 @@ function argvOf(start: ContainerStart): readonly string[] {
  * @param isOnHost whether the container uses the host network, so that its clients are local.
  * @throws UnsupportedContainer, ConfigError
  */
-export function configurationOf(
+export function readContainerConfig(
   command: ServerCommand,
   image: Image,
-  files: Files,
+  files: ContainerFiles,
   onMissing: (path: string) => string,
   isOnHost = false,
 ): ConfigLine[] {
@@ -243,11 +252,11 @@ export function configurationOf(
   for (const line of lines.filter(({ name }) => name === 'loadmodule')) {
     const [path = ''] = line.args;
     const release =
-      moduleIn(path) === undefined ? '' : `, which the built-in ${titleOf(version)} cannot have`;
+      moduleOfFile(path) === undefined ? '' : `, which the built-in ${releaseTitleOf(version)} cannot have`;
     if (moduleLoadedBy(line, version) === undefined)
-      throw new UnsupportedContainer(`it loads the module ${show(path)}${release}`);
+      throw new UnsupportedContainer(`it loads the module ${describeValue(path)}${release}`);
     if (image.modules.length === 0) read(fromByteString(path));
   }
-  assertServes({ command, image, files, lines, isOnHost, file });
+  assertServerReachable({ command, image, files, lines, isOnHost, file });
   return lines;
 }

@@ -1,5 +1,5 @@
 /** The arguments of redis-cli that scripts use. https://redis.io/docs/latest/develop/tools/cli/ */
-import { escaped } from '../../../base/arguments.js';
+import { escapeControlCharacters } from '../../../base/arguments.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { since } from '../../../server/releases/since.js';
 import { type ByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
@@ -98,7 +98,7 @@ export function parseCliArguments(args: readonly ByteString[], version: RedisVer
     else if (SWITCHES[flag] !== undefined) Object.assign(given, SWITCHES[flag]);
     else if (withValue !== undefined && rest.length > 0)
       Object.assign(given, withValue(rest.shift() as string));
-    else if (withValue === undefined && /^--?[\w-]+$/.test(flag)) throw lacks(flag);
+    else if (withValue === undefined && /^--?[\w-]+$/.test(flag)) throw unsupportedCliFeature(flag);
     else throw new CliRefusal(`Unrecognized option or bad number of args for: '${flag}'`);
     if (checksPortRange(version) && (given.port < 0 || given.port > 65_535))
       throw new CliRefusal('Invalid server port.');
@@ -112,14 +112,14 @@ export function parseCliArguments(args: readonly ByteString[], version: RedisVer
 }
 
 function clusterModeOf(subcommand = ''): CliArguments['mode'] {
-  if (subcommand !== 'create') throw lacks(`--cluster ${subcommand}`.trimEnd());
+  if (subcommand !== 'create') throw unsupportedCliFeature(`--cluster ${subcommand}`.trimEnd());
   return subcommand;
 }
 
-export function lacks(what: string): CliRefusal {
+export function unsupportedCliFeature(what: string): CliRefusal {
   const known = [...Object.keys(WITH_VALUE), ...Object.keys(SWITCHES), '--cluster create'].join(' ');
   return new UnsupportedCliFeature(
-    `redis-test-cluster: the stand-in for redis-cli does not have ${escaped(what)}. It sends commands, and has the options ${known}. For anything else, use the real redis-cli.`,
+    `redis-test-cluster: the stand-in for redis-cli does not have ${escapeControlCharacters(what)}. It sends commands, and has the options ${known}. For anything else, use the real redis-cli.`,
   );
 }
 
@@ -127,7 +127,7 @@ function fromUrl(url: ByteString): Change {
   const [, scheme, login, host = '', port, database] =
     /^(?:redis|valkey)(s?):\/\/(?:([^@]*)@)?(\[[^\]]*\]|[^:/]*)(?::([^/]*))?(?:\/(.+)?)?$/is.exec(url) ?? [];
   if (scheme === undefined) throw new CliRefusal('Invalid URI scheme');
-  if (scheme !== '') throw lacks('TLS');
+  if (scheme !== '') throw unsupportedCliFeature('TLS');
   const decoded = (text: string): ByteString =>
     text.replace(/%([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
   // redis-cli treats credentials without a colon as a password.

@@ -1,13 +1,19 @@
 /** The connection of `redis-cli --cluster create` to one node. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { type CliArguments, CliRefusal } from './cli-arguments.js';
-import { authCommandOf, type CliEnvironment, Disconnected, type Opened, open } from './cli-session.js';
+import {
+  authCommandOf,
+  type CliEnvironment,
+  Disconnected,
+  type OpenCliConnection,
+  openCliConnection,
+} from './cli-session.js';
 
 /** An error that ends `--cluster create` with exit code 1. Unlike a CliRefusal, it is printed to stdout. */
 export class CreationFailure extends Error {}
 
 /** A line of CLUSTER NODES. */
-export interface ListedNode {
+export interface ClusterNodesEntry {
   readonly id: string;
   /** The IP address and the port for clients. */
   readonly address: string;
@@ -21,9 +27,9 @@ export interface ListedNode {
 export class ManagedNode {
   readonly host: string;
   readonly port: number;
-  readonly #opened: Opened;
+  readonly #opened: OpenCliConnection;
 
-  private constructor(host: string, port: number, opened: Opened) {
+  private constructor(host: string, port: number, opened: OpenCliConnection) {
     this.host = host;
     this.port = port;
     this.#opened = opened;
@@ -39,7 +45,11 @@ export class ManagedNode {
     const [, host, digits = ''] = /^(.*):(.*)$/s.exec(typed) ?? [];
     if (host === undefined) throw new CliRefusal(`Invalid address format: ${typed}`);
     const port = Number.parseInt(digits, 10) || 0;
-    return new ManagedNode(host, port, await open({ ...given, host, port, socket: null }, environment));
+    return new ManagedNode(
+      host,
+      port,
+      await openCliConnection({ ...given, host, port, socket: null }, environment),
+    );
   }
 
   get address(): string {
@@ -65,7 +75,7 @@ export class ManagedNode {
   }
 
   /** The nodes that this one knows. */
-  async view(): Promise<ListedNode[]> {
+  async view(): Promise<ClusterNodesEntry[]> {
     const lines = (await this.ask(['CLUSTER', 'NODES'])).trimEnd().split('\n');
     return lines.map((line) => {
       const [id = '', addresses = '', flags = '', master = '-', ...rest] = line.split(' ');
@@ -76,7 +86,7 @@ export class ManagedNode {
     });
   }
 
-  async myself(): Promise<ListedNode> {
+  async myself(): Promise<ClusterNodesEntry> {
     const myself = (await this.view()).find(({ isMyself }) => isMyself);
     if (myself === undefined) throw this.#failure('CLUSTER NODES does not list the node itself');
     return myself;

@@ -1,21 +1,21 @@
 /** `redis-cli --cluster create`, with the commands and the output of the real one. */
-import { rangeText } from '../../../base/slot-text.js';
-import { slotRanges } from '../../../kit/topologies/cluster/formation.js';
+import { slotRangeText } from '../../../base/slot-text.js';
+import { evenSlotRanges } from '../../../kit/topologies/cluster/formation.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
-import { type RedisVersion, wordsOf } from '../../../server/releases/releases.js';
+import { type RedisVersion, termsFor } from '../../../server/releases/releases.js';
 import { inValkey, perRelease, since } from '../../../server/releases/since.js';
 import {
-  affinityOf,
   assignRoles,
-  isBesideMaster,
+  hostAffinityScore,
   MIN_MASTERS,
-  mastersAmong,
-  type Pair,
+  masterCountFor,
+  type ReplicaAssignment,
+  sharesHostWithMaster,
   spreadOverHosts,
 } from '../cluster-plan.js';
-import { type CliArguments, CliRefusal, lacks } from './cli-arguments.js';
-import { CreationFailure, type ListedNode, ManagedNode } from './cli-cluster-node.js';
-import type { CliEnvironment, CreationEnvironment } from './cli-session.js';
+import { type CliArguments, CliRefusal, unsupportedCliFeature } from './cli-arguments.js';
+import { type ClusterNodesEntry, CreationFailure, ManagedNode } from './cli-cluster-node.js';
+import type { CliEnvironment, ClusterCreateEnvironment } from './cli-session.js';
 
 const POLL_MS = 1000;
 /** The real redis-cli waits forever for nodes that cannot reach each other. */
@@ -33,7 +33,7 @@ const NODES = perRelease('nodes', [allowsFewMasters, 'node(s)']);
 
 /** Runs `--cluster create`, and returns its exit code. */
 export async function createCluster(given: CliArguments, environment: CliEnvironment): Promise<number> {
-  if (environment.creation === undefined) throw lacks('--cluster in a container');
+  if (environment.creation === undefined) throw unsupportedCliFeature('--cluster in a container');
   if (given.nodes.length < (takesOneAddress(environment.version) ? 1 : 2))
     throw new CliRefusal('[ERR] Wrong number of arguments for specified --cluster sub command');
   const nodes: ManagedNode[] = [];
@@ -57,17 +57,17 @@ class ClusterCreation {
   readonly #nodes: readonly ManagedNode[];
   readonly #given: CliArguments;
   readonly #version: RedisVersion;
-  readonly #environment: CreationEnvironment;
+  readonly #environment: ClusterCreateEnvironment;
   readonly #print: CliEnvironment['print'];
   readonly #ids = new Map<ManagedNode, string>();
   readonly #slots = new Map<ManagedNode, readonly [number, number]>();
-  #pairs: readonly Pair<ManagedNode>[] = [];
+  #pairs: readonly ReplicaAssignment<ManagedNode>[] = [];
 
   constructor(
     nodes: readonly ManagedNode[],
     given: CliArguments,
     { version, print }: CliEnvironment,
-    environment: CreationEnvironment,
+    environment: ClusterCreateEnvironment,
   ) {
     this.#nodes = nodes;
     this.#given = given;
@@ -95,7 +95,7 @@ class ClusterCreation {
 
   #acceptsSize(): boolean {
     const { replicas } = this.#given;
-    const masters = mastersAmong(this.#nodes.length, replicas);
+    const masters = masterCountFor(this.#nodes.length, replicas);
     if (masters >= MIN_MASTERS) return true;
     if (allowsFewMasters(this.#version)) {
       this.#say(
@@ -105,7 +105,7 @@ class ClusterCreation {
       if (!this.#confirm(question)) return false;
       if (masters > 0) return true;
     }
-    const { title, primary } = wordsOf(this.#version);
+    const { title, primary } = termsFor(this.#version);
     this.#say(
       '*** ERROR: Invalid configuration for cluster creation.',
       `*** ${title} Cluster requires at least ${MIN_MASTERS} ${primary} nodes.`,
@@ -118,11 +118,11 @@ class ClusterCreation {
   #planRoles(): void {
     this.#say(`>>> Performing hash slots allocation on ${this.#nodes.length} ${NODES(this.#version)}...`);
     const { masters, pairs, hasRemainder, extraPairs } = assignRoles(this.#nodes, this.#given.replicas);
-    for (const [index, range] of slotRanges(masters.length).entries()) {
+    for (const [index, range] of evenSlotRanges(masters.length).entries()) {
       this.#slots.set(masters[index] as ManagedNode, range);
       this.#say(`${WORDS(this.#version).master}[${index}] -> Slots ${range.join(' - ')}`);
     }
-    const added = ({ replica, master }: Pair<ManagedNode>): string =>
+    const added = ({ replica, master }: ReplicaAssignment<ManagedNode>): string =>
       `Adding replica ${replica.address} to ${master.address}`;
     this.#say(...pairs.map(added));
     if (hasRemainder) this.#say('Adding extra replicas...', ...extraPairs.map(added));
@@ -131,12 +131,12 @@ class ClusterCreation {
 
   #planHosts(): void {
     const pairs = this.#pairs;
-    if (affinityOf(pairs) === 0) return;
-    const [{ replicas }, { primary }] = [WORDS(this.#version), wordsOf(this.#version)];
+    if (hostAffinityScore(pairs) === 0) return;
+    const [{ replicas }, { primary }] = [WORDS(this.#version), termsFor(this.#version)];
     this.#say(`>>> Trying to optimize ${replicas} allocation for anti-affinity`);
     spreadOverHosts(pairs);
-    if (affinityOf(pairs) === 0) this.#say('[OK] Perfect anti-affinity obtained!');
-    else if (pairs.some(isBesideMaster))
+    if (hostAffinityScore(pairs) === 0) this.#say('[OK] Perfect anti-affinity obtained!');
+    else if (pairs.some(sharesHostWithMaster))
       this.#say(`[WARNING] Some ${replicas} are in the same host as their ${primary}`);
     else this.#say(`[WARNING] Some ${replicas} of the same ${primary} are in the same host`);
   }
@@ -147,7 +147,7 @@ class ClusterCreation {
       const master = this.#pairs.find(({ replica }) => replica === node)?.master;
       const range = this.#slots.get(node);
       if (master !== undefined) this.#say(`S: ${name}`, `   replicates ${this.#idOf(master)}`);
-      else this.#say(`M: ${name}`, `${slotsLine(range === undefined ? [] : [rangeText(range)])} master`);
+      else this.#say(`M: ${name}`, `${slotsLine(range === undefined ? [] : [slotRangeText(range)])} master`);
     }
   }
 
@@ -204,7 +204,7 @@ class ClusterCreation {
       const node = own.find((one) => one.id === id);
       return isMyself || node === undefined ? [] : { ...node, address };
     });
-    const listed = [{ ...(own[0] as ListedNode), address: first.address }, ...others];
+    const listed = [{ ...(own[0] as ClusterNodesEntry), address: first.address }, ...others];
     for (const { id, address, masterId, slots } of listed) {
       const replicas = listed.filter((one) => one.masterId === id).length;
       if (masterId === null) this.#say(`M: ${id} ${address}`, `${slotsLine(slots)} master`);

@@ -2,13 +2,13 @@
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
 import { type CliArguments, CliRefusal } from './cli-arguments.js';
-import { type CliEnvironment, type Opened, printReply } from './cli-session.js';
+import { type CliEnvironment, type OpenCliConnection, printReply } from './cli-session.js';
 
 /** The marker that --pipe sends with a final ECHO, to recognise the last reply. */
 const END_OF_PIPE = '\x00end of the pipe\xff';
 
-export async function scan(
-  { send }: Opened,
+export async function runScanMode(
+  { send }: OpenCliConnection,
   given: CliArguments,
   environment: CliEnvironment,
 ): Promise<number> {
@@ -29,8 +29,8 @@ export async function scan(
   return 0;
 }
 
-export async function pipe(
-  { connection, read }: Opened,
+export async function runPipeMode(
+  { connection, read }: OpenCliConnection,
   input: ByteString,
   environment: CliEnvironment,
 ): Promise<number> {

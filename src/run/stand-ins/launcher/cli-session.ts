@@ -1,7 +1,7 @@
 /** The connection of the stand-in for redis-cli, and how it prints replies. */
 import { Readable } from 'node:stream';
 import { quoteArgument } from '../../../server/config/quote-argument.js';
-import { type RedisVersion, wordsOf } from '../../../server/releases/releases.js';
+import { type RedisVersion, termsFor } from '../../../server/releases/releases.js';
 import { since } from '../../../server/releases/since.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
@@ -16,7 +16,7 @@ export interface CliConnection {
 }
 
 /** What `--cluster create` needs besides connections. */
-export interface CreationEnvironment {
+export interface ClusterCreateEnvironment {
   /** Whether the environment variable REDISCLI_CLUSTER_YES is 1. */
   readonly isConfirmed: boolean;
   /** Reads up to so many bytes of standard input, which may be a terminal or have no end. */
@@ -32,7 +32,7 @@ export interface CliEnvironment {
   /** Whether an UnsupportedCliFeature is thrown to the caller instead of printed. */
   readonly throwsIfUnsupported?: boolean;
   /** Missing in a container, where redis-cli reaches only one server. */
-  readonly creation?: CreationEnvironment;
+  readonly creation?: ClusterCreateEnvironment;
   /** Reads all of standard input, or returns null if it is a terminal. */
   readInput(): ByteString | null;
   /** Returns the content of a file, or null if it cannot be read. */
@@ -69,7 +69,7 @@ const keepsDatabase = since({ redis: '8.0', valkey: '7.2' });
 /** Thrown when the connection fails. If commands come from standard input, the next command reconnects. */
 export class Disconnected extends CliRefusal {}
 
-export interface Opened {
+export interface OpenCliConnection {
   readonly connection: CliConnection;
   readonly send: Send;
   /** The next reply. */
@@ -80,16 +80,16 @@ export interface Opened {
 export class CliSession {
   readonly #given: CliArguments;
   readonly #around: CliEnvironment;
-  #opened: Opened | null = null;
+  #opened: OpenCliConnection | null = null;
 
   constructor(given: CliArguments, environment: CliEnvironment) {
     this.#given = { ...given };
     this.#around = environment;
   }
 
-  async connect(): Promise<Opened> {
+  async connect(): Promise<OpenCliConnection> {
     if (this.#opened !== null) return this.#opened;
-    this.#opened = await open(this.#given, this.#around);
+    this.#opened = await openCliConnection(this.#given, this.#around);
     await logIn(this.#opened.send, this.#given, this.#around);
     return this.#opened;
   }
@@ -140,7 +140,10 @@ function problemOf({ host, port, socket }: CliArguments): string | null {
 }
 
 /** Connects without logging in. @throws Disconnected */
-export async function open(given: CliArguments, environment: CliEnvironment): Promise<Opened> {
+export async function openCliConnection(
+  given: CliArguments,
+  environment: CliEnvironment,
+): Promise<OpenCliConnection> {
   const replies = new Readable({ objectMode: true, read: () => undefined });
   const decoder = new ReplyDecoder<Reply>((_, reply) => void replies.push(reply), {
     scalar: (type, text) => ({ type, text }),
@@ -159,7 +162,7 @@ export async function open(given: CliArguments, environment: CliEnvironment): Pr
   if (typeof connection === 'string') {
     const place = given.socket ?? `${given.host}:${given.port}`;
     throw new Disconnected(
-      `Could not connect to ${wordsOf(environment.version).title} at ${place}: ${connection}`,
+      `Could not connect to ${termsFor(environment.version).title} at ${place}: ${connection}`,
     );
   }
   const unread = replies[Symbol.asyncIterator]();

@@ -2,15 +2,20 @@
  * Decides whether a container of Testcontainers can be emulated. Each option is applied, is reported as
  * having no effect, or sends the container to Docker.
  */
-import { show } from '../../../base/arguments.js';
+import { describeValue } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { CONTAINER_NAME, type Image } from '../images/image.js';
 import { ignoredModuleArguments } from '../images/module-arguments.js';
 import { type Mount, MountedFiles } from '../images/mounted-files.js';
-import { type ContainerStart, configurationOf, serverCommandOf, shellOf } from '../images/server-command.js';
-import type { ContainerRequest, CreateOptions } from '../member/calls.js';
+import {
+  type ContainerStart,
+  containerShellOf,
+  readContainerConfig,
+  serverCommandOf,
+} from '../images/server-command.js';
+import type { ContainerCreateOptions, ContainerRequest } from '../member/calls.js';
 
 const APPLIED = new Set(
   'Image name Hostname Entrypoint Cmd Env WorkingDir Labels Healthcheck ExposedPorts HostConfig Binds Tmpfs PortBindings AutoRemove NetworkMode LogConfig'.split(
@@ -37,16 +42,19 @@ const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
   noOverwriteDirNonDir: 'withCopyToContainerOptions',
 };
 
-export function startOf(image: Image, { Entrypoint, Cmd, Env, WorkingDir }: CreateOptions): ContainerStart {
-  return { image, entrypoint: Entrypoint, command: Cmd, variables: variablesIn(Env), folder: WorkingDir };
+export function containerStartOf(
+  image: Image,
+  { Entrypoint, Cmd, Env, WorkingDir }: ContainerCreateOptions,
+): ContainerStart {
+  return { image, entrypoint: Entrypoint, command: Cmd, variables: parseEnvPairs(Env), folder: WorkingDir };
 }
 
-export function variablesIn(pairs: readonly string[] = []): [string, string][] {
+export function parseEnvPairs(pairs: readonly string[] = []): [string, string][] {
   return pairs.map((pair) => pair.split(/=(.*)/s, 2)).map(([name = '', value = '']) => [name, value]);
 }
 
 /** Returns the command line of a container's health check, or an empty list if it has none. */
-export function healthCheckOf({ Healthcheck }: CreateOptions): readonly string[] {
+export function healthCheckOf({ Healthcheck }: ContainerCreateOptions): readonly string[] {
   const [kind, ...words] = Healthcheck?.Test ?? [];
   return kind === 'CMD-SHELL' ? ['sh', '-c', words.join(' ')] : kind === 'CMD' ? words : [];
 }
@@ -62,7 +70,7 @@ export async function checkContainer(
 ): Promise<string[]> {
   if (needs !== null) throw new UnsupportedContainer(needs);
   if (options.name && !CONTAINER_NAME.test(options.name))
-    throw new UnsupportedContainer(`${show(options.name)} is no valid name of a container`);
+    throw new UnsupportedContainer(`${describeValue(options.name)} is no valid name of a container`);
   if (image.kind === 'grokzen' || image.kind === 'bitnami-cluster')
     throw new UnsupportedContainer(
       'its image sets up a whole cluster. The option cluster gives a built-in one',
@@ -71,20 +79,21 @@ export async function checkContainer(
     .filter(([name, value]) => value !== undefined && value !== null && !APPLIED.has(name))
     .map(([name]) => name);
   const unknown = fields.find((name) => !Object.hasOwn(WITHOUT_EFFECT, name));
-  if (unknown !== undefined) throw new UnsupportedContainer(`it sets Docker's option ${show(unknown)}`);
+  if (unknown !== undefined)
+    throw new UnsupportedContainer(`it sets Docker's option ${describeValue(unknown)}`);
 
   const files = new MountedFiles([...binds, ...copies]);
   for (const [path, text] of Object.entries(texts)) files.write(path, toByteString(text));
-  const start = startOf(image, options);
+  const start = containerStartOf(image, options);
   const command = await serverCommandOf(start, files);
-  const shell = shellOf(start, files, { 'redis-cli': () => 0, 'valkey-cli': () => 0 });
+  const shell = containerShellOf(start, files, { 'redis-cli': () => 0, 'valkey-cli': () => 0 });
   const [program, flag, script] = healthCheckOf(options);
   for (const one of [...scripts, (flag === '-c' ? script : program) ?? '']) shell.assertCanRun(one);
   const ignored = fields.map((name) => `${WITHOUT_EFFECT[name]}()`);
   try {
     // Treat a missing configuration file as empty, because Testcontainers may still copy it into the
     // container in a tar archive. If the file never arrives, the server fails when it starts.
-    const lines = configurationOf(command, image, files, () => '');
+    const lines = readContainerConfig(command, image, files, () => '');
     const last = (name: string): string => lines.findLast((line) => line.name === name)?.args[0] ?? '';
     if (last('unixsocket') !== '') throw new UnsupportedContainer('its server listens on a Unix socket');
     if (last('daemonize').toLowerCase() === 'yes') throw new UnsupportedContainer('its server daemonizes');

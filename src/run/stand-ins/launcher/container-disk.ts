@@ -4,16 +4,16 @@
  */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, posix } from 'node:path';
-import type { Files } from '../../../shell/tools.js';
-import { type Mount, MountedFiles, sourceOf, textOfFile } from '../images/mounted-files.js';
-import type { CreateOptions } from '../member/calls.js';
+import type { ContainerFiles } from '../../../shell/tools.js';
+import { hostPathOf, type Mount, MountedFiles, textOfFile } from '../images/mounted-files.js';
+import type { ContainerCreateOptions } from '../member/calls.js';
 
-export interface Bind extends Mount {
+export interface BindMount extends Mount {
   readonly isReadOnly: boolean;
 }
 
 /** Parses a container's `Binds`. Named volumes are stored in the folder `volumes`, and last for the run. */
-export function bindsOf({ HostConfig }: CreateOptions, volumes: string): Bind[] {
+export function bindMountsOf({ HostConfig }: ContainerCreateOptions, volumes: string): BindMount[] {
   return (HostConfig.Binds ?? []).map((bind) => {
     const [, source = '', target = '', mode = ''] = /^(.+):(\/[^:]*)(?::(.*))?$/s.exec(bind) ?? [];
     const path = isAbsolute(source)
@@ -23,13 +23,13 @@ export function bindsOf({ HostConfig }: CreateOptions, volumes: string): Bind[] 
   });
 }
 
-export class ContainerDisk implements Files {
+export class ContainerDisk implements ContainerFiles {
   readonly #root: string;
   readonly #mounts: Mount[];
   /** The folders and files that come from the container's image and mounts. */
   readonly #given: MountedFiles;
 
-  constructor(root: string, binds: readonly Bind[], tmpfs: readonly string[]) {
+  constructor(root: string, binds: readonly BindMount[], tmpfs: readonly string[]) {
     this.#root = root;
     this.#given = new MountedFiles(binds, tmpfs);
     this.#mounts = [{ source: root, target: '/' }];
@@ -47,7 +47,7 @@ export class ContainerDisk implements Files {
 
   /** Returns the host path for an absolute path in the container. */
   realPathOf(path: string): string {
-    return sourceOf(posix.resolve('/', path), this.#mounts) as string;
+    return hostPathOf(posix.resolve('/', path), this.#mounts) as string;
   }
 
   /**

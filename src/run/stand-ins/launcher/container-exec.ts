@@ -2,20 +2,20 @@
  * Runs the commands of exec() and health checks in an emulated container, where redis-cli connects in memory.
  */
 import { RedisTestClusterError } from '../../../base/error.js';
-import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import type { ClockController } from '../../../server/io/clock-controller.js';
 import { byteStringToBytes, bytesToByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
-import type { Files, Program, Streams } from '../../../shell/tools.js';
+import type { ContainerFiles, EmulatedProgram, StdioStreams } from '../../../shell/tools.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
-import { type ContainerStart, shellOf } from '../images/server-command.js';
+import { type ContainerStart, containerShellOf } from '../images/server-command.js';
 import { UnsupportedCliFeature } from './cli-arguments.js';
 import type { CliConnection } from './cli-session.js';
 import { redisCli } from './redis-cli.js';
 
 export interface ExecContext {
   readonly start: ContainerStart;
-  readonly files: Files;
-  readonly pump: RealTimePump;
+  readonly files: ContainerFiles;
+  readonly clockController: ClockController;
   /** Whether anything listens at this port of the container. */
   listensAt(port: number): boolean;
   serverAt(host: string, port: number): NodeProcess | undefined;
@@ -31,15 +31,15 @@ const PORT_CHECK =
  * Runs a command in an emulated container, and returns its exit code.
  * @throws RedisTestClusterError UNSUPPORTED
  */
-export async function execIn(
+export async function execInContainer(
   context: ExecContext,
   argv: readonly string[],
-  streams: Streams,
+  streams: StdioStreams,
 ): Promise<number> {
   const [isPortCheck, hex, decimal] = PORT_CHECK.exec(argv[2] ?? '') ?? [];
   if (isPortCheck)
     return context.listensAt(hex === undefined ? Number(decimal) : Number.parseInt(hex, 16)) ? 0 : 1;
-  const cli: Program = (args, { stdin, ...output }, shell) =>
+  const cli: EmulatedProgram = (args, { stdin, ...output }, shell) =>
     redisCli(args, {
       ...output,
       version: context.start.image.version,
@@ -51,12 +51,14 @@ export async function execIn(
       connect({ host, port, socket }, onData, onClose) {
         const server = socket === null ? context.serverAt(host, port) : undefined;
         return Promise.resolve(
-          server === undefined ? 'Connection refused' : connectTo(server, context.pump, onData, onClose),
+          server === undefined
+            ? 'Connection refused'
+            : connectTo(server, context.clockController, onData, onClose),
         );
       },
     });
   try {
-    const shell = shellOf(context.start, context.files, { 'redis-cli': cli, 'valkey-cli': cli });
+    const shell = containerShellOf(context.start, context.files, { 'redis-cli': cli, 'valkey-cli': cli });
     return await shell.run(argv.map(toByteString), streams);
   } catch (error) {
     if (!(error instanceof UnsupportedContainer || error instanceof UnsupportedCliFeature)) throw error;
@@ -77,12 +79,12 @@ function cannotRun(cause: UnsupportedContainer | UnsupportedCliFeature): RedisTe
 
 function connectTo(
   server: NodeProcess,
-  pump: RealTimePump,
+  clockController: ClockController,
   onData: (bytes: string) => void,
   onClose: () => void,
 ): CliConnection {
   const noticed = (run: () => void): void => {
-    pump.traffic++;
+    clockController.traffic++;
     run();
   };
   const session = server.acceptClient({
@@ -92,7 +94,7 @@ function connectTo(
     end: () => noticed(onClose),
     destroy: () => noticed(onClose),
   });
-  const input = (run: () => void): void => pump.input(() => server.deliver(run, session));
+  const input = (run: () => void): void => clockController.input(() => server.deliver(run, session));
   return {
     write: (bytes) => input(() => session.receive(byteStringToBytes(bytes))),
     close: () => input(() => session.onConnectionClosed()),

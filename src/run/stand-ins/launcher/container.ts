@@ -2,36 +2,36 @@
 
 import { createServer, type Server as Listener } from 'node:net';
 import { posix } from 'node:path';
-import { show } from '../../../base/arguments.js';
+import { describeValue } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { vacatePort } from '../../../kit/addresses/own-servers.js';
+import { releaseHeldPort } from '../../../kit/addresses/own-servers.js';
 import { startRealTimer } from '../../../runtime/natives.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { onListening } from '../../../server/io/listening.js';
-import { systemWords } from '../../../server/io/system-words.js';
-import { refusalOfRemoteClient } from '../../../server/redis-server/listeners.js';
+import { strerror } from '../../../server/io/strerror.js';
+import { protectedModeError } from '../../../server/redis-server/listeners.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
-import type { Streams } from '../../../shell/tools.js';
+import type { StdioStreams } from '../../../shell/tools.js';
 import type { Image } from '../images/image.js';
 import { type ContainerStart, DATA_FOLDER, serverCommandOf } from '../images/server-command.js';
-import { usualProtection } from '../images/server-mistakes.js';
-import type { Calls, CreateOptions } from '../member/calls.js';
-import { containedConnector } from './contained-connector.js';
-import { ContainedListeners } from './contained-listeners.js';
-import { healthCheckOf, startOf, variablesIn } from './container-check.js';
+import { defaultProtectedMode } from '../images/server-mistakes.js';
+import type { ContainerCreateOptions, LauncherCalls } from '../member/calls.js';
+import { containerStartOf, healthCheckOf, parseEnvPairs } from './container-check.js';
+import { containerConnector } from './container-connector.js';
 import type { ContainerDisk } from './container-disk.js';
-import { execIn } from './container-exec.js';
+import { execInContainer } from './container-exec.js';
+import { ContainerListeners } from './container-listeners.js';
 import { ContainerLog } from './container-log.js';
-import type { Host, Hosted } from './host.js';
+import type { HostedServer, StandInServerHost } from './host.js';
 
-export interface ContainerParts {
+export interface StandInContainerOptions {
   readonly id: string;
   readonly ip: string;
   readonly image: Image;
-  readonly options: CreateOptions;
+  readonly options: ContainerCreateOptions;
   readonly disk: ContainerDisk;
-  readonly host: Host;
+  readonly host: StandInServerHost;
   /** Called when a published host port opens or closes. `inner` is the container port that it maps to. */
   onPort(port: number, inner: number, isOpen: boolean): void;
   notice(text: string): void;
@@ -49,10 +49,10 @@ const INSIGHT_PORT = 8001;
 const NEVER = '0001-01-01T00:00:00Z';
 /** Docker's defaults for a health check. */
 const HEALTH = { intervalMs: 30_000, retries: 3 };
-const SILENT: Streams = { stdin: '', isTty: false, print: () => undefined, printError: () => undefined };
+const SILENT: StdioStreams = { stdin: '', isTty: false, print: () => undefined, printError: () => undefined };
 
-export class Container {
-  readonly parts: ContainerParts;
+export class StandInContainer {
+  readonly parts: StandInContainerOptions;
   readonly log = new ContainerLog();
   /** Resolves when the container is not running. */
   ended: Promise<unknown> = Promise.resolve();
@@ -62,17 +62,17 @@ export class Container {
    * restart.
    */
   readonly #ports = new Map<string, number>();
-  #hosted: Hosted | null = null;
+  #hosted: HostedServer | null = null;
   /**
    * Whether pause() has frozen the whole container. SIGSTOP freezes only the server, so exec() still works.
    */
   #isPaused = false;
-  #listeners: ContainedListeners | null = null;
+  #listeners: ContainerListeners | null = null;
   #state = { ExitCode: 0, StartedAt: NEVER, FinishedAt: NEVER };
 
-  constructor(parts: ContainerParts) {
+  constructor(parts: StandInContainerOptions) {
     this.parts = parts;
-    this.#start = startOf(parts.image, parts.options);
+    this.#start = containerStartOf(parts.image, parts.options);
     for (const [key, [binding]] of Object.entries(parts.options.HostConfig.PortBindings ?? {}))
       this.#ports.set(key.includes('/') ? key : `${key}/tcp`, Number(binding?.HostPort ?? 0));
   }
@@ -94,7 +94,7 @@ export class Container {
     const lastMs = Date.parse(this.#state.FinishedAt);
     while (host.nowMs <= lastMs) await new Promise<void>((wake) => void startRealTimer(1, wake));
     this.#state = { ...this.#state, ExitCode: 0, StartedAt: new Date(host.nowMs).toISOString() };
-    const { clock } = host.pump;
+    const { clock } = host.clockController;
     const started = await host.start({
       image: startup.hasModules ? image : { ...image, modules: [] },
       ...{ argv, ip, folder: disk.folderAt(folder), mayDetach: false },
@@ -102,9 +102,9 @@ export class Container {
       source: {
         stdin: startup.stdin,
         pathOf: (path) => disk.realPathOf(posix.resolve(folder, path)),
-        adapt: (lines) => [usualProtection(image, command), ...this.#adapt(lines, folder)],
+        adapt: (lines) => [defaultProtectedMode(image, command), ...this.#adapt(lines, folder)],
       },
-      terminal: {
+      environment: {
         ...{ pid: 1, hasArguments: argv.length > 0, isTty: false },
         print: (stdout) => this.log.add(clock.nowMs(), { stdout }),
         printError: (stderr) => this.log.add(clock.nowMs(), { stderr }),
@@ -113,11 +113,11 @@ export class Container {
         // The container's synthetic IP address is reserved, so that other containers never dial it on the
         // real network.
         host.network.reserve(ip, process.options.port, process.name);
-        process.outside &&= containedConnector(process.outside);
+        process.outside &&= containerConnector(process.outside);
         // Check each new client against `protected-mode`. Images older than Redis 7 have a different rule:
         // any `bind` directive turns the mode off. They are checked only once, when the container starts.
-        const refusal = () => (image.older === undefined ? refusalOfRemoteClient(process) : null);
-        this.#listeners = new ContainedListeners(host.pump, process, tls, refusal);
+        const refusal = () => (image.older === undefined ? protectedModeError(process) : null);
+        this.#listeners = new ContainerListeners(host.clockController, process, tls, refusal);
         return this.#listeners;
       },
     });
@@ -131,7 +131,7 @@ export class Container {
       onEnd(Number(started));
       const last = this.log.since(0, 1).map(({ stdout, stderr }) => (stdout ?? stderr ?? '').trim());
       const cause = fromByteString(last.join('')).split('\n').slice(-2).join(' ');
-      this.parts.notice(`The server of ${show(options.Image)} has not started: ${cause}`);
+      this.parts.notice(`The server of ${describeValue(options.Image)} has not started: ${cause}`);
       return;
     }
     this.#hosted = started;
@@ -139,12 +139,12 @@ export class Container {
     for (const name of FOR_LOCAL_CLIENTS)
       if (started.server.process.node.config.values[name] === 'local')
         this.parts.notice(
-          `On the stand-in for ${show(options.Image)}, '${name} local' admits every client. Under Docker it admits only exec().`,
+          `On the stand-in for ${describeValue(options.Image)}, '${name} local' admits every client. Under Docker it admits only exec().`,
         );
     for (const key of this.#ports.keys())
       if (this.#listeners?.at(Number.parseInt(key, 10)) === undefined)
         this.parts.notice(
-          `Nothing answers at port ${key} of ${show(options.Image)}. A stand-in has only the server.`,
+          `Nothing answers at port ${key} of ${describeValue(options.Image)}. A stand-in has only the server.`,
         );
   }
 
@@ -171,7 +171,7 @@ export class Container {
     else
       throw new RedisTestClusterError(
         'UNSUPPORTED',
-        `A stand-in takes SIGTERM, SIGINT, SIGKILL, SIGSTOP and SIGCONT, not ${show(given)}.`,
+        `A stand-in takes SIGTERM, SIGINT, SIGKILL, SIGSTOP and SIGCONT, not ${describeValue(given)}.`,
       );
   }
 
@@ -186,7 +186,10 @@ export class Container {
     server.setPaused(isPaused);
   }
 
-  exec({ Cmd = [], Env, WorkingDir }: Omit<Calls['exec'][0], 'id'>, streams: Streams): Promise<number> {
+  exec(
+    { Cmd = [], Env, WorkingDir }: Omit<LauncherCalls['exec'][0], 'id'>,
+    streams: StdioStreams,
+  ): Promise<number> {
     const { disk, host, image, ip } = this.parts;
     const { process } = this.#running.server;
     if (this.#isPaused)
@@ -195,11 +198,11 @@ export class Container {
         `Container ${this.parts.id} is paused, unpause the container before exec`,
       );
     const names = ['localhost', '127.0.0.1', '::1', '0.0.0.0', ip, this.#hostname];
-    const variables = [...this.#start.variables, ...variablesIn(Env)];
+    const variables = [...this.#start.variables, ...parseEnvPairs(Env)];
     const context = {
       start: { ...this.#start, variables, folder: WorkingDir ?? this.#start.folder },
       files: disk,
-      pump: host.pump,
+      clockController: host.clockController,
       listensAt: (port: number) =>
         this.#listeners?.at(port) !== undefined || (image.hasInsight === true && port === INSIGHT_PORT),
       serverAt: (name: string, port: number) =>
@@ -207,7 +210,7 @@ export class Container {
           ? process
           : undefined,
     };
-    return execIn(context, Cmd, streams);
+    return execInContainer(context, Cmd, streams);
   }
 
   /** Returns the container's state in the format of `docker inspect`. */
@@ -242,7 +245,7 @@ export class Container {
     return this.#state.StartedAt !== NEVER;
   }
 
-  get #running(): Hosted {
+  get #running(): HostedServer {
     if (this.#hosted !== null) return this.#hosted;
     throw new RedisTestClusterError('STOPPED', `Container ${this.parts.id} is not running`);
   }
@@ -273,10 +276,10 @@ export class Container {
       const listener: Listener = createServer({ noDelay: true }, (socket) =>
         this.#listeners?.adopt(inner, socket),
       );
-      vacatePort(wanted);
+      releaseHeldPort(wanted);
       await onListening(listener.unref(), { host: '127.0.0.1', port: wanted }).catch((cause: unknown) => {
         close();
-        const message = `Bind for 127.0.0.1:${wanted} failed: ${systemWords(cause)}. Stop what has that port, or let Testcontainers choose one.`;
+        const message = `Bind for 127.0.0.1:${wanted} failed: ${strerror(cause)}. Stop what has that port, or let Testcontainers choose one.`;
         throw new RedisTestClusterError('START_FAILED', message, { cause });
       });
       const { port } = listener.address() as { port: number };

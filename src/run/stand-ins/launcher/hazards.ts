@@ -5,7 +5,7 @@ import type { NodeProcess } from '../../../server/virtual-network/node-process.j
 const ignore = (): void => undefined;
 
 export function recordHazards(process: NodeProcess, detector: HazardDetector): void {
-  const node = { instance: process, process, master: null, slots: [], isRunning: true };
+  const node = { backendNode: process, process, master: null, slots: [], isRunning: true };
   process.interceptor = {
     onConnect: () => 'accept',
     onCommand(session, argv) {

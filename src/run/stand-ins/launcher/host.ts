@@ -5,22 +5,22 @@
 
 import { resolveStrict } from '../../../base/strict.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
-import { hasWaitingClient } from '../../../kit/virtual-time/node-clocks.js';
+import { hasWaitingClient } from '../../../kit/virtual-time/driver/node-clocks.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
-import { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { ClockController } from '../../../server/io/clock-controller.js';
 import { warmUpFully } from '../../../server/io/warm-up.js';
 import { busPortOf } from '../../../server/redis-server/listeners.js';
 import { loadConfig } from '../../../server/redis-server/load-config.js';
+import type { ProcessEnvironment } from '../../../server/redis-server/process-environment.js';
 import {
-  announceStdin,
+  logReadingStdin,
   reportBadConfig,
   Server,
   type SharedProcess,
 } from '../../../server/redis-server/server.js';
 import { type ConfigSource, ServerConfig } from '../../../server/redis-server/server-config.js';
 import { ServerLog } from '../../../server/redis-server/server-log.js';
-import type { Terminal } from '../../../server/redis-server/terminal.js';
 import { VirtualClock } from '../../../server/time/virtual-clock.js';
 import { Network } from '../../../server/virtual-network/network.js';
 import type { Image } from '../images/image.js';
@@ -28,28 +28,28 @@ import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { moduleDirectivesOf } from '../images/module-arguments.js';
 import { recordHazards } from './hazards.js';
 
-export interface ServerStart
+export interface StandInServerOptions
   extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
   readonly image: Image;
   readonly argv: readonly string[];
   /** The server's working directory on the host. */
   readonly folder: string;
   readonly source: ConfigSource;
-  readonly terminal: Omit<Terminal, 'nowMs'>;
+  readonly environment: Omit<ProcessEnvironment, 'nowMs'>;
   /** Whether `daemonize yes` makes start() return 'daemonize' instead of starting the server. */
   readonly mayDetach: boolean;
   /** Whether the server logs that it reads its configuration from standard input. */
   readonly announcesStdin: boolean;
 }
 
-export interface Hosted {
+export interface HostedServer {
   readonly server: Server;
   /** Resolves with the server's exit code. */
   readonly ended: Promise<number>;
 }
 
-export class Host {
-  readonly pump: RealTimePump;
+export class StandInServerHost {
+  readonly clockController: ClockController;
   readonly network: Network;
   readonly #servers = new Map<Server, Promise<number>>();
   /** The pid of the spawned process for each server that is not in a container. */
@@ -61,15 +61,15 @@ export class Host {
   constructor(skippedMs: number, hazards: HazardDetector | null) {
     this.#hazards = hazards;
     const clock = new VirtualClock(realNowMs() + skippedMs);
-    this.pump = new RealTimePump(clock, 'flowing');
-    this.pump.creditRealTime(skippedMs, 0);
+    this.clockController = new ClockController(clock, 'flowing');
+    this.clockController.creditRealTime(skippedMs, 0);
     this.network = new Network(clock);
     this.network.strict = resolveStrict();
   }
 
   get nowMs(): number {
-    this.pump.sync();
-    return this.pump.clock.nowMs();
+    this.clockController.sync();
+    return this.clockController.clock.nowMs();
   }
 
   /**
@@ -83,7 +83,9 @@ export class Host {
   /** Whether a client waits for something that a server will do by itself, such as the timeout of BLPOP. */
   get isAwaited(): boolean {
     const hasBlocked = ({ process }: Server): boolean => process.isRunning && hasWaitingClient(process.node);
-    return [...this.#servers.keys()].some(hasBlocked) && Number.isFinite(this.pump.clock.nextEventMs);
+    return (
+      [...this.#servers.keys()].some(hasBlocked) && Number.isFinite(this.clockController.clock.nextEventMs)
+    );
   }
 
   /** Maps each listening port to the pid of the redis-server process that the suite has spawned for it. */
@@ -102,9 +104,9 @@ export class Host {
    * Starts a server, and resolves when it accepts connections. If the start fails, it resolves with the exit
    * code, and the server's log has the reason.
    */
-  async start(start: ServerStart): Promise<Hosted | number | 'daemonize'> {
+  async start(start: StandInServerOptions): Promise<HostedServer | number | 'daemonize'> {
     const { image, argv, source } = start;
-    const { pump, network } = this;
+    const { clockController, network } = this;
     const { version } = image;
     // Load all server code that is normally loaded on first use. It would otherwise be loaded in the middle
     // of a client's command.
@@ -112,7 +114,7 @@ export class Host {
     const sentinel = argv.includes('--sentinel')
       ? (await import('../../../server/sentinel/index.js')).sentinelMode
       : undefined;
-    const log = new ServerLog({ ...start.terminal, nowMs: () => pump.clock.nowMs() });
+    const log = new ServerLog({ ...start.environment, nowMs: () => clockController.clock.nowMs() });
     log.isSentinel = sentinel !== undefined;
     const loaded = new Set(sentinel === undefined ? image.modules : []);
     const adapt: ConfigSource['adapt'] = (lines) =>
@@ -125,11 +127,11 @@ export class Host {
     const onExit = (): void => {
       // Count the server's exit as network traffic, because skipping time stops at traffic. It must stop at
       // the exit even if the server has no client and prints nothing.
-      pump.traffic++;
+      clockController.traffic++;
       if (this.#servers.has(server)) this.#ending.add(server);
     };
-    pump.sync();
-    if (start.announcesStdin) announceStdin(version, log);
+    clockController.sync();
+    if (start.announcesStdin) logReadingStdin(version, log);
     try {
       const config = new ServerConfig(parseCommandLine(argv), start.folder, version, { ...source, adapt });
       if (sentinel !== undefined) config.requireWritableFile();
@@ -139,7 +141,7 @@ export class Host {
       start.onConfigured?.(values);
       server = new Server(config, values, version, log, sentinel, [...loaded], {
         ...start,
-        pump,
+        clockController,
         network,
         onExit,
       });
@@ -152,7 +154,7 @@ export class Host {
     return await new Promise((resolve, reject) => {
       const ended: Promise<number> = server.run(() => resolve({ server, ended }));
       this.#servers.set(server, ended);
-      if (start.listenersOf === undefined) this.#pids.set(server, start.terminal.pid);
+      if (start.listenersOf === undefined) this.#pids.set(server, start.environment.pid);
       ended.then(resolve, reject).finally(() => {
         this.#servers.delete(server);
         this.#pids.delete(server);
@@ -164,6 +166,6 @@ export class Host {
   async close(): Promise<void> {
     for (const server of this.#servers.keys()) server.kill();
     await Promise.allSettled(this.#servers.values());
-    this.pump.stop();
+    this.clockController.stop();
   }
 }

@@ -9,13 +9,13 @@ import { existsSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { isatty } from 'node:tty';
 import { WANTS_REAL_SERVER } from '../../../kit/backends/process/real-server.js';
-import { systemWords } from '../../../server/io/system-words.js';
+import { strerror } from '../../../server/io/strerror.js';
 import { runSpecialOption } from '../../../server/redis-server/special-options.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { type ByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { textOfFile } from '../images/mounted-files.js';
 import { type CallEvent, callLauncher } from '../member/calls.js';
-import { type ProgramIdentity, READY_FILE } from '../member/program-files.js';
+import { type ProgramIdentity, READY_FILE_VARIABLE } from '../member/program-files.js';
 import { type CliEnvironment, UNKNOWN_HOST } from './cli-session.js';
 import { runPortTool } from './port-tools.js';
 import { redisCli } from './redis-cli.js';
@@ -148,7 +148,7 @@ function setTitle(program: string, title: string): void {
 }
 
 function sayReady(): void {
-  const file = process.env[READY_FILE];
+  const file = process.env[READY_FILE_VARIABLE];
   try {
     if (file !== undefined) writeFileSync(file, '');
   } catch {
@@ -186,7 +186,7 @@ function cliEnvironment(version: RedisVersion): CliEnvironment {
           }),
         );
         socket.setEncoding('latin1').on('data', onData).once('close', onClose);
-        socket.on('error', (error) => resolve(LOOKUP_WORDS[Object(error).code] ?? systemWords(error)));
+        socket.on('error', (error) => resolve(LOOKUP_WORDS[Object(error).code] ?? strerror(error)));
       }),
   };
 }

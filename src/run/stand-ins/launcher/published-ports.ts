@@ -3,7 +3,7 @@
  * a server of the suite wants it.
  */
 import { createServer, type Server } from 'node:net';
-import { beforeBind, isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
+import { beforeBindListeners, isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
 import type { TestNode } from '../../../kit/testkit/nodes/test-node.js';
 import { onListening } from '../../../server/io/listening.js';
 import type { Journal } from '../../member/journal.js';
@@ -16,7 +16,7 @@ export class PublishedPorts {
 
   constructor(journal: Journal) {
     this.#journal = journal;
-    beforeBind.add(this.#vacate);
+    beforeBindListeners.add(this.#vacate);
     journal.onEntry((entry) => {
       if (entry.kind === 'published' && entry.state === 'wanted') this.#vacate(entry.port);
       // When the suite runs docker or podman, stop listening at all ports of the Compose services. A real
@@ -45,7 +45,7 @@ export class PublishedPorts {
   /** Stops listening. Established connections belong to the nodes, which close them. */
   close(): void {
     for (const port of this.#listeners.keys()) this.#vacate(port);
-    beforeBind.delete(this.#vacate);
+    beforeBindListeners.delete(this.#vacate);
   }
 
   #warnOfTaken(): void {

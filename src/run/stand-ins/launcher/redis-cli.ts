@@ -1,17 +1,17 @@
 /** The stand-in for redis-cli, as a program and within a container. It prints what the real one prints. */
 
-import { releaseOf, wordsOf } from '../../../server/releases/releases.js';
+import { releaseOf, termsFor } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { splitArguments } from '../../../server/resp/split-arguments.js';
 import {
   type CliArguments,
   CliRefusal,
-  lacks,
   parseCliArguments,
   UnsupportedCliFeature,
+  unsupportedCliFeature,
 } from './cli-arguments.js';
 import { createCluster } from './cli-cluster.js';
-import { evalCommand, pipe, scan } from './cli-modes.js';
+import { evalCommand, runPipeMode, runScanMode } from './cli-modes.js';
 import { type CliEnvironment, CliSession, Disconnected } from './cli-session.js';
 
 /**
@@ -31,7 +31,7 @@ export async function redisCli(args: readonly ByteString[], environment: CliEnvi
     const given = parseCliArguments(args, environment.version);
     if (given.showsVersion) {
       environment.print(
-        `${wordsOf(environment.version).name}-cli ${releaseOf(environment.version).number}\n`,
+        `${termsFor(environment.version).name}-cli ${releaseOf(environment.version).number}\n`,
       );
       return 0;
     }
@@ -44,8 +44,9 @@ export async function redisCli(args: readonly ByteString[], environment: CliEnvi
       );
     if (given.mode === 'create') return await createCluster(given, environment);
     session = new CliSession(lines === null ? given : { ...given, failsOnError: false }, environment);
-    if (given.mode === 'scan') return await scan(await session.connect(), given, environment);
-    if (given.mode === 'pipe') return await pipe(await session.connect(), inputOf(environment), environment);
+    if (given.mode === 'scan') return await runScanMode(await session.connect(), given, environment);
+    if (given.mode === 'pipe')
+      return await runPipeMode(await session.connect(), inputOf(environment), environment);
     await (lines === null ? session.run(given.command, 1) : runLines(lines, session, environment));
     return 0;
   } catch (error) {
@@ -71,7 +72,7 @@ function commandOf(
 
 function inputOf(environment: CliEnvironment): ByteString {
   const input = environment.readInput();
-  if (input === null) throw lacks('an interactive mode');
+  if (input === null) throw unsupportedCliFeature('an interactive mode');
   return input;
 }
 
@@ -86,20 +87,21 @@ function linesOf(environment: CliEnvironment): Line[] {
     if (words?.length === 0) continue;
     const [first = '', ...rest] = words ?? [];
     if (/^(quit|exit)$/i.test(first)) break;
-    if (OF_THE_PROMPT.test(first)) throw lacks(`the command ${first} of the interactive mode`);
+    if (OF_THE_PROMPT.test(first))
+      throw unsupportedCliFeature(`the command ${first} of the interactive mode`);
     const hasCount = rest.length > 0 && /^([+-]?\d+)?$/.test(first);
     const [command, count] = hasCount ? [rest, Number(first)] : [[first, ...rest], 1];
     assertSupported(command);
     if (words === null) lines.push('Invalid argument(s)\n');
     else if (count > 0 && count < 2 ** 63) lines.push({ command, count });
-    else lines.push(`Invalid ${wordsOf(environment.version).name}-cli repeat command option value.\n`);
+    else lines.push(`Invalid ${termsFor(environment.version).name}-cli repeat command option value.\n`);
   }
   return lines;
 }
 
 function assertSupported(command: readonly ByteString[]): void {
   const [, name] = NOT_ONE_REPLY.exec(command.slice(0, 2).join(' ')) ?? [];
-  if (name !== undefined) throw lacks(name.toUpperCase());
+  if (name !== undefined) throw unsupportedCliFeature(name.toUpperCase());
 }
 
 /**

@@ -1,21 +1,21 @@
 /** Runs the server of one redis-server process, for as long as that process lives. */
 import { networkInterfaces } from 'node:os';
 import { relative, resolve } from 'node:path';
-import { keyOf, REAL } from '../../../kit/addresses/address-book.js';
-import { EVERY_LOOPBACK, isLocalPortInUse, vacatePort } from '../../../kit/addresses/own-servers.js';
-import { canonicalHost, UNIX } from '../../../kit/routing/hosts.js';
+import { addressKeyOf, PASS_THROUGH } from '../../../kit/addresses/address-book.js';
+import { ANY_LOOPBACK_HOST, isLocalPortInUse, releaseHeldPort } from '../../../kit/addresses/own-servers.js';
+import { canonicalHost, UNIX_SOCKET_PREFIX } from '../../../kit/routing/hosts.js';
 import { isPortInUse } from '../../../runtime/internals/sockets.js';
 import type { ConfigLine, ConfigValues } from '../../../server/config/config.js';
-import { wildcard } from '../../../server/redis-server/wildcard.js';
+import { resolveBindWildcard } from '../../../server/redis-server/wildcard.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
-import type { TreeNodes } from '../../launcher/tree-nodes.js';
+import type { LauncherNodes } from '../../launcher/launcher-nodes.js';
 import type { Image } from '../images/image.js';
 import type { CallEvent, ServerRequest } from '../member/calls.js';
-import type { Host } from './host.js';
+import type { StandInServerHost } from './host.js';
 import { SignalWatch } from './signal-watch.js';
 
 /** The process that has sent a request to the launcher. */
-export interface Caller {
+export interface RequestingProcess {
   /** Resolves when the calling process has closed its connection or exited. */
   readonly gone: Promise<void>;
   onSignal: ((signal: string) => void) | undefined;
@@ -33,12 +33,12 @@ export interface Caller {
 const SIGNAL_POLL_MS = 25;
 
 /** Runs a server on behalf of a spawned redis-server process, and returns its exit code. */
-export async function serveFor(
-  caller: Caller,
+export async function runServerForProcess(
+  caller: RequestingProcess,
   { argv, folder, stdin, announcesStdin, pid, umask, isTty, isDaemon }: ServerRequest,
   image: Image,
-  host: Host,
-  { nodes, notice }: { readonly nodes: TreeNodes; notice(text: string): void },
+  host: StandInServerHost,
+  { nodes, notice }: { readonly nodes: LauncherNodes; notice(text: string): void },
 ): Promise<number | 'daemonize'> {
   let follow = (): void => undefined;
   let addresses: string[] = [];
@@ -52,7 +52,7 @@ export async function serveFor(
       pathOf: (path) => resolve(folder, path),
       adapt: (lines) => lines.map((line) => fromFolder(line, folder)),
     },
-    terminal: {
+    environment: {
       ...{ pid, umask, isTty, hasArguments: argv.length > 0 },
       print: (stdout) => caller.send({ stdout }),
       printError: (stderr) => caller.send({ stderr }),
@@ -62,12 +62,12 @@ export async function serveFor(
     // as soon as they are open.
     onConfigured(values) {
       const former = addresses;
-      for (const port of [values.port, values['tls-port']]) vacatePort(port);
+      for (const port of [values.port, values['tls-port']]) releaseHeldPort(port);
       addresses = freeAddressesIn(values, folder, former);
       for (const address of former) if (!addresses.includes(address)) nodes.own(address, false);
-      const { data, own } = nodes.boundary.book;
+      const { data, own } = nodes.redirector.book;
       const wasRedirected = (one: string): boolean =>
-        (data.places[one]?.[0] ?? REAL) !== REAL && !own.stateOf(one);
+        (data.places[one]?.[0] ?? PASS_THROUGH) !== PASS_THROUGH && !own.stateOf(one);
       for (const address of addresses.filter(wasRedirected))
         notice(
           `A server has started at ${address}, which led to the launcher's nodes until then. What clients have written earlier stays on those nodes. To avoid this, list the address in the option passThrough.`,
@@ -128,9 +128,9 @@ function processTitleOf(values: ConfigValues, argv: readonly string[]): string {
 function freeAddressesIn(values: ConfigValues, folder: string, held: readonly string[]): string[] {
   const { port, 'tls-port': tlsPort, unixsocket, bind } = values;
   const ports = [port, tlsPort].filter((one) => one !== 0);
-  const bound = bind.map((word) => wildcard(word.replace(/^-/, '')));
+  const bound = bind.map((word) => resolveBindWildcard(word.replace(/^-/, '')));
   const isFree = (ip: string, one: number): boolean =>
-    hostsOf(ip).some((host) => held.includes(keyOf({ host, port: one }))) ||
+    hostsOf(ip).some((host) => held.includes(addressKeyOf({ host, port: one }))) ||
     (canonicalHost(ip) === 'localhost' ? !isLocalPortInUse(one) : !isPortInUse(ip, one));
   const path = fromByteString(unixsocket);
   const paths = path === '' ? [] : [path, relative(folder, path), `./${relative(folder, path)}`];
@@ -138,8 +138,8 @@ function freeAddressesIn(values: ConfigValues, folder: string, held: readonly st
     ...ports.flatMap((one) =>
       bound.flatMap((ip) => (isFree(ip, one) ? hostsOf(ip) : [])).map((host) => ({ host, port: one })),
     ),
-    ...paths.map((one) => ({ host: UNIX + one, port: 0 })),
-  ].map(keyOf);
+    ...paths.map((one) => ({ host: UNIX_SOCKET_PREFIX + one, port: 0 })),
+  ].map(addressKeyOf);
 }
 
 /** The hosts at which clients reach a server that is bound to this address. */
@@ -150,7 +150,7 @@ function hostsOf(ip: string): string[] {
     .flatMap((list) => list ?? [])
     .filter(({ family, internal }) => !internal && (family === 'IPv4') === isV4)
     .map(({ address }) => canonicalHost(address));
-  return ['localhost', ...ofMachine, ...(isV4 ? [EVERY_LOOPBACK] : [])];
+  return ['localhost', ...ofMachine, ...(isV4 ? [ANY_LOOPBACK_HOST] : [])];
 }
 
 /**

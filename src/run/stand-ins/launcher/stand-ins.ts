@@ -8,32 +8,32 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { delimiter, dirname, join } from 'node:path';
 import type { ClusterHazard } from '../../../api/types/hazards.js';
-import { variable } from '../../../base/environment.js';
+import { readEnvVariable } from '../../../base/environment.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { keyOf } from '../../../kit/addresses/address-book.js';
-import { UNIX } from '../../../kit/routing/hosts.js';
+import { addressKeyOf } from '../../../kit/addresses/address-book.js';
+import { UNIX_SOCKET_PREFIX } from '../../../kit/routing/hosts.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
-import { JsonLines } from '../../../server/io/json-lines.js';
-import { servingVersion } from '../../../server/releases/read-version.js';
+import { JsonLinesConnection } from '../../../server/io/json-lines.js';
+import { resolveVersion } from '../../../server/releases/read-version.js';
 import { releaseOf } from '../../../server/releases/releases.js';
+import type { LauncherNodes } from '../../launcher/launcher-nodes.js';
 import type { StandInServers } from '../../launcher/node-time.js';
-import type { TreeNodes } from '../../launcher/tree-nodes.js';
-import { type Answer, type Calls, standInSocketIn } from '../member/calls.js';
-import { findProgram, programsIn, writePortTools, writeProgram } from '../member/program-files.js';
-import type { Answers } from './answers.js';
-import type { Caller } from './spawned.js';
+import { type LauncherCalls, type LauncherResponse, standInSocketPath } from '../member/calls.js';
+import { findProgram, programFolderIn, writePortTools, writeProgram } from '../member/program-files.js';
+import type { StandInRequestHandlers } from './request-handlers.js';
+import type { RequestingProcess } from './spawned.js';
 
 const PROGRAMS = ['server', 'sentinel', 'cli'];
 
 interface Request {
-  readonly name: keyof Calls;
+  readonly name: keyof LauncherCalls;
   readonly request: never;
 }
 
 export class StandIns implements StandInServers {
   skippedMs = 0;
   readonly #folder: string;
-  readonly #nodes: TreeNodes;
+  readonly #nodes: LauncherNodes;
   readonly #notice: (text: string) => void;
   readonly #server = createServer((socket) => this.#accept(socket));
   readonly #sockets = new Set<Socket>();
@@ -43,7 +43,7 @@ export class StandIns implements StandInServers {
    */
   readonly #working = new Set<Socket>();
   readonly #uses = new Map<string, number>();
-  #answers: Answers | undefined;
+  #answers: StandInRequestHandlers | undefined;
   /** The folder of the scripts that replace the Redis programs that are not installed. */
   #programs: string | null = null;
   /** The folder of the wrappers for lsof, fuser, ss and netstat. */
@@ -51,7 +51,7 @@ export class StandIns implements StandInServers {
   #messages = 0;
   #hazards: HazardDetector | null = null;
 
-  constructor(folder: string, nodes: TreeNodes, notice: (text: string) => void) {
+  constructor(folder: string, nodes: LauncherNodes, notice: (text: string) => void) {
     this.#folder = folder;
     this.#nodes = nodes;
     this.#notice = notice;
@@ -79,12 +79,12 @@ export class StandIns implements StandInServers {
    * Opens the request socket and writes the scripts. Call it between the starts of the nodes and the command.
    */
   async start(): Promise<void> {
-    const path = standInSocketIn(this.#folder);
+    const path = standInSocketPath(this.#folder);
     await once(this.#server.listen(path), 'listening');
-    this.#nodes.own(keyOf({ host: UNIX + path, port: 0 }), true);
-    mkdirSync(programsIn(this.#folder));
+    this.#nodes.own(addressKeyOf({ host: UNIX_SOCKET_PREFIX + path, port: 0 }), true);
+    mkdirSync(programFolderIn(this.#folder));
     // The scripts are marked as CommonJS, because the temporary folder may be inside a package of ES modules.
-    writeFileSync(join(programsIn(this.#folder), 'package.json'), '{"type":"commonjs"}');
+    writeFileSync(join(programFolderIn(this.#folder), 'package.json'), '{"type":"commonjs"}');
     const [written] = this.#writePrograms(process.env['PATH'] ?? '');
     this.#programs = written === undefined ? null : dirname(written);
     this.#portTools = writePortTools(this.#folder, process.env['PATH'] ?? '');
@@ -116,12 +116,12 @@ export class StandIns implements StandInServers {
 
   // The following getters implement the interface StandInServers.
 
-  get pump(): StandInServers['pump'] {
-    return this.#answers?.host.pump;
+  get clockController(): StandInServers['clockController'] {
+    return this.#answers?.host.clockController;
   }
 
   get traffic(): number {
-    return this.#messages + (this.pump?.traffic ?? 0);
+    return this.#messages + (this.clockController?.traffic ?? 0);
   }
 
   get isCalled(): boolean {
@@ -139,8 +139,8 @@ export class StandIns implements StandInServers {
    */
   #writePrograms(list: string): string[] {
     const ofNodes = this.#nodes.handles.map((handle) => this.#nodes.optionsOf(handle).version);
-    const releases = [variable('REDIS_TEST_CLUSTER_VERSION'), ...ofNodes].flatMap(
-      (one) => servingVersion(one) ?? [],
+    const releases = [readEnvVariable('REDIS_TEST_CLUSTER_VERSION'), ...ofNodes].flatMap(
+      (one) => resolveVersion(one) ?? [],
     );
     return ['redis', 'valkey'].flatMap((family) => {
       const tag = releases.map(releaseOf).find((release) => release.family === family)?.number ?? 'latest';
@@ -151,12 +151,12 @@ export class StandIns implements StandInServers {
   }
 
   #accept(socket: Socket): void {
-    const line = new JsonLines(socket);
-    const send = (answer: Answer): void => {
+    const line = new JsonLinesConnection(socket);
+    const send = (answer: LauncherResponse): void => {
       this.#messages++;
       line.send(answer);
     };
-    const caller: Caller = {
+    const caller: RequestingProcess = {
       gone: new Promise((resolve) => socket.once('close', resolve)),
       onSignal: undefined,
       send: (event) => send({ event }),
@@ -184,10 +184,10 @@ export class StandIns implements StandInServers {
     });
   }
 
-  async #answer(message: Request, caller: Caller): Promise<Answer> {
+  async #answer(message: Request, caller: RequestingProcess): Promise<LauncherResponse> {
     try {
-      const { Answers } = await import('./answers.js');
-      this.#answers ??= new Answers({
+      const { StandInRequestHandlers } = await import('./request-handlers.js');
+      this.#answers ??= new StandInRequestHandlers({
         ...{ folder: this.#folder, nodes: this.#nodes, skippedMs: this.skippedMs, notice: this.#notice },
         hazards: this.#hazards,
         onUse: (name) => this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1),

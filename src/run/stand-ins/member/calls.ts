@@ -4,12 +4,12 @@
  */
 import { connect } from 'node:net';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { JsonLines } from '../../../server/io/json-lines.js';
+import { JsonLinesConnection } from '../../../server/io/json-lines.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
-import { socketIn } from '../../member/protocol.js';
+import { launcherSocketPath } from '../../member/protocol.js';
 
 /** The fields of Docker's "create a container" that have an effect. https://docs.docker.com/reference/api/engine/ */
-export interface CreateOptions {
+export interface ContainerCreateOptions {
   readonly Image: string;
   readonly name?: string;
   readonly Hostname?: string;
@@ -33,7 +33,7 @@ export interface CreateOptions {
 }
 
 export interface ContainerRequest {
-  readonly options: CreateOptions;
+  readonly options: ContainerCreateOptions;
   /** The files and folders that will be copied into the container. */
   readonly copies: readonly { readonly source: string; readonly target: string; readonly mode?: number }[];
   /** The texts that will be copied into the container, keyed by their target paths. */
@@ -82,7 +82,7 @@ interface Id {
 }
 
 /** The request and result types of each call to the launcher. */
-export interface Calls {
+export interface LauncherCalls {
   /** Returns the launcher's pid, and the pid of the spawned server at each port. */
   holders: [object, { launcher: number; holders: Record<string, number> }];
   /** Runs a server and returns its exit code. The caller may send `{ signal }` messages meanwhile. */
@@ -91,7 +91,7 @@ export interface Calls {
   release: [{ readonly program: string; readonly image: string }, RedisVersion];
   /** Returns whether a container can be emulated. If it cannot, the launcher prints the reason. */
   accepts: [ContainerRequest, boolean];
-  create: [CreateOptions, string];
+  create: [ContainerCreateOptions, string];
   /** The ids of the containers that have all these `name=value` labels. */
   find: [{ readonly labels: readonly string[] }, string[]];
   inspect: [Id, object];
@@ -102,40 +102,43 @@ export interface Calls {
   remove: [Id, null];
   /** Sends the container's log as events. With `follows`, the call lasts until the container stops. */
   logs: [Id & { readonly sinceMs: number; readonly tail: number; readonly follows: boolean }, null];
-  exec: [Id & Pick<CreateOptions, 'Cmd' | 'Env' | 'WorkingDir'> & { readonly Tty?: boolean }, number];
+  exec: [
+    Id & Pick<ContainerCreateOptions, 'Cmd' | 'Env' | 'WorkingDir'> & { readonly Tty?: boolean },
+    number,
+  ];
   /** Copies the content of a folder of this machine to a path in the container. */
   copy: [Id & { readonly source: string; readonly target: string }, null];
   /** Where a file of the container is on this machine. */
   locate: [Id & { readonly path: string }, string];
 }
 
-export type Answer =
+export type LauncherResponse =
   | { readonly event: CallEvent }
   | { readonly result: unknown }
   | { readonly error: Pick<RedisTestClusterError, 'code' | 'message'> };
 
-export interface Call<Result> {
-  readonly line: JsonLines;
+export interface LauncherCall<Result> {
+  readonly line: JsonLinesConnection;
   readonly result: Promise<Result>;
 }
 
-export function standInSocketIn(folder: string): string {
-  return `${socketIn(folder)}-stand-ins`;
+export function standInSocketPath(folder: string): string {
+  return `${launcherSocketPath(folder)}-stand-ins`;
 }
 
-export function callLauncher<Name extends keyof Calls>(
+export function callLauncher<Name extends keyof LauncherCalls>(
   folder: string,
   name: Name,
-  request: Calls[Name][0],
+  request: LauncherCalls[Name][0],
   onEvent?: (event: CallEvent) => void,
-): Call<Calls[Name][1]> {
-  const line = new JsonLines(connect({ path: standInSocketIn(folder) }));
+): LauncherCall<LauncherCalls[Name][1]> {
+  const line = new JsonLinesConnection(connect({ path: standInSocketPath(folder) }));
   line.send({ name, request });
-  const result = new Promise<Calls[Name][1]>((resolve, reject) => {
+  const result = new Promise<LauncherCalls[Name][1]>((resolve, reject) => {
     const onMessage = (message: unknown): void => {
-      const answer = message as Answer;
+      const answer = message as LauncherResponse;
       if ('event' in answer) onEvent?.(answer.event);
-      else if ('result' in answer) resolve(answer.result as Calls[Name][1]);
+      else if ('result' in answer) resolve(answer.result as LauncherCalls[Name][1]);
       else reject(new RedisTestClusterError(answer.error.code, answer.error.message));
     };
     line.listen(onMessage, () =>

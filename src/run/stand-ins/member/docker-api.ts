@@ -5,7 +5,7 @@ import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { type CallEvent, type Calls, type CreateOptions, callLauncher } from './calls.js';
+import { type CallEvent, type ContainerCreateOptions, callLauncher, type LauncherCalls } from './calls.js';
 
 /** The package tar-fs, which Testcontainers depends on. */
 export interface Tar {
@@ -57,7 +57,7 @@ export class DockerApi {
     return this.#ids.has(id);
   }
 
-  async createContainer(options: CreateOptions): Promise<StandInContainer> {
+  async createContainer(options: ContainerCreateOptions): Promise<StandInContainer> {
     return this.getContainer(await callLauncher(this.#folder, 'create', options).result);
   }
 
@@ -145,7 +145,7 @@ class StandInContainer {
     return follow ? output : Buffer.concat(await output.toArray());
   }
 
-  exec(options: Omit<Calls['exec'][0], 'id'>): Promise<object> {
+  exec(options: Omit<LauncherCalls['exec'][0], 'id'>): Promise<object> {
     let exitCode: number | null = null;
     const start = (): Promise<Readable> => {
       const output = new Output();
@@ -199,8 +199,11 @@ class StandInContainer {
     return lacks("Docker's statistics");
   }
 
-  #call<Name extends keyof Calls>(name: Name, request: Omit<Calls[Name][0], 'id'>): Promise<Calls[Name][1]> {
-    return callLauncher(this.#folder, name, { ...request, id: this.id } as Calls[Name][0]).result;
+  #call<Name extends keyof LauncherCalls>(
+    name: Name,
+    request: Omit<LauncherCalls[Name][0], 'id'>,
+  ): Promise<LauncherCalls[Name][1]> {
+    return callLauncher(this.#folder, name, { ...request, id: this.id } as LauncherCalls[Name][0]).result;
   }
 }
 

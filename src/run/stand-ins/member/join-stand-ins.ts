@@ -6,18 +6,18 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
-import { PRELOAD } from '../../../kit/processes/preload.js';
-import { isSpawn, planOf, type SpawnOptions } from '../../../kit/processes/spawn-plan.js';
-import type { Target } from '../../../runtime/catalogue.js';
+import { PRELOAD_PATH } from '../../../kit/processes/preload.js';
+import { isSpawnOptions, type SpawnOptions, spawnPlanOf } from '../../../kit/processes/spawn-plan.js';
+import type { PatchTarget } from '../../../runtime/catalogue.js';
 import { type LoadedModule, watchModules } from '../../../runtime/module-loads.js';
 import { Patches } from '../../../runtime/patches.js';
 import { withRealFiles } from '../../../runtime/real-files.js';
-import type { Handler } from '../../../runtime/registry.js';
+import type { PatchHandler } from '../../../runtime/registry.js';
 import type { Journal } from '../../member/journal.js';
-import { machineMs } from '../../member/protocol.js';
+import { machineClockMs } from '../../member/protocol.js';
 import type { Redirects } from '../../member/redirects.js';
-import { findProgram, programsIn, READY_FILE, writeProgram } from './program-files.js';
-import type { Builder, Library, WaitArguments } from './testcontainers.js';
+import { findProgram, programFolderIn, READY_FILE_VARIABLE, writeProgram } from './program-files.js';
+import type { ContainerBuilder, TestcontainersLibrary, WaitArguments } from './testcontainers.js';
 
 /**
  * Matches the files to hook in Testcontainers and redis-memory-server. Package names are left out, because an
@@ -34,7 +34,7 @@ const { wait } = Atomics;
 type HoldTimers = <Result>(wait: () => Result) => Result;
 
 /** Installs the hooks that replace Redis containers and programs. Call it within patches.apply(). */
-export function joinStandIns(
+export function installStandInHooks(
   patches: Patches,
   folder: string,
   journal: Journal,
@@ -56,36 +56,36 @@ export function joinStandIns(
  */
 function wrapsStandIn(folder: string): boolean {
   if (
-    PRELOAD === null ||
-    resolve(process.argv[1] ?? '') !== join(dirname(PRELOAD), 'thread', 'cli-address.cjs')
+    PRELOAD_PATH === null ||
+    resolve(process.argv[1] ?? '') !== join(dirname(PRELOAD_PATH), 'thread', 'cli-address.cjs')
   )
     return false;
   const places = (process.env['PATH'] ?? '').split(delimiter);
   const list = places
-    .filter((one) => !one.startsWith(join(dirname(PRELOAD as string), 'wrappers')))
+    .filter((one) => !one.startsWith(join(dirname(PRELOAD_PATH as string), 'wrappers')))
     .join(delimiter);
-  return findProgram(process.argv[2] ?? '', list, '')?.startsWith(programsIn(folder)) === true;
+  return findProgram(process.argv[2] ?? '', list, '')?.startsWith(programFolderIn(folder)) === true;
 }
 
-function hookTestcontainers(module: LoadedModule, member: Library['member']): void {
+function hookTestcontainers(module: LoadedModule, member: TestcontainersLibrary['member']): void {
   const { GenericContainer } = Object(module.exports);
   if (typeof GenericContainer?.prototype?.start !== 'function') return;
-  let library: Library;
+  let library: TestcontainersLibrary;
   let waits: object;
   try {
     // These modules are required now, because Jest can reset its module registry later. Their imports are
     // circular, so the reaper's exports may still be empty.
     const client = module.require('../container-runtime/clients/client') as Record<
       string,
-      Library['findClient']
+      TestcontainersLibrary['findClient']
     >;
     library = {
       member,
-      findClient: (client['getContainerRuntimeClient'] as Library['findClient']).bind(client),
+      findClient: (client['getContainerRuntimeClient'] as TestcontainersLibrary['findClient']).bind(client),
       containerClient: module.require('../container-runtime/clients/container/docker-container-client'),
       reaper: module.require('../reaper/reaper'),
       tar: () => module.require('tar-fs'),
-    } as Library;
+    } as TestcontainersLibrary;
     waits = module.require('../wait-strategies/wait-for-container') as object;
     // The function is patched at once, because the suite may import it by name before it starts a container.
     hook('testcontainers.getContainerRuntimeClient', () => library.findClient(), client);
@@ -94,14 +94,14 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
     member.journal.appendOnce({ kind: 'notice', text: `${text} Stand-ins need release 10, 11 or 12.` });
     return;
   }
-  const startOrStandIn: Handler = async (real, self) => {
+  const startOrStandIn: PatchHandler = async (real, self) => {
     const { startContainer } = await import('./testcontainers.js');
-    return await startContainer(library, self as Builder, () =>
-      (real as Builder['start']).call(self as Builder),
+    return await startContainer(library, self as ContainerBuilder, () =>
+      (real as ContainerBuilder['start']).call(self as ContainerBuilder),
     );
   };
   hook('GenericContainer.prototype.start', startOrStandIn, GenericContainer);
-  const waitAndAllowPorts: Handler = async (real, self, args) => {
+  const waitAndAllowPorts: PatchHandler = async (real, self, args) => {
     const { waitForContainer } = await import('./testcontainers.js');
     return await waitForContainer(library, args as WaitArguments, () => real.apply(self, args));
   };
@@ -110,7 +110,7 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
 
 /** Gives redis-memory-server a stand-in script instead of a download, unless its `systemBinary` is set. */
 function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
-  const pathOfStandIn: Handler = (_real, _self, [options]) => {
+  const pathOfStandIn: PatchHandler = (_real, _self, [options]) => {
     const { version } = Object(options) as { version?: unknown };
     const tag = /^\d[\w.-]*$/.test(String(version)) ? version : 'latest';
     const identity = { folder, program: 'redis-server', image: `redis:${tag}`, lacksModules: true };
@@ -123,7 +123,7 @@ function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
  * Patches one loaded copy of a library permanently. The thread's shared Patches object is not used, because
  * it would keep each Jest sandbox in memory.
  */
-function hook(target: Target, handler: Handler, root: object): void {
+function hook(target: PatchTarget, handler: PatchHandler, root: object): void {
   new Patches().intercept(target, handler, root);
 }
 
@@ -143,15 +143,15 @@ function awaitSpawnedServers(
     const options = Object(args[0]) as SpawnOptions;
     const argv = withRealFiles(() => argumentsOfStandIn(options, folder));
     if (argv === null) return real.apply(self, args);
-    const file = join(programsIn(folder), `ready-${process.pid}-${threadId}-${count++}`);
+    const file = join(programFolderIn(folder), `ready-${process.pid}-${threadId}-${count++}`);
     const result = holdTimers(() =>
-      real.call(self, { ...options, envPairs: [...options.envPairs, `${READY_FILE}=${file}`] }),
+      real.call(self, { ...options, envPairs: [...options.envPairs, `${READY_FILE_VARIABLE}=${file}`] }),
     );
     const { pid, stdin } = self as ChildProcess;
     if (pid === undefined) return result;
     const awaitReady = (): void => {
-      const [cell, endMs] = [new Int32Array(new SharedArrayBuffer(4)), machineMs() + LONGEST_START_MS];
-      while (!withRealFiles(() => existsSync(file)) && machineMs() < endMs) wait(cell, 0, 0, 2);
+      const [cell, endMs] = [new Int32Array(new SharedArrayBuffer(4)), machineClockMs() + LONGEST_START_MS];
+      while (!withRealFiles(() => existsSync(file)) && machineClockMs() < endMs) wait(cell, 0, 0, 2);
       journal.catchUp();
     };
     // `redis-server -` cannot start before it has read its configuration from standard input. So wait for
@@ -166,7 +166,7 @@ function awaitSpawnedServers(
     if (withRealFiles(() => argumentsOfStandIn(options, folder)) === null) return run();
     // Pause the timers during spawnSync() only if it runs nothing but the server. The time that other
     // commands take, such as `sleep`, must still pass.
-    return planOf(options).programs.filter(({ name }) => name !== 'cd').length === 1
+    return spawnPlanOf(options).programs.filter(({ name }) => name !== 'cd').length === 1
       ? holdTimers(run)
       : run();
   });
@@ -174,10 +174,12 @@ function awaitSpawnedServers(
 
 /** Returns the server's arguments if a spawn starts a stand-in server, and otherwise null. */
 function argumentsOfStandIn(options: SpawnOptions, folder: string): readonly string[] | null {
-  const step = isSpawn(options)
-    ? planOf(options).programs.find((one) => one.name !== 'cd' && !one.isSubstituted)
+  const step = isSpawnOptions(options)
+    ? spawnPlanOf(options).programs.find((one) => one.name !== 'cd' && !one.isSubstituted)
     : undefined;
   if (step === undefined || !SERVER.test(step.name)) return null;
   const [program = '', ...rest] = step.words;
-  return findProgram(program, step.path ?? '', step.folder)?.startsWith(programsIn(folder)) ? rest : null;
+  return findProgram(program, step.path ?? '', step.folder)?.startsWith(programFolderIn(folder))
+    ? rest
+    : null;
 }

@@ -3,14 +3,14 @@
 import { existsSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
-import { PRELOAD } from '../../../kit/processes/preload.js';
+import { PRELOAD_PATH } from '../../../kit/processes/preload.js';
 import { switchingWrapper } from '../../../shell/wrapper-scripts.js';
 
 /**
  * The environment variable that names the file which a stand-in server creates once it is ready or has
  * failed.
  */
-export const READY_FILE = 'REDIS_TEST_CLUSTER_READY_FILE';
+export const READY_FILE_VARIABLE = 'REDIS_TEST_CLUSTER_READY_FILE';
 const IS_WINDOWS = process.platform === 'win32';
 
 export interface ProgramIdentity {
@@ -24,19 +24,19 @@ export interface ProgramIdentity {
   readonly portTool?: string;
 }
 
-export function programsIn(folder: string): string {
+export function programFolderIn(folder: string): string {
   return join(folder, 'programs');
 }
 
 /**
  * Writes the script of a stand-in program, and returns its path.
- * @param place the name of a subfolder of programsIn().
+ * @param place the name of a subfolder of programFolderIn().
  */
 export function writeProgram(place: string, identity: ProgramIdentity): string {
-  const script = join(programsIn(identity.folder), place, identity.program);
+  const script = join(programFolderIn(identity.folder), place, identity.program);
   const path = IS_WINDOWS ? `${script}.cmd` : script;
   if (existsSync(path)) return path;
-  const code = join(dirname(PRELOAD as string), 'thread', 'program.cjs');
+  const code = join(dirname(PRELOAD_PATH as string), 'thread', 'program.cjs');
   // The shebang falls back to env, because on Linux without /proc, process.execPath may be only a name.
   const node = /^\/\S+$/.test(process.execPath) ? process.execPath : '/usr/bin/env node';
   const write = (file: string, text: string): void => {
@@ -52,8 +52,8 @@ export function writeProgram(place: string, identity: ProgramIdentity): string {
 }
 
 /** Returns the path of the marker file that exists once the user's command has spawned a stand-in server. */
-export function spawnMarkIn(folder: string): string {
-  return join(programsIn(folder), 'has-spawned');
+export function spawnMarkerPath(folder: string): string {
+  return join(programFolderIn(folder), 'has-spawned');
 }
 
 /**
@@ -61,12 +61,12 @@ export function spawnMarkIn(folder: string): string {
  * them.
  */
 export function writePortTools(folder: string, list: string): string | null {
-  const place = join(programsIn(folder), 'first');
+  const place = join(programFolderIn(folder), 'first');
   for (const program of IS_WINDOWS ? [] : ['lsof', 'fuser', 'ss', 'netstat']) {
     const portTool = findProgram(program, list, process.cwd());
     if (portTool === null) continue;
     const script = writeProgram('port-tools', { folder, program, image: '', portTool });
-    const text = switchingWrapper(spawnMarkIn(folder), script, portTool);
+    const text = switchingWrapper(spawnMarkerPath(folder), script, portTool);
     mkdirSync(place, { recursive: true });
     writeFileSync(join(place, program), text, { mode: 0o755 });
   }

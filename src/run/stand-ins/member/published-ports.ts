@@ -2,7 +2,7 @@
  * Asks the launcher to release the published port of a Compose service, before a server of the suite binds
  * it.
  */
-import { beforeBind } from '../../../kit/addresses/own-servers.js';
+import { beforeBindListeners } from '../../../kit/addresses/own-servers.js';
 import type { Journal } from '../../member/journal.js';
 
 // The original Atomics.wait() is saved here, because it is later patched to follow the shared clock.
@@ -23,7 +23,7 @@ export function claimPublishedPorts(journal: Journal): void {
     if (entry.kind === 'published' && entry.state === 'open') open.add(entry.port);
     if (entry.kind === 'published' && entry.state === 'closed') open.delete(entry.port);
   });
-  beforeBind.add((port) => {
+  beforeBindListeners.add((port) => {
     if (open.has(port)) journal.append({ kind: 'published', port, state: 'wanted' });
     for (let polls = 0; open.has(port) && polls < MAX_POLLS; polls++) {
       wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);

@@ -12,7 +12,7 @@ import { canonicalHost } from '../../../kit/routing/hosts.js';
 import { Patches } from '../../../runtime/patches.js';
 import type { Journal } from '../../member/journal.js';
 import type { Redirects } from '../../member/redirects.js';
-import { type ContainerRequest, type CreateOptions, callLauncher } from './calls.js';
+import { type ContainerCreateOptions, type ContainerRequest, callLauncher } from './calls.js';
 import { DockerApi, type Tar } from './docker-api.js';
 
 type Copies = ContainerRequest['copies'];
@@ -25,16 +25,16 @@ interface WaitStrategy {
 }
 
 /** A GenericContainer, with the fields that it gives to its subclasses in releases 10 to 12. */
-export interface Builder {
-  readonly createOpts: Omit<CreateOptions, 'HostConfig'>;
-  readonly hostConfig: CreateOptions['HostConfig'];
+export interface ContainerBuilder {
+  readonly createOpts: Omit<ContainerCreateOptions, 'HostConfig'>;
+  readonly hostConfig: ContainerCreateOptions['HostConfig'];
   readonly networkMode?: string;
   readonly waitStrategy?: WaitStrategy;
   readonly copyToContainerOptions?: object;
   readonly filesToCopy?: Copies;
   readonly directoriesToCopy?: Copies;
   readonly contentsToCopy?: readonly { readonly content: unknown; readonly target: string }[];
-  start(this: Builder): Promise<object>;
+  start(this: ContainerBuilder): Promise<object>;
 }
 
 interface Client {
@@ -63,7 +63,7 @@ export type WaitArguments = [
 ];
 
 /** One loaded copy of Testcontainers. */
-export interface Library {
+export interface TestcontainersLibrary {
   readonly member: { readonly folder: string; readonly journal: Journal; readonly redirects: Redirects };
   /** The current implementation of the library's getContainerRuntimeClient(). */
   findClient(): Promise<Client>;
@@ -78,7 +78,7 @@ const SERVER_IMAGE = /(^|\/)(redis|valkey)(-(stack|server|cluster|sentinel|bundl
 const TOOL_IMAGE = /(redis|valkey)[-_]?(exporter|insight|commander)/i;
 const REDIS_PORTS = [REDIS_PORT, SENTINEL_PORT].flatMap((port) => [port, `${port}/tcp`]);
 
-const clients = new WeakMap<Library, Client>();
+const clients = new WeakMap<TestcontainersLibrary, Client>();
 /** The images that the suite has started in Docker with a GenericContainer. */
 const startedImages = new Set<string>();
 /** Holds the fake Docker client while Testcontainers works on an emulated container. */
@@ -86,8 +86,8 @@ const scope = new AsyncLocalStorage<Client | undefined>();
 let openScopes = 0;
 
 export async function startContainer(
-  library: Library,
-  builder: Builder,
+  library: TestcontainersLibrary,
+  builder: ContainerBuilder,
   start: () => Promise<object>,
 ): Promise<object> {
   const { folder, redirects } = library.member;
@@ -113,7 +113,7 @@ export async function startContainer(
  * ports: at a start, a reuse and a restart, and for each service of a DockerComposeEnvironment.
  */
 export async function waitForContainer(
-  library: Library,
+  library: TestcontainersLibrary,
   [client, container, strategy, ports]: WaitArguments,
   wait: () => unknown,
 ): Promise<unknown> {
@@ -126,7 +126,7 @@ export async function waitForContainer(
   const allowPorts = (): void => {
     for (const [inContainer, port] of published)
       if (isRedis || REDIS_PORTS.includes(inContainer))
-        library.member.redirects.boundary.book.own.opened({ host: hostOf(client, inspection, port), port });
+        library.member.redirects.redirector.book.own.opened({ host: hostOf(client, inspection, port), port });
   };
   // A wait strategy of the suite may use a Redis client, so it needs the ports first. The library's own probes
   // must not count as connections to Redis, or no time would be skipped beside a service that no test uses.
@@ -168,7 +168,7 @@ function includes(strategy: WaitStrategy | undefined, className: string): boolea
   return strategiesIn(strategy).some((one) => one.constructor.name === className);
 }
 
-function requestOf(builder: Builder): ContainerRequest {
+function requestOf(builder: ContainerBuilder): ContainerRequest {
   const { filesToCopy = [], directoriesToCopy = [], contentsToCopy = [], networkMode = 'bridge' } = builder;
   const waitsFor = (className: string): boolean => includes(builder.waitStrategy, className);
   const needs = [
@@ -194,7 +194,7 @@ function requestOf(builder: Builder): ContainerRequest {
   };
 }
 
-function clientOf(library: Library): Client {
+function clientOf(library: TestcontainersLibrary): Client {
   const known = clients.get(library);
   if (known !== undefined) return known;
   const api = new DockerApi(library.member.folder, library.tar);

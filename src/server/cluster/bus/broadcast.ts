@@ -2,16 +2,16 @@
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ClusterState } from '../cluster-state.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { nodesInShard } from '../shards/shards.js';
 import { SlotSet } from '../slots/slot-bitmap.js';
 import type { BusLink } from './bus-link.js';
-import { extensionsFor, holdsExtensionsBack } from './extensions.js';
+import { pingExtensionsFor, withholdsExtensions } from './extensions.js';
 import { chooseGossip } from './gossip.js';
 import { buildHeader } from './header.js';
-import { getsLightPublish, takesLightMessages } from './light-messages.js';
+import { acceptsLightPublish, supportsLightHeader } from './light-messages.js';
 import { sendMessage } from './links.js';
 import type { BusMessage, PingMessage, PublishMessage } from './message.js';
 
@@ -20,7 +20,7 @@ const logsHeartbeats = since({ valkey: '9.1.0' });
 /** Sends PING, PONG or MEET. A PING on an outbound link starts the timeout of the failure detection. */
 export function sendPing(state: ClusterState, link: BusLink, type: PingMessage['type']): void {
   if (state.host.config.loglevel === 'debug' && logsHeartbeats(state.version)) {
-    const name = link.node === null ? '<unknown> (<unknown>)' : loggedName(state, link.node);
+    const name = link.node === null ? '<unknown> (<unknown>)' : nodeNameForLog(state, link.node);
     state.host.log(
       'debug',
       `Sending ${type} packet to node ${name} on ${link.inbound ? 'inbound' : 'outbound'} link`,
@@ -36,12 +36,12 @@ export function sendPing(state: ClusterState, link: BusLink, type: PingMessage['
     type,
     ...buildHeader(state),
     gossip: chooseGossip(state, link.node),
-    extensions: extensionsFor(state, link),
+    extensions: pingExtensionsFor(state, link),
   };
   sendMessage(
     state,
     link,
-    holdsExtensionsBack(state, link) ? { ...heartbeat, takesExtensions: true } : heartbeat,
+    withholdsExtensions(state, link) ? { ...heartbeat, takesExtensions: true } : heartbeat,
   );
 }
 
@@ -99,14 +99,14 @@ export function sendPublish(
   const type = sharded ? 'publishshard' : 'publish';
   const targets = sharded ? nodesInShard(state, state.myself.shardId) : state.nodes.list;
   const message: PublishMessage = { type, ...buildHeader(state), channel, payload };
-  if (!takesLightMessages(state.version)) {
+  if (!supportsLightHeader(state.version)) {
     sendToAll(state, targets, message);
     return;
   }
   const light: PublishMessage = { ...message, light: true };
   for (const node of targets) {
     if (node.hasFlag(NodeFlag.MYSELF | NodeFlag.HANDSHAKE)) continue;
-    sendMessage(state, node.link, getsLightPublish(state, node) ? light : message);
+    sendMessage(state, node.link, acceptsLightPublish(state, node) ? light : message);
   }
 }
 

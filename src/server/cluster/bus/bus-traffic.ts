@@ -1,7 +1,7 @@
 /** Bytes that went over the bus, as CLUSTER INFO of Valkey 9.1 counts them. */
 
 import { packetLength } from '../wire/packet-length.js';
-import type { BusMessage, MessageType } from './message.js';
+import type { BusMessage, BusMessageType } from './message.js';
 
 interface Bytes {
   all: number;
@@ -22,7 +22,7 @@ export class BusTraffic {
   }
 }
 
-function count(bytes: Bytes, type: MessageType, length: number): void {
+function count(bytes: Bytes, type: BusMessageType, length: number): void {
   bytes.all += length;
   if (type === 'publish' || type === 'publishshard') bytes.pubSub += length;
   else if (type === 'module') bytes.module += length;

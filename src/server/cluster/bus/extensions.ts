@@ -1,14 +1,14 @@
 /** Ping extensions: what this node attaches to its pings, and what it learns from those of others (cluster.c, writePingExt and clusterProcessPingExtensions). */
 import { allOf, inValkey, since, until } from '../../releases/since.js';
 import { normalizeIp } from '../../structures/ip-address.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { setAnnounced, setHostname, setNodename } from '../membership/announced-address.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { deleteNode } from '../membership/node-removal.js';
 import { setShardId } from '../shards/shards.js';
 import { topMasterOf } from '../shards/top-master.js';
-import { typesOfValkey } from '../wire/extensions-codec.js';
+import { valkeyExtensionTypes } from '../wire/extensions-codec.js';
 import type { BusLink } from './bus-link.js';
 import type { PingExtensions, PingMessage } from './message.js';
 
@@ -24,13 +24,13 @@ export const hasUndocumentedExtension = since({ redis: '8.0.0' });
 const NOTHING: PingExtensions = {};
 
 /** In releases that negotiate extensions, true until the peer has shown support for them. */
-export function holdsExtensionsBack({ version }: ClusterState, link: BusLink): boolean {
+export function withholdsExtensions({ version }: ClusterState, link: BusLink): boolean {
   if (!negotiatesExtensions(version) || link.node?.hasFlag(NodeFlag.EXTENSIONS) === true) return false;
   return !(tracksExtensionsPerLink(version) && link.takesExtensions === true);
 }
 
-export function extensionsFor(state: ClusterState, link: BusLink): PingExtensions {
-  return holdsExtensionsBack(state, link) ? NOTHING : myExtensions(state);
+export function pingExtensionsFor(state: ClusterState, link: BusLink): PingExtensions {
+  return withholdsExtensions(state, link) ? NOTHING : myExtensions(state);
 }
 
 /** Records that the sender supports extensions, if the message shows it. */
@@ -105,7 +105,7 @@ export function processExtensions(
     if (node === undefined || node === myself || (myself.isReplica && myself.replicaOf === node)) continue;
     state.nodes.blacklist(id, ttlS * 1000);
     deleteNode(state, node, 'forgotten by another node');
-    state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG);
+    state.doBeforeSleep(BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG);
     // If the sender was just deleted, Redis continues with the freed node, which has no visible effect.
     if (node === sender) return;
   }
@@ -137,7 +137,7 @@ function takeExtensionsOfValkey(state: ClusterState, sender: ClusterNode, extens
 function unknownTypes(state: ClusterState, extensions: PingExtensions): readonly number[] {
   const { unknownTypes: unknown = [] } = extensions;
   if (knowsClientPorts(state.version) || hasUndocumentedExtension(state.version)) return unknown;
-  const ofValkey = typesOfValkey(extensions);
+  const ofValkey = valkeyExtensionTypes(extensions);
   if (ofValkey.length === 0) return unknown;
   return [...(inValkey(state.version) ? ofValkey.filter((type) => type > 5) : ofValkey), ...unknown];
 }

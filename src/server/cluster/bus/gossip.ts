@@ -10,7 +10,7 @@ import { since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
-import { GossipPicks } from './gossip-picks.js';
+import { CompactGossip } from './compact-gossip.js';
 import type { Gossip, GossipEntry } from './message.js';
 
 const GOSSIP_PERCENT = 10;
@@ -35,12 +35,12 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
   const { list, rows, rowAt } = nodes;
   const random = state.timing;
   const sparedPlace = spared !== null && list[spared.place] === spared ? spared.place : -1;
-  const gossiped = rows.kin?.gossiped ?? null;
+  const gossiped = rows.initialNodes?.gossiped ?? null;
   gossiped?.beginPing();
   const picks =
-    rows.kin === null
+    rows.initialNodes === null
       ? null
-      : new GossipPicks(rows.kin, Math.max(0, wanted), tls, state.host.secondPhaseMs ?? 0);
+      : new CompactGossip(rows.initialNodes, Math.max(0, wanted), tls, state.host.secondPhaseMs ?? 0);
   const entries: GossipEntry[] = [];
   const pingNumber = ++state.pingsBuilt;
   let chosen = 0;
@@ -49,7 +49,7 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
     if (candidates <= 0 || chosen >= wanted) break;
     const place = random.below(list.length);
     const row = rowAt[place] as number;
-    // A healthy, preconfigured node is named by its row alone (see membership/node-rows.ts).
+    // A healthy, preconfigured node is named by its row alone (see membership/node-arrays.ts).
     if (picks !== null && gossiped !== null && row !== -1 && rows.isGossipedAsRow(row)) {
       if (place === sparedPlace || !gossiped.add(row)) continue;
       picks.addRow(rows, row);

@@ -6,13 +6,13 @@ import type { BusLink } from './bus-link.js';
 import type { BusMessage } from './message.js';
 
 /** CLUSTER INFO reports the bytes sent and received on the bus. */
-export const countsTraffic = since({ valkey: '9.1.0' });
+export const countsBusTraffic = since({ valkey: '9.1.0' });
 
 /** Counts the message and queues it. Without a link, the message is dropped: bus messages are never kept for later. */
 export function sendMessage(state: ClusterState, link: BusLink | null, message: BusMessage): void {
   if (link === null) return;
   state.messagesSent[message.type]++;
-  if (countsTraffic(state.version)) state.traffic.countSent(message);
+  if (countsBusTraffic(state.version)) state.traffic.countSent(message);
   link.send(message);
 }
 

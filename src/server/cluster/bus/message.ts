@@ -5,7 +5,7 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import type { SlotSet } from '../slots/slot-bitmap.js';
 
-export const MESSAGE_TYPES = [
+export const BUS_MESSAGE_TYPES = [
   'ping',
   'pong',
   'meet',
@@ -19,8 +19,8 @@ export const MESSAGE_TYPES = [
   'publishshard',
 ] as const;
 
-/** Names as CLUSTER INFO prints them; the index in MESSAGE_TYPES is the type number on the wire. */
-export type MessageType = (typeof MESSAGE_TYPES)[number];
+/** Names as CLUSTER INFO prints them; the index in BUS_MESSAGE_TYPES is the type number on the wire. */
+export type BusMessageType = (typeof BUS_MESSAGE_TYPES)[number];
 
 /** The full header of a message, which describes its sender. */
 export interface MessageHeader {

@@ -11,13 +11,13 @@ import {
   deleteFailureReport,
   isOldFailure,
 } from '../failover/failure-reports.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import { learnNode } from '../membership/handshake.js';
-import { addressOf, followNewAddress, setAddress } from '../membership/node-address.js';
+import { addNodeFromGossip } from '../membership/handshake.js';
+import { addressInMessage, followNewAddress, setAddress } from '../membership/node-address.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { isNodeId } from '../membership/node-id.js';
-import { GossipPicks } from './gossip-picks.js';
+import { CompactGossip } from './compact-gossip.js';
 import { freeLink } from './links.js';
 import type { Gossip, GossipEntry } from './message.js';
 
@@ -41,7 +41,7 @@ const levelOfReports = perRelease<'verbose' | 'notice'>('verbose', [
 /** Applies a gossip section. If `sender` is null (an unknown node), it updates known nodes but adds none. */
 export function processGossip(state: ClusterState, sender: ClusterNode | null, gossip: Gossip): void {
   // Nodes that were preconfigured together know each other by the same indexes, so most entries need no lookup by ID.
-  if (gossip instanceof GossipPicks && gossip.kin === state.nodes.rows.kin) {
+  if (gossip instanceof CompactGossip && gossip.initialNodes === state.nodes.rows.initialNodes) {
     const latestMs = state.host.nowMs() + CLOCK_TOLERANCE_MS;
     gossip.hear(state.nodes.rows, latestMs, (entry) => processEntry(state, sender, entry));
     return;
@@ -49,7 +49,7 @@ export function processGossip(state: ClusterState, sender: ClusterNode | null, g
   if (checksIds(state.version)) {
     const invalid = [...gossip].filter(({ id }) => !isNodeId(id)).length;
     if (invalid > 0) {
-      const who = sender === null ? 'Unknown node' : `Node ${loggedName(state, sender)}`;
+      const who = sender === null ? 'Unknown node' : `Node ${nodeNameForLog(state, sender)}`;
       state.host.log('warning', `${who} gossiped ${invalid} nodes with invalid IDs.`);
       return;
     }
@@ -67,7 +67,7 @@ function processEntry(state: ClusterState, sender: ClusterNode | null, entry: Go
     !state.nodes.isBlacklisted(entry.id) &&
     isNodeId(entry.id)
   ) {
-    learnNode(state, entry);
+    addNodeFromGossip(state, entry);
   }
 }
 
@@ -99,7 +99,7 @@ function processKnownNode(
 
   // The sender reaches the node at another address, so try that one.
   if (!saidToFail && node.hasFlag(FAILING) && (entry.flags & NodeFlag.NOADDR) === 0) {
-    const address = addressOf(state, entry, entry.ip);
+    const address = addressInMessage(state, entry, entry.ip);
     if (
       node.ip.toLowerCase() === address.ip.toLowerCase() &&
       node.port === address.port &&
@@ -131,6 +131,6 @@ function takeReport(state: ClusterState, sender: ClusterNode, node: ClusterNode,
 function logReport(state: ClusterState, sender: ClusterNode, node: ClusterNode, news: string): void {
   state.host.log(
     levelOfReports(state.version),
-    `Node ${loggedName(state, sender)} reported node ${loggedName(state, node)} ${news}.`,
+    `Node ${nodeNameForLog(state, sender)} reported node ${nodeNameForLog(state, node)} ${news}.`,
   );
 }

@@ -4,18 +4,18 @@
  */
 
 import { since } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { resolveEpochCollision } from '../failover/epochs.js';
 import { clearFailureIfNeeded, clearPossibleFailure, setFailing } from '../failover/failure-detection.js';
-import { humanName, loggedName } from '../log/logged-name.js';
+import { humanName, nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import {
   bindsLinkOnMeet,
   completeHandshake,
   handshakeTimeoutMs,
-  meetsAgain,
-  meetsUntilAnswered,
   onMeetOfUnknownNode,
+  repeatsMeetUntilAnswered,
+  resendsMeet,
 } from '../membership/handshake.js';
 import { loseAddress, updateAddressIfNeeded } from '../membership/node-address.js';
 import { NodeFlag } from '../membership/node-flags.js';
@@ -23,8 +23,8 @@ import { isNodeId } from '../membership/node-id.js';
 import { deleteNode } from '../membership/node-removal.js';
 import { takeSlotsFromDemoted } from '../shards/demoted-master.js';
 import { addReplica, removeReplica } from '../shards/replica-list.js';
-import { followGrandmaster, setNodeAsMaster } from '../shards/roles.js';
-import { knowsShards, takeRoleInShard } from '../shards/shard-roles.js';
+import { followMasterOfMaster, setNodeAsMaster } from '../shards/roles.js';
+import { applyRoleAndSlots, usesShardIds } from '../shards/shard-roles.js';
 import { setShardId } from '../shards/shards.js';
 import { updateSlotOwnership } from '../slots/slot-ownership.js';
 import { sendFail, sendPing } from './broadcast.js';
@@ -47,9 +47,9 @@ export function onHeartbeat(
 ): void {
   noteExtensionSupport(message, link, sender);
   if (message.type !== 'pong') answer(state, link, message, sender);
-  if (sender?.hasFlag(NodeFlag.MEET) && meetsUntilAnswered(state.version)) {
+  if (sender?.hasFlag(NodeFlag.MEET) && repeatsMeetUntilAnswered(state.version)) {
     sender.flags &= ~NodeFlag.MEET;
-    state.host.log('notice', `Successfully completed handshake with ${loggedName(state, sender)}`);
+    state.host.log('notice', `Successfully completed handshake with ${nodeNameForLog(state, sender)}`);
   }
   const linkNode = link.inbound ? null : link.node;
   if (linkNode !== null && !checkIdentity(state, link, linkNode, message, sender)) return;
@@ -66,8 +66,8 @@ export function onHeartbeat(
   }
   if (sender === null) return;
 
-  if (knowsShards(state.version)) {
-    if (!takeRoleInShard(state, sender, message)) return;
+  if (usesShardIds(state.version)) {
+    if (!applyRoleAndSlots(state, sender, message)) return;
   } else {
     takeRole(state, sender, message);
     takeSlots(state, sender, message);
@@ -87,7 +87,7 @@ function answer(state: ClusterState, link: BusLink, message: PingMessage, sender
     if (link.localIp !== '' && link.localIp !== myself.ip) {
       myself.ip = link.localIp;
       host.log('notice', `IP address for this node updated to ${myself.ip}`);
-      state.doBeforeSleep(Todo.SAVE_CONFIG);
+      state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
     }
   }
   if (sender === null && message.type === 'meet') {
@@ -95,12 +95,12 @@ function answer(state: ClusterState, link: BusLink, message: PingMessage, sender
     if (link.node === null || !bindsLinkOnMeet(state.version)) onMeetOfUnknownNode(state, link, message);
     // An unknown sender's gossip adds nodes only if its link is bound to a node, as since Valkey 8.0.
     processGossip(state, link.node, message.gossip);
-  } else if (message.type === 'meet' && sender?.link && meetsAgain(state.version)) {
+  } else if (message.type === 'meet' && sender?.link && resendsMeet(state.version)) {
     const ageMs = host.nowMs() - sender.createdAtMs;
     if (ageMs > handshakeTimeoutMs(state)) {
       host.log(
         'notice',
-        `Freeing outbound link to node ${loggedName(state, sender)} after receiving a MEET packet from this known node`,
+        `Freeing outbound link to node ${nodeNameForLog(state, sender)} after receiving a MEET packet from this known node`,
       );
       // The sender believes that this node does not know it. Reconnecting with a PING corrects that.
       freeLink(state, sender.link);
@@ -153,7 +153,7 @@ function takeRole(state: ClusterState, sender: ClusterNode, header: MessageHeade
   const isFailover = wasMaster && takeSlotsFromDemoted(state, sender, master, header.configEpoch);
   if (wasMaster) {
     sender.flags = (sender.flags & ~(NodeFlag.MASTER | NodeFlag.MIGRATE_TO)) | NodeFlag.REPLICA;
-    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
+    state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE);
   }
   const hasNewMaster = master !== undefined && sender.replicaOf !== master;
   if (hasNewMaster) {
@@ -161,13 +161,13 @@ function takeRole(state: ClusterState, sender: ClusterNode, header: MessageHeade
     addReplica(master, sender);
     sender.replicaOf = master;
     setShardId(state, sender, master.shardId);
-    state.doBeforeSleep(Todo.SAVE_CONFIG);
+    state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
   }
   if ((wasMaster || hasNewMaster) && sender !== state.myself) {
     state.host.emit({ kind: 'role-seen', node: sender.id, role: 'replica', of: header.replicaOf });
   }
   // The new master's own claim will change no slot, so this node follows it here.
-  if (isFailover && state.myself.replicaOf === sender) followGrandmaster(state);
+  if (isFailover && state.myself.replicaOf === sender) followMasterOfMaster(state);
 }
 
 /** Applies a master's claim of slots, and corrects the stale claim of any sender with an UPDATE. */

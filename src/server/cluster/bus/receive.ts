@@ -8,24 +8,24 @@
  * clusters from merging.
  */
 import { since } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { onVote } from '../failover/election.js';
 import { onFail } from '../failover/failure-detection.js';
 import { onManualFailoverStart, onPausedMasterOffset } from '../failover/manual-failover.js';
 import { onVoteRequest } from '../failover/votes.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { CAPABILITY_FLAGS } from '../membership/node-flags.js';
 import { setNodeAsMaster } from '../shards/roles.js';
 import { updateSlotOwnership } from '../slots/slot-ownership.js';
 import type { BusLink } from './bus-link.js';
-import { takesLightMessages } from './light-messages.js';
-import { bindInboundLink, countsTraffic, freeLink } from './links.js';
+import { supportsLightHeader } from './light-messages.js';
+import { bindInboundLink, countsBusTraffic, freeLink } from './links.js';
 import {
+  BUS_MESSAGE_TYPES,
   type BusMessage,
-  MESSAGE_TYPES,
+  type BusMessageType,
   type MessageHeader,
-  type MessageType,
   type ModuleMessage,
   type PublishMessage,
   type UpdateMessage,
@@ -38,7 +38,7 @@ const restartsLostElections = since({ valkey: '8.1.0' });
 
 export function receiveMessage(state: ClusterState, link: BusLink, message: BusMessage): void {
   state.messagesReceived[message.type]++;
-  if (countsTraffic(state.version)) state.traffic.countReceived(message);
+  if (countsBusTraffic(state.version)) state.traffic.countReceived(message);
   if (message.type === state.droppedType || state.droppedType === 'all') {
     const which = namesDroppedType(state.version) ? ` of type ${message.type}` : '';
     state.host.log('warning', `Dropping packet${which} that matches debug drop filter`);
@@ -46,7 +46,7 @@ export function receiveMessage(state: ClusterState, link: BusLink, message: BusM
       freeLink(state, link);
       state.host.log(
         'warning',
-        `Closing link for matching packet type ${MESSAGE_TYPES.indexOf(message.type)}`,
+        `Closing link for matching packet type ${BUS_MESSAGE_TYPES.indexOf(message.type)}`,
       );
     }
     return;
@@ -58,7 +58,7 @@ export function receiveMessage(state: ClusterState, link: BusLink, message: BusM
   const sender = identifySender(state, link, message.sender);
   if (sender !== null) {
     sender.dataReceivedMs = state.host.nowMs();
-    if (takesLightMessages(state.version))
+    if (supportsLightHeader(state.version))
       sender.flags = (sender.flags & ~CAPABILITY_FLAGS) | (message.flags & CAPABILITY_FLAGS);
     if (!sender.inHandshake) takeHeader(state, sender, message);
   }
@@ -114,7 +114,7 @@ function receiveLightMessage(
 ): void {
   const { node } = link;
   if (node === null || node.inHandshake) {
-    const name = node === null ? '<unknown> (<unknown>)' : loggedName(state, node);
+    const name = node === null ? '<unknown> (<unknown>)' : nodeNameForLog(state, node);
     state.host.log(
       'notice',
       `Closing link for node ${name} that sent a lightweight message of type ${message.type} as its first message on the link`,
@@ -130,14 +130,14 @@ function receiveLightMessage(
 /** A packet that is not processed, as the wire codec reports it. */
 export interface IgnoredPacket {
   /** The type under which CLUSTER INFO counts the packet; null if it is not counted. */
-  readonly type: MessageType | null;
+  readonly type: BusMessageType | null;
   /** The warning that Redis logs about the packet; null if none. */
   readonly warning: string | null;
   /** The header if it is a full one and the packet's type is unknown, otherwise null. */
   readonly header: MessageHeader | null;
 }
 
-export function receiveIgnored(state: ClusterState, link: BusLink, packet: IgnoredPacket): void {
+export function receiveIgnoredPacket(state: ClusterState, link: BusLink, packet: IgnoredPacket): void {
   if (packet.type !== null) state.messagesReceived[packet.type]++;
   if (packet.warning !== null) state.host.log('warning', packet.warning);
   if (packet.header === null) return;
@@ -169,7 +169,7 @@ function takeHeader(state: ClusterState, sender: ClusterNode, header: MessageHea
     (header.replicaOf === null || !learnsEpochsOfMastersOnly(state.version))
   ) {
     sender.configEpoch = header.configEpoch;
-    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG);
+    state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.FSYNC_CONFIG);
     if (restartsLostElections(state.version)) restartLostElection(state, sender);
   }
   sender.replicationOffset = header.offset;
@@ -192,9 +192,9 @@ function restartLostElection(state: ClusterState, sender: ClusterNode): void {
   election.timeMs = 0;
   host.log(
     'warning',
-    `Failover election in progress for epoch ${election.epoch}, but received a claim from node ${loggedName(state, sender)} with an equal or higher epoch ${sender.configEpoch}. Resetting the election since we cannot win an election in the past.`,
+    `Failover election in progress for epoch ${election.epoch}, but received a claim from node ${nodeNameForLog(state, sender)} with an equal or higher epoch ${sender.configEpoch}. Resetting the election since we cannot win an election in the past.`,
   );
-  state.doBeforeSleep(Todo.HANDLE_FAILOVER);
+  state.doBeforeSleep(BeforeSleepFlag.HANDLE_FAILOVER);
 }
 
 /** Applies an UPDATE message, which reports a node's slots under a newer config epoch. */
@@ -203,6 +203,6 @@ function onUpdate(state: ClusterState, message: UpdateMessage): void {
   if (subject === undefined || subject.configEpoch >= message.subjectConfigEpoch) return;
   if (subject.isReplica) setNodeAsMaster(state, subject);
   subject.configEpoch = message.subjectConfigEpoch;
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.FSYNC_CONFIG);
   updateSlotOwnership(state, subject, message.subjectConfigEpoch, message.subjectSlots);
 }

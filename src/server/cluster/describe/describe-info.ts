@@ -1,8 +1,8 @@
 /** The reply of CLUSTER INFO (cluster.c, genClusterInfoString). https://redis.io/docs/latest/commands/cluster-info/ */
 import { since } from '../../releases/since.js';
 import { VerbatimReply } from '../../resp/reply.js';
-import { countsTraffic } from '../bus/links.js';
-import { MESSAGE_TYPES, type MessageType } from '../bus/message.js';
+import { countsBusTraffic } from '../bus/links.js';
+import { BUS_MESSAGE_TYPES, type BusMessageType } from '../bus/message.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 
@@ -31,7 +31,7 @@ export function describeInfo(state: ClusterState): VerbatimReply {
     `cluster_my_epoch:${(state.myMaster ?? myself).configEpoch}`,
     ...messageCounts(state.messagesSent, 'sent'),
     ...messageCounts(state.messagesReceived, 'received'),
-    ...(countsTraffic(state.version) ? traffic(state) : []),
+    ...(countsBusTraffic(state.version) ? traffic(state) : []),
     ...(limitsLinkBuffers(state.version)
       ? [`total_cluster_links_buffer_limit_exceeded:${state.linksOverBufferLimit}`]
       : []),
@@ -64,12 +64,12 @@ function traffic({ traffic: { sent, received } }: ClusterState): string[] {
 
 /** The message counters by type, without those that are 0, and their total. */
 function messageCounts(
-  counts: Readonly<Record<MessageType, number>>,
+  counts: Readonly<Record<BusMessageType, number>>,
   direction: 'sent' | 'received',
 ): string[] {
   const lines: string[] = [];
   let total = 0;
-  for (const type of MESSAGE_TYPES) {
+  for (const type of BUS_MESSAGE_TYPES) {
     if (counts[type] === 0) continue;
     total += counts[type];
     lines.push(`cluster_stats_messages_${type}_${direction}:${counts[type]}`);

@@ -5,13 +5,13 @@ import { MapReply, type Reply } from '../../resp/reply.js';
 import type { BusLink } from '../bus/bus-link.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { ClusterAudience } from './endpoint.js';
+import type { AskingClient } from './endpoint.js';
 
 /** The size of an empty send queue (a struct of six words), which counts since 7.2. */
 const emptyQueueBytes = perRelease(48, [until('7.2'), 0]);
 
 /** Lists the links of all known nodes. A link whose peer is not identified yet is omitted. */
-export function describeLinks(state: ClusterState, { version }: ClusterAudience): Reply {
+export function describeLinks(state: ClusterState, { version }: AskingClient): Reply {
   const links: Reply[] = [];
   const queueBytes = emptyQueueBytes(version);
   for (const node of state.nodes.list) {

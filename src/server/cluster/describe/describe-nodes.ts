@@ -6,7 +6,7 @@ import type { ClusterNode } from '../membership/cluster-node.js';
 import type { NodeDescription } from '../membership/node-description.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import type { SlotSet } from '../slots/slot-bitmap.js';
-import { type ClusterAudience, clientIp, clientPort } from './endpoint.js';
+import { type AskingClient, ipForClient, portForClient } from './endpoint.js';
 
 /** The flags that CLUSTER NODES shows, in the order in which it prints them. */
 const FLAG_NAMES = [
@@ -21,20 +21,23 @@ const FLAG_NAMES = [
 ] as const;
 
 /** The reply of CLUSTER NODES: all known nodes, including those in handshake. */
-export function describeNodes(state: ClusterState, audience: ClusterAudience): VerbatimReply {
+export function describeNodes(state: ClusterState, askingClient: AskingClient): VerbatimReply {
   let lines = '';
-  for (const node of state.nodes.list) lines += `${describeNode(state, node, audience)}\n`;
+  for (const node of state.nodes.list) lines += `${describeNode(state, node, askingClient)}\n`;
   return new VerbatimReply('txt', lines);
 }
 
 /** One line of CLUSTER NODES, without the line ending. */
-export function describeNode(state: ClusterState, node: ClusterNode, audience: ClusterAudience): ByteString {
-  const port = clientPort(state.host.config, node, audience);
-  const address = `${clientIp(node, audience)}:${port}@${node.busPort}`;
-  return textOfLine(lineOf(state, node), node.hostname === '' ? address : `${address},${node.hostname}`);
+export function describeNode(state: ClusterState, node: ClusterNode, askingClient: AskingClient): ByteString {
+  const port = portForClient(state.host.config, node, askingClient);
+  const address = `${ipForClient(node, askingClient)}:${port}@${node.busPort}`;
+  return formatNodeLine(
+    nodeLineOf(state, node),
+    node.hostname === '' ? address : `${address},${node.hostname}`,
+  );
 }
 
-export function nodeAddress({ ip, busPort }: NodeDescription, port: number): ByteString {
+export function formatNodeAddress({ ip, busPort }: NodeDescription, port: number): ByteString {
   return `${ip}:${port}@${busPort}`;
 }
 
@@ -53,7 +56,7 @@ export interface NodeLine {
   readonly openSlots: string;
 }
 
-export function lineOf(state: ClusterState, node: ClusterNode): NodeLine {
+export function nodeLineOf(state: ClusterState, node: ClusterNode): NodeLine {
   const master = node.replicaOf;
   return {
     id: node.id,
@@ -70,7 +73,7 @@ export function lineOf(state: ClusterState, node: ClusterNode): NodeLine {
 }
 
 /** Formats a line. @param address the address field, which has more parts in nodes.conf than in CLUSTER NODES. */
-export function textOfLine(line: NodeLine, address: ByteString): ByteString {
+export function formatNodeLine(line: NodeLine, address: ByteString): ByteString {
   return (
     `${line.id} ${address} ${flagNames(line.flags)} ${line.masterId ?? '-'}` +
     ` ${line.pingSentMs} ${line.pongReceivedMs} ${line.epoch} ${line.isConnected ? 'connected' : 'disconnected'}` +

@@ -5,7 +5,7 @@ import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { nodesInShard } from '../shards/shards.js';
 import { topMasterOf } from '../shards/top-master.js';
-import { type ClusterAudience, clientIp, preferredEndpoint } from './endpoint.js';
+import { type AskingClient, ipForClient, preferredEndpoint } from './endpoint.js';
 
 const knowsShards = since('7.2');
 
@@ -23,12 +23,12 @@ const listsShardIds = since({ valkey: '9.1.0' });
  * Since 7.2, lists each shard with its nodes in the order in which they joined. 7.0 has no shard ids, and lists each
  * master.
  */
-export function describeShards(state: ClusterState, audience: ClusterAudience): Reply {
+export function describeShards(state: ClusterState, askingClient: AskingClient): Reply {
   const entries: Reply[] = [];
-  const { version } = audience;
+  const { version } = askingClient;
   if (!knowsShards(version)) {
     for (const node of state.nodes.list) {
-      if (node.isMaster) entries.push(shardEntry(state, node, [node, ...node.replicas], audience));
+      if (node.isMaster) entries.push(shardEntry(state, node, [node, ...node.replicas], askingClient));
     }
     return entries;
   }
@@ -37,7 +37,7 @@ export function describeShards(state: ClusterState, audience: ClusterAudience): 
     if (inHandshake || described.has(shardId)) continue;
     described.add(shardId);
     const members = nodesInShard(state, shardId);
-    entries.push(shardEntry(state, slotOwnerIn(version)(members), members, audience));
+    entries.push(shardEntry(state, slotOwnerIn(version)(members), members, askingClient));
   }
   return entries;
 }
@@ -46,25 +46,25 @@ function shardEntry(
   state: ClusterState,
   master: ClusterNode | undefined,
   members: readonly ClusterNode[],
-  audience: ClusterAudience,
+  askingClient: AskingClient,
 ): Reply {
   const slots = master?.slots.ranges.flat() ?? [];
-  const nodes = members.map((node) => nodeEntry(state, node, audience));
+  const nodes = members.map((node) => nodeEntry(state, node, askingClient));
   const entry: Reply[] = ['slots', slots, 'nodes', nodes];
   if (listsShardIds(state.version)) entry.push('id', members[0]?.shardId ?? '');
   return new MapReply(entry);
 }
 
-function nodeEntry(state: ClusterState, node: ClusterNode, audience: ClusterAudience): Reply {
+function nodeEntry(state: ClusterState, node: ClusterNode, askingClient: AskingClient): Reply {
   // Redis 7.0 knows a node's TLS port only if tls-cluster is on.
-  const tlsPort = knowsShards(audience.version) || state.host.config['tls-cluster'] ? node.tlsPort : 0;
+  const tlsPort = knowsShards(askingClient.version) || state.host.config['tls-cluster'] ? node.tlsPort : 0;
   const offset = node.isMyself ? state.host.replication.offset() : node.replicationOffset;
   const entry: Reply[] = ['id', node.id];
-  const mapped = audience.announced?.(node.id)?.port;
+  const mapped = askingClient.announced?.(node.id)?.port;
   if (node.port !== 0) entry.push('port', mapped ?? (node.clientPort || node.port));
   if (tlsPort !== 0) entry.push('tls-port', mapped ?? (node.clientTlsPort || tlsPort));
-  entry.push('ip', clientIp(node, audience));
-  entry.push('endpoint', preferredEndpoint(state.host.config, node, audience));
+  entry.push('ip', ipForClient(node, askingClient));
+  entry.push('endpoint', preferredEndpoint(state.host.config, node, askingClient));
   if (node.hostname !== '') entry.push('hostname', node.hostname);
   entry.push('role', node.isReplica ? 'replica' : 'master');
   entry.push('replication-offset', offset, 'health', healthOf(node, offset));

@@ -2,8 +2,8 @@
 import { DEFAULT_VERSION, type RedisVersion } from '../../releases/releases.js';
 import { until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
+import type { ClusterConfig } from '../cluster-host.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { ClusterConfig } from '../ports.js';
 
 export type EndpointConfig = Pick<ClusterConfig, 'cluster-preferred-endpoint-type' | 'tls-cluster'>;
 
@@ -17,7 +17,7 @@ export interface AdvertisedAddress {
 export type AdvertisedAddresses = (id: string) => AdvertisedAddress | null;
 
 /** The client that a reply about the cluster is written for. */
-export interface ClusterAudience {
+export interface AskingClient {
   /** The release the answering node behaves as. */
   readonly version: RedisVersion;
   /** Whether the client uses TLS. */
@@ -28,7 +28,7 @@ export interface ClusterAudience {
   readonly announced?: AdvertisedAddresses | null;
 }
 
-export const PLAIN_CLIENT: ClusterAudience = { version: DEFAULT_VERSION, tls: false };
+export const DEFAULT_ASKING_CLIENT: AskingClient = { version: DEFAULT_VERSION, tls: false };
 
 /**
  * The endpoint that cluster-preferred-endpoint-type selects: the IP ('' while unknown), the hostname (`?` if unset), or
@@ -37,11 +37,11 @@ export const PLAIN_CLIENT: ClusterAudience = { version: DEFAULT_VERSION, tls: fa
 export function preferredEndpoint(
   config: EndpointConfig,
   node: ClusterNode,
-  audience: ClusterAudience,
+  askingClient: AskingClient,
 ): ByteString {
   switch (config['cluster-preferred-endpoint-type']) {
     case 'ip':
-      return clientIp(node, audience);
+      return ipForClient(node, askingClient);
     case 'hostname':
       return node.hostname === '' ? '?' : node.hostname;
     case 'unknown-endpoint':
@@ -50,7 +50,7 @@ export function preferredEndpoint(
 }
 
 /** The IP that clients are told. `mapAddresses` overrides it, as do Valkey's cluster-announce-client-ipv4 and -ipv6. */
-export function clientIp(node: ClusterNode, { ipv6, announced }: ClusterAudience): ByteString {
+export function ipForClient(node: ClusterNode, { ipv6, announced }: AskingClient): ByteString {
   const mapped = announced?.(node.id);
   if (mapped != null) return mapped.host;
   return (ipv6 === true ? node.clientIpv6 : node.clientIpv4) || node.ip;
@@ -62,12 +62,12 @@ const goesByTlsCluster = until('7.2');
  * The port that a client is told, which `mapAddresses` overrides. TLS clients get the TLS port, in 7.0 only if
  * tls-cluster is on.
  */
-export function clientPort(config: EndpointConfig, node: ClusterNode, audience: ClusterAudience): number {
-  const mapped = audience.announced?.(node.id);
+export function portForClient(config: EndpointConfig, node: ClusterNode, askingClient: AskingClient): number {
+  const mapped = askingClient.announced?.(node.id);
   if (mapped != null) return mapped.port;
-  if (!goesByTlsCluster(audience.version)) {
-    return audience.tls ? node.clientTlsPort || node.tlsPort : node.clientPort || node.port;
+  if (!goesByTlsCluster(askingClient.version)) {
+    return askingClient.tls ? node.clientTlsPort || node.tlsPort : node.clientPort || node.port;
   }
   if (!config['tls-cluster']) return node.port;
-  return audience.tls ? node.tlsPort : node.port || node.tlsPort;
+  return askingClient.tls ? node.tlsPort : node.port || node.tlsPort;
 }

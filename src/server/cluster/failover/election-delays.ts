@@ -2,10 +2,10 @@
 import { perRelease, since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
 import {
+  ELECTION_DELAY_DIVISOR,
   ELECTION_FIXED_DELAY_MS,
   ELECTION_RANDOM_DELAY_MS,
   ELECTION_RANK_DELAY_MS,
-  ELECTION_TIMEOUTS_A_DELAY,
 } from '../constants.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
@@ -36,7 +36,7 @@ const delaysOf = perRelease<(nodeTimeoutMs: number) => ElectionDelays>(
 );
 
 function scaledDelays(nodeTimeoutMs: number): ElectionDelays {
-  const delayMs = Math.min(Math.floor(nodeTimeoutMs / ELECTION_TIMEOUTS_A_DELAY), ELECTION_FIXED_DELAY_MS);
+  const delayMs = Math.min(Math.floor(nodeTimeoutMs / ELECTION_DELAY_DIVISOR), ELECTION_FIXED_DELAY_MS);
   return { fixedMs: delayMs, randomMs: delayMs, rankMs: 2 * delayMs, failedMasterMs: delayMs };
 }
 

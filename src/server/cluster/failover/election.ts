@@ -8,18 +8,18 @@
  * The winner makes that epoch its config epoch and claims the slots (promotion.ts), and the greater epoch makes other
  * nodes accept the claim. An election without a majority expires and is repeated.
  */
-import { wordsOf } from '../../releases/releases.js';
+import { termsFor } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import { broadcastPong, sendVoteRequest } from '../bus/broadcast.js';
-import { type ClusterState, type StalledReason, Todo } from '../cluster-state.js';
-import { ELECTION_NEWCOMER_DELAY_MS, ELECTION_TIMEOUT_MIN_MS } from '../constants.js';
+import { BeforeSleepFlag, type CantFailoverReason, type ClusterState } from '../cluster-state.js';
+import { ELECTION_TIMEOUT_MIN_MS, ELECTION_ZERO_OFFSET_DELAY_MS } from '../constants.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { electionDelays, failedMasterRank, isBestReplica, replicaRank } from './election-delays.js';
 import { logStalledFailover } from './failover-log.js';
 import { replaceMyMaster } from './promotion.js';
 
 /** A master without slots is failed over too. */
-export const replacesEmptyMasters = since({ valkey: '8.0.0' });
+export const failsOverEmptyMasters = since({ valkey: '8.0.0' });
 /** A waiting replica whose rank improves asks for votes earlier. */
 const shortensDelays = since({ valkey: '8.0.0' });
 /** An election without a delay begins in the step that schedules it. */
@@ -32,7 +32,7 @@ const clearsFailedMasterRank = since({ valkey: '9.0.0' });
 /** Runs one step of this replica's failover. It is called by the cron, and after an event such as a vote. */
 export function handleReplicaFailover(state: ClusterState): void {
   const { host, election, manualFailover, myself } = state;
-  state.todo &= ~Todo.HANDLE_FAILOVER;
+  state.todo &= ~BeforeSleepFlag.HANDLE_FAILOVER;
   const nowMs = host.nowMs();
   const manual = manualFailover.endMs !== 0 && manualFailover.canStart;
   const timeoutMs = Math.max(host.config['cluster-node-timeout'] * 2, ELECTION_TIMEOUT_MIN_MS);
@@ -46,7 +46,7 @@ export function handleReplicaFailover(state: ClusterState): void {
     master === null ||
     (!master.isFailing && !manual) ||
     (host.config['cluster-replica-no-failover'] && !manual) ||
-    (master.slots.count === 0 && !replacesEmptyMasters(state.version))
+    (master.slots.count === 0 && !failsOverEmptyMasters(state.version))
   ) {
     election.stalledReason = 'none';
     return;
@@ -82,7 +82,7 @@ export function onVote(state: ClusterState, sender: ClusterNode, senderCurrentEp
   if (!sender.isMaster || sender.slots.count === 0 || senderCurrentEpoch < election.epoch) return;
   election.votes++;
   host.emit({ kind: 'vote-received', from: sender.id, epoch: election.epoch, votes: election.votes });
-  state.doBeforeSleep(Todo.HANDLE_FAILOVER);
+  state.doBeforeSleep(BeforeSleepFlag.HANDLE_FAILOVER);
 }
 
 /**
@@ -118,12 +118,12 @@ function scheduleElection(state: ClusterState, master: ClusterNode, nowMs: numbe
     (delays.randomMs === 0 ? 0 : state.timing.below(delays.randomMs)) +
     election.rank * delays.rankMs +
     election.failedMasterRank * delays.failedMasterMs;
-  if (offset === 0 && delaysUnsyncedReplicas(state.version)) election.timeMs += ELECTION_NEWCOMER_DELAY_MS;
+  if (offset === 0 && delaysUnsyncedReplicas(state.version)) election.timeMs += ELECTION_ZERO_OFFSET_DELAY_MS;
   if (state.manualFailover.endMs !== 0) {
     election.timeMs = nowMs;
     election.rank = 0;
     if (clearsFailedMasterRank(state.version)) election.failedMasterRank = 0;
-    if (!startsElectionImmediately(state.version)) state.doBeforeSleep(Todo.HANDLE_FAILOVER);
+    if (!startsElectionImmediately(state.version)) state.doBeforeSleep(BeforeSleepFlag.HANDLE_FAILOVER);
   }
   if (isBestReplica(state, master)) {
     election.timeMs = nowMs;
@@ -182,12 +182,14 @@ function askForVotes(state: ClusterState, master: ClusterNode): void {
   // The best replica asks at once, so it forces the votes of masters that have not received the FAIL message yet.
   sendVoteRequest(state, state.manualFailover.endMs !== 0 || isBestReplica(state, master));
   election.sent = true;
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG);
+  state.doBeforeSleep(
+    BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.FSYNC_CONFIG,
+  );
 }
 
 function win(state: ClusterState): void {
   const { host, election, myself } = state;
-  host.log('notice', `Failover election won: I'm the new ${wordsOf(state.version).primary}.`);
+  host.log('notice', `Failover election won: I'm the new ${termsFor(state.version).primary}.`);
   host.emit({ kind: 'election-won', epoch: election.epoch });
   if (myself.configEpoch < election.epoch) {
     myself.configEpoch = election.epoch;
@@ -197,7 +199,7 @@ function win(state: ClusterState): void {
   replaceMyMaster(state);
 }
 
-function stall(state: ClusterState, reason: StalledReason): void {
+function stall(state: ClusterState, reason: CantFailoverReason): void {
   const { election, host } = state;
   if (reason === 'expired' && election.stalledReason !== 'expired' && election.sent) {
     host.emit({ kind: 'election-expired', epoch: election.epoch });

@@ -1,13 +1,13 @@
 /** Config epochs without an election: collisions and bumps (cluster.c, "CLUSTER config epoch handling"; specification, "Configuration epoch conflicts resolution algorithm"). */
 
 import { since, until } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
-import { loggedName } from '../log/logged-name.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { saveConfigOrDie } from '../nodes-conf/saving.js';
 
 /** A new config epoch is broadcast immediately. */
-export const announcesEpochs = since({ redis: '8.6.0', valkey: '8.1.0' });
+export const broadcastsNewEpoch = since({ redis: '8.6.0', valkey: '8.1.0' });
 const warnsOfCollisions = until({ valkey: '8.0.0' });
 
 /** The greatest epoch this node has heard of. */
@@ -30,8 +30,8 @@ export function bumpConfigEpoch(state: ClusterState): boolean {
   if (myself.configEpoch !== 0 && myself.configEpoch === maxEpoch(state)) return false;
   state.currentEpoch++;
   myself.configEpoch = state.currentEpoch;
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG);
-  if (announcesEpochs(state.version)) state.doBeforeSleep(Todo.BROADCAST);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.FSYNC_CONFIG);
+  if (broadcastsNewEpoch(state.version)) state.doBeforeSleep(BeforeSleepFlag.BROADCAST);
   host.log('notice', `New configEpoch set to ${myself.configEpoch}`);
   host.emit({ kind: 'config-epoch-changed', epoch: myself.configEpoch, reason: 'bump' });
   return true;
@@ -44,10 +44,12 @@ export function resolveEpochCollision(state: ClusterState, sender: ClusterNode):
   if (sender.id <= myself.id) return;
   state.currentEpoch++;
   myself.configEpoch = state.currentEpoch;
-  if (announcesEpochs(state.version))
-    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG | Todo.BROADCAST);
+  if (broadcastsNewEpoch(state.version))
+    state.doBeforeSleep(
+      BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.FSYNC_CONFIG | BeforeSleepFlag.BROADCAST,
+    );
   else saveConfigOrDie(state, true);
-  const text = `configEpoch collision with node ${loggedName(state, sender)}. configEpoch set to ${myself.configEpoch}`;
+  const text = `configEpoch collision with node ${nodeNameForLog(state, sender)}. configEpoch set to ${myself.configEpoch}`;
   if (warnsOfCollisions(state.version)) host.log('verbose', `WARNING: ${text}`);
   else host.log('notice', text);
   host.emit({ kind: 'config-epoch-changed', epoch: myself.configEpoch, reason: 'collision' });
@@ -60,6 +62,6 @@ export function setConfigEpoch(state: ClusterState, epoch: number): void {
   host.log('notice', `configEpoch set to ${epoch} via CLUSTER SET-CONFIG-EPOCH`);
   state.currentEpoch = Math.max(state.currentEpoch, epoch);
   // The save needs no fsync. If the epoch is lost, resolveEpochCollision() gives the node another one.
-  state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG);
   host.emit({ kind: 'config-epoch-changed', epoch, reason: 'command' });
 }

@@ -1,8 +1,8 @@
 /** Starts a manual failover on the replica that has received CLUSTER FAILOVER (cluster.c, clusterCommand; CLUSTER FAILOVER command page). */
-import { wordsOf } from '../../releases/releases.js';
+import { termsFor } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import { sendManualFailoverStart } from '../bus/broadcast.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { bumpConfigEpoch } from './epochs.js';
 import { letManualFailoverStart, manualFailoverTimeoutMs, resetManualFailover } from './manual-failover.js';
 import { replaceMyMaster } from './promotion.js';
@@ -15,7 +15,7 @@ const forcesFailoverImmediately = since({ valkey: '8.1.0' });
 const namesRequester = since({ valkey: '8.0.0' });
 
 /** The client that requested the failover, for the log. */
-export interface Requester {
+export interface FailoverRequester {
   readonly who: 'user' | 'primary';
   readonly client: () => string;
 }
@@ -23,7 +23,7 @@ export interface Requester {
 export function requestFailover(
   state: ClusterState,
   mode: FailoverMode,
-  { who, client }: Requester = { who: 'user', client: () => '' },
+  { who, client }: FailoverRequester = { who: 'user', client: () => '' },
 ): void {
   const { host, manualFailover, myself } = state;
   if (myself.isMaster || myself.replicaOf === null) {
@@ -35,13 +35,13 @@ export function requestFailover(
   const request = namesRequester(state.version) ? `${who} request from '${client()}'` : 'user request';
   const byRequester = namesRequester(state.version) ? ` (${request})` : '';
   if (mode === 'takeover') {
-    host.log('notice', `Taking over the ${wordsOf(state.version).primary} (${request}).`);
+    host.log('notice', `Taking over the ${termsFor(state.version).primary} (${request}).`);
     bumpConfigEpoch(state);
     replaceMyMaster(state);
   } else if (mode === 'force') {
     host.log('notice', `Forced failover ${who} request accepted${byRequester}.`);
     letManualFailoverStart(state);
-    if (forcesFailoverImmediately(state.version)) state.doBeforeSleep(Todo.HANDLE_MANUAL_FAILOVER);
+    if (forcesFailoverImmediately(state.version)) state.doBeforeSleep(BeforeSleepFlag.HANDLE_MANUAL_FAILOVER);
   } else {
     host.log('notice', `Manual failover user request accepted${byRequester}.`);
     sendManualFailoverStart(state, myself.replicaOf);

@@ -6,12 +6,12 @@
  * be a local problem, so it waits for a majority of the masters to agree. It then sets FAIL and broadcasts a FAIL
  * message.
  */
-import { wordsOf } from '../../releases/releases.js';
+import { termsFor } from '../../releases/releases.js';
 import { inValkey, since } from '../../releases/since.js';
 import { sendFail } from '../bus/broadcast.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { FAIL_UNDO_TIME_FACTOR } from '../constants.js';
-import { humanName, loggedName } from '../log/logged-name.js';
+import { humanName, nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { countFailureReports, countsAsReporter } from './failure-reports.js';
@@ -38,7 +38,7 @@ export function onFail(state: ClusterState, sender: ClusterNode, failing: Cluste
   if (failing.hasFlag(NodeFlag.FAIL | NodeFlag.MYSELF)) return;
   state.host.log(
     'notice',
-    `FAIL message received from ${loggedName(state, sender)} about ${loggedName(state, failing)}`,
+    `FAIL message received from ${nodeNameForLog(state, sender)} about ${nodeNameForLog(state, failing)}`,
   );
   setFailing(state, failing);
   state.host.emit({ kind: 'fail', node: failing.id, by: 'message', from: sender.id });
@@ -53,15 +53,15 @@ export function setFailing(state: ClusterState, node: ClusterNode): void {
   node.failTimeMs = state.host.nowMs();
   if (myself.isReplica && myself.replicaOf === node && flagsFailedMaster(state.version)) {
     myself.flags |= NodeFlag.MY_MASTER_FAILS;
-    state.doBeforeSleep(Todo.HANDLE_FAILOVER);
+    state.doBeforeSleep(BeforeSleepFlag.HANDLE_FAILOVER);
   }
-  state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG);
 }
 
 /** Clears PFAIL of a node that has answered a ping. */
 export function clearPossibleFailure(state: ClusterState, node: ClusterNode): void {
   node.flags &= ~NodeFlag.PFAIL;
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE);
   state.host.emit({ kind: 'pfail-cleared', node: node.id });
 }
 
@@ -71,9 +71,9 @@ export function clearPossibleFailure(state: ClusterState, node: ClusterNode): vo
  */
 export function clearFailureIfNeeded(state: ClusterState, node: ClusterNode): void {
   if (node.isReplica || node.slots.count === 0) {
-    const { primary } = wordsOf(state.version);
+    const { primary } = termsFor(state.version);
     const role = node.isReplica ? 'replica' : `${primary} without slots`;
-    const named = `Clear FAIL state for node ${loggedName(state, node)}:${inValkey(state.version) ? ' ' : ''}`;
+    const named = `Clear FAIL state for node ${nodeNameForLog(state, node)}:${inValkey(state.version) ? ' ' : ''}`;
     clearFailure(state, node, `${named}${role} is reachable again.`);
     return;
   }
@@ -82,7 +82,7 @@ export function clearFailureIfNeeded(state: ClusterState, node: ClusterNode): vo
     clearFailure(
       state,
       node,
-      `Clear FAIL state for node ${loggedName(state, node)}: is reachable again and nobody is serving its slots after some time.`,
+      `Clear FAIL state for node ${nodeNameForLog(state, node)}: is reachable again and nobody is serving its slots after some time.`,
     );
   }
 }
@@ -90,6 +90,6 @@ export function clearFailureIfNeeded(state: ClusterState, node: ClusterNode): vo
 function clearFailure(state: ClusterState, node: ClusterNode, text: string): void {
   state.host.log('notice', text);
   node.flags &= ~NodeFlag.FAIL;
-  state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG);
   state.host.emit({ kind: 'fail-cleared', node: node.id });
 }

@@ -16,16 +16,16 @@ export function countsAsReporter({ version }: ClusterState, node: ClusterNode): 
 }
 
 /** Valkey 9 takes no reports about a node that it has marked FAIL, so their count falls to 0. */
-export function takesReportsAbout({ version }: ClusterState, node: ClusterNode): boolean {
+export function acceptsFailureReports({ version }: ClusterState, node: ClusterNode): boolean {
   return !node.isFailing || !ignoresReportsAfterFail(version);
 }
 
 /**
- * Stores a report, or renews the time of an existing one, if takesReportsAbout() allows it. @returns true if the report
+ * Stores a report, or renews the time of an existing one, if acceptsFailureReports() allows it. @returns true if the report
  * is new.
  */
 export function addFailureReport(state: ClusterState, failing: ClusterNode, reporter: ClusterNode): boolean {
-  if (!takesReportsAbout(state, failing)) return false;
+  if (!acceptsFailureReports(state, failing)) return false;
   const isNew = !failing.failReports.has(reporter);
   failing.failReports.set(reporter, state.host.nowMs());
   return isNew;

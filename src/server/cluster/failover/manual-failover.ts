@@ -5,13 +5,13 @@
  * Without FORCE or TAKEOVER, the replica sends MFSTART. Its master pauses writes and answers with its final replication
  * offset. The election starts once the replica has reached that offset, so that no acknowledged write is lost.
  */
-import { wordsOf } from '../../releases/releases.js';
+import { termsFor } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import { sendPing } from '../bus/broadcast.js';
 import type { BusLink } from '../bus/bus-link.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { MANUAL_FAILOVER_PAUSE_FACTOR, MANUAL_FAILOVER_TIMEOUT_MS } from '../constants.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 
 /** A manual failover resets a running or recent election. */
@@ -51,7 +51,7 @@ export function onManualFailoverStart(state: ClusterState, sender: ClusterNode, 
   manualFailover.endMs = nowMs + timeoutMs;
   manualFailover.replica = sender;
   host.clients.pauseWritesForFailover(nowMs + timeoutMs * MANUAL_FAILOVER_PAUSE_FACTOR);
-  host.log('notice', `Manual failover requested by replica ${loggedName(state, sender)}.`);
+  host.log('notice', `Manual failover requested by replica ${nodeNameForLog(state, sender)}.`);
   host.emit({ kind: 'manual-failover', step: 'paused' });
   // The header of this ping carries the offset. It uses the link of the request, which is known to work.
   sendPing(state, link, 'ping');
@@ -60,8 +60,8 @@ export function onManualFailoverStart(state: ClusterState, sender: ClusterNode, 
 /** On the replica: stores the final offset that the paused master has sent. */
 export function onPausedMasterOffset(state: ClusterState, offset: number): void {
   state.manualFailover.masterOffset = offset;
-  state.doBeforeSleep(Todo.HANDLE_MANUAL_FAILOVER);
-  const { primary } = wordsOf(state.version);
+  state.doBeforeSleep(BeforeSleepFlag.HANDLE_MANUAL_FAILOVER);
+  const { primary } = termsFor(state.version);
   state.host.log('notice', `Received replication offset for paused ${primary} manual failover: ${offset}`);
 }
 
@@ -70,14 +70,14 @@ export function handleManualFailover(state: ClusterState): void {
   const { host, manualFailover } = state;
   if (manualFailover.endMs === 0 || manualFailover.canStart || manualFailover.masterOffset === -1) return;
   if (manualFailover.masterOffset !== host.replication.offset()) {
-    state.doBeforeSleep(Todo.HANDLE_MANUAL_FAILOVER);
+    state.doBeforeSleep(BeforeSleepFlag.HANDLE_MANUAL_FAILOVER);
     return;
   }
   letManualFailoverStart(state);
-  const { primary } = wordsOf(state.version);
+  const { primary } = termsFor(state.version);
   host.log('notice', `All ${primary} replication stream processed, manual failover can start.`);
   host.emit({ kind: 'manual-failover', step: 'offset-reached' });
-  state.doBeforeSleep(Todo.HANDLE_FAILOVER);
+  state.doBeforeSleep(BeforeSleepFlag.HANDLE_FAILOVER);
 }
 
 /** Aborts a manual failover that has timed out, on the master or the replica. */

@@ -2,14 +2,14 @@
 
 import { since } from '../../releases/since.js';
 import { broadcastPong } from '../bus/broadcast.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { updateClusterState } from '../health.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import { saveConfigOrDie } from '../nodes-conf/saving.js';
 import { setNodeAsMaster } from '../shards/roles.js';
 import { verifyKeysAfterLoad } from '../slots/dataset-check.js';
 import { addSlotRange, deleteSlotRange } from '../slots/slot-assignment.js';
-import { announcesEpochs } from './epochs.js';
+import { broadcastsNewEpoch } from './epochs.js';
 import { resetManualFailover } from './manual-failover.js';
 
 const logsPromotionInShard = since({ valkey: '8.1.0' });
@@ -28,7 +28,7 @@ export function replaceMyMaster(state: ClusterState): void {
     const { shardId } = myself;
     host.log(
       'notice',
-      `Setting myself to primary in shard ${shardId} after failover; my old primary is ${loggedName(state, formerMaster)}`,
+      `Setting myself to primary in shard ${shardId} after failover; my old primary is ${nodeNameForLog(state, formerMaster)}`,
     );
   }
   setNodeAsMaster(state, myself);
@@ -53,10 +53,12 @@ export function replaceMyMaster(state: ClusterState): void {
 
   updateClusterState(state);
   if (defersSaveAfterPromotion(state.version)) {
-    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG | Todo.BROADCAST);
+    state.doBeforeSleep(
+      BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.FSYNC_CONFIG | BeforeSleepFlag.BROADCAST,
+    );
   } else {
     saveConfigOrDie(state, true);
-    if (announcesEpochs(state.version)) state.doBeforeSleep(Todo.BROADCAST);
+    if (broadcastsNewEpoch(state.version)) state.doBeforeSleep(BeforeSleepFlag.BROADCAST);
     else broadcastPong(state, 'all');
   }
   resetManualFailover(state);

@@ -1,10 +1,10 @@
 /** The master's side of an election: granting a vote (cluster.c, clusterSendFailoverAuthIfNeeded; specification, "Masters reply to replica vote request"). */
-import { wordsOf } from '../../releases/releases.js';
+import { termsFor } from '../../releases/releases.js';
 import { since, until } from '../../releases/since.js';
 import { sendUpdate, sendVote } from '../bus/broadcast.js';
 import type { MessageHeader } from '../bus/message.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
-import { loggedName } from '../log/logged-name.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { SlotSet } from '../slots/slot-bitmap.js';
 
@@ -22,7 +22,7 @@ export function onVoteRequest(state: ClusterState, candidate: ClusterNode, reque
   if (myself.isReplica || myself.slots.count === 0) return;
 
   const { currentEpoch } = state;
-  const name = loggedName(state, candidate);
+  const name = nodeNameForLog(state, candidate);
   if (waitsBeforeVoting(state.version) && !state.mayVote) {
     deny(state, candidate, name, 'it is not safe to vote in this moment)');
     return;
@@ -36,7 +36,7 @@ export function onVoteRequest(state: ClusterState, candidate: ClusterNode, reque
     return;
   }
   const master = candidate.replicaOf;
-  const { primary } = wordsOf(state.version);
+  const { primary } = termsFor(state.version);
   const epoch = namesEpoch(state.version) ? ` for epoch ${request.currentEpoch}` : '';
   if (candidate.isMaster) {
     deny(state, candidate, `${name}${epoch}`, `it is a ${primary} node`);
@@ -68,7 +68,7 @@ export function onVoteRequest(state: ClusterState, candidate: ClusterNode, reque
     if (owner !== null && updatesStaleCandidates(state.version)) {
       host.log(
         'verbose',
-        `Node ${name} has old slots configuration, sending an UPDATE message about ${loggedName(state, owner)}`,
+        `Node ${name} has old slots configuration, sending an UPDATE message about ${nodeNameForLog(state, owner)}`,
       );
       sendUpdate(state, candidate.link, owner);
     }
@@ -78,7 +78,7 @@ export function onVoteRequest(state: ClusterState, candidate: ClusterNode, reque
   state.lastVoteEpoch = currentEpoch;
   if (rateLimitsVotes(state.version)) master.votedTimeMs = host.nowMs();
   // The vote is only queued here: it leaves after the save, so that a restart cannot make this node vote twice.
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.FSYNC_CONFIG);
   sendVote(state, candidate);
   host.log('notice', `Failover auth granted to ${name} for epoch ${currentEpoch}`);
   host.emit({ kind: 'vote-granted', to: candidate.id, epoch: currentEpoch });

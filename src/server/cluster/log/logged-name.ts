@@ -13,11 +13,11 @@ export function humanName(state: ClusterState, node: ClusterNode): string {
 }
 
 /** Formats a node as `<id> (<name>)`. */
-export function loggedName(state: ClusterState, node: ClusterNode): string {
+export function nodeNameForLog(state: ClusterState, node: ClusterNode): string {
   return `${node.id} (${humanName(state, node)})`;
 }
 
 /** Formats a node as `<id> (<name>) in shard <id>`. */
-export function loggedPlace(state: ClusterState, node: ClusterNode): string {
-  return `${loggedName(state, node)} in shard ${node.shardId}`;
+export function nodeAndShardForLog(state: ClusterState, node: ClusterNode): string {
+  return `${nodeNameForLog(state, node)} in shard ${node.shardId}`;
 }

@@ -1,9 +1,9 @@
 /** The address and the names this node announces, from its configuration (cluster.c, deriveAnnouncedPorts and clusterUpdateMyself*). */
 import { since } from '../../releases/since.js';
 import { MY_CAPABILITIES } from '../bus/light-messages.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import type { ClusterConfig } from '../cluster-host.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { BUS_PORT_OFFSET } from '../constants.js';
-import type { ClusterConfig } from '../ports.js';
 import type { ClusterNode } from './cluster-node.js';
 import { NodeFlag } from './node-flags.js';
 
@@ -75,13 +75,14 @@ export function updateMyFlags(state: ClusterState): void {
   myself.flags &= ~NodeFlag.NOFAILOVER;
   myself.flags |= MY_CAPABILITIES(state.version);
   if (state.host.config['cluster-replica-no-failover']) myself.flags |= NodeFlag.NOFAILOVER;
-  if (myself.flags !== before) state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
+  if (myself.flags !== before)
+    state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE);
 }
 
 export function setHostname(state: ClusterState, node: ClusterNode, hostname: string): void {
   if (node.hostname === hostname) return;
   node.hostname = hostname;
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
 }
 
 type Announced = 'clientIpv4' | 'clientIpv6' | 'clientPort' | 'clientTlsPort' | 'availabilityZone';
@@ -94,11 +95,11 @@ export function setAnnounced<K extends Announced>(
 ): void {
   if (node[field] === value) return;
   node[field] = value;
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
 }
 
 export function setNodename(state: ClusterState, node: ClusterNode, nodename: string): void {
   if (node.nodename === nodename) return;
   node.nodename = nodename;
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
 }

@@ -1,10 +1,17 @@
 /** One node's entry for another (clusterNode of Redis). Times are Unix ms on the local clock; 0 means never. */
-import { shifted } from '../../time/seconds.js';
+import { shiftTimestamp } from '../../time/seconds.js';
 import type { BusMessage } from '../bus/message.js';
 import { SlotBitmap } from '../slots/slot-bitmap.js';
-import { describeNode, type NodeDescription } from './node-description.js';
+import {
+  arraysWithFreeRow,
+  GossipHint,
+  gossipHintsOf,
+  type NodeFieldArrays,
+  TIMESTAMPS_PER_NODE,
+  TimestampIndex,
+} from './node-arrays.js';
+import { createNodeDescription, type NodeDescription } from './node-description.js';
 import { NodeFlag } from './node-flags.js';
-import { Mark, marksOf, type NodeRows, rowsWithRoom, TIMES, Time } from './node-rows.js';
 
 /** Observes the changes that make the cron check a node again. */
 export interface NodeWatcher {
@@ -21,11 +28,11 @@ const NO_REPLICAS: readonly ClusterNode[] = [];
 // A thousand nodes hold a million entries, so common fields are shared and rare ones are allocated on demand.
 export class ClusterNode {
   id: string;
-  /** This node's index in `NodeTable.list`. node-rows.ts defines "place", "row" and "kin". */
+  /** This node's index in `NodeTable.list`. node-arrays.ts defines "place", "row" and "initial nodes". */
   place = -1;
   watcher: NodeWatcher | null = null;
   /** The typed arrays that hold this node's heartbeat fields, at the index `row`. */
-  readonly rows: NodeRows;
+  readonly rows: NodeFieldArrays;
   readonly row: number;
   #description: NodeDescription;
   configEpoch = 0;
@@ -37,7 +44,7 @@ export class ClusterNode {
   replicationOffset = 0;
   /**
    * The number of the last ping that picked this node at random for a full gossip entry, so that no ping names it
-   * twice. `Kin.gossiped` does the same for the nodes that a ping names by their row.
+   * twice. `InitialNodes.gossiped` does the same for the nodes that a ping names by their row.
    */
   gossipedInPing = 0;
   /** Orders the members of a shard: a node with a greater number joined later. */
@@ -56,17 +63,17 @@ export class ClusterNode {
     description: string | NodeDescription,
     flags: number,
     createdAtMs: number,
-    rows: NodeRows = rowsWithRoom(),
+    rows: NodeFieldArrays = arraysWithFreeRow(),
   ) {
     this.id = id;
     this.#description =
-      typeof description === 'string' ? describeNode({ shardId: description }) : description;
+      typeof description === 'string' ? createNodeDescription({ shardId: description }) : description;
     this.rows = rows;
     this.row = rows.take();
     rows.flags[this.row] = flags;
-    rows.marks[this.row] = Mark.UNLINKED | marksOf(flags);
-    this.#setTime(Time.CREATED, createdAtMs);
-    this.#setTime(Time.INBOUND_LINK_LOST, createdAtMs);
+    rows.marks[this.row] = GossipHint.UNLINKED | gossipHintsOf(flags);
+    this.#setTime(TimestampIndex.CREATED, createdAtMs);
+    this.#setTime(TimestampIndex.INBOUND_LINK_LOST, createdAtMs);
   }
 
   get flags(): number {
@@ -76,8 +83,8 @@ export class ClusterNode {
   set flags(flags: number) {
     if (flags === this.flags) return;
     this.rows.flags[this.row] = flags;
-    this.#mark(Mark.FAILING | Mark.UNUSUAL, false);
-    this.#mark(marksOf(flags), true);
+    this.#mark(GossipHint.FAILING | GossipHint.UNUSUAL, false);
+    this.#mark(gossipHintsOf(flags), true);
     this.watcher?.onNodeChanged(this);
   }
 
@@ -89,15 +96,15 @@ export class ClusterNode {
 
   /** Records that the node was removed from the table. */
   markGone(): void {
-    this.#mark(Mark.GONE, true);
+    this.#mark(GossipHint.GONE, true);
   }
 
   markRenamed(): void {
-    this.#mark(Mark.RENAMED, true);
+    this.#mark(GossipHint.RENAMED, true);
   }
 
   get isGone(): boolean {
-    return ((this.rows.marks[this.row] as number) & Mark.GONE) !== 0;
+    return ((this.rows.marks[this.row] as number) & GossipHint.GONE) !== 0;
   }
 
   /** The node's hash slots. Use `ownSlots` to change them. */
@@ -124,7 +131,7 @@ export class ClusterNode {
     if (link === this.#link) return;
     const hadLink = this.hasLink;
     this.#link = link;
-    this.#mark(Mark.UNLINKED, link === null);
+    this.#mark(GossipHint.UNLINKED, link === null);
     this.watcher?.onLinkChanged(this, hadLink);
   }
 
@@ -158,7 +165,7 @@ export class ClusterNode {
     this.pongReceivedMs = nowMs;
     this.#link = 'late';
     this.#inboundLink = 'late';
-    this.#mark(Mark.UNLINKED, false);
+    this.#mark(GossipHint.UNLINKED, false);
   }
 
   makeLazyLinks(): void {
@@ -187,7 +194,7 @@ export class ClusterNode {
   /** Who reported this node as failing, and when. */
   get failReports(): Map<ClusterNode, number> {
     this.#failReports ??= new Map();
-    this.#mark(Mark.REPORTED, true);
+    this.#mark(GossipHint.REPORTED, true);
     return this.#failReports;
   }
 
@@ -195,33 +202,34 @@ export class ClusterNode {
     if (this.#failReports === null) return false;
     if (this.#failReports.size > 0) return true;
     this.#failReports = null;
-    this.#mark(Mark.REPORTED, false);
+    this.#mark(GossipHint.REPORTED, false);
     return false;
   }
 
   /** Moves this entry's timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
-    for (let which = 0; which < TIMES; which++) this.#setTime(which, shifted(this.#time(which), byMs));
-    this.pingSentMs = shifted(this.pingSentMs, byMs);
-    this.pongReceivedMs = shifted(this.pongReceivedMs, byMs);
+    for (let which = 0; which < TIMESTAMPS_PER_NODE; which++)
+      this.#setTime(which, shiftTimestamp(this.#time(which), byMs));
+    this.pingSentMs = shiftTimestamp(this.pingSentMs, byMs);
+    this.pongReceivedMs = shiftTimestamp(this.pongReceivedMs, byMs);
     if (this.#failReports === null) return;
     for (const [reporter, timeMs] of this.#failReports) this.#failReports.set(reporter, timeMs + byMs);
   }
 
   #time(which: number): number {
-    return this.rows.times[this.row * TIMES + which] as number;
+    return this.rows.times[this.row * TIMESTAMPS_PER_NODE + which] as number;
   }
 
   #setTime(which: number, timeMs: number): void {
-    this.rows.times[this.row * TIMES + which] = timeMs;
+    this.rows.times[this.row * TIMESTAMPS_PER_NODE + which] = timeMs;
   }
 
   get createdAtMs(): number {
-    return this.#time(Time.CREATED);
+    return this.#time(TimestampIndex.CREATED);
   }
 
   set createdAtMs(timeMs: number) {
-    this.#setTime(Time.CREATED, timeMs);
+    this.#setTime(TimestampIndex.CREATED, timeMs);
   }
 
   /** When the unanswered ping was sent, or connecting failed; 0 if no answer is pending. */
@@ -231,7 +239,7 @@ export class ClusterNode {
 
   set pingSentMs(timeMs: number) {
     this.rows.pingSentMs[this.row] = timeMs;
-    this.#mark(Mark.PINGED, timeMs !== 0);
+    this.#mark(GossipHint.PINGED, timeMs !== 0);
   }
 
   get pongReceivedMs(): number {
@@ -243,60 +251,60 @@ export class ClusterNode {
   }
 
   get dataReceivedMs(): number {
-    return this.#time(Time.DATA_RECEIVED);
+    return this.#time(TimestampIndex.DATA_RECEIVED);
   }
 
   set dataReceivedMs(timeMs: number) {
-    this.#setTime(Time.DATA_RECEIVED, timeMs);
+    this.#setTime(TimestampIndex.DATA_RECEIVED, timeMs);
   }
 
   get replicationOffsetTimeMs(): number {
-    return this.#time(Time.OFFSET_HEARD);
+    return this.#time(TimestampIndex.OFFSET_HEARD);
   }
 
   set replicationOffsetTimeMs(timeMs: number) {
-    this.#setTime(Time.OFFSET_HEARD, timeMs);
+    this.#setTime(TimestampIndex.OFFSET_HEARD, timeMs);
   }
 
   /** When the last inbound link closed, or else when the node was added. */
   get inboundLinkLostAtMs(): number {
-    return this.#time(Time.INBOUND_LINK_LOST);
+    return this.#time(TimestampIndex.INBOUND_LINK_LOST);
   }
 
   set inboundLinkLostAtMs(timeMs: number) {
-    this.#setTime(Time.INBOUND_LINK_LOST, timeMs);
+    this.#setTime(TimestampIndex.INBOUND_LINK_LOST, timeMs);
   }
 
   get failTimeMs(): number {
-    return this.#time(Time.FAILED);
+    return this.#time(TimestampIndex.FAILED);
   }
 
   set failTimeMs(timeMs: number) {
-    this.#setTime(Time.FAILED, timeMs);
+    this.#setTime(TimestampIndex.FAILED, timeMs);
   }
 
   get votedTimeMs(): number {
-    return this.#time(Time.VOTED);
+    return this.#time(TimestampIndex.VOTED);
   }
 
   set votedTimeMs(timeMs: number) {
-    this.#setTime(Time.VOTED, timeMs);
+    this.#setTime(TimestampIndex.VOTED, timeMs);
   }
 
   get orphanedTimeMs(): number {
-    return this.#time(Time.ORPHANED);
+    return this.#time(TimestampIndex.ORPHANED);
   }
 
   set orphanedTimeMs(timeMs: number) {
-    this.#setTime(Time.ORPHANED, timeMs);
+    this.#setTime(TimestampIndex.ORPHANED, timeMs);
   }
 
   get meetSentMs(): number {
-    return this.#time(Time.MEET_SENT);
+    return this.#time(TimestampIndex.MEET_SENT);
   }
 
   set meetSentMs(timeMs: number) {
-    this.#setTime(Time.MEET_SENT, timeMs);
+    this.#setTime(TimestampIndex.MEET_SENT, timeMs);
   }
 
   get description(): NodeDescription {
@@ -305,7 +313,7 @@ export class ClusterNode {
 
   #describe(news: Partial<NodeDescription>): void {
     this.#description = { ...this.#description, ...news };
-    this.#mark(Mark.CHANGED, true);
+    this.#mark(GossipHint.CHANGED, true);
   }
 
   get shardId(): string {

@@ -4,21 +4,21 @@ import { normalizeIp } from '../../structures/ip-address.js';
 import type { BusLink } from '../bus/bus-link.js';
 import { bindInboundLink } from '../bus/links.js';
 import type { GossipEntry, MessageHeader } from '../bus/message.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { HANDSHAKE_TIMEOUT_MIN_MS } from '../constants.js';
 import { joinShard } from '../shards/shards.js';
 import { ClusterNode } from './cluster-node.js';
-import { addressOf, setAddress } from './node-address.js';
+import { addressInMessage, setAddress } from './node-address.js';
 import { GOSSIPED_FLAGS, NodeFlag } from './node-flags.js';
 
 /** Each new link to a node sends MEET again, until the node has answered. */
-export const meetsUntilAnswered = since({ valkey: '8.0.0' });
+export const repeatsMeetUntilAnswered = since({ valkey: '8.0.0' });
 /** The link of an incoming MEET is bound to the new handshake node, so that the MEET's gossip is accepted. */
 export const bindsLinkOnMeet = since({ valkey: '8.0.0' });
 /** MEET is sent again to a node that does not connect back. */
-export const meetsAgain = since({ valkey: '8.1.0' });
+export const resendsMeet = since({ valkey: '8.1.0' });
 /** MEET is repeated only to nodes whose flags show that they tolerate a second one. */
-export const meetsAgainOnlyIfSupported = since({ valkey: '9.0.0' });
+export const resendsMeetOnlyIfSupported = since({ valkey: '9.0.0' });
 
 /** The flags copied from gossip about a new node. With EXTENSIONS, that node gets extensions from the first ping on. */
 const gossipedFlags = perRelease(GOSSIPED_FLAGS, [
@@ -56,19 +56,19 @@ export function startHandshake(
 /** An unknown node sent MEET. This node connects back and learns its id from the PONG. */
 export function onMeetOfUnknownNode(state: ClusterState, link: BusLink, header: MessageHeader): void {
   const node = createNode(state, null, NodeFlag.HANDSHAKE);
-  setAddress(node, addressOf(state, header, header.ip || link.peerIp));
+  setAddress(node, addressInMessage(state, header, header.ip || link.peerIp));
   if (bindsLinkOnMeet(state.version)) {
     if (link.takesExtensions === true) node.flags |= NodeFlag.EXTENSIONS;
     bindInboundLink(state, node, link);
   }
   addNode(state, node);
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
 }
 
 /** Adds the node that a gossip entry describes. */
-export function learnNode(state: ClusterState, entry: GossipEntry): void {
+export function addNodeFromGossip(state: ClusterState, entry: GossipEntry): void {
   const node = createNode(state, entry.id, entry.flags & gossipedFlags(state.version));
-  setAddress(node, addressOf(state, entry, entry.ip));
+  setAddress(node, addressInMessage(state, entry, entry.ip));
   addNode(state, node);
   joinShard(state, node);
 }
@@ -79,7 +79,7 @@ export function completeHandshake(state: ClusterState, node: ClusterNode, header
   joinShard(state, node);
   node.flags &= ~NodeFlag.HANDSHAKE;
   node.flags |= header.flags & (NodeFlag.MASTER | NodeFlag.REPLICA);
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
   state.host.log('debug', `Handshake with node ${node.id} completed.`);
   state.host.emit({ kind: 'handshake-completed', node: node.id });
 }

@@ -6,13 +6,13 @@ import { since } from '../../releases/since.js';
 import type { BusLink } from '../bus/bus-link.js';
 import { freeLink } from '../bus/links.js';
 import type { GossipEntry, MessageHeader } from '../bus/message.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
-import { loggedName, loggedPlace } from '../log/logged-name.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
+import { nodeAndShardForLog, nodeNameForLog } from '../log/logged-name.js';
 import { replicateFrom } from '../shards/roles.js';
 import type { ClusterNode } from './cluster-node.js';
 import { NodeFlag } from './node-flags.js';
 
-export interface NodeAddress {
+export interface ClusterNodeAddress {
   readonly ip: string;
   readonly port: number;
   readonly tlsPort: number;
@@ -20,7 +20,11 @@ export interface NodeAddress {
 }
 
 /** Reads the address from a header or gossip entry, whose primary port is the TLS port if tls-cluster is on. */
-export function addressOf(state: ClusterState, ports: MessageHeader | GossipEntry, ip: string): NodeAddress {
+export function addressInMessage(
+  state: ClusterState,
+  ports: MessageHeader | GossipEntry,
+  ip: string,
+): ClusterNodeAddress {
   const tls = state.host.config['tls-cluster'];
   return {
     ip,
@@ -30,7 +34,7 @@ export function addressOf(state: ClusterState, ports: MessageHeader | GossipEntr
   };
 }
 
-export function setAddress(node: ClusterNode, { ip, port, tlsPort, busPort }: NodeAddress): void {
+export function setAddress(node: ClusterNode, { ip, port, tlsPort, busPort }: ClusterNodeAddress): void {
   node.ip = ip;
   node.port = port;
   node.tlsPort = tlsPort;
@@ -59,13 +63,13 @@ export function updateAddressIfNeeded(
   if (node.link !== null) freeLink(state, node.link);
   node.flags &= ~NodeFlag.NOADDR;
   followNewAddress(state, node);
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE);
 }
 
 /** Logs the new address, and reconnects the replication if the node is this one's master. */
 export function followNewAddress(state: ClusterState, node: ClusterNode): void {
   const port = state.host.config['tls-cluster'] ? node.tlsPort : node.port;
-  state.host.log('notice', `Address updated for node ${loggedName(state, node)}, now ${node.ip}:${port}`);
+  state.host.log('notice', `Address updated for node ${nodeNameForLog(state, node)}, now ${node.ip}:${port}`);
   if (state.myself.isReplica && state.myself.replicaOf === node) replicateFrom(state, node);
 }
 
@@ -76,10 +80,10 @@ export function loseAddress(state: ClusterState, node: ClusterNode): void {
   const isTold = logsLostAddresses(state.version);
   state.host.log(
     isTold ? 'notice' : 'debug',
-    `PONG contains mismatching sender ID. About node ${isTold ? loggedPlace(state, node) : node.id} added ${state.host.nowMs() - node.createdAtMs} ms ago, having flags ${node.flags}`,
+    `PONG contains mismatching sender ID. About node ${isTold ? nodeAndShardForLog(state, node) : node.id} added ${state.host.nowMs() - node.createdAtMs} ms ago, having flags ${node.flags}`,
   );
   node.flags |= NodeFlag.NOADDR;
   setAddress(node, { ip: '', port: 0, tlsPort: 0, busPort: 0 });
   if (node.link !== null) freeLink(state, node.link);
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
 }

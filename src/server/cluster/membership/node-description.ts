@@ -33,6 +33,6 @@ const UNKNOWN: NodeDescription = {
 };
 
 /** Creates a description, with '' or 0 in the fields that are not given. */
-export function describeNode(known: Partial<NodeDescription>): NodeDescription {
+export function createNodeDescription(known: Partial<NodeDescription>): NodeDescription {
   return { ...UNKNOWN, ...known };
 }

@@ -14,7 +14,7 @@ export interface NodeIdentity {
  * Copies the identity from a node's entry. Keeping the entry itself would keep the whole cluster state in
  * memory.
  */
-export function identityOf({ id, isReplica, replicaOf, slots, configEpoch }: ClusterNode): NodeIdentity {
+export function nodeIdentityOf({ id, isReplica, replicaOf, slots, configEpoch }: ClusterNode): NodeIdentity {
   return {
     id,
     isReplica,

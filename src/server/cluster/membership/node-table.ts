@@ -1,22 +1,22 @@
 /** The table of known nodes, in the order in which their ids were learned, and the blacklist of CLUSTER FORGET. */
 
+import type { ClusterHost } from '../cluster-host.js';
 import { BLACKLIST_TTL_MS } from '../constants.js';
-import { CheckSchedule } from '../periodic/check-schedule.js';
-import type { ClusterHost } from '../ports.js';
+import { NodeCheckSchedule } from '../periodic/check-schedule.js';
 import type { ClusterNode, NodeWatcher } from './cluster-node.js';
-import type { NodeRows } from './node-rows.js';
+import type { NodeFieldArrays } from './node-arrays.js';
 
 export class NodeTable implements NodeWatcher {
   readonly #host: Pick<ClusterHost, 'nowMs' | 'secondPhaseMs'>;
-  /** The heartbeat fields of the preconfigured nodes. node-rows.ts defines "row", "place" and "kin". */
-  readonly rows: NodeRows;
+  /** The heartbeat fields of the preconfigured nodes. node-arrays.ts defines "row", "place" and "initial nodes". */
+  readonly rows: NodeFieldArrays;
   readonly #byId = new Map<string, ClusterNode>();
   /** All nodes as an array, for random picks; rebuilt after a change. */
   #list: ClusterNode[] | null = null;
-  readonly #schedule = new CheckSchedule();
+  readonly #schedule = new NodeCheckSchedule();
   #rowAt = new Int16Array(0);
   /** The preconfigured nodes, indexed by their row in `rows`. */
-  readonly #kin: ClusterNode[] = [];
+  readonly #initialNodes: ClusterNode[] = [];
   /** The number of other nodes without an outbound link, and the last node that was counted as one. */
   #unlinkedCount = 0;
   #lastUnlinked: ClusterNode | null = null;
@@ -29,7 +29,7 @@ export class NodeTable implements NodeWatcher {
   /** Forgotten ids and the time until which gossip may not bring them back. */
   readonly #blacklist = new Map<string, number>();
 
-  constructor(host: Pick<ClusterHost, 'nowMs' | 'secondPhaseMs'>, rows: NodeRows) {
+  constructor(host: Pick<ClusterHost, 'nowMs' | 'secondPhaseMs'>, rows: NodeFieldArrays) {
     this.#host = host;
     this.rows = rows;
   }
@@ -44,9 +44,12 @@ export class NodeTable implements NodeWatcher {
 
   /** This table's entry for a node of another table. */
   counterpart(node: ClusterNode): ClusterNode | undefined {
-    const { kin } = this.rows;
+    const { initialNodes } = this.rows;
     // A preconfigured node has the same row in both tables, which saves the lookup by ID.
-    const own = kin !== null && kin === node.rows.kin ? this.#kin[node.row] : undefined;
+    const own =
+      initialNodes !== null && initialNodes === node.rows.initialNodes
+        ? this.#initialNodes[node.row]
+        : undefined;
     return own !== undefined && own.id === node.id && !own.isGone ? own : this.get(node.id);
   }
 
@@ -142,7 +145,7 @@ export class NodeTable implements NodeWatcher {
   add(node: ClusterNode): void {
     this.#byId.set(node.id, node);
     node.watcher = this;
-    if (node.rows === this.rows && this.rows.kin !== null) this.#kin[node.row] = node;
+    if (node.rows === this.rows && this.rows.initialNodes !== null) this.#initialNodes[node.row] = node;
     if (!node.hasLink && !node.isMyself) this.#countUnlinked(node);
     this.#forgetList();
   }

@@ -16,18 +16,18 @@ export function followMyMaster(state: ClusterState): void {
 }
 
 /** A heartbeat that describes this node. */
-export function introductionOf(state: ClusterState): PingMessage {
+export function initialPingOf(state: ClusterState): PingMessage {
   return { type: 'pong', ...buildHeader(state), gossip: [], extensions: myExtensions(state) };
 }
 
 /** Skips the delay in which a new master waits for news of a failover. */
-export function beginToServe(state: ClusterState): void {
+export function skipWritableDelay(state: ClusterState): void {
   state.firstStateUpdateMs = state.host.nowMs() - WRITABLE_DELAY_MS;
   updateClusterState(state);
 }
 
 /** Processes the given heartbeats of the linked nodes. */
-export function hearIntroductions(
+export function receiveInitialPings(
   state: ClusterState,
   introductions: ReadonlyMap<string, PingMessage>,
 ): void {

@@ -1,6 +1,6 @@
 /** CLUSTER RESET (cluster.c, clusterReset). */
 import { since } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { NODE_ID_LENGTH, SLOT_COUNT } from '../constants.js';
 import { resetManualFailover } from '../failover/manual-failover.js';
 import { setNodeAsMaster } from '../shards/roles.js';
@@ -47,12 +47,14 @@ export function resetCluster(state: ClusterState, hard: boolean): void {
     if (myself.isReplica) dropMaster(state);
   }
   joinShard(state, myself);
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG);
+  state.doBeforeSleep(
+    BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.FSYNC_CONFIG,
+  );
   host.emit({ kind: 'reset', hard });
 }
 
 /** CLUSTER REPLICATE NO ONE (Valkey 9). */
-export function replicateNobody(state: ClusterState): void {
+export function replicateNoOne(state: ClusterState): void {
   const { host, myself } = state;
   if (myself.isMaster) return;
   dropMaster(state);
@@ -61,7 +63,7 @@ export function replicateNobody(state: ClusterState): void {
   myself.shardId = host.random.hex(NODE_ID_LENGTH);
   joinShard(state, myself);
   if (leavesShard(state.version)) host.log('notice', `Moving myself to a new shard ${myself.shardId}.`);
-  state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG | Todo.BROADCAST);
+  state.doBeforeSleep(BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.BROADCAST);
 }
 
 /** Turns a replica into an empty master. */

@@ -3,18 +3,18 @@
  * <master> <ping sent> <pong received> <config epoch> <link> <slots> ...`, and one line is `vars currentEpoch <n>
  * lastVoteEpoch <n>`.
  */
-import { fitsIntoField } from '../../releases/field-text.js';
+import { isValidAuxField } from '../../releases/field-text.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { splitArguments } from '../../resp/split-arguments.js';
+import type { ClusterHost } from '../cluster-host.js';
 import { ClusterState } from '../cluster-state.js';
 import { BUS_PORT_OFFSET, NODE_ID_LENGTH } from '../constants.js';
 import { flagOfName } from '../describe/describe-nodes.js';
 import { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { isNodeId } from '../membership/node-id.js';
-import type { ClusterHost } from '../ports.js';
 import { addReplica } from '../shards/replica-list.js';
 import { addSlot, addSlotRange, isSlot } from '../slots/slot-assignment.js';
 
@@ -167,7 +167,7 @@ class NodesConfReader {
     const ports = new Set<string>();
     for (const field of fields) {
       const [name = '', value = '', ...rest] = field.split('=');
-      if (!field.includes('=') || rest.length > 0 || !fitsIntoField(name + value, this.#version))
+      if (!field.includes('=') || rest.length > 0 || !isValidAuxField(name + value, this.#version))
         return false;
       if (!this.#readAuxiliaryField(node, name, value)) return false;
       ports.add(name);

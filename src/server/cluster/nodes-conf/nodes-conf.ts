@@ -3,7 +3,7 @@ import { DEFAULT_VERSION, type RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ClusterState } from '../cluster-state.js';
-import { lineOf, type NodeLine, nodeAddress, textOfLine } from '../describe/describe-nodes.js';
+import { formatNodeAddress, formatNodeLine, type NodeLine, nodeLineOf } from '../describe/describe-nodes.js';
 import type { NodeDescription } from '../membership/node-description.js';
 
 const keepsAuxiliaryFields = since('7.2');
@@ -14,18 +14,18 @@ const keepsClientEndpoints = since({ valkey: '8.0.0' });
 
 /** The text of nodes.conf, without nodes in handshake. Redis 7.0 writes no auxiliary fields. */
 export function writeNodesConf(state: ClusterState, version: RedisVersion = DEFAULT_VERSION): string {
-  return nodesConfOf(state, version)();
+  return captureNodesConf(state, version)();
 }
 
 /** Captures the current configuration. @returns a function that formats it on demand. */
-export function nodesConfOf(state: ClusterState, version: RedisVersion = DEFAULT_VERSION): () => string {
+export function captureNodesConf(state: ClusterState, version: RedisVersion = DEFAULT_VERSION): () => string {
   const lines: NodeLine[] = [];
   const times = new Float64Array(2 * state.nodes.size);
   for (const node of state.nodes.list) {
     if (node.inHandshake) continue;
     times[2 * lines.length] = node.pingSentMs;
     times[2 * lines.length + 1] = node.pongReceivedMs;
-    lines.push(shared(lineOf(state, node)));
+    lines.push(shared(nodeLineOf(state, node)));
   }
   const { currentEpoch, lastVoteEpoch } = state;
   const tls = state.host.config['tls-cluster'];
@@ -37,7 +37,7 @@ export function nodesConfOf(state: ClusterState, version: RedisVersion = DEFAULT
       const address = keepsAuxiliaryFields(version)
         ? addressWithAuxiliaryFields(line.description, hasClientFields)
         : plainAddress(line.description, tls);
-      text += `${textOfLine({ ...line, pingSentMs, pongReceivedMs }, address)}\n`;
+      text += `${formatNodeLine({ ...line, pingSentMs, pongReceivedMs }, address)}\n`;
     }
     return `${text}vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}\n`;
   };
@@ -67,7 +67,7 @@ function shared(line: NodeLine): NodeLine {
 function addressWithAuxiliaryFields(node: NodeDescription, hasClientFields: boolean): ByteString {
   const fields = hasClientFields ? clientFields(node) : '';
   const nodename = node.nodename === '' ? '' : `,nodename=${node.nodename}`;
-  return `${nodeAddress(node, node.port)},${node.hostname}${fields},tls-port=${node.tlsPort}${nodename},shard-id=${node.shardId}`;
+  return `${formatNodeAddress(node, node.port)},${node.hostname}${fields},tls-port=${node.tlsPort}${nodename},shard-id=${node.shardId}`;
 }
 
 function clientFields(node: NodeDescription): string {
@@ -85,6 +85,6 @@ function clientFields(node: NodeDescription): string {
 
 /** The address field of Redis 7.0, whose only client port is the TLS port if tls-cluster is on. */
 function plainAddress(node: NodeDescription, tls: boolean): ByteString {
-  const address = nodeAddress(node, tls ? node.tlsPort : node.port);
+  const address = formatNodeAddress(node, tls ? node.tlsPort : node.port);
   return node.hostname === '' ? address : `${address},${node.hostname}`;
 }

@@ -1,16 +1,16 @@
 /** Saves nodes.conf and handles a failure to do so (cluster.c, clusterSaveConfig and clusterSaveConfigOrDie). */
 import { since } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
-import { nodesConfOf } from './nodes-conf.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
+import { captureNodesConf } from './nodes-conf.js';
 
 const logsSaveErrors = since('7.2');
 
 /** Saves nodes.conf and clears the pending save. @returns the error text, or null on success. */
 export function saveConfig(state: ClusterState, fsync: boolean): string | null {
-  state.todo &= ~Todo.SAVE_CONFIG;
-  if (fsync) state.todo &= ~Todo.FSYNC_CONFIG;
+  state.todo &= ~BeforeSleepFlag.SAVE_CONFIG;
+  if (fsync) state.todo &= ~BeforeSleepFlag.FSYNC_CONFIG;
   try {
-    state.host.saveNodesConf(nodesConfOf(state, state.host.version), fsync);
+    state.host.saveNodesConf(captureNodesConf(state, state.host.version), fsync);
     return null;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);

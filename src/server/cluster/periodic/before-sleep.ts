@@ -2,12 +2,12 @@
 
 import { since } from '../../releases/since.js';
 import { broadcastPong } from '../bus/broadcast.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { handleReplicaFailover } from '../failover/election.js';
 import { handleManualFailover } from '../failover/manual-failover.js';
 import { updateClusterState } from '../health.js';
 import { saveConfig, saveConfigOrDie } from '../nodes-conf/saving.js';
-import { hideForeignKeys } from '../slots/foreign-keys.js';
+import { hideUnownedKeys } from '../slots/unowned-keys.js';
 
 const SAVE_FAILURE_LOG_PERIOD_S = 30;
 
@@ -19,20 +19,20 @@ export function runBeforeSleep(state: ClusterState): void {
   // The steps below may set new bits for the next call.
   state.todo = 0;
   const updatesFirst = updatesStateFirst(state.version);
-  if (updatesFirst && (todo & Todo.UPDATE_STATE) !== 0) updateClusterState(state);
-  if ((todo & Todo.HANDLE_MANUAL_FAILOVER) !== 0) {
+  if (updatesFirst && (todo & BeforeSleepFlag.UPDATE_STATE) !== 0) updateClusterState(state);
+  if ((todo & BeforeSleepFlag.HANDLE_MANUAL_FAILOVER) !== 0) {
     if (state.myself.isReplica) {
       handleManualFailover(state);
       handleReplicaFailover(state);
     }
-  } else if ((todo & Todo.HANDLE_FAILOVER) !== 0) {
+  } else if ((todo & BeforeSleepFlag.HANDLE_FAILOVER) !== 0) {
     handleReplicaFailover(state);
   }
-  if ((todo & Todo.HANDLE_SLOT_MIGRATION) !== 0) state.host.slotMigrations?.proceed();
-  if (!updatesFirst && (todo & Todo.UPDATE_STATE) !== 0) updateClusterState(state);
-  if ((todo & (Todo.UPDATE_STATE | Todo.SAVE_CONFIG)) !== 0) hideForeignKeys(state);
-  if ((todo & Todo.SAVE_CONFIG) !== 0) save(state, (todo & Todo.FSYNC_CONFIG) !== 0);
-  if ((todo & Todo.BROADCAST) !== 0) broadcastPong(state, 'all');
+  if ((todo & BeforeSleepFlag.HANDLE_SLOT_MIGRATION) !== 0) state.host.slotMigrations?.proceed();
+  if (!updatesFirst && (todo & BeforeSleepFlag.UPDATE_STATE) !== 0) updateClusterState(state);
+  if ((todo & (BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.SAVE_CONFIG)) !== 0) hideUnownedKeys(state);
+  if ((todo & BeforeSleepFlag.SAVE_CONFIG) !== 0) save(state, (todo & BeforeSleepFlag.FSYNC_CONFIG) !== 0);
+  if ((todo & BeforeSleepFlag.BROADCAST) !== 0) broadcastPong(state, 'all');
 }
 
 /** A failed save stops the node, unless cluster-config-save-behavior (Valkey 9.1) is best-effort. */

@@ -2,7 +2,7 @@
  * When the cron checks each node: on every tick while it has a pending ping or no link, otherwise by the time that its
  * next ping is due. A node is identified by its place, which is its index in `NodeTable.list`.
  */
-export class CheckSchedule {
+export class NodeCheckSchedule {
   /** The Unix time of each node's next check, in ms. 0 means on every tick. */
   #atMs = new Float64Array(0);
   /** The nodes that are due on every tick. An entry is outdated if its time is no longer 0. */

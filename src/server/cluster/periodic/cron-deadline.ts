@@ -2,7 +2,7 @@
 import type { ClusterState } from '../cluster-state.js';
 import { CRON_PERIOD_MS } from '../constants.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import { handshakeTimeoutMs, meetsAgain } from '../membership/handshake.js';
+import { handshakeTimeoutMs, resendsMeet } from '../membership/handshake.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { mayMigrate } from '../shards/replica-migration.js';
 import { ITERATIONS_PER_RANDOM_PING } from './cron.js';
@@ -28,7 +28,7 @@ export function clusterCronDeadline(state: ClusterState): number {
 }
 
 /** A number that changes whenever a ping or pong may have made the cron's deadline earlier. */
-export function deadlineVersion({ nodes, slots, ok, todo }: ClusterState): number {
+export function cronDeadlineRevision({ nodes, slots, ok, todo }: ClusterState): number {
   return ok && todo === 0 ? nodes.changes + nodes.linkChanges + slots.changes : -1;
 }
 
@@ -60,7 +60,7 @@ function deadlineFor(state: ClusterState, node: ClusterNode, timeoutMs: number, 
   if (!hasLink && state.host.isRefused?.(node.ip, node.busPort) !== true) return 0;
   const isSuspected = (flags & (NodeFlag.PFAIL | NodeFlag.FAIL)) !== 0;
   let deadlineMs = Number.POSITIVE_INFINITY;
-  if (hasLink && !isSuspected && !node.hasInboundLink && meetsAgain(state.version))
+  if (hasLink && !isSuspected && !node.hasInboundLink && resendsMeet(state.version))
     deadlineMs = Math.max(node.inboundLinkLostAtMs, node.meetSentMs) + handshakeTimeoutMs(state);
   if (pingSentMs === 0) return Math.min(deadlineMs, node.pongReceivedMs + intervalMs);
   const silentSinceMs = Math.max(pingSentMs, node.dataReceivedMs);

@@ -13,10 +13,10 @@ import { markFailingIfNeeded } from '../failover/failure-detection.js';
 import { countsAsReporter } from '../failover/failure-reports.js';
 import { checkManualFailoverTimeout, handleManualFailover } from '../failover/manual-failover.js';
 import { updateClusterState } from '../health.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import { updateMyHostname } from '../membership/announced-address.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import { handshakeTimeoutMs, meetsAgain, meetsAgainOnlyIfSupported } from '../membership/handshake.js';
+import { handshakeTimeoutMs, resendsMeet, resendsMeetOnlyIfSupported } from '../membership/handshake.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { deleteNode } from '../membership/node-removal.js';
 import { considerReplicaMigration } from '../shards/replica-migration.js';
@@ -79,7 +79,7 @@ function reconnect(state: ClusterState): void {
   const timeoutMs = handshakeTimeoutMs(state);
   const sendBufferLimit = host.config['cluster-link-sendbuf-limit'];
   const { changes } = state.nodes;
-  if (changes === state.reconnectedAt && sendBufferLimit === 0 && !meetsAgain(state.version)) {
+  if (changes === state.reconnectedAt && sendBufferLimit === 0 && !resendsMeet(state.version)) {
     // No node has changed since the last full pass, so only lost links need attention.
     for (const node of state.nodes.unlinked)
       if (!node.hasFlag(NodeFlag.MYSELF | NodeFlag.NOADDR)) connect(state, node, nowMs);
@@ -93,12 +93,12 @@ function reconnect(state: ClusterState): void {
     if (node.isPossiblyFailing) state.pfailCount++;
     if (node.inHandshake) isAnyNew = true;
     if (node.inHandshake && nowMs - node.createdAtMs > timeoutMs) {
-      if (meetsAgain(state.version))
+      if (resendsMeet(state.version))
         host.log('warning', `Clusterbus handshake timeout ${node.ip}:${node.busPort}`);
       deleteNode(state, node, 'handshake timed out');
       continue;
     }
-    if (meetsAgain(state.version)) meetIfUnknown(state, node, nowMs, timeoutMs);
+    if (resendsMeet(state.version)) meetIfUnknown(state, node, nowMs, timeoutMs);
     if (!node.hasLink) connect(state, node, nowMs);
   }
   // A handshake can expire without any change to the table, so it forces a full pass in the next run.
@@ -110,11 +110,11 @@ function meetIfUnknown(state: ClusterState, node: ClusterNode, nowMs: number, ti
   const isSettled = !node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.MEET | NodeFlag.PFAIL | NodeFlag.FAIL);
   if (!isSettled || !node.hasLink || node.hasInboundLink) return;
   if (nowMs - node.inboundLinkLostAtMs <= timeoutMs || nowMs - node.meetSentMs <= timeoutMs) return;
-  if (meetsAgainOnlyIfSupported(state.version) && !node.hasFlag(NodeFlag.LIGHT_MODULE)) return;
+  if (resendsMeetOnlyIfSupported(state.version) && !node.hasFlag(NodeFlag.LIGHT_MODULE)) return;
   node.flags |= NodeFlag.MEET;
   state.host.log(
     'notice',
-    `Sending MEET packet to node ${loggedName(state, node)} because there is no inbound link for it`,
+    `Sending MEET packet to node ${nodeNameForLog(state, node)} because there is no inbound link for it`,
   );
   if (node.link !== null) sendPing(state, node.link, 'meet');
 }
@@ -152,7 +152,7 @@ function pingRandomNode(state: ClusterState): void {
  * Pings the nodes whose last pong is old, drops silent links, and flags silent nodes as PFAIL.
  *
  * Redis visits every node on every tick. This has the same result, but visits only the nodes whose check is
- * due, and reads a healthy node's pong time from its row. membership/node-rows.ts defines "row" and "place".
+ * due, and reads a healthy node's pong time from its row. membership/node-arrays.ts defines "row" and "place".
  * @returns true if a node was newly flagged as PFAIL.
  */
 function watchNodes(state: ClusterState): boolean {
@@ -234,7 +234,7 @@ function watch(state: ClusterState, node: ClusterNode, when: Watch): boolean {
   host.emit({ kind: 'pfail', node: node.id });
   if (checksQuorumOnPfail(state)) markFailingIfNeeded(state, node);
   else if (logsPfailAsNotice(state.version))
-    host.log('notice', `NODE ${loggedName(state, node)} possibly failing.`);
+    host.log('notice', `NODE ${nodeNameForLog(state, node)} possibly failing.`);
   else host.log('debug', `*** NODE ${node.id} possibly failing`);
   return true;
 }

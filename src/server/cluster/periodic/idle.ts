@@ -1,15 +1,15 @@
 /** Idle periods, in which a node only exchanges heartbeats, and the timestamps that skipping them must adjust. */
 
-import { shifted, startOfSecond } from '../../time/seconds.js';
+import { shiftTimestamp, startOfSecond } from '../../time/seconds.js';
 import { excludesReceiverFromGossip } from '../bus/gossip.js';
 import type { ClusterState } from '../cluster-state.js';
-import { countsAsReporter, isOldFailure, takesReportsAbout } from '../failover/failure-reports.js';
+import { acceptsFailureReports, countsAsReporter, isOldFailure } from '../failover/failure-reports.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { pingIntervalMs } from './cron-deadline.js';
 
 /** Nodes with these flags are not expected to answer. */
-export const GIVEN_UP = NodeFlag.PFAIL | NodeFlag.FAIL | NodeFlag.NOADDR;
+export const UNREACHABLE_FLAGS = NodeFlag.PFAIL | NodeFlag.FAIL | NodeFlag.NOADDR;
 /** A node whose `lastMinorityMs` is at most this old is still in a minority, because the cron keeps renewing it. */
 const CRON_MS = 1000;
 /**
@@ -20,7 +20,7 @@ const PONG_AGE_PER_NODE_MS = 500;
 
 /**
  * Checks whether this node is idle. Among other things, no failover or migration may be running, and each other node
- * must have either both links and no pending ping, or a GIVEN_UP flag. The caller must wait for consequences that take
+ * must have either both links and no pending ping, or an UNREACHABLE_FLAGS flag. The caller must wait for consequences that take
  * several node timeouts: votes, replica migration and cleared failures.
  * @returns the Unix ms until which this node stays idle (possibly infinite); null if it is not idle.
  */
@@ -35,13 +35,13 @@ export function clusterIdleUntil(state: ClusterState): number | null {
 }
 
 /** Shifts the heartbeat timestamps as if heartbeats had continued for that long. */
-export function skipHeartbeats(state: ClusterState, durationMs: number): void {
+export function skipBusHeartbeats(state: ClusterState, durationMs: number): void {
   if (state.host.nowMs() - durationMs - state.lastMinorityMs <= CRON_MS) state.lastMinorityMs += durationMs;
   for (const node of state.nodes.list) {
     if (node.hasFailReports)
       for (const [reporter, timeMs] of node.failReports)
-        if (repeatsReports(state, reporter, node)) node.failReports.set(reporter, timeMs + durationMs);
-    if (node.hasFlag(GIVEN_UP)) continue;
+        if (renewsFailureReport(state, reporter, node)) node.failReports.set(reporter, timeMs + durationMs);
+    if (node.hasFlag(UNREACHABLE_FLAGS)) continue;
     if (node.pongReceivedMs !== 0) node.pongReceivedMs += durationMs;
     if (node.dataReceivedMs !== 0) node.dataReceivedMs += durationMs;
     if (node.replicationOffsetTimeMs !== 0) node.replicationOffsetTimeMs += durationMs;
@@ -49,12 +49,12 @@ export function skipHeartbeats(state: ClusterState, durationMs: number): void {
 }
 
 /** Gives each node what heartbeats would have brought: the replication offsets, and the reports about old failures. */
-export function completeGossip(states: readonly ClusterState[]): void {
+export function applySkippedGossip(states: readonly ClusterState[]): void {
   addMissingReports(states);
   const offsets = offsetsOf(states);
   for (const state of states) {
     for (const node of state.nodes.list) {
-      if (node.hasFlag(GIVEN_UP)) renewReports(state, node);
+      if (node.hasFlag(UNREACHABLE_FLAGS)) renewReports(state, node);
       else if (!node.isMyself) node.replicationOffset = offsets.get(node.id) ?? node.replicationOffset;
     }
   }
@@ -73,7 +73,7 @@ function spreadHeartbeats(state: ClusterState): void {
   if (nodes.size > 1 && !excludesReceiverFromGossip(state.version))
     state.myself.pongReceivedMs = startOfSecond(state.seconds(nowMs), host.secondPhaseMs ?? 0);
   for (const node of nodes.list) {
-    if (node.hasFlag(GIVEN_UP | NodeFlag.MYSELF)) continue;
+    if (node.hasFlag(UNREACHABLE_FLAGS | NodeFlag.MYSELF)) continue;
     node.pongReceivedMs = nowMs - timing.below(oldestMs);
     node.dataReceivedMs = node.pongReceivedMs;
   }
@@ -83,7 +83,7 @@ function spreadHeartbeats(state: ClusterState): void {
  * Draws the ages of the pongs again from the seed and `checkpoint`, and completes the gossip, so that it does not
  * matter which heartbeats ran.
  */
-export function restartHeartbeats(states: readonly ClusterState[], checkpoint: number): void {
+export function restartBusHeartbeats(states: readonly ClusterState[], checkpoint: number): void {
   const offsets = offsetsOf(states);
   addMissingReports(states);
   for (const state of states) restartView(state, checkpoint, offsets);
@@ -95,22 +95,23 @@ function addMissingReports(states: readonly ClusterState[]): void {
   for (const state of states)
     for (const failed of state.nodes.list)
       if (isOldFailure(state, failed))
-        for (const reporter of missingReporters(state, failed, byId)) failed.failReports.set(reporter, 0);
+        for (const reporter of missingFailureReporters(state, failed, byId))
+          failed.failReports.set(reporter, 0);
 }
 
 /**
  * The masters whose gossip has yet to bring their report about `failed`.
  * @param states the running nodes' states, by id.
  */
-export function missingReporters(
+export function missingFailureReporters(
   state: ClusterState,
   failed: ClusterNode,
   states: ReadonlyMap<string, ClusterState>,
 ): ClusterNode[] {
   return state.nodes.list.filter((reporter) => {
-    if (!repeatsReports(state, reporter, failed) || failed.failReports.has(reporter)) return false;
+    if (!renewsFailureReport(state, reporter, failed) || failed.failReports.has(reporter)) return false;
     const seen = states.get(reporter.id)?.nodes.counterpart(failed);
-    return seen?.hasFlag(GIVEN_UP) === true && !seen.hasFlag(NodeFlag.NOADDR);
+    return seen?.hasFlag(UNREACHABLE_FLAGS) === true && !seen.hasFlag(NodeFlag.NOADDR);
   });
 }
 
@@ -119,7 +120,7 @@ function restartView(state: ClusterState, checkpoint: number, offsets: ReadonlyM
   spreadHeartbeats(state);
   state.nodes.checkAll();
   for (const node of state.nodes.list) {
-    if (!node.hasFlag(GIVEN_UP | NodeFlag.MYSELF)) {
+    if (!node.hasFlag(UNREACHABLE_FLAGS | NodeFlag.MYSELF)) {
       node.replicationOffset = offsets.get(node.id) ?? node.replicationOffset;
       node.replicationOffsetTimeMs = node.pongReceivedMs;
     } else {
@@ -132,7 +133,8 @@ function restartView(state: ClusterState, checkpoint: number, offsets: ReadonlyM
 function renewReports(state: ClusterState, failed: ClusterNode): void {
   if (!failed.hasFailReports) return;
   for (const reporter of failed.failReports.keys())
-    if (repeatsReports(state, reporter, failed)) failed.failReports.set(reporter, reporter.pongReceivedMs);
+    if (renewsFailureReport(state, reporter, failed))
+      failed.failReports.set(reporter, reporter.pongReceivedMs);
 }
 
 /** Resets the cron's phase and the start times, for restartTiming() in node/lifecycle/timestamps.ts. */
@@ -147,26 +149,30 @@ export function restartClusterTiming(state: ClusterState, startedAtMs: number): 
 export function shiftClusterTime(state: ClusterState, byMs: number): void {
   const { election, manualFailover } = state;
   state.nodes.shiftTime(byMs);
-  state.firstStateUpdateMs = shifted(state.firstStateUpdateMs, byMs);
-  state.lastMinorityMs = shifted(state.lastMinorityMs, byMs);
-  election.timeMs = shifted(election.timeMs, byMs);
-  election.stalledLoggedAtMs = shifted(election.stalledLoggedAtMs, byMs);
-  manualFailover.endMs = shifted(manualFailover.endMs, byMs);
+  state.firstStateUpdateMs = shiftTimestamp(state.firstStateUpdateMs, byMs);
+  state.lastMinorityMs = shiftTimestamp(state.lastMinorityMs, byMs);
+  election.timeMs = shiftTimestamp(election.timeMs, byMs);
+  election.stalledLoggedAtMs = shiftTimestamp(election.stalledLoggedAtMs, byMs);
+  manualFailover.endMs = shiftTimestamp(manualFailover.endMs, byMs);
   state.host.slotMigrations?.shiftTime(byMs);
 }
 
 /** Whether the reporter's heartbeats keep renewing its failure report about `failed`. */
-export function repeatsReports(state: ClusterState, reporter: ClusterNode, failed: ClusterNode): boolean {
+export function renewsFailureReport(
+  state: ClusterState,
+  reporter: ClusterNode,
+  failed: ClusterNode,
+): boolean {
   return (
-    !reporter.hasFlag(GIVEN_UP | NodeFlag.MYSELF) &&
+    !reporter.hasFlag(UNREACHABLE_FLAGS | NodeFlag.MYSELF) &&
     countsAsReporter(state, reporter) &&
-    takesReportsAbout(state, failed)
+    acceptsFailureReports(state, failed)
   );
 }
 
 function isSettled(node: ClusterNode): boolean {
   if (node.hasFlag(NodeFlag.MYSELF | NodeFlag.NOADDR)) return true;
-  if (node.hasFlag(GIVEN_UP)) return node.pingSentMs !== 0;
+  if (node.hasFlag(UNREACHABLE_FLAGS)) return node.pingSentMs !== 0;
   return !node.inHandshake && node.hasLink && node.hasInboundLink && node.pingSentMs === 0;
 }
 

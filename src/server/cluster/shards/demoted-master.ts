@@ -1,7 +1,7 @@
 /** What a node concludes when a master announces that it is a replica now. Valkey's rules are in shard-roles.ts. */
 import { since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { addSlotRange, deleteSlotsOf } from '../slots/slot-assignment.js';
 import { setNodeAsMaster } from './roles.js';
@@ -30,7 +30,7 @@ export function takeSlotsFromDemoted(
     deleteSlotsOf(state, demoted);
     return false;
   }
-  const name = loggedName(state, demoted);
+  const name = nodeNameForLog(state, demoted);
   if (master === undefined || !isInSameShard(master, demoted)) {
     const slotCount = deleteSlotsOf(state, demoted);
     host.log(
@@ -59,7 +59,7 @@ export function takeSlotsFromDemoted(
   for (const [first, last] of ranges) addSlotRange(state, master, first, last);
   host.log(
     'notice',
-    `A failover occurred in shard ${demoted.shardId}; node ${name} lost ${slotCount} slot(s) to node ${loggedName(state, master)} with a config epoch of ${epoch}`,
+    `A failover occurred in shard ${demoted.shardId}; node ${name} lost ${slotCount} slot(s) to node ${nodeNameForLog(state, master)} with a config epoch of ${epoch}`,
   );
   if (slotCount > 0) host.emit({ kind: 'slots-moved', from: demoted.id, to: master.id, slotCount, epoch });
   return true;

@@ -1,22 +1,22 @@
 /** Moves a spare replica to a master that has no working replica (cluster.c, clusterHandleSlaveMigration; specification, "Replica migration"). */
-import { wordsOf } from '../../releases/releases.js';
+import { termsFor } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
 import { REPLICA_MIGRATION_DELAY_MS } from '../constants.js';
-import { loggedPlace } from '../log/logged-name.js';
+import { nodeAndShardForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
-import { ReplicaCensus } from './replica-census.js';
+import { ReplicaCounts } from './replica-counts.js';
 import { countNonFailingReplicas } from './replica-list.js';
 import { setMyMaster } from './roles.js';
 
 const namesShard = since({ valkey: '8.0.0' });
 
 /** The replica counts of the masters, which are cached until the node table changes. */
-function censusOf(state: ClusterState): ReplicaCensus {
+function censusOf(state: ClusterState): ReplicaCounts {
   const { nodes, census } = state;
   if (census?.at === nodes.changes) return census.count;
-  const count = new ReplicaCensus(state.myself);
+  const count = new ReplicaCounts(state.myself);
   for (const node of nodes.list) {
     if (!node.hasFlag(NodeFlag.MYSELF | NodeFlag.NOADDR | NodeFlag.HANDSHAKE)) count.count(node);
   }
@@ -39,8 +39,8 @@ export function considerReplicaMigration(state: ClusterState): void {
   if (target === null || candidate !== state.myself) return;
   // During a failover a new master looks orphaned until its replicas have said that they follow it.
   if (state.host.nowMs() - target.orphanedTimeMs <= REPLICA_MIGRATION_DELAY_MS) return;
-  const name = namesShard(state.version) ? loggedPlace(state, target) : target.id;
-  state.host.log('notice', `Migrating to orphaned ${wordsOf(state.version).primary} ${name}`);
+  const name = namesShard(state.version) ? nodeAndShardForLog(state, target) : target.id;
+  state.host.log('notice', `Migrating to orphaned ${termsFor(state.version).primary} ${name}`);
   state.host.emit({ kind: 'replica-migration', to: target.id });
   setMyMaster(state, target, { afresh: true });
 }

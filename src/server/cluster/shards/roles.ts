@@ -1,10 +1,10 @@
 /** Changes the roles of nodes (cluster.c, clusterSetNodeAsMaster and clusterSetMaster). */
 
 import { since } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { SLOT_COUNT } from '../constants.js';
 import { resetManualFailover } from '../failover/manual-failover.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { addReplica, removeReplica } from './replica-list.js';
@@ -16,7 +16,7 @@ import { setShardId } from './shards.js';
  */
 const keepsStateInShardFailover = since({ valkey: '8.0.0' });
 /** A change of master or config epoch is broadcast immediately. */
-export const announcesChanges = since({ valkey: '8.1.0' });
+export const broadcastsRoleChanges = since({ valkey: '8.1.0' });
 /** A node broadcasts at once that it has a new master, whatever the reason. */
 const announcesNewMaster = since({ redis: '8.6.0' });
 const dropsChannelsOfOtherShards = since({ redis: '7.4.0', valkey: '8.0.0' });
@@ -33,16 +33,16 @@ export function setNodeAsMaster(state: ClusterState, node: ClusterNode): void {
   if (logsRoleChanges(state.version)) {
     state.host.log(
       'notice',
-      `Reconfiguring node ${loggedName(state, node)} as primary for shard ${node.shardId}`,
+      `Reconfiguring node ${nodeNameForLog(state, node)} as primary for shard ${node.shardId}`,
     );
   }
   node.flags = (node.flags & ~NodeFlag.REPLICA) | NodeFlag.MASTER;
   node.replicaOf = null;
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE);
   if (node !== state.myself) state.host.emit({ kind: 'role-seen', node: node.id, role: 'master', of: null });
 }
 
-export interface NewMaster {
+export interface SetMasterOptions {
   /** The master has another replication history, so Valkey 8 and later attempt no partial resync. */
   readonly afresh?: boolean;
   /** Keeps the migrating and importing slots, after a failover within the shard. */
@@ -50,7 +50,7 @@ export interface NewMaster {
 }
 
 /** Makes this node a replica of `master`. This node must have no slots. */
-export function setMyMaster(state: ClusterState, master: ClusterNode, how: NewMaster = {}): void {
+export function setMyMaster(state: ClusterState, master: ClusterNode, how: SetMasterOptions = {}): void {
   const { myself } = state;
   if (master === myself) throw new Error(`node ${myself.id} was told to replicate itself`);
   if (myself.slots.count !== 0) {
@@ -75,7 +75,7 @@ export function setMyMaster(state: ClusterState, master: ClusterNode, how: NewMa
   resetManualFailover(state);
   state.host.slotMigrations?.onOwnershipChanged();
   if (keepsStateInShardFailover(state.version)) state.election.timeMs = 0;
-  if (announcesNewMaster(state.version)) state.doBeforeSleep(Todo.BROADCAST);
+  if (announcesNewMaster(state.version)) state.doBeforeSleep(BeforeSleepFlag.BROADCAST);
   state.host.emit({ kind: 'became-replica', of: master.id });
 }
 
@@ -83,7 +83,7 @@ export function setMyMaster(state: ClusterState, master: ClusterNode, how: NewMa
  * A replica whose master has become a replica follows that node's master. @returns false if there is none, or it is
  * this node.
  */
-export function followGrandmaster(state: ClusterState): boolean {
+export function followMasterOfMaster(state: ClusterState): boolean {
   const grandmaster = state.myself.replicaOf?.replicaOf ?? null;
   if (grandmaster === null || grandmaster === state.myself) return false;
   state.host.log(
@@ -91,7 +91,9 @@ export function followGrandmaster(state: ClusterState): boolean {
     `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${grandmaster.id} (${grandmaster.nodename})`,
   );
   setMyMaster(state, grandmaster);
-  state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG);
+  state.doBeforeSleep(
+    BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.FSYNC_CONFIG,
+  );
   return true;
 }
 

@@ -5,8 +5,8 @@
 import { since } from '../../releases/since.js';
 import type { MessageHeader } from '../bus/message.js';
 import { informOfNewerOwner } from '../bus/stale-claims.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
-import { loggedName, loggedPlace } from '../log/logged-name.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
+import { nodeAndShardForLog, nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { addSlotRange, deleteSlotRange, deleteSlotsOf } from '../slots/slot-assignment.js';
@@ -16,7 +16,7 @@ import { setMyMaster, setNodeAsMaster } from './roles.js';
 import { isInSameShard, setShardId } from './shards.js';
 
 /** These releases use shard ids to tell a failover from a move to another shard. */
-export const knowsShards = since({ valkey: '8.0.0' });
+export const usesShardIds = since({ valkey: '8.0.0' });
 /** The old master's heartbeat is enough to move its slots to the new master. */
 const movesSlotsAtOnce = since({ valkey: '9.0.0' });
 /**
@@ -26,7 +26,7 @@ const movesSlotsAtOnce = since({ valkey: '9.0.0' });
 const checksEpochOfSender = since({ valkey: '9.1.0' });
 
 /** Applies the sender's role and slots. @returns false if the heartbeat is stale and must be ignored. */
-export function takeRoleInShard(state: ClusterState, sender: ClusterNode, header: MessageHeader): boolean {
+export function applyRoleAndSlots(state: ClusterState, sender: ClusterNode, header: MessageHeader): boolean {
   const wasReplica = sender.isReplica;
   if (header.replicaOf === null) {
     setNodeAsMaster(state, sender);
@@ -43,7 +43,9 @@ export function takeRoleInShard(state: ClusterState, sender: ClusterNode, header
       leaveShard(state, sender, claimed);
     }
     sender.flags = (sender.flags & ~(NodeFlag.MASTER | NodeFlag.MIGRATE_TO)) | NodeFlag.REPLICA;
-    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG);
+    state.doBeforeSleep(
+      BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.FSYNC_CONFIG,
+    );
   }
   const hasNewMaster = claimed !== undefined && sender.replicaOf !== claimed;
   if (hasNewMaster) followClaimedMaster(state, sender, claimed);
@@ -69,7 +71,7 @@ function isStale(
   if (known <= configEpoch) return false;
   state.host.log(
     'notice',
-    `Ignore stale message from ${loggedName(state, sender)} in shard ${sender.shardId}; gossip config epoch: ${configEpoch}, current config epoch: ${known}`,
+    `Ignore stale message from ${nodeNameForLog(state, sender)} in shard ${sender.shardId}; gossip config epoch: ${configEpoch}, current config epoch: ${known}`,
   );
   return true;
 }
@@ -91,7 +93,7 @@ function seeFailover(state: ClusterState, former: ClusterNode, master: ClusterNo
   const lost = movesSlotsAtOnce(state.version) ? ` lost ${slotCount} slot(s) and` : '';
   state.host.log(
     'notice',
-    `A failover occurred in shard ${former.shardId}; node ${loggedName(state, former)}${lost} failed over to node ${loggedName(state, master)} with a config epoch of ${epoch}`,
+    `A failover occurred in shard ${former.shardId}; node ${nodeNameForLog(state, former)}${lost} failed over to node ${nodeNameForLog(state, master)} with a config epoch of ${epoch}`,
   );
   if (movesSlotsAtOnce(state.version))
     state.host.emit({ kind: 'slots-moved', from: former.id, to: master.id, slotCount, epoch });
@@ -108,13 +110,13 @@ function handOverOpenSlots(state: ClusterState, former: ClusterNode, master: Clu
     if (slots.length === 0) continue;
     state.host.log(
       'notice',
-      `A failover occurred in migration ${side} of ${slots.length} slot(s) to node ${loggedPlace(state, master)}.`,
+      `A failover occurred in migration ${side} of ${slots.length} slot(s) to node ${nodeAndShardForLog(state, master)}.`,
     );
   }
 }
 
 function leaveShard(state: ClusterState, sender: ClusterNode, master: ClusterNode | undefined): void {
-  const name = loggedName(state, sender);
+  const name = nodeNameForLog(state, sender);
   const slotCount = deleteSlotsOf(state, sender);
   state.host.log(
     'notice',
@@ -128,7 +130,7 @@ function followClaimedMaster(state: ClusterState, sender: ClusterNode, master: C
   if (sender.replicaOf !== null) removeReplica(sender.replicaOf, sender);
   host.log(
     'notice',
-    `Node ${loggedName(state, sender)} is now a replica of node ${loggedPlace(state, master)}`,
+    `Node ${nodeNameForLog(state, sender)} is now a replica of node ${nodeAndShardForLog(state, master)}`,
   );
   addReplica(master, sender);
   sender.replicaOf = master;
@@ -140,10 +142,15 @@ function followClaimedMaster(state: ClusterState, sender: ClusterNode, master: C
       `I'm a sub-replica! Reconfiguring myself as a replica of ${grandmaster.id} from ${mine.id}`,
     );
     setMyMaster(state, grandmaster, { afresh: !isInSameShard(grandmaster, myself) });
-    state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG | Todo.BROADCAST);
+    state.doBeforeSleep(
+      BeforeSleepFlag.SAVE_CONFIG |
+        BeforeSleepFlag.UPDATE_STATE |
+        BeforeSleepFlag.FSYNC_CONFIG |
+        BeforeSleepFlag.BROADCAST,
+    );
   }
   setShardId(state, sender, master.shardId);
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
 }
 
 function takeClaimedSlots(

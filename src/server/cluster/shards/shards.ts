@@ -1,6 +1,6 @@
 /** Shard membership: a master and its replicas share a shard id (cluster.c, clusterAddNodeToShard and updateShardId). */
 import { since } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { topMasterOf } from './top-master.js';
 
@@ -36,14 +36,14 @@ export function setShardId(state: ClusterState, node: ClusterNode, shardId: stri
   // The shard ids of this replica and its master can differ after an upgrade from a release without shard ids.
   if (node !== myself && myself.replicaOf === node && myself.shardId !== shardId) {
     moveToShard(state, myself, shardId);
-    state.doBeforeSleep(Todo.FSYNC_CONFIG);
+    state.doBeforeSleep(BeforeSleepFlag.FSYNC_CONFIG);
   }
 }
 
 function moveToShard(state: ClusterState, node: ClusterNode, shardId: string): void {
   node.shardId = shardId;
   joinShard(state, node);
-  state.doBeforeSleep(Todo.SAVE_CONFIG);
+  state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
 }
 
 export function isInSameShard(one: ClusterNode, other: ClusterNode): boolean {

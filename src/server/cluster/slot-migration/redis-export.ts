@@ -1,17 +1,22 @@
 /** The source's side of a Redis slot migration. redis-migrations.ts describes the steps. */
 import { lengthOfPieces } from '../../resp/pieces.js';
 import { requestPieces } from '../../resp/request-encoder.js';
-import { shifted } from '../../time/seconds.js';
+import { shiftTimestamp } from '../../time/seconds.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { Holds } from './holds.js';
-import type { Argv, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
-import { MigrationTask, syncSlots, syncWordOf, type TaskWhat } from './redis-task.js';
-import { hasSlot, printRanges, slotsOf } from './slot-ranges.js';
+import type { Argv, MigrationCommandReceiver, MigrationHost, MigrationSession } from './migration-host.js';
+import type { MigrationPausePoints } from './pause-points.js';
+import {
+  encodeSyncSlots,
+  MigrationTask,
+  type MigrationTaskSpec,
+  syncSlotsSubcommandOf,
+} from './redis-task.js';
+import { formatSlotRanges, hasSlot, slotsInRanges } from './slot-ranges.js';
 
 const DEFAULT_MAX_LAG = 1024 * 1024;
 const DEFAULT_PAUSE_MS = 10_000;
 
-export class ExportTask extends MigrationTask implements MigrationInput {
+export class ExportTask extends MigrationTask implements MigrationCommandReceiver {
   readonly operation = 'migrate';
   readonly #destination: ClusterNode;
   readonly #session: MigrationSession;
@@ -30,9 +35,9 @@ export class ExportTask extends MigrationTask implements MigrationInput {
 
   constructor(
     host: MigrationHost,
-    holds: Holds,
+    holds: MigrationPausePoints,
     destination: ClusterNode,
-    what: TaskWhat,
+    what: MigrationTaskSpec,
     session: MigrationSession,
     onPauseEnded: () => void,
   ) {
@@ -50,7 +55,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
   start(): void {
     const { host } = this;
     const keys = host.countKeys(this.what.ranges);
-    this.log(`started for slots: ${printRanges(this.what.ranges)} (keys at start: ${keys})`);
+    this.log(`started for slots: ${formatSlotRanges(this.what.ranges)} (keys at start: ${keys})`);
     this.#snapshotEndsAtMs = host.nowMs() + host.saveTimeMs(keys);
     // The snapshot is taken now, as a forked child would see the keys.
     for (const argv of host.snapshot(this.what.ranges)) {
@@ -63,9 +68,9 @@ export class ExportTask extends MigrationTask implements MigrationInput {
 
   override shiftTime(byMs: number): void {
     super.shiftTime(byMs);
-    this.#snapshotEndsAtMs = shifted(this.#snapshotEndsAtMs, byMs);
-    this.#pausedAtMs = shifted(this.#pausedAtMs, byMs);
-    this.#silentSinceMs = shifted(this.#silentSinceMs, byMs);
+    this.#snapshotEndsAtMs = shiftTimestamp(this.#snapshotEndsAtMs, byMs);
+    this.#pausedAtMs = shiftTimestamp(this.#pausedAtMs, byMs);
+    this.#silentSinceMs = shiftTimestamp(this.#silentSinceMs, byMs);
   }
 
   proceed(): void {
@@ -91,7 +96,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
   }
 
   receive(argv: Argv): void {
-    if (syncWordOf(argv) !== 'ack') return;
+    if (syncSlotsSubcommandOf(argv) !== 'ack') return;
     this.#silentSinceMs = this.host.nowMs();
     this.#acknowledged = Number(argv[4] ?? 0);
     if (this.state === 'send-stream') this.step(() => this.#prepareHandoff());
@@ -112,11 +117,11 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     if (this.isFinished) return;
     const { myself, slots } = this.host.state;
     const owners = new Set<ClusterNode | null>();
-    for (const slot of slotsOf(this.what.ranges)) owners.add(slots.ownerOf(slot));
+    for (const slot of slotsInRanges(this.what.ranges)) owners.add(slots.ownerOf(slot));
     const [owner] = owners;
     if (owners.size === 1 && owner === myself && myself.isMaster) return;
     if (owners.size === 1 && owner === this.#destination) {
-      this.log(`completed for slots: ${printRanges(this.what.ranges)}`);
+      this.log(`completed for slots: ${formatSlotRanges(this.what.ranges)}`);
       this.#end();
       if (myself.isMaster) this.host.trim(this.what.ranges);
       this.enter('completed');
@@ -157,7 +162,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     this.#silentSinceMs = this.host.nowMs();
     this.enter('send-stream');
     for (const argv of pending) this.#send(argv);
-    this.#session.sendRaw(syncSlots('SNAPSHOT-EOF'));
+    this.#session.sendRaw(encodeSyncSlots('SNAPSHOT-EOF'));
   }
 
   #send(argv: Argv): void {
@@ -190,7 +195,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
 
   #endStream(): void {
     if (this.state !== 'handoff' || this.#lag > 0) return;
-    this.#session.sendRaw(syncSlots('STREAM-EOF'));
+    this.#session.sendRaw(encodeSyncSlots('STREAM-EOF'));
     this.enter('stream-eof');
   }
 }

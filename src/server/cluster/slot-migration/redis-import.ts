@@ -1,12 +1,18 @@
 /** The destination's side of a Redis slot migration, which CLUSTER MIGRATION IMPORT starts. */
 import { encodeRequest } from '../../resp/request-encoder.js';
-import { shifted } from '../../time/seconds.js';
+import { shiftTimestamp } from '../../time/seconds.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { Holds } from './holds.js';
-import type { Argv, MigrationHost, MigrationStream } from './ports.js';
-import { MigrationTask, syncSlots, syncWordOf, type TaskState, type TaskWhat } from './redis-task.js';
-import { AnswerReader } from './request-reader.js';
-import { printRanges, slotsOf } from './slot-ranges.js';
+import type { Argv, MigrationHost, MigrationStream } from './migration-host.js';
+import type { MigrationPausePoints } from './pause-points.js';
+import {
+  encodeSyncSlots,
+  MigrationTask,
+  type MigrationTaskSpec,
+  syncSlotsSubcommandOf,
+  type TaskState,
+} from './redis-task.js';
+import { MigrationInputReader } from './request-reader.js';
+import { formatSlotRanges, slotsInRanges } from './slot-ranges.js';
 import { takeOverSlots } from './takeover.js';
 
 const RETRY_AFTER_MS = 1000;
@@ -18,22 +24,27 @@ export class ImportTask extends MigrationTask {
   readonly operation = 'import';
   #source: ClusterNode;
   #stream: MigrationStream | null = null;
-  #reader: AnswerReader;
+  #reader: MigrationInputReader;
   #received: Argv[] = [];
   /** The offset that ACK reports. Both ends count commands, not bytes. */
   #offset = 0;
   #retryAtMs = 0;
   #lastInputMs = 0;
 
-  constructor(host: MigrationHost, holds: Holds, source: ClusterNode, what: TaskWhat) {
+  constructor(
+    host: MigrationHost,
+    holds: MigrationPausePoints,
+    source: ClusterNode,
+    what: MigrationTaskSpec,
+  ) {
     super(host, holds, what, 'connecting');
     this.#source = source;
     this.#reader = this.#newReader();
-    this.log(`created: src=${what.source}, dest=${what.destination}, slots=${printRanges(what.ranges)}`);
+    this.log(`created: src=${what.source}, dest=${what.destination}, slots=${formatSlotRanges(what.ranges)}`);
   }
 
   start(): void {
-    this.log(`started for slots: ${printRanges(this.what.ranges)}`);
+    this.log(`started for slots: ${formatSlotRanges(this.what.ranges)}`);
     this.startedAtMs = this.host.nowMs();
     this.enter('connecting');
     this.step(() => this.#connect());
@@ -41,8 +52,8 @@ export class ImportTask extends MigrationTask {
 
   override shiftTime(byMs: number): void {
     super.shiftTime(byMs);
-    this.#retryAtMs = shifted(this.#retryAtMs, byMs);
-    this.#lastInputMs = shifted(this.#lastInputMs, byMs);
+    this.#retryAtMs = shiftTimestamp(this.#retryAtMs, byMs);
+    this.#lastInputMs = shiftTimestamp(this.#lastInputMs, byMs);
   }
 
   proceed(): void {
@@ -73,7 +84,9 @@ export class ImportTask extends MigrationTask {
       this.cancel('switching to replica');
       return;
     }
-    const [owner, ...others] = new Set([...slotsOf(this.what.ranges)].map((slot) => slots.ownerOf(slot)));
+    const [owner, ...others] = new Set(
+      [...slotsInRanges(this.what.ranges)].map((slot) => slots.ownerOf(slot)),
+    );
     if (owner === this.#source && others.length === 0) return;
     if (owner == null || owner === myself || others.length > 0) {
       this.cancel('slots configuration updated');
@@ -118,8 +131,8 @@ export class ImportTask extends MigrationTask {
     stream?.close();
   }
 
-  #newReader(): AnswerReader {
-    return new AnswerReader(
+  #newReader(): MigrationInputReader {
+    return new MigrationInputReader(
       (line) => this.step(() => this.#onAnswer(line)),
       (argv) => this.#onCommand(argv),
     );
@@ -171,7 +184,10 @@ export class ImportTask extends MigrationTask {
   /** Identifies this node. Knowing the source's shard id shows that it belongs to the cluster. */
   #introduce(): void {
     const { myself } = this.host.state;
-    this.#ask(syncSlots('CONF', 'NODE-ID', myself.id, 'SHARD-ID', this.#source.shardId), 'handshake-reply');
+    this.#ask(
+      encodeSyncSlots('CONF', 'NODE-ID', myself.id, 'SHARD-ID', this.#source.shardId),
+      'handshake-reply',
+    );
   }
 
   #ask(request: string, state: TaskState): void {
@@ -190,14 +206,14 @@ export class ImportTask extends MigrationTask {
       this.#introduce();
     } else if (this.state === 'handshake-reply') {
       const ranges = this.what.ranges.flatMap(([first, last]) => [String(first), String(last)]);
-      this.#ask(syncSlots('SYNC', this.what.id, ...ranges), 'syncslots-reply');
+      this.#ask(encodeSyncSlots('SYNC', this.what.id, ...ranges), 'syncslots-reply');
     } else {
       this.enter('accumulate-buffer');
     }
   }
 
   #onCommand(argv: Argv): void {
-    const word = syncWordOf(argv);
+    const word = syncSlotsSubcommandOf(argv);
     if (word === null) {
       this.#received.push(argv);
       this.#offset++;
@@ -217,7 +233,7 @@ export class ImportTask extends MigrationTask {
   }
 
   #acknowledge(): void {
-    this.#stream?.write(syncSlots('ACK', this.state, String(this.#offset)));
+    this.#stream?.write(encodeSyncSlots('ACK', this.state, String(this.#offset)));
   }
 
   #takeOver(): void {
@@ -229,7 +245,7 @@ export class ImportTask extends MigrationTask {
     this.lastError = '';
     this.#leave();
     const imported = this.host.countKeys(this.what.ranges) - keys;
-    this.log(`completed for slots: ${printRanges(this.what.ranges)} (imported ${imported} keys)`);
+    this.log(`completed for slots: ${formatSlotRanges(this.what.ranges)} (imported ${imported} keys)`);
     this.enter('completed');
   }
 }

@@ -6,10 +6,11 @@
  * then claims the slots with the greatest config epoch. When the source sees that claim, it resumes writes and deletes
  * its keys.
  */
+
+import type { SlotMigrationsApi } from '../cluster-host.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { SlotMigrationsPort } from '../ports.js';
-import { Holds, type LatestMigration, NO_MIGRATION } from './holds.js';
-import type { MigrationHost, MigrationSession } from './ports.js';
+import type { MigrationHost, MigrationSession } from './migration-host.js';
+import { MigrationPausePoints, type MigrationStatus, NO_MIGRATION } from './pause-points.js';
 import { ExportTask } from './redis-export.js';
 import { ImportTask } from './redis-import.js';
 import type { MigrationTask } from './redis-task.js';
@@ -19,9 +20,9 @@ const ID_LENGTH = 40;
 /** How many finished tasks STATUS reports by default. */
 const DEFAULT_MAX_FINISHED = 32;
 
-export class RedisMigrations implements SlotMigrationsPort {
+export class RedisMigrations implements SlotMigrationsApi {
   readonly family = 'redis';
-  readonly holds = new Holds();
+  readonly holds = new MigrationPausePoints();
   readonly #host: MigrationHost;
   /** The tasks, newest first. */
   readonly #tasks: MigrationTask[] = [];
@@ -64,7 +65,7 @@ export class RedisMigrations implements SlotMigrationsPort {
   }
 
   /** The status of the slot's latest migration, for tests. */
-  latestOf(slot: number): LatestMigration {
+  latestOf(slot: number): MigrationStatus {
     const task = this.#tasks.find(({ what }) => hasSlot(what.ranges, slot));
     if (task === undefined) return NO_MIGRATION;
     const { state, isFinished, lastError } = task;

@@ -3,9 +3,9 @@
  * STATUS. https://redis.io/docs/latest/commands/cluster-migration/
  */
 import { encodeRequest } from '../../resp/request-encoder.js';
-import type { Holds } from './holds.js';
-import type { Argv, MigrationHost } from './ports.js';
-import { printRanges, type SlotRange } from './slot-ranges.js';
+import type { Argv, MigrationHost } from './migration-host.js';
+import type { MigrationPausePoints } from './pause-points.js';
+import { formatSlotRanges, type SlotRange } from './slot-ranges.js';
 
 export type TaskState =
   // States of the destination
@@ -38,7 +38,7 @@ const CHANNEL_STATES: Partial<Record<TaskState, string>> = {
   'stream-eof': 'completed',
 };
 
-export interface TaskWhat {
+export interface MigrationTaskSpec {
   readonly id: string;
   readonly ranges: readonly SlotRange[];
   /** The node ids of the source and the destination. */
@@ -48,7 +48,7 @@ export interface TaskWhat {
 
 export abstract class MigrationTask {
   abstract readonly operation: 'import' | 'migrate';
-  what: TaskWhat;
+  what: MigrationTaskSpec;
   createdAtMs: number;
   startedAtMs: number;
   /** When the task ended; -1 until then. */
@@ -59,9 +59,9 @@ export abstract class MigrationTask {
   /** How long this task paused writes; 0 until it ends. */
   writePauseMs = 0;
   protected readonly host: MigrationHost;
-  protected readonly holds: Holds;
+  protected readonly holds: MigrationPausePoints;
 
-  constructor(host: MigrationHost, holds: Holds, what: TaskWhat, state: TaskState) {
+  constructor(host: MigrationHost, holds: MigrationPausePoints, what: MigrationTaskSpec, state: TaskState) {
     this.host = host;
     this.holds = holds;
     this.what = what;
@@ -101,7 +101,7 @@ export abstract class MigrationTask {
       kind: 'slot-migration',
       name: this.what.id,
       operation: this.operation === 'migrate' ? 'export' : 'import',
-      slots: printRanges(this.what.ranges),
+      slots: formatSlotRanges(this.what.ranges),
       state,
       message: this.lastError,
     });
@@ -122,12 +122,12 @@ export abstract class MigrationTask {
   }
 }
 
-export function syncSlots(...words: readonly string[]): string {
+export function encodeSyncSlots(...words: readonly string[]): string {
   return encodeRequest(['CLUSTER', 'SYNCSLOTS', ...words]);
 }
 
 /** The word after CLUSTER SYNCSLOTS in lowercase; null for any other command. */
-export function syncWordOf(argv: Argv): string | null {
+export function syncSlotsSubcommandOf(argv: Argv): string | null {
   const isSync = argv[0]?.toLowerCase() === 'cluster' && argv[1]?.toLowerCase() === 'syncslots';
   return isSync ? (argv[2]?.toLowerCase() ?? '') : null;
 }

@@ -1,9 +1,9 @@
 /** Parses the input of an outgoing migration connection: first one-line replies, then commands. */
 import { asBuffer, type ByteString } from '../../resp/byte-string.js';
 import { RequestDecoder } from '../../resp/request-decoder.js';
-import type { Argv } from './ports.js';
+import type { Argv } from './migration-host.js';
 
-export class AnswerReader {
+export class MigrationInputReader {
   readonly #onLine: (line: ByteString) => void;
   readonly #onCommand: (argv: Argv) => void;
   readonly #decoder = new RequestDecoder();

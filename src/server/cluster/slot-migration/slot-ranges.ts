@@ -15,10 +15,10 @@ export function overlappingRange(
 }
 
 /** Formats ranges as in `3300-3300 5000-5001`. */
-export function printRanges(ranges: readonly SlotRange[]): string {
+export function formatSlotRanges(ranges: readonly SlotRange[]): string {
   return ranges.map(([first, last]) => `${first}-${last}`).join(' ');
 }
 
-export function* slotsOf(ranges: readonly SlotRange[]): Generator<number> {
+export function* slotsInRanges(ranges: readonly SlotRange[]): Generator<number> {
   for (const [first, last] of ranges) for (let slot = first; slot <= last; slot++) yield slot;
 }

@@ -6,14 +6,14 @@
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
-import { shifted } from '../../time/seconds.js';
+import { shiftTimestamp } from '../../time/seconds.js';
 import { MANUAL_FAILOVER_PAUSE_FACTOR, MANUAL_FAILOVER_TIMEOUT_MS } from '../constants.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { Holds } from './holds.js';
-import type { Argv, MigrationHost, MigrationStream } from './ports.js';
-import { AnswerReader } from './request-reader.js';
-import { hasSlot, type SlotRange, slotsOf } from './slot-ranges.js';
-import { type Outcome, SlotMigrationJob } from './valkey-job.js';
+import type { Argv, MigrationHost, MigrationStream } from './migration-host.js';
+import type { MigrationPausePoints } from './pause-points.js';
+import { MigrationInputReader } from './request-reader.js';
+import { hasSlot, type SlotRange, slotsInRanges } from './slot-ranges.js';
+import { type JobOutcome, SlotMigrationJob } from './valkey-job.js';
 
 const logsRemaining = since({ valkey: '9.1.0' });
 
@@ -24,7 +24,7 @@ export class SlotExport extends SlotMigrationJob {
   readonly operation = 'EXPORT';
   readonly #target: ClusterNode;
   readonly #onPauseEnded: () => void;
-  readonly #reader = new AnswerReader(
+  readonly #reader = new MigrationInputReader(
     (line) => this.#step(() => this.#onAnswer(line)),
     (argv) => this.#onCommand(argv),
   );
@@ -40,7 +40,7 @@ export class SlotExport extends SlotMigrationJob {
 
   constructor(
     host: MigrationHost,
-    holds: Holds,
+    holds: MigrationPausePoints,
     target: ClusterNode,
     what: { readonly name: string; readonly ranges: readonly SlotRange[] },
     onPauseEnded: () => void,
@@ -64,8 +64,8 @@ export class SlotExport extends SlotMigrationJob {
 
   override shiftTime(byMs: number, byS: number): void {
     super.shiftTime(byMs, byS);
-    this.pausedUntilMs = shifted(this.pausedUntilMs, byMs);
-    this.#snapshotEndsAtMs = shifted(this.#snapshotEndsAtMs, byMs);
+    this.pausedUntilMs = shiftTimestamp(this.pausedUntilMs, byMs);
+    this.#snapshotEndsAtMs = shiftTimestamp(this.#snapshotEndsAtMs, byMs);
     this.#belowSoftLimitAtS += byS;
   }
 
@@ -102,7 +102,7 @@ export class SlotExport extends SlotMigrationJob {
   /** Sends the ACK that keeps the target from timing out. It is called once a second. */
   sendAck(): void {
     // Valkey's child process keeps the target from timing out by sending keys. Here, an ACK does that.
-    if (this.state === 'snapshotting') this.#stream?.write(syncSlots('ACK'));
+    if (this.state === 'snapshotting') this.#stream?.write(encodeValkeySyncSlots('ACK'));
     const isReady = this.state === 'waiting-to-snapshot' || this.state === 'replicating';
     if (isReady || this.state === 'waiting-to-pause' || this.state === 'failover-paused') this.#send('ACK');
   }
@@ -123,7 +123,7 @@ export class SlotExport extends SlotMigrationJob {
     if (!this.isInProgress) return;
     const { myself, slots } = this.host.state;
     const owners = new Set<ClusterNode | null>();
-    for (const slot of slotsOf(this.ranges)) owners.add(slots.ownerOf(slot));
+    for (const slot of slotsInRanges(this.ranges)) owners.add(slots.ownerOf(slot));
     const [owner] = owners;
     if (owners.size === 1 && owner === myself && myself.isMaster) return;
     if (owners.size === 1 && owner === this.#target) {
@@ -138,7 +138,7 @@ export class SlotExport extends SlotMigrationJob {
     this.finish('failed', 'Slots are no longer owned by myself');
   }
 
-  finish(outcome: Outcome, message = ''): void {
+  finish(outcome: JobOutcome, message = ''): void {
     this.message = message;
     this.pausedUntilMs = 0;
     this.#onPauseEnded();
@@ -233,7 +233,7 @@ export class SlotExport extends SlotMigrationJob {
       this.#pending.push(...requestPieces(argv));
     }
     this.#selectedDb ??= 0;
-    this.#pending.push(syncSlots('SNAPSHOT-EOF'));
+    this.#pending.push(encodeValkeySyncSlots('SNAPSHOT-EOF'));
     this.#step(() => this.#endSnapshot());
   }
 
@@ -322,7 +322,7 @@ export class SlotExport extends SlotMigrationJob {
   }
 
   #send(subcommand: string): void {
-    this.#write(syncSlots(subcommand));
+    this.#write(encodeValkeySyncSlots(subcommand));
   }
 
   #write(bytes: ByteString): void {
@@ -346,6 +346,6 @@ export class SlotExport extends SlotMigrationJob {
   }
 }
 
-export function syncSlots(subcommand: string): ByteString {
+export function encodeValkeySyncSlots(subcommand: string): ByteString {
   return encodeRequest(['CLUSTER', 'SYNCSLOTS', subcommand]);
 }

@@ -2,13 +2,19 @@
 
 import { ownValue } from '../../../base/own-values.js';
 import { encodeRequest } from '../../resp/request-encoder.js';
-import { Todo } from '../cluster-state.js';
+import { BeforeSleepFlag } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { Holds } from './holds.js';
-import type { Argv, Importer, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
-import { type SlotRange, slotsOf } from './slot-ranges.js';
+import type {
+  Argv,
+  ImportCommandRunner,
+  MigrationCommandReceiver,
+  MigrationHost,
+  MigrationSession,
+} from './migration-host.js';
+import type { MigrationPausePoints } from './pause-points.js';
+import { type SlotRange, slotsInRanges } from './slot-ranges.js';
 import { takeOverSlots } from './takeover.js';
-import { type Outcome, SlotMigrationJob } from './valkey-job.js';
+import { type JobOutcome, SlotMigrationJob } from './valkey-job.js';
 
 interface ImportWhat {
   readonly name: string;
@@ -21,13 +27,13 @@ const FAILURES = {
 } as const;
 
 /** Keys are stored and replicated as they arrive, hidden until the takeover, and deleted if the import fails. */
-export class SlotImport extends SlotMigrationJob implements MigrationInput {
+export class SlotImport extends SlotMigrationJob implements MigrationCommandReceiver {
   readonly operation = 'IMPORT';
   readonly #source: ClusterNode | null;
   readonly #session: MigrationSession | null;
   readonly clientFlag = 'i';
   readonly #onEnded: () => void;
-  #importer: Importer | null = null;
+  #importer: ImportCommandRunner | null = null;
   /** The commands that arrived while the dataset could not be changed. */
   #waiting: Argv[] = [];
   #lastInputS: number;
@@ -38,7 +44,7 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
    */
   constructor(
     host: MigrationHost,
-    holds: Holds,
+    holds: MigrationPausePoints,
     source: ClusterNode | null,
     what: ImportWhat,
     session: MigrationSession | null,
@@ -128,7 +134,7 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
       this.finish('failed', 'A failover occurred during slot import');
       return;
     }
-    for (const slot of slotsOf(this.ranges)) {
+    for (const slot of slotsInRanges(this.ranges)) {
       const owner = slots.ownerOf(slot);
       if (owner === this.#source) continue;
       this.finish(
@@ -141,14 +147,14 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
     }
   }
 
-  finish(outcome: Outcome, message = ''): void {
+  finish(outcome: JobOutcome, message = ''): void {
     this.message = message;
     if (outcome === 'success' || !this.host.state.myself.isMaster) this.#end(outcome);
     else if (this.host.isLoading) this.#cleanUp();
     else {
       // Replicas are told of the failure only after the imported keys are deleted.
       this.enter('cleaning-up');
-      this.host.state.doBeforeSleep(Todo.HANDLE_SLOT_MIGRATION);
+      this.host.state.doBeforeSleep(BeforeSleepFlag.HANDLE_SLOT_MIGRATION);
       this.#leaveSession();
     }
   }
@@ -156,12 +162,12 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   #cleanUp(): void {
     const { myself, slots, host } = this.host.state;
     this.host.log('notice', `Cleaning up slot migration ${this.description} after failed`);
-    for (const slot of slotsOf(this.ranges))
+    for (const slot of slotsInRanges(this.ranges))
       if (slots.ownerOf(slot) !== myself) host.keys.deleteKeysInSlot(slot);
     this.#end('failed');
   }
 
-  #end(outcome: Outcome): void {
+  #end(outcome: JobOutcome): void {
     this.enter(outcome);
     this.#onEnded();
     this.#leaveSession();

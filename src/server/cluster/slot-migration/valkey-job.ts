@@ -2,11 +2,11 @@
  * The base class for both ends of a slot migration in Valkey 9 (slotMigrationJob of cluster_migrateslots.c).
  */
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { Holds } from './holds.js';
-import type { MigrationHost } from './ports.js';
-import { printRanges, type SlotRange } from './slot-ranges.js';
+import type { MigrationHost } from './migration-host.js';
+import type { MigrationPausePoints } from './pause-points.js';
+import { formatSlotRanges, type SlotRange } from './slot-ranges.js';
 
-export type Outcome = 'success' | 'failed' | 'cancelled';
+export type JobOutcome = 'success' | 'failed' | 'cancelled';
 
 export type ExportState =
   | 'connecting'
@@ -30,14 +30,14 @@ export type ImportState =
   | 'cleaning-up'
   | 'occurring-on-primary';
 
-export type JobState = ExportState | ImportState | Outcome;
+export type JobState = ExportState | ImportState | JobOutcome;
 
-export interface JobNodes {
+export interface JobSourceAndTarget {
   readonly source: string;
   readonly target: string;
 }
 
-const OUTCOMES: ReadonlySet<string> = new Set<Outcome>(['success', 'failed', 'cancelled']);
+const OUTCOMES: ReadonlySet<string> = new Set<JobOutcome>(['success', 'failed', 'cancelled']);
 
 export abstract class SlotMigrationJob {
   abstract readonly operation: 'EXPORT' | 'IMPORT';
@@ -47,7 +47,7 @@ export abstract class SlotMigrationJob {
    * The ids of the source and the target; null for an import that this node follows as a replica, or has loaded from a
    * file.
    */
-  nodes: JobNodes | null;
+  nodes: JobSourceAndTarget | null;
   /** The job's timestamps, in Unix seconds. */
   createdAtS: number;
   updatedAtS: number;
@@ -55,14 +55,14 @@ export abstract class SlotMigrationJob {
   message = '';
   state: JobState;
   protected readonly host: MigrationHost;
-  protected readonly holds: Holds;
+  protected readonly holds: MigrationPausePoints;
   readonly #other: ClusterNode | null;
 
   constructor(
     host: MigrationHost,
-    holds: Holds,
+    holds: MigrationPausePoints,
     what: { readonly name: string; readonly ranges: readonly SlotRange[]; readonly state: JobState },
-    nodes: JobNodes | null,
+    nodes: JobSourceAndTarget | null,
     other: ClusterNode | null,
   ) {
     this.host = host;
@@ -92,14 +92,14 @@ export abstract class SlotMigrationJob {
     const kind = this.operation === 'EXPORT' ? 'target_node' : 'source_node';
     const name = this.#other?.nodename ?? '';
     const human = name === '' ? '' : `, ${kind}_human_name: ${name}`;
-    return `{name: ${this.name}, operation: ${this.operation.toLowerCase()}, ${kind}_id: ${this.#other?.id ?? 'unknown'}${human}, slots: ${printRanges(this.ranges)}}`;
+    return `{name: ${this.name}, operation: ${this.operation.toLowerCase()}, ${kind}_id: ${this.#other?.id ?? 'unknown'}${human}, slots: ${formatSlotRanges(this.ranges)}}`;
   }
 
   /** Advances the job. The cron calls it, and beforeSleep() on request. */
   abstract proceed(): void;
   abstract onOwnershipChanged(): void;
   /** Ends the job, and releases its connection and any write pause. A failed import may first clean up. */
-  abstract finish(outcome: Outcome, message?: string): void;
+  abstract finish(outcome: JobOutcome, message?: string): void;
 
   /** @param byS the same shift, for the timestamps that are in whole seconds. */
   shiftTime(_byMs: number, byS: number): void {
@@ -121,7 +121,7 @@ export abstract class SlotMigrationJob {
       kind: 'slot-migration',
       name: this.name,
       operation: this.operation === 'EXPORT' ? 'export' : 'import',
-      slots: printRanges(this.ranges),
+      slots: formatSlotRanges(this.ranges),
       state,
       message: this.message,
     });

@@ -6,14 +6,15 @@
  * to pause writes, so that none is lost, and then asks for the slots. Once the source grants them, the target claims
  * them with the greatest config epoch. The source resumes writes when it sees that claim.
  */
+
+import type { SlotMigrationsApi } from '../cluster-host.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import type { SlotMigrationsPort } from '../ports.js';
-import { Holds, type LatestMigration, NO_MIGRATION } from './holds.js';
-import type { MigrationHost, MigrationSession } from './ports.js';
+import type { MigrationHost, MigrationSession } from './migration-host.js';
+import { MigrationPausePoints, type MigrationStatus, NO_MIGRATION } from './pause-points.js';
 import { hasSlot, type SlotRange } from './slot-ranges.js';
 import { SlotExport } from './valkey-export.js';
 import { SlotImport } from './valkey-import.js';
-import type { Outcome, SlotMigrationJob } from './valkey-job.js';
+import type { JobOutcome, SlotMigrationJob } from './valkey-job.js';
 
 const NAME_LENGTH = 40;
 const DEFAULT_LOG_LENGTH = 1000;
@@ -23,9 +24,9 @@ export interface ExportRequest {
   readonly target: ClusterNode;
 }
 
-export class ValkeyMigrations implements SlotMigrationsPort {
+export class ValkeyMigrations implements SlotMigrationsApi {
   readonly family = 'valkey';
-  readonly holds = new Holds();
+  readonly holds = new MigrationPausePoints();
   readonly #host: MigrationHost;
   /** The jobs, newest first. */
   readonly #jobs: SlotMigrationJob[] = [];
@@ -67,7 +68,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
   }
 
   /** The status of the slot's latest migration, for tests. */
-  latestOf(slot: number): LatestMigration {
+  latestOf(slot: number): MigrationStatus {
     const job = this.#jobs.find(({ ranges }) => hasSlot(ranges, slot));
     if (job === undefined) return NO_MIGRATION;
     const { state, isFinished, message } = job;
@@ -120,7 +121,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
   }
 
   /** CLUSTER SYNCSLOTS FINISH, from our master. @returns false when there is no such migration. */
-  finish(name: string, outcome: Outcome, message: string): boolean {
+  finish(name: string, outcome: JobOutcome, message: string): boolean {
     const job = this.#jobs.find((each) => each.name === name);
     job?.finish(outcome, message);
     return job !== undefined;

@@ -3,32 +3,32 @@
  * and `<slot>><target>,` for a migrating one (cluster_legacy.c, clusterEncodeOpenSlotsAuxField).
  */
 
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { NODE_ID_LENGTH } from '../constants.js';
 import { ClusterNode } from '../membership/cluster-node.js';
 import { isSlot } from './slot-assignment.js';
-import { movesReplicasToo } from './slot-commands.js';
+import { replicatesSetSlot } from './slot-commands.js';
 
 const OPEN_SLOT = new RegExp(`(\\d+)([<>])(.{${NODE_ID_LENGTH}}),`, 'gs');
 
 /** The encoded open slots; null if no slot is open, or the release does not replicate open slots. */
-export function openSlotsText({ version, slots }: ClusterState): string | null {
+export function encodeOpenSlots({ version, slots }: ClusterState): string | null {
   const { importingFrom, migratingTo } = slots;
-  if (!movesReplicasToo(version) || importingFrom.size + migratingTo.size === 0) return null;
+  if (!replicatesSetSlot(version) || importingFrom.size + migratingTo.size === 0) return null;
   const list = (open: ReadonlyMap<number, ClusterNode>, sign: string) =>
     [...open].map(([slot, { id }]) => `${slot}${sign}${id},`).join('');
   return list(importingFrom, '<') + list(migratingTo, '>');
 }
 
 /** Applies the master's open slots on a replica. */
-export function takeOpenSlots(state: ClusterState, text: string): void {
-  if (!movesReplicasToo(state.version)) return;
+export function applyOpenSlots(state: ClusterState, text: string): void {
+  if (!replicatesSetSlot(state.version)) return;
   for (const [, digits, sign, id] of text.matchAll(OPEN_SLOT)) {
     const slot = Number(digits);
     if (!isSlot(slot)) return;
     const open = sign === '<' ? state.slots.importingFrom : state.slots.migratingTo;
     open.set(slot, nodeOf(state, id!));
-    state.doBeforeSleep(Todo.SAVE_CONFIG);
+    state.doBeforeSleep(BeforeSleepFlag.SAVE_CONFIG);
   }
 }
 

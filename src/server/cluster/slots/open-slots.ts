@@ -3,18 +3,19 @@
  * Valkey 8.0, whose replicas also know these slots (cluster_legacy.c, clusterUpdateSlotsConfigWith).
  */
 
-import { type ClusterState, Todo } from '../cluster-state.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
 import { bumpConfigEpoch } from '../failover/epochs.js';
-import { loggedName } from '../log/logged-name.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { isInSameShard } from '../shards/shards.js';
 import { addSlot, deleteSlot } from './slot-assignment.js';
 import type { SlotSet } from './slot-bitmap.js';
 
-const SAVE_AND_UPDATE = Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG;
+const SAVE_AND_UPDATE =
+  BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.FSYNC_CONFIG;
 
 /** Updates the migration state of a slot that has just passed to `claimer`. */
-export function followOpenSlot(state: ClusterState, claimer: ClusterNode, slot: number): void {
+export function updateOpenSlotOnClaim(state: ClusterState, claimer: ClusterNode, slot: number): void {
   const { host, myself } = state;
   const { migratingTo, importingFrom } = state.slots;
   const target = migratingTo.get(slot);
@@ -38,7 +39,7 @@ export function followOpenSlot(state: ClusterState, claimer: ClusterNode, slot: 
 }
 
 /** Updates the migration state of open slots that `owner` does not claim. */
-export function followUnclaimedSlots(
+export function updateUnclaimedOpenSlots(
   state: ClusterState,
   owner: ClusterNode,
   epoch: number,
@@ -73,5 +74,5 @@ export function followUnclaimedSlots(
 }
 
 function inShard(state: ClusterState, node: ClusterNode): string {
-  return `${loggedName(state, node)} in shard ${node.shardId}`;
+  return `${nodeNameForLog(state, node)} in shard ${node.shardId}`;
 }

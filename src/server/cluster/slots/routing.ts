@@ -18,10 +18,10 @@ import {
 import type { ErrorReply } from '../../resp/reply.js';
 import type { ClusterState } from '../cluster-state.js';
 import {
-  type ClusterAudience,
-  clientPort,
+  type AskingClient,
+  DEFAULT_ASKING_CLIENT,
   type EndpointConfig,
-  PLAIN_CLIENT,
+  portForClient,
   preferredEndpoint,
 } from '../describe/endpoint.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
@@ -185,14 +185,18 @@ function isReplicaOf(myself: ClusterNode, master: ClusterNode): boolean {
 export function redirectError(
   config: EndpointConfig,
   result: Exclude<RoutingResult, { readonly kind: 'local' }>,
-  audience: ClusterAudience = PLAIN_CLIENT,
+  askingClient: AskingClient = DEFAULT_ASKING_CLIENT,
 ): ErrorReply {
   switch (result.kind) {
     case 'moved':
     case 'ask': {
       const error = result.kind === 'moved' ? moved : ask;
       const { slot, node } = result;
-      return error(slot, preferredEndpoint(config, node, audience), clientPort(config, node, audience));
+      return error(
+        slot,
+        preferredEndpoint(config, node, askingClient),
+        portForClient(config, node, askingClient),
+      );
     }
     case 'crossslot':
       return CROSS_SLOT;
@@ -220,7 +224,7 @@ export interface BlockedRequest {
 export function redirectForBlockedClient(
   state: ClusterState,
   request: BlockedRequest,
-  audience: ClusterAudience = PLAIN_CLIENT,
+  askingClient: AskingClient = DEFAULT_ASKING_CLIENT,
 ): ErrorReply | null {
   // The wait ends even with cluster-allow-reads-when-down, because the write that would unblock it is refused.
   if (!state.ok) return CLUSTER_DOWN;
@@ -230,5 +234,5 @@ export function redirectForBlockedClient(
   if (owner === myself || slots.importingFrom.has(slot)) return null;
   if (owner === null) return HASH_SLOT_NOT_SERVED;
   if (request.readonlyMode && !request.isWrite && isReplicaOf(myself, owner)) return null;
-  return redirectError(state.host.config, { kind: 'moved', slot, node: owner }, audience);
+  return redirectError(state.host.config, { kind: 'moved', slot, node: owner }, askingClient);
 }

@@ -4,17 +4,17 @@
  */
 import { since } from '../../releases/since.js';
 import { broadcastPong } from '../bus/broadcast.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
-import { announcesEpochs, bumpConfigEpoch } from '../failover/epochs.js';
-import { loggedName } from '../log/logged-name.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
+import { broadcastsNewEpoch, bumpConfigEpoch } from '../failover/epochs.js';
+import { nodeNameForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import { announcesChanges, setMyMaster } from '../shards/roles.js';
+import { broadcastsRoleChanges, setMyMaster } from '../shards/roles.js';
 import { addSlot, deleteSlot, deleteSlotsOf } from './slot-assignment.js';
 
 /** CLUSTER SETSLOT is replicated. */
-export const movesReplicasToo = since({ valkey: '8.0.0' });
+export const replicatesSetSlot = since({ valkey: '8.0.0' });
 
-const SAVE_AND_UPDATE = Todo.SAVE_CONFIG | Todo.UPDATE_STATE;
+const SAVE_AND_UPDATE = BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE;
 
 /** CLUSTER ADDSLOTS and ADDSLOTSRANGE. */
 export function addSlotsToMyself(state: ClusterState, slots: Iterable<number>): void {
@@ -73,13 +73,13 @@ export function setSlotNode(state: ClusterState, slot: number, node: ClusterNode
   const { myMaster } = state;
   const isMyShardEmpty =
     former !== null && former === myMaster && former !== node && former.slots.count === 0;
-  if (isMyShardEmpty && (myself.isMaster || movesReplicasToo(state.version))) followSlot(state, node);
-  const isImported = node === myself || (node === myself.replicaOf && movesReplicasToo(state.version));
+  if (isMyShardEmpty && (myself.isMaster || replicatesSetSlot(state.version))) followSlot(state, node);
+  const isImported = node === myself || (node === myself.replicaOf && replicatesSetSlot(state.version));
   if (isImported && slots.importingFrom.delete(slot) && node === myself) {
     // A greater epoch makes other nodes accept the new owner, and an election per slot would be too slow.
-    const bumped = announcesChanges(state.version) ? 'ConfigEpoch' : 'configEpoch';
+    const bumped = broadcastsRoleChanges(state.version) ? 'ConfigEpoch' : 'configEpoch';
     if (bumpConfigEpoch(state)) host.log('notice', `${bumped} updated after importing slot ${slot}`);
-    if (announcesEpochs(state.version)) state.doBeforeSleep(Todo.BROADCAST);
+    if (broadcastsNewEpoch(state.version)) state.doBeforeSleep(BeforeSleepFlag.BROADCAST);
     else broadcastPong(state, 'all');
   }
   host.onSlotSet?.(slot);
@@ -89,18 +89,18 @@ export function setSlotNode(state: ClusterState, slot: number, node: ClusterNode
 /** Makes this node a replica of `owner`, which took its shard's last slot, if replica migration is allowed. */
 function followSlot(state: ClusterState, owner: ClusterNode): void {
   const { host, myself } = state;
-  const name = loggedName(state, owner);
+  const name = nodeNameForLog(state, owner);
   if (host.config['cluster-allow-replica-migration']) {
     host.log(
       'notice',
-      movesReplicasToo(state.version)
+      replicatesSetSlot(state.version)
         ? `Lost my last slot during slot migration. Reconfiguring myself as a replica of ${name} in shard ${owner.shardId}`
         : `Configuration change detected. Reconfiguring myself as a replica of ${name}`,
     );
     setMyMaster(state, owner, { afresh: true });
-    state.doBeforeSleep(Todo.FSYNC_CONFIG);
-    if (announcesChanges(state.version)) state.doBeforeSleep(Todo.BROADCAST);
-  } else if (myself.isMaster && movesReplicasToo(state.version)) {
+    state.doBeforeSleep(BeforeSleepFlag.FSYNC_CONFIG);
+    if (broadcastsRoleChanges(state.version)) state.doBeforeSleep(BeforeSleepFlag.BROADCAST);
+  } else if (myself.isMaster && replicatesSetSlot(state.version)) {
     host.log(
       'notice',
       `My last slot was migrated to node ${name} in shard ${owner.shardId}. I am now an empty primary.`,

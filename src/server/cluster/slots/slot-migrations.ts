@@ -1,7 +1,7 @@
 /** Chooses Redis's or Valkey's atomic slot migration, which differ in commands, states and protocol. */
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
-import type { MigrationHost } from '../slot-migration/ports.js';
+import type { MigrationHost } from '../slot-migration/migration-host.js';
 import { RedisMigrations } from '../slot-migration/redis-migrations.js';
 import { ValkeyMigrations } from '../slot-migration/valkey-migrations.js';
 

@@ -1,18 +1,19 @@
 /** Applies a master's claim of slots, and its effect on this node's role (cluster.c, clusterUpdateSlotsConfigWith; specification, "Hash slots configuration propagation and update rules"). */
 import { since } from '../../releases/since.js';
-import { type ClusterState, Todo } from '../cluster-state.js';
-import { loggedPlace } from '../log/logged-name.js';
+import { BeforeSleepFlag, type ClusterState } from '../cluster-state.js';
+import { nodeAndShardForLog } from '../log/logged-name.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
-import { followGrandmaster, setMyMaster } from '../shards/roles.js';
+import { followMasterOfMaster, setMyMaster } from '../shards/roles.js';
 import { isInSameShard } from '../shards/shards.js';
-import { followOpenSlot, followUnclaimedSlots } from './open-slots.js';
+import { updateOpenSlotOnClaim, updateUnclaimedOpenSlots } from './open-slots.js';
 import { addSlotRange, deleteSlotRange } from './slot-assignment.js';
 import { type SlotSet, slotsIn } from './slot-bitmap.js';
 
 /** Migrating and importing slots survive a failover of the source or the target. */
-export const followsOpenSlots = since({ valkey: '8.0.0' });
+export const keepsOpenSlotsOnFailover = since({ valkey: '8.0.0' });
 
-const SAVE_AND_UPDATE = Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG;
+const SAVE_AND_UPDATE =
+  BeforeSleepFlag.SAVE_CONFIG | BeforeSleepFlag.UPDATE_STATE | BeforeSleepFlag.FSYNC_CONFIG;
 
 interface Rebinding {
   /** The number of slots that have moved, by former owner. */
@@ -38,9 +39,9 @@ export function updateSlotOwnership(
     return;
   }
   const myMaster = state.myMaster;
-  const knowsMoves = followsOpenSlots(state.version);
+  const knowsMoves = keepsOpenSlotsOnFailover(state.version);
   const { moved, dirty } = rebindSlots(state, owner, epoch, claimed);
-  if (knowsMoves) followUnclaimedSlots(state, owner, epoch, claimed);
+  if (knowsMoves) updateUnclaimedOpenSlots(state, owner, epoch, claimed);
   owner.slots.shareWith(claimed);
   for (const [from, slotCount] of moved) {
     host.emit({ kind: 'slots-moved', from: from?.id ?? null, to: owner.id, slotCount, epoch });
@@ -61,7 +62,7 @@ export function updateSlotOwnership(
     );
     setMyMaster(state, owner);
     state.doBeforeSleep(SAVE_AND_UPDATE);
-  } else if (!followGrandmaster(state)) {
+  } else if (!followMasterOfMaster(state)) {
     // If this claim completes an atomic slot migration, that migration deletes its keys itself.
     if (moved.size > 0) host.slotMigrations?.onOwnershipChanged();
     // Delete the keys of lost slots. A node that has become a replica skips this, because it gets a new dataset.
@@ -96,11 +97,11 @@ function applyClaimToMyself(
     myself.replicaOf !== owner &&
     (myself.replicaOf ?? myself).configEpoch < epoch;
   const hasNewMaster = (lost > 0 || replacesEmpty) && myMaster.slots.count === 0;
-  const name = loggedPlace(state, owner);
+  const name = nodeAndShardForLog(state, owner);
   if (hasNewMaster && (host.config['cluster-allow-replica-migration'] || isOfMyShard)) {
     host.log('notice', `Configuration change detected. Reconfiguring myself as a replica of node ${name}`);
     setMyMaster(state, owner, { afresh: !isOfMyShard, keepsOpenSlots: isOfMyShard });
-    state.doBeforeSleep(SAVE_AND_UPDATE | Todo.BROADCAST);
+    state.doBeforeSleep(SAVE_AND_UPDATE | BeforeSleepFlag.BROADCAST);
     return;
   }
   if (hasNewMaster) {
@@ -108,7 +109,7 @@ function applyClaimToMyself(
     host.log('notice', `My last slot was migrated to node ${name}. I am now an empty primary.`);
   }
   for (const slot of dirty) {
-    const mine = loggedPlace(state, myself);
+    const mine = nodeAndShardForLog(state, myself);
     host.log('notice', `Deleting keys in dirty slot ${slot} on node ${mine}`);
     host.keys.deleteKeysInSlot(slot);
   }
@@ -129,7 +130,7 @@ function rebindSlots(state: ClusterState, owner: ClusterNode, epoch: number, cla
   updateOwnerNotClaiming(state, owned, claimed);
   const noneOpen =
     slots.importingFrom.size === 0 &&
-    (slots.migratingTo.size === 0 || !followsOpenSlots(state.version)) &&
+    (slots.migratingTo.size === 0 || !keepsOpenSlotsOnFailover(state.version)) &&
     state.host.slotMigrations?.isActive !== true;
   for (const [first, last] of claimed.rangesWithout(owned)) {
     let slot = first;
@@ -165,7 +166,7 @@ function claimSlots(
 ): void {
   const { host, slots, myself } = state;
   // Except in Valkey 8 and later, claims to an importing slot are ignored: CLUSTER SETSLOT assigns it.
-  if (slots.importingFrom.has(first) && !followsOpenSlots(state.version)) return;
+  if (slots.importingFrom.has(first) && !keepsOpenSlotsOnFailover(state.version)) return;
   const former = slots.ownerOf(first);
   if (former !== null) {
     const isNewer = former.configEpoch < epoch || slots.ownerNotClaiming.has(first);
@@ -177,7 +178,7 @@ function claimSlots(
     }
     deleteSlotRange(state, former, first, last);
   }
-  if (followsOpenSlots(state.version) && first === last) followOpenSlot(state, claimer, first);
+  if (keepsOpenSlotsOnFailover(state.version) && first === last) updateOpenSlotOnClaim(state, claimer, first);
   moved.set(former, (moved.get(former) ?? 0) + last - first + 1);
   addSlotRange(state, claimer, first, last);
   state.doBeforeSleep(SAVE_AND_UPDATE);

@@ -4,30 +4,30 @@
  */
 import { asBuffer, type SliceableBuffer } from '../../resp/byte-string.js';
 import {
+  BUS_MESSAGE_TYPES,
   type BusMessage,
-  MESSAGE_TYPES,
+  type BusMessageType,
   type MessageHeader,
-  type MessageType,
   type ModuleMessage,
   type PublishMessage,
 } from '../bus/message.js';
 import { SlotSet } from '../slots/slot-bitmap.js';
 import { decodeExtensions } from './extensions-codec.js';
 import { readGossip } from './gossip-codec.js';
-import { readHeader, UNTOLD_HEADER } from './header-codec.js';
+import { PLACEHOLDER_HEADER, readHeader } from './header-codec.js';
 import { readId, readSlots, readU64 } from './packet-fields.js';
 import {
+  BUS_PROTOCOL_VERSION,
+  BUS_SIGNATURE,
   FAIL_LENGTH,
   GOSSIP_ENTRY_LENGTH,
   HEADER_LENGTH,
   HeaderOffset,
-  LIGHT_BIT,
+  LIGHT_HEADER_BIT,
   LIGHT_HEADER_LENGTH,
   MessageFlag,
   ModuleOffset,
-  PROTOCOL_VERSION,
   PublishOffset,
-  SIGNATURE,
   UPDATE_LENGTH,
   UpdateOffset,
 } from './packet-layout.js';
@@ -39,7 +39,7 @@ export type DropReason = 'signature' | 'version' | 'length' | 'extension' | 'unk
 export interface DroppedPacket {
   readonly dropped: DropReason;
   /** The type under which the packet is counted, which Redis does before checking it; null if it is not counted. */
-  readonly type: MessageType | null;
+  readonly type: BusMessageType | null;
   /** The warning that Redis logs; null if none. */
   readonly warning: string | null;
   /**
@@ -60,11 +60,11 @@ export function decodeMessage(
   const bytes = asBuffer(packet);
   if (isLight(bytes)) return decodeLight(bytes);
   if (bytes.length < HEADER_LENGTH) return dropped('length', null);
-  if (bytes.latin1Slice(0, SIGNATURE.length) !== SIGNATURE) return dropped('signature', null);
+  if (bytes.latin1Slice(0, BUS_SIGNATURE.length) !== BUS_SIGNATURE) return dropped('signature', null);
   const typeNumber = bytes.readUInt16BE(HeaderOffset.TYPE);
-  const type = MESSAGE_TYPES[typeNumber] ?? null;
+  const type = BUS_MESSAGE_TYPES[typeNumber] ?? null;
   if (bytes.readUInt32BE(HeaderOffset.TOTAL_LENGTH) !== bytes.length) return dropped('length', type);
-  if (bytes.readUInt16BE(HeaderOffset.VERSION) !== PROTOCOL_VERSION) return dropped('version', type);
+  if (bytes.readUInt16BE(HeaderOffset.VERSION) !== BUS_PROTOCOL_VERSION) return dropped('version', type);
   const header = (): MessageHeader => readHeader(bytes, previousSlots);
 
   switch (type) {
@@ -102,13 +102,15 @@ export function decodeMessage(
 }
 
 function isLight(bytes: SliceableBuffer): boolean {
-  return bytes.length >= LIGHT_HEADER_LENGTH && (bytes.readUInt16BE(HeaderOffset.TYPE) & LIGHT_BIT) !== 0;
+  return (
+    bytes.length >= LIGHT_HEADER_LENGTH && (bytes.readUInt16BE(HeaderOffset.TYPE) & LIGHT_HEADER_BIT) !== 0
+  );
 }
 
 /** Decodes a packet with Valkey's light header, which only PUBLISH, SPUBLISH and MODULE may use. */
 function decodeLight(bytes: SliceableBuffer): BusMessage | DroppedPacket {
-  const type = MESSAGE_TYPES[bytes.readUInt16BE(HeaderOffset.TYPE) & ~LIGHT_BIT] ?? null;
-  const header = (): MessageHeader => UNTOLD_HEADER;
+  const type = BUS_MESSAGE_TYPES[bytes.readUInt16BE(HeaderOffset.TYPE) & ~LIGHT_HEADER_BIT] ?? null;
+  const header = (): MessageHeader => PLACEHOLDER_HEADER;
   let message: BusMessage | DroppedPacket;
   if (type === 'publish' || type === 'publishshard')
     message = decodePublish(bytes, type, LIGHT_HEADER_LENGTH, header);
@@ -182,11 +184,15 @@ function decodePing(
   };
 }
 
-function dropped(reason: DropReason, type: MessageType | null, warning: string | null = null): DroppedPacket {
+function dropped(
+  reason: DropReason,
+  type: BusMessageType | null,
+  warning: string | null = null,
+): DroppedPacket {
   return { dropped: reason, type, warning, header: null };
 }
 
-function wrongLength(bytes: Buffer, type: MessageType, expected: number): DroppedPacket {
+function wrongLength(bytes: Buffer, type: BusMessageType, expected: number): DroppedPacket {
   const warning = `Received invalid ${type} packet of length ${bytes.length} but expected length ${expected}`;
   return dropped('length', type, warning);
 }

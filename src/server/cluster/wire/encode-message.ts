@@ -1,10 +1,10 @@
 /** Turns a message of the cluster bus into the bytes that Redis sends for it. */
 import { DEFAULT_VERSION, type RedisVersion } from '../../releases/releases.js';
 import type { BusMessage } from '../bus/message.js';
-import { MESSAGE_TYPES } from '../bus/message.js';
+import { BUS_MESSAGE_TYPES } from '../bus/message.js';
 import { encodeExtensions } from './extensions-codec.js';
 import { writeGossip } from './gossip-codec.js';
-import { type PacketFrame, writeHeader, writeLightHeader } from './header-codec.js';
+import { type PayloadHeaderFields, writeHeader, writeLightHeader } from './header-codec.js';
 import { write64, writeId } from './packet-fields.js';
 import {
   FAIL_LENGTH,
@@ -81,15 +81,19 @@ export function encodeMessage(message: BusMessage, version: RedisVersion = DEFAU
 const NO_PING = { gossipCount: 0, extensionCount: 0, takesExtensions: false };
 
 /** A packet with its header and a payload of zeros. */
-function framed(message: BusMessage, length: number, ping: Omit<PacketFrame, 'type'> = NO_PING): Buffer {
+function framed(
+  message: BusMessage,
+  length: number,
+  ping: Omit<PayloadHeaderFields, 'type'> = NO_PING,
+): Buffer {
   const packet = Buffer.alloc(length);
-  writeHeader(packet, message, { type: MESSAGE_TYPES.indexOf(message.type), ...ping });
+  writeHeader(packet, message, { type: BUS_MESSAGE_TYPES.indexOf(message.type), ...ping });
   return packet;
 }
 
 /** Replaces a packet's full header with the light header. */
 function lightened(packet: Buffer, { type }: BusMessage): Buffer {
   const light = packet.subarray(HEADER_LENGTH - LIGHT_HEADER_LENGTH).fill(0, 0, LIGHT_HEADER_LENGTH);
-  writeLightHeader(light, MESSAGE_TYPES.indexOf(type));
+  writeLightHeader(light, BUS_MESSAGE_TYPES.indexOf(type));
   return light;
 }

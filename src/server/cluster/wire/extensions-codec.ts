@@ -181,7 +181,7 @@ export function decodeExtensions(packet: SliceableBuffer, start: number, count: 
 }
 
 /** The type numbers of the Valkey extensions that are present, for releases that log them as unknown. */
-export function typesOfValkey(extensions: PingExtensions): number[] {
+export function valkeyExtensionTypes(extensions: PingExtensions): number[] {
   const types: number[] = [];
   if (extensions.clientIpv4 !== undefined) types.push(ExtensionType.CLIENT_IPV4);
   if (extensions.clientIpv6 !== undefined) types.push(ExtensionType.CLIENT_IPV6);

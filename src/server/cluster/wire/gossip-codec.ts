@@ -1,7 +1,7 @@
 /** Encodes and decodes the 104-byte gossip entries of pings, pongs and meets. */
 import type { SliceableBuffer } from '../../resp/byte-string.js';
 import type { Gossip, GossipEntry } from '../bus/message.js';
-import { readId, readText, writeId, writeText } from './packet-fields.js';
+import { readId, readPaddedText, writeId, writePaddedText } from './packet-fields.js';
 import { GOSSIP_ENTRY_LENGTH, GossipOffset, HEADER_LENGTH, IP_FIELD_LENGTH } from './packet-layout.js';
 
 /** Writes the entries right after the header, into zeroed bytes. */
@@ -12,7 +12,7 @@ export function writeGossip(packet: Buffer, entries: Gossip): void {
     // Keep the low 32 bits, as Redis does, because virtual time may be beyond the year 2106.
     packet.writeUInt32BE(entry.pingSentS >>> 0, start + GossipOffset.PING_SENT);
     packet.writeUInt32BE(entry.pongReceivedS >>> 0, start + GossipOffset.PONG_RECEIVED);
-    writeText(packet, start + GossipOffset.IP, IP_FIELD_LENGTH, entry.ip);
+    writePaddedText(packet, start + GossipOffset.IP, IP_FIELD_LENGTH, entry.ip);
     packet.writeUInt16BE(entry.port, start + GossipOffset.PORT);
     packet.writeUInt16BE(entry.busPort, start + GossipOffset.BUS_PORT);
     packet.writeUInt16BE(entry.flags, start + GossipOffset.FLAGS);
@@ -30,7 +30,7 @@ export function readGossip(packet: SliceableBuffer, count: number): GossipEntry[
       id: readId(packet, start + GossipOffset.ID),
       pingSentS: packet.readUInt32BE(start + GossipOffset.PING_SENT),
       pongReceivedS: packet.readUInt32BE(start + GossipOffset.PONG_RECEIVED),
-      ip: readText(packet, start + GossipOffset.IP, IP_FIELD_LENGTH),
+      ip: readPaddedText(packet, start + GossipOffset.IP, IP_FIELD_LENGTH),
       port: packet.readUInt16BE(start + GossipOffset.PORT),
       secondaryPort: packet.readUInt16BE(start + GossipOffset.SECONDARY_PORT),
       busPort: packet.readUInt16BE(start + GossipOffset.BUS_PORT),

@@ -6,26 +6,26 @@ import { SlotSet } from '../slots/slot-bitmap.js';
 import {
   readI64,
   readId,
+  readPaddedText,
   readSlots,
-  readText,
   readU64,
   write64,
   writeId,
-  writeText,
+  writePaddedText,
 } from './packet-fields.js';
 import {
+  BUS_PROTOCOL_VERSION,
+  BUS_SIGNATURE,
   HeaderOffset,
   IP_FIELD_LENGTH,
-  LIGHT_BIT,
+  LIGHT_HEADER_BIT,
   MessageFlag,
-  PROTOCOL_VERSION,
-  SIGNATURE,
 } from './packet-layout.js';
 
 const NO_NODE = '\0'.repeat(NODE_ID_LENGTH);
 
 /** The header fields that depend on the payload. */
-export interface PacketFrame {
+export interface PayloadHeaderFields {
   /** Index in MESSAGE_TYPES. */
   readonly type: number;
   readonly gossipCount: number;
@@ -35,10 +35,10 @@ export interface PacketFrame {
 }
 
 /** Writes the header into a zeroed packet of its final length. */
-export function writeHeader(packet: Buffer, header: MessageHeader, frame: PacketFrame): void {
-  packet.write(SIGNATURE, HeaderOffset.SIGNATURE, 'latin1');
+export function writeHeader(packet: Buffer, header: MessageHeader, frame: PayloadHeaderFields): void {
+  packet.write(BUS_SIGNATURE, HeaderOffset.SIGNATURE, 'latin1');
   packet.writeUInt32BE(packet.length, HeaderOffset.TOTAL_LENGTH);
-  packet.writeUInt16BE(PROTOCOL_VERSION, HeaderOffset.VERSION);
+  packet.writeUInt16BE(BUS_PROTOCOL_VERSION, HeaderOffset.VERSION);
   packet.writeUInt16BE(header.port, HeaderOffset.PORT);
   packet.writeUInt16BE(frame.type, HeaderOffset.TYPE);
   packet.writeUInt16BE(frame.gossipCount, HeaderOffset.GOSSIP_COUNT);
@@ -48,7 +48,7 @@ export function writeHeader(packet: Buffer, header: MessageHeader, frame: Packet
   writeId(packet, HeaderOffset.SENDER, header.sender);
   packet.set(header.slots.bytes, HeaderOffset.SLOTS);
   if (header.replicaOf !== null) writeId(packet, HeaderOffset.REPLICA_OF, header.replicaOf);
-  writeText(packet, HeaderOffset.IP, IP_FIELD_LENGTH, header.ip);
+  writePaddedText(packet, HeaderOffset.IP, IP_FIELD_LENGTH, header.ip);
   packet.writeUInt16BE(frame.extensionCount, HeaderOffset.EXTENSION_COUNT);
   packet.writeUInt16BE(header.secondaryPort, HeaderOffset.SECONDARY_PORT);
   packet.writeUInt16BE(header.busPort, HeaderOffset.BUS_PORT);
@@ -62,14 +62,14 @@ export function writeHeader(packet: Buffer, header: MessageHeader, frame: Packet
 
 /** Writes a light header into a packet that has its final length. */
 export function writeLightHeader(packet: Buffer, type: number): void {
-  packet.write(SIGNATURE, HeaderOffset.SIGNATURE, 'latin1');
+  packet.write(BUS_SIGNATURE, HeaderOffset.SIGNATURE, 'latin1');
   packet.writeUInt32BE(packet.length, HeaderOffset.TOTAL_LENGTH);
-  packet.writeUInt16BE(PROTOCOL_VERSION, HeaderOffset.VERSION);
-  packet.writeUInt16BE(type | LIGHT_BIT, HeaderOffset.TYPE);
+  packet.writeUInt16BE(BUS_PROTOCOL_VERSION, HeaderOffset.VERSION);
+  packet.writeUInt16BE(type | LIGHT_HEADER_BIT, HeaderOffset.TYPE);
 }
 
 /** The placeholder header for light messages, which say nothing about their sender. */
-export const UNTOLD_HEADER: MessageHeader = {
+export const PLACEHOLDER_HEADER: MessageHeader = {
   sender: '',
   currentEpoch: 0,
   configEpoch: 0,
@@ -97,7 +97,7 @@ export function readHeader(packet: SliceableBuffer, previousSlots: SlotSet): Mes
     offset: readI64(packet, HeaderOffset.REPLICATION_OFFSET),
     slots: readSlots(packet, HeaderOffset.SLOTS, previousSlots),
     replicaOf: replicaOf === NO_NODE ? null : replicaOf,
-    ip: readText(packet, HeaderOffset.IP, IP_FIELD_LENGTH),
+    ip: readPaddedText(packet, HeaderOffset.IP, IP_FIELD_LENGTH),
     port: packet.readUInt16BE(HeaderOffset.PORT),
     secondaryPort: packet.readUInt16BE(HeaderOffset.SECONDARY_PORT),
     busPort: packet.readUInt16BE(HeaderOffset.BUS_PORT),

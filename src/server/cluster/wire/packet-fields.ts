@@ -30,13 +30,13 @@ export function write64(packet: Buffer, offset: number, value: number): void {
 }
 
 /** Reads text from a NUL-padded field of `length` bytes, whose last byte is reserved for a NUL. */
-export function readText(packet: SliceableBuffer, offset: number, length: number): string {
+export function readPaddedText(packet: SliceableBuffer, offset: number, length: number): string {
   // A fast path, because a header's IP field is usually empty.
   if (packet[offset] === 0) return '';
   return asCString(packet.latin1Slice(offset, offset + length - 1));
 }
 
-export function writeText(packet: Buffer, offset: number, length: number, text: string): void {
+export function writePaddedText(packet: Buffer, offset: number, length: number, text: string): void {
   packet.write(text, offset, length - 1, 'latin1');
 }
 

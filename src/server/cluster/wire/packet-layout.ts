@@ -1,8 +1,8 @@
 /** The layout of cluster bus packets (cluster.h of Redis 7.2). Offsets and sizes in bytes, integers are big-endian. */
 import { SLOT_BITMAP_BYTES } from '../constants.js';
 
-export const SIGNATURE = 'RCmb';
-export const PROTOCOL_VERSION = 1;
+export const BUS_SIGNATURE = 'RCmb';
+export const BUS_PROTOCOL_VERSION = 1;
 /** The bytes of the signature and total length, which suffice to split a stream into packets. */
 export const PACKET_PREFIX_LENGTH = 8;
 /** The length of the full header, which is also the shortest packet that has one. */
@@ -10,7 +10,7 @@ export const HEADER_LENGTH = 2256;
 /** Valkey's light header for frequent messages: signature, length, version, zero, type, zero. */
 export const LIGHT_HEADER_LENGTH = 16;
 /** The bit of the type field that marks a light header. */
-export const LIGHT_BIT = 0x8000;
+export const LIGHT_HEADER_BIT = 0x8000;
 export const IP_FIELD_LENGTH = 46;
 
 export const HeaderOffset = {

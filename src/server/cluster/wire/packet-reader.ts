@@ -1,12 +1,12 @@
 /** Splits the byte stream of a bus link into packets as Redis does, by the length in the first eight bytes of each. */
 import { asBuffer, type SliceableBuffer } from '../../resp/byte-string.js';
 import {
+  BUS_SIGNATURE,
   HEADER_LENGTH,
   HeaderOffset,
-  LIGHT_BIT,
+  LIGHT_HEADER_BIT,
   LIGHT_HEADER_LENGTH,
   PACKET_PREFIX_LENGTH,
-  SIGNATURE,
 } from './packet-layout.js';
 
 const NOTHING = asBuffer(new Uint8Array(0));
@@ -54,8 +54,8 @@ export class PacketReader {
   next(): Uint8Array | null {
     if (this.pendingBytes < this.#prefixLength) return null;
     const length = this.#claimedLength();
-    const signature = this.#buffer.latin1Slice(this.#start, this.#start + SIGNATURE.length);
-    if (signature !== SIGNATURE || length < this.#shortestPacket()) {
+    const signature = this.#buffer.latin1Slice(this.#start, this.#start + BUS_SIGNATURE.length);
+    if (signature !== BUS_SIGNATURE || length < this.#shortestPacket()) {
       this.#broken = true;
       this.#take(NOTHING, 0, false);
       return null;
@@ -75,7 +75,7 @@ export class PacketReader {
   #shortestPacket(): number {
     if (!this.#takesLight) return HEADER_LENGTH;
     const type = this.#buffer.readUInt16BE(this.#start + HeaderOffset.TYPE);
-    return (type & LIGHT_BIT) === 0 ? HEADER_LENGTH : LIGHT_HEADER_LENGTH;
+    return (type & LIGHT_HEADER_BIT) === 0 ? HEADER_LENGTH : LIGHT_HEADER_LENGTH;
   }
 
   #claimedLength(): number {

@@ -2,7 +2,7 @@
  * ACL LOG: refused commands and failed logins, with similar events merged (addACLLogEntry in acl.c).
  * https://redis.io/docs/latest/commands/acl-log/
  */
-import { type ByteString, clipped } from '../../resp/byte-string.js';
+import { type ByteString, truncateForLog } from '../../resp/byte-string.js';
 import type { DeniedReason } from './permission.js';
 
 export interface AclLogEvent {
@@ -40,9 +40,9 @@ export class AclLog {
   add({ atMs, ...whole }: AclLogEvent, maxLength: number): void {
     const event = {
       ...whole,
-      object: clipped(whole.object),
-      userName: clipped(whole.userName),
-      clientInfo: clipped(whole.clientInfo),
+      object: truncateForLog(whole.object),
+      userName: truncateForLog(whole.userName),
+      clientInfo: truncateForLog(whole.clientInfo),
     };
     const alike = this.#entries.slice(0, SEARCHED_ENTRIES).find((entry) => isAlike(entry, event, atMs));
     if (alike !== undefined) {

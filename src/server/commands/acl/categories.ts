@@ -1,7 +1,7 @@
 /** The categories of commands, and which commands of a release belong to each. https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/ */
 
 import { perRelease, since } from '../../releases/since.js';
-import type { AclCategory } from '../command-facts.js';
+import type { AclCategory } from '../command-metadata.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
 import { moduleCategory } from '../known-module.js';
 

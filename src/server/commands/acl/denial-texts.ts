@@ -3,14 +3,14 @@ import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { KnownCommand } from '../known-command.js';
-import { hasFlatTable } from '../table-before-70.js';
+import { lacksSubcommandEntries } from '../table-before-70.js';
 import type { Denial } from './permission.js';
 import type { User } from './user.js';
 
 const namesUser = since('7.2');
 
 /** The text of a NOPERM error, without the code. */
-export function refusalText(
+export function noPermissionText(
   version: RedisVersion,
   user: User,
   command: KnownCommand,
@@ -18,7 +18,7 @@ export function refusalText(
 ): string {
   if (!namesUser(version)) {
     const what = {
-      command: hasFlatTable(version)
+      command: lacksSubcommandEntries(version)
         ? `run the '${(command.parent ?? command).fullName}' command or its subcommand`
         : `run the '${command.fullName}' command`,
       key: 'access one of the keys used as arguments',
@@ -32,13 +32,13 @@ export function refusalText(
 }
 
 /** The error that a script gets. */
-export function refusalInScript(
+export function noPermissionTextInScript(
   version: RedisVersion,
   user: User,
   command: KnownCommand,
   denial: Denial,
 ): string {
-  if (namesUser(version)) return `ACL failure in script: ${refusalText(version, user, command, denial)}`;
+  if (namesUser(version)) return `ACL failure in script: ${noPermissionText(version, user, command, denial)}`;
   const what = {
     command: "can't run this command or subcommand",
     key: "can't access at least one of the keys mentioned in the command arguments",

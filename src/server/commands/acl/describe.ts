@@ -2,10 +2,10 @@
 
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import type { AclCategory } from '../command-facts.js';
+import type { AclCategory } from '../command-metadata.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
 import { aclCategoriesOf, everyCommand } from './categories.js';
-import { type KeyPattern, Selector } from './selector.js';
+import { type AclKeyPattern, Selector } from './selector.js';
 import type { User } from './user.js';
 
 const keepsRulesAsGiven = since('7.2');
@@ -38,7 +38,7 @@ export function describeDatabases(databases: readonly number[]): ByteString {
   return databases.length === 0 ? '' : `db=${databases.join(',')}`;
 }
 
-export function describeCommands(commands: KnownCommands, selector: Selector): ByteString {
+export function describeCommandRules(commands: KnownCommands, selector: Selector): ByteString {
   const all = selector.allowsOthers ? '+@all' : '-@all';
   const rules = keepsRulesAsGiven(commands.version)
     ? selector.commandRules
@@ -53,13 +53,13 @@ function describeSelector(commands: KnownCommands, selector: Selector): ByteStri
     selector.allChannels ? '' : 'resetchannels',
     channels,
     selector.databases === null ? '' : describeDatabases(selector.databases) || 'resetdbs',
-    describeCommands(commands, selector),
+    describeCommandRules(commands, selector),
   ]
     .filter((part) => part !== '')
     .join(' ');
 }
 
-function describeKeyPattern({ pattern, read, write }: KeyPattern): ByteString {
+function describeKeyPattern({ pattern, read, write }: AclKeyPattern): ByteString {
   if (read && write) return `~${pattern}`;
   return `%${read ? 'R' : ''}${write ? 'W' : ''}~${pattern}`;
 }

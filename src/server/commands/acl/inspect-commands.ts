@@ -17,8 +17,8 @@ import { parseInteger } from '../../resp/integer.js';
 import { DoubleReply, MapReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { listedBefore70 } from '../server/listed-before-70.js';
-import { hasFlatTable } from '../table-before-70.js';
+import { commandListBefore70 } from '../server/listed-before-70.js';
+import { lacksSubcommandEntries } from '../table-before-70.js';
 import type { AclLogEntry } from './acl-log.js';
 import { aclCategoriesOf, everyCommand, isAclCategory } from './categories.js';
 import { dryRunText } from './denial-texts.js';
@@ -81,7 +81,11 @@ function listCategories({ node }: CommandContext, argv: readonly ByteString[]): 
   if (argv.length === 2) return [...aclCategoriesOf(node.commands)];
   const category = toLowerAscii(asCString(argv[2]!));
   if (!isAclCategory(category, node.commands)) return unknownCategory(argv[2]!);
-  return (hasFlatTable(node.version) ? listedBefore70(node.commands.original) : everyCommand(node.commands))
+  return (
+    lacksSubcommandEntries(node.version)
+      ? commandListBefore70(node.commands.original)
+      : everyCommand(node.commands)
+  )
     .filter((command) => command.aclCategories.has(category))
     .map(({ fullName }) => fullName);
 }

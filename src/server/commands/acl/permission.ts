@@ -2,7 +2,7 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import { asCString } from '../../resp/byte-string.js';
 import { globMatches } from '../../structures/glob.js';
-import type { KeySpecFlag } from '../command-facts.js';
+import type { KeySpecFlag } from '../command-metadata.js';
 import { hasKeys, type KeyReference, keyReferencesOf } from '../key-references.js';
 import type { KnownCommand } from '../known-command.js';
 import { deniedDatabase } from './database-access.js';

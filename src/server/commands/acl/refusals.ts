@@ -9,7 +9,7 @@ import type { CommandContext, NodeContext } from '../context.js';
 import type { KnownCommand } from '../known-command.js';
 import type { Session } from '../session.js';
 import type { AclLogEvent } from './acl-log.js';
-import { refusalText } from './denial-texts.js';
+import { noPermissionText } from './denial-texts.js';
 import { type Denial, denialOf } from './permission.js';
 import { DEFAULT_USER, type User } from './user.js';
 
@@ -20,7 +20,7 @@ import { DEFAULT_USER, type User } from './user.js';
 const forgetsAnswer = allOf(since('7.2'), until({ valkey: '9.0.0' }));
 
 /** Checks an incoming command. Returns NOPERM, or null if the user may run it. */
-export function refusalOf(
+export function aclErrorFor(
   node: NodeContext,
   session: Session,
   command: KnownCommand,
@@ -31,7 +31,7 @@ export function refusalOf(
   const denial = denialOf({ user, dbIndex }, command, argv, node.keyspace.databases.length);
   if (denial === null || user === null) return null;
   logDenial(node, session, command, argv, { ...denial, context: contextOf(session), sent: argv });
-  return noPermission(refusalText(node.version, user, command, denial));
+  return noPermission(noPermissionText(node.version, user, command, denial));
 }
 
 /** A denial with its context for ACL LOG. */

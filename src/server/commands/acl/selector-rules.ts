@@ -9,7 +9,7 @@ import { splitArguments } from '../../resp/split-arguments.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
 import { commandOfRule, everyCommand, isAclCategory } from './categories.js';
 import type { RuleError } from './rule-errors.js';
-import { type KeyPattern, Selector } from './selector.js';
+import { type AclKeyPattern, Selector } from './selector.js';
 
 /** Redis 7.0 added selectors, `%R~` patterns and rules that forbid a subcommand. */
 export const hasSelectors = since('7.0');
@@ -17,7 +17,7 @@ export const hasSelectors = since('7.0');
 const refusesIdlePatterns = since({ redis: '8.0.0', valkey: '7.2.7' });
 
 /** Valkey 9.1 added the rules `db=0,1`, `alldbs` and `resetdbs`. */
-export const limitsDatabases = since({ valkey: '9.1.0' });
+export const hasDatabaseRules = since({ valkey: '9.1.0' });
 const MAX_DATABASE = 0x7fffffff;
 
 /** The context in which ACL rules are parsed. */
@@ -64,7 +64,7 @@ export function applySelectorRule(
       selector.setAllCommands(false);
       return null;
   }
-  if (limitsDatabases(context.commands.version)) {
+  if (hasDatabaseRules(context.commands.version)) {
     const found = databasesOf(toLowerAscii(text));
     if (typeof found === 'string') return found;
     if (found !== undefined) {
@@ -139,7 +139,7 @@ function addKeyPattern({ commands }: RuleContext, selector: Selector, rule: Byte
   const pattern = rule.slice(start);
   if (hasSpaces(pattern)) return 'syntax';
   const known = selector.keyPatterns.find((each) => each.pattern === pattern);
-  const merged: KeyPattern = {
+  const merged: AclKeyPattern = {
     pattern,
     read: read || known?.read === true,
     write: write || known?.write === true,

@@ -3,10 +3,10 @@
  * in parentheses.
  */
 import type { ByteString } from '../../resp/byte-string.js';
-import type { AclCategory } from '../command-facts.js';
+import type { AclCategory } from '../command-metadata.js';
 import type { KnownCommand } from '../known-command.js';
 
-export interface KeyPattern {
+export interface AclKeyPattern {
   readonly pattern: ByteString;
   readonly read: boolean;
   readonly write: boolean;
@@ -18,7 +18,7 @@ export class Selector {
   allChannels: boolean;
   /** All commands are allowed, so the check can be skipped. */
   allCommands = false;
-  keyPatterns: readonly KeyPattern[] = [];
+  keyPatterns: readonly AclKeyPattern[] = [];
   /** The allowed databases, sorted; null for all. */
   databases: readonly number[] | null = null;
   channelPatterns: readonly ByteString[] = [];

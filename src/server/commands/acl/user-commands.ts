@@ -13,13 +13,13 @@ import type { CommandContext } from '../context.js';
 import type { KnownCommands } from '../known-command.js';
 import {
   describeChannels,
-  describeCommands,
+  describeCommandRules,
   describeDatabases,
   describeKeys,
   userFlags,
 } from './describe.js';
 import type { Selector } from './selector.js';
-import { hasSelectors, hasSpaces, limitsDatabases } from './selector-rules.js';
+import { hasDatabaseRules, hasSelectors, hasSpaces } from './selector-rules.js';
 import { DEFAULT_USER, type User } from './user.js';
 
 export const userCommands = [
@@ -139,7 +139,7 @@ export const userCommands = [
 
 function userBefore70(commands: KnownCommands, user: User): Reply {
   const { root } = user;
-  const rules = describeCommands(commands, root);
+  const rules = describeCommandRules(commands, root);
   const granted = Object.entries({
     allkeys: root.allKeys,
     allchannels: root.allChannels,
@@ -177,12 +177,12 @@ function getUser({ node }: CommandContext, argv: readonly ByteString[]): Reply {
 function describeSelector(commands: KnownCommands, selector: Selector): Reply[] {
   return [
     'commands',
-    describeCommands(commands, selector),
+    describeCommandRules(commands, selector),
     'keys',
     describeKeys(selector),
     'channels',
     describeChannels(selector),
-    ...(limitsDatabases(commands.version)
+    ...(hasDatabaseRules(commands.version)
       ? ['databases', selector.databases === null ? 'alldbs' : describeDatabases(selector.databases)]
       : []),
   ];

@@ -48,7 +48,7 @@ const GROUPS = [
 const known = new Map<string, readonly ArgumentDoc[]>();
 
 /** The command's arguments, without those that later releases added. */
-export function argumentsOf({ fullName, version, module }: KnownCommand): readonly ArgumentDoc[] {
+export function argumentDocsOf({ fullName, version, module }: KnownCommand): readonly ArgumentDoc[] {
   const place = `${fullName} ${version}`;
   let found = known.get(place);
   if (found === undefined) {

@@ -10,9 +10,9 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { INT64_MAX, INT64_MIN } from '../../structures/int64.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
-import { ARRAY_READ, arrayForRead } from './array-lookup.js';
-import { parseRange } from './indexes.js';
+import { keywordAt } from '../keywords.js';
+import { ARRAY_READ_DEFAULTS, arrayForRead } from './array-lookup.js';
+import { parseIndexRange } from './indexes.js';
 
 type Operation = (values: readonly ByteString[], operand: ByteString | undefined) => Reply;
 
@@ -28,9 +28,9 @@ const OPERATIONS = new Map<string, Operation>([
 ]);
 
 function runArop(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const range = parseRange(argv);
+  const range = parseIndexRange(argv);
   if (range instanceof ErrorReply) return range;
-  const name = wordAt(argv, 4);
+  const name = keywordAt(argv, 4);
   const operation = OPERATIONS.get(name);
   if (operation === undefined) return errors.UNKNOWN_OPERATION;
   if (name === 'match' && argv.length !== 6) return errors.MATCH_NEEDS_VALUE;
@@ -79,7 +79,7 @@ function bitwise(values: readonly ByteString[], combine: (a: bigint, b: bigint) 
 }
 
 export const arop = {
-  ...ARRAY_READ,
+  ...ARRAY_READ_DEFAULTS,
   name: 'arop',
   summary: 'Aggregates the elements in a range of an array.',
   complexity: 'O(N), N being the number of elements in the range.',

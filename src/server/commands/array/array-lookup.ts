@@ -8,7 +8,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 
-export const ARRAY_READ = {
+export const ARRAY_READ_DEFAULTS = {
   since: { redis: '8.8.0' },
   group: 'array',
   flags: ['readonly'],
@@ -16,8 +16,8 @@ export const ARRAY_READ = {
   keySpecs: [oneKey(1, 'RO', 'access')],
 } as const satisfies Partial<Command>;
 
-export const ARRAY_WRITE = {
-  ...ARRAY_READ,
+export const ARRAY_WRITE_DEFAULTS = {
+  ...ARRAY_READ_DEFAULTS,
   complexity: 'O(N), N being the number of elements written or deleted.',
   flags: ['write', 'denyoom', 'fast'],
   keySpecs: [oneKey(1, 'RW', 'update')],

@@ -7,10 +7,10 @@ import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
+import { keywordAt } from '../keywords.js';
 import {
-  ARRAY_READ,
-  ARRAY_WRITE,
+  ARRAY_READ_DEFAULTS,
+  ARRAY_WRITE_DEFAULTS,
   arrayForInsert,
   arrayForRead,
   arrayForWrite,
@@ -80,7 +80,7 @@ function runArlastitems(context: CommandContext, argv: readonly ByteString[]): R
   if (count <= 0) return [];
   if (argv.length > 4) return wrongArity('arlastitems');
   const isNewestFirst = argv.length === 4;
-  if (isNewestFirst && wordAt(argv, 3) !== 'rev') return SYNTAX_ERROR;
+  if (isNewestFirst && keywordAt(argv, 3) !== 'rev') return SYNTAX_ERROR;
   const array = arrayForRead(context, argv[1]!);
   if (array === null || array instanceof ErrorReply) return array ?? [];
   const values = [...array.newest(Number(count))];
@@ -89,14 +89,14 @@ function runArlastitems(context: CommandContext, argv: readonly ByteString[]): R
 
 export const cursorCommands = [
   {
-    ...ARRAY_WRITE,
+    ...ARRAY_WRITE_DEFAULTS,
     name: 'arinsert',
     summary: 'Writes elements at the insert cursor of an array and advances it.',
     arity: -3,
     run: runArinsert,
   },
   {
-    ...ARRAY_WRITE,
+    ...ARRAY_WRITE_DEFAULTS,
     name: 'arring',
     summary: 'Appends to an array that is used as a ring buffer.',
     arity: -4,
@@ -104,7 +104,7 @@ export const cursorCommands = [
     run: runArring,
   },
   {
-    ...ARRAY_WRITE,
+    ...ARRAY_WRITE_DEFAULTS,
     name: 'arseek',
     summary: 'Moves the insert cursor of an array.',
     complexity: 'O(1)',
@@ -113,7 +113,7 @@ export const cursorCommands = [
     run: runArseek,
   },
   {
-    ...ARRAY_READ,
+    ...ARRAY_READ_DEFAULTS,
     name: 'arnext',
     summary: 'Returns the insert cursor of an array.',
     complexity: 'O(1)',
@@ -122,7 +122,7 @@ export const cursorCommands = [
     run: runArnext,
   },
   {
-    ...ARRAY_READ,
+    ...ARRAY_READ_DEFAULTS,
     name: 'arlastitems',
     summary: 'Returns the elements before the insert cursor of an array.',
     complexity: 'O(N), N being the count.',

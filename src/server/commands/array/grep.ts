@@ -9,8 +9,8 @@ import { compileRegex } from '../../structures/regex-matcher.js';
 import { BackreferenceError, RegexError } from '../../structures/regex-parser.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
-import { ARRAY_READ, arrayForRead } from './array-lookup.js';
+import { keywordAt } from '../keywords.js';
+import { ARRAY_READ_DEFAULTS, arrayForRead } from './array-lookup.js';
 import { indexReply, parseIndex, parseLimit } from './indexes.js';
 
 const MAX_PREDICATES = 250;
@@ -62,7 +62,7 @@ function parseSearch(argv: readonly ByteString[]): Search | ErrorReply {
     limit: null,
   };
   for (let position = 4; position < argv.length; position++) {
-    const word = wordAt(argv, position);
+    const word = keywordAt(argv, position);
     if (word === 'and' || word === 'or') search.needsAll = word === 'and';
     else if (word === 'nocase') search.ignoresCase = true;
     else if (word === 'withvalues') search.withValues = true;
@@ -118,7 +118,7 @@ function regexTest(pattern: ByteString, ignoresCase: boolean): Test | ErrorReply
 }
 
 export const argrep = {
-  ...ARRAY_READ,
+  ...ARRAY_READ_DEFAULTS,
   name: 'argrep',
   summary: 'Finds the elements of an array that match strings, globs or regular expressions.',
   complexity: 'O(N*P), N being the number of elements in the range and P the cost of the predicates.',

@@ -4,9 +4,9 @@ import { arop } from './aggregate.js';
 import { cursorCommands } from './cursor.js';
 import { argrep } from './grep.js';
 import { arinfo } from './info.js';
-import { readCommands } from './read.js';
-import { writeCommands } from './write.js';
+import { arrayReadCommands } from './read.js';
+import { arrayWriteCommands } from './write.js';
 
 export function loadArrayCommands(): CommandGroupTable {
-  return [...readCommands, ...writeCommands, ...cursorCommands, arop, argrep, arinfo];
+  return [...arrayReadCommands, ...arrayWriteCommands, ...cursorCommands, arop, argrep, arinfo];
 }

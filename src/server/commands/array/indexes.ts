@@ -18,7 +18,9 @@ export function parseIndexes(texts: readonly ByteString[]): bigint[] | ErrorRepl
 }
 
 /** The two indexes that follow the key. */
-export function parseRange(argv: readonly ByteString[]): readonly [from: bigint, to: bigint] | ErrorReply {
+export function parseIndexRange(
+  argv: readonly ByteString[],
+): readonly [from: bigint, to: bigint] | ErrorReply {
   const indexes = parseIndexes(argv.slice(2, 4));
   return indexes instanceof ErrorReply ? indexes : [indexes[0]!, indexes[1]!];
 }

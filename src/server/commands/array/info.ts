@@ -5,8 +5,8 @@ import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { DoubleReply, ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
-import { ARRAY_READ, arrayForRead } from './array-lookup.js';
+import { keywordAt } from '../keywords.js';
+import { ARRAY_READ_DEFAULTS, arrayForRead } from './array-lookup.js';
 import { indexReply } from './indexes.js';
 
 /** From this slice number on, the directory has two levels. */
@@ -19,7 +19,7 @@ interface Slice {
 }
 
 function runArinfo(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const isFull = argv.length === 3 && wordAt(argv, 2) === 'full';
+  const isFull = argv.length === 3 && keywordAt(argv, 2) === 'full';
   if (argv.length > 2 && !isFull) return SYNTAX_ERROR;
   const array = arrayForRead(context, argv[1]!) ?? NO_SUCH_KEY;
   if (array instanceof ErrorReply) return array;
@@ -69,7 +69,7 @@ function capacity(needed: number, least: number): number {
 }
 
 export const arinfo = {
-  ...ARRAY_READ,
+  ...ARRAY_READ_DEFAULTS,
   name: 'arinfo',
   summary: 'Describes the size and layout of an array.',
   complexity: 'O(N), N being the number of elements.',

@@ -6,9 +6,9 @@ import { SYNTAX_ERROR, wrongArity } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
-import { ARRAY_READ, arrayForRead } from './array-lookup.js';
-import { indexReply, parseIndexes, parseLimit, parseRange } from './indexes.js';
+import { keywordAt } from '../keywords.js';
+import { ARRAY_READ_DEFAULTS, arrayForRead } from './array-lookup.js';
+import { indexReply, parseIndexes, parseIndexRange, parseLimit } from './indexes.js';
 
 const LONGEST_RANGE = 1_000_000;
 
@@ -25,7 +25,7 @@ function runArget(context: CommandContext, argv: readonly ByteString[]): Reply {
 }
 
 function runArgetrange(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const range = parseRange(argv);
+  const range = parseIndexRange(argv);
   if (range instanceof ErrorReply) return range;
   const array = arrayForRead(context, argv[1]!);
   if (array instanceof ErrorReply) return array;
@@ -38,10 +38,10 @@ function runArgetrange(context: CommandContext, argv: readonly ByteString[]): Re
 }
 
 function runArscan(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const range = parseRange(argv);
+  const range = parseIndexRange(argv);
   if (range instanceof ErrorReply) return range;
   if (argv.length !== 4 && argv.length !== 6) return wrongArity('arscan');
-  if (argv.length === 6 && wordAt(argv, 4) !== 'limit') return SYNTAX_ERROR;
+  if (argv.length === 6 && keywordAt(argv, 4) !== 'limit') return SYNTAX_ERROR;
   const limit = argv.length === 6 ? parseLimit(argv[5]!) : null;
   if (limit instanceof ErrorReply) return limit;
   const array = arrayForRead(context, argv[1]!);
@@ -58,10 +58,10 @@ function measure(context: CommandContext, key: ByteString, what: 'size' | 'end')
   return array instanceof ErrorReply ? array : indexReply(BigInt(array?.[what] ?? 0));
 }
 
-const FAST = { ...ARRAY_READ, complexity: 'O(1)', flags: ['readonly', 'fast'] } as const;
+const FAST = { ...ARRAY_READ_DEFAULTS, complexity: 'O(1)', flags: ['readonly', 'fast'] } as const;
 const complexity = 'O(N), N being the length of the reply.';
 
-export const readCommands = [
+export const arrayReadCommands = [
   { ...FAST, name: 'arget', summary: 'Reads an element of an array.', arity: 3, run: runArget },
   {
     ...FAST,
@@ -86,7 +86,7 @@ export const readCommands = [
     run: (context, argv) => measure(context, argv[1]!, 'end'),
   },
   {
-    ...ARRAY_READ,
+    ...ARRAY_READ_DEFAULTS,
     name: 'argetrange',
     summary: 'Reads a range of an array, with nil for each gap.',
     complexity,
@@ -94,7 +94,7 @@ export const readCommands = [
     run: runArgetrange,
   },
   {
-    ...ARRAY_READ,
+    ...ARRAY_READ_DEFAULTS,
     name: 'arscan',
     summary: 'Lists the elements in a range of an array with their indexes.',
     complexity,

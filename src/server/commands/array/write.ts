@@ -7,7 +7,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { ARRAY_WRITE, arrayForInsert, arrayForWrite, signalChange } from './array-lookup.js';
+import { ARRAY_WRITE_DEFAULTS, arrayForInsert, arrayForWrite, signalChange } from './array-lookup.js';
 import { parseIndex, parseIndexes } from './indexes.js';
 
 function runArset(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -50,23 +50,23 @@ function deleteRanges(context: CommandContext, argv: readonly ByteString[], widt
   return before - array.size;
 }
 
-export const writeCommands = [
+export const arrayWriteCommands = [
   {
-    ...ARRAY_WRITE,
+    ...ARRAY_WRITE_DEFAULTS,
     name: 'arset',
     summary: 'Sets consecutive elements of an array.',
     arity: -4,
     run: runArset,
   },
   {
-    ...ARRAY_WRITE,
+    ...ARRAY_WRITE_DEFAULTS,
     name: 'armset',
     summary: 'Sets elements of an array, each at its own index.',
     arity: -4,
     run: runArmset,
   },
   {
-    ...ARRAY_WRITE,
+    ...ARRAY_WRITE_DEFAULTS,
     name: 'ardel',
     summary: 'Deletes elements of an array by index.',
     arity: -3,
@@ -75,7 +75,7 @@ export const writeCommands = [
     run: (context, argv) => deleteRanges(context, argv, 1),
   },
   {
-    ...ARRAY_WRITE,
+    ...ARRAY_WRITE_DEFAULTS,
     name: 'ardelrange',
     summary: 'Deletes the elements of an array in index ranges.',
     arity: -4,

@@ -6,7 +6,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { byteReader, parseBitOffset, stringForRead, stringWithBit } from './bitmap-lookup.js';
+import { byteReader, parseBitOffset, stringForRead, stringGrownToBit } from './bitmap-lookup.js';
 
 function runSetbit(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
@@ -14,7 +14,7 @@ function runSetbit(context: CommandContext, argv: readonly ByteString[]): Reply 
   if (offset instanceof ErrorReply) return offset;
   const bit = parseInteger(argv[3]!);
   if (bit !== 0 && bit !== 1) return BIT_OUT_OF_RANGE;
-  const found = stringWithBit(context, key, offset);
+  const found = stringGrownToBit(context, key, offset);
   if (found instanceof ErrorReply) return found;
   const { string, hasGrown } = found;
   const index = Math.floor(offset / 8);

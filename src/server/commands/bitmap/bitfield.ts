@@ -8,7 +8,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { type FieldOperation, parseFieldOperations } from './bitfield-arguments.js';
-import { byteReader, stringForRead, stringWithBit } from './bitmap-lookup.js';
+import { byteReader, stringForRead, stringGrownToBit } from './bitmap-lookup.js';
 
 function runBitfield(context: CommandContext, argv: readonly ByteString[]): Reply {
   const operations = parseFieldOperations(context, argv);
@@ -23,7 +23,7 @@ function runBitfield(context: CommandContext, argv: readonly ByteString[]): Repl
   }
   if (context.command.fullName === 'bitfield_ro') return BITFIELD_RO_ONLY_GETS;
   const lastBit = Math.max(...writes.map(({ offset, bits }) => offset + bits - 1));
-  const found = stringWithBit(context, key, lastBit);
+  const found = stringGrownToBit(context, key, lastBit);
   if (found instanceof ErrorReply) return found;
   const { string, hasGrown } = found;
   const replies: Reply[] = [];

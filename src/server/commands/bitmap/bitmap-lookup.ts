@@ -7,7 +7,7 @@ import { BIT_OFFSET_OUT_OF_RANGE, WRONG_TYPE } from '../../resp/errors/index.js'
 import { parseInteger } from '../../resp/integer.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
-import { isObeyed } from '../session.js';
+import { mustObeyClient } from '../session.js';
 import { rawStringAt } from '../string/change-in-place.js';
 
 /** The string, null where there is no key, or the error for a key of another type. */
@@ -18,7 +18,7 @@ export function stringForRead(context: CommandContext, key: ByteString): StringV
 }
 
 /** Returns the string, created or extended to contain `bit`. */
-export function stringWithBit(
+export function stringGrownToBit(
   context: CommandContext,
   key: ByteString,
   bit: number,
@@ -38,7 +38,7 @@ export function stringWithBit(
   return { string, hasGrown };
 }
 
-export function bytesOf(value: StringValue): Uint8Array {
+export function bytesOfString(value: StringValue): Uint8Array {
   return value instanceof RawString ? value.bytes() : byteStringToBytes(value.toString());
 }
 
@@ -63,16 +63,16 @@ export function parseBitOffset(
   if (given === null) return BIT_OFFSET_OUT_OF_RANGE;
   const offset = isCounted ? BigInt.asIntN(64, BigInt(given) * BigInt(fieldBits)) : BigInt(given);
   const { 'proto-max-bulk-len': maxBytes } = context.node.config.values;
-  const isTooFar = !isObeyed(context.session) && offset >> 3n >= BigInt(maxBytes);
+  const isTooFar = !mustObeyClient(context.session) && offset >> 3n >= BigInt(maxBytes);
   return offset < 0n || isTooFar ? BIT_OFFSET_OUT_OF_RANGE : Number(offset);
 }
 
-export function parseUnit(text: ByteString): 'bit' | 'byte' | null {
+export function parseBitUnit(text: ByteString): 'bit' | 'byte' | null {
   const unit = toLowerAscii(asCString(text));
   return unit === 'bit' || unit === 'byte' ? unit : null;
 }
 
 /** Resolves a negative index from the end, and clamps it to 0. */
-export function fromEitherEnd(index: bigint | number, length: number): number {
+export function resolveNegativeIndex(index: bigint | number, length: number): number {
   return Math.max(0, index < 0 ? length + Number(index) : Number(index));
 }

@@ -9,7 +9,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { bytesOf, stringForRead } from './bitmap-lookup.js';
+import { bytesOfString, stringForRead } from './bitmap-lookup.js';
 
 const NOTHING = new Uint8Array();
 
@@ -59,7 +59,7 @@ function runBitop(context: CommandContext, argv: readonly ByteString[]): Reply {
   for (const key of argv.slice(3)) {
     const value = stringForRead(context, key);
     if (value instanceof ErrorReply) return value;
-    sources.push(value === null ? NOTHING : bytesOf(value));
+    sources.push(value === null ? NOTHING : bytesOfString(value));
   }
   const target = argv[2]!;
   const length = Math.max(...sources.map((source) => source.length));

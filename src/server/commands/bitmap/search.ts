@@ -10,7 +10,7 @@ import { countBits, findBit } from '../../structures/bitmap.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { bytesOf, fromEitherEnd, parseUnit, stringForRead } from './bitmap-lookup.js';
+import { bytesOfString, parseBitUnit, resolveNegativeIndex, stringForRead } from './bitmap-lookup.js';
 
 const hasUnits = since('7.0');
 /** Since Redis 7.4 and Valkey 8, all arguments are checked before the key is looked up. */
@@ -34,7 +34,7 @@ function runBitcount(context: CommandContext, argv: readonly ByteString[]): Repl
   if (start < 0 && end < 0 && start > end) return 0;
   if (unit === null) return SYNTAX_ERROR;
   const { first, last } = bitRange(start, end, value.length, unit);
-  return countBits(bytesOf(value), first, last);
+  return countBits(bytesOfString(value), first, last);
 }
 
 interface Range {
@@ -57,7 +57,7 @@ function parseRange(
   if (argv.length > at + (hasUnits(version) ? 3 : 2)) return SYNTAX_ERROR;
   const start = argv.length > at ? parseInteger(argv[at]!) : 0;
   if (start === null) return NOT_AN_INTEGER;
-  const unit = argv.length > at + 2 ? parseUnit(argv[at + 2]!) : 'byte';
+  const unit = argv.length > at + 2 ? parseBitUnit(argv[at + 2]!) : 'byte';
   if (unit === null && unitFirst) return SYNTAX_ERROR;
   const end = argv.length > at + 1 ? parseInteger(argv[at + 1]!) : -1;
   return end === null ? NOT_AN_INTEGER : { start, end, unit };
@@ -75,7 +75,7 @@ function runBitpos(context: CommandContext, argv: readonly ByteString[]): Reply 
   if (range instanceof ErrorReply) return range;
   const { first, last } = bitRange(range.start, range.end, value.length, range.unit ?? 'byte');
   if (first > last) return -1;
-  const position = findBit(bytesOf(value), bit, first, last);
+  const position = findBit(bytesOfString(value), bit, first, last);
   // Without an end argument, the string counts as padded with zeros.
   return position < 0 && bit === 0 && argv.length <= 4 ? value.length * 8 : position;
 }
@@ -88,8 +88,8 @@ function bitRange(
 ): { readonly first: number; readonly last: number } {
   const width = unit === 'bit' ? 1 : 8;
   const total = (length * 8) / width;
-  const first = fromEitherEnd(start, total);
-  const last = Math.min(fromEitherEnd(end, total), total - 1);
+  const first = resolveNegativeIndex(start, total);
+  const last = Math.min(resolveNegativeIndex(end, total), total - 1);
   return { first: first * width, last: last * width + width - 1 };
 }
 

@@ -4,7 +4,7 @@ import { since } from '../../releases/since.js';
 import { CLUSTER_DISABLED } from '../../resp/errors/index.js';
 import { OK } from '../../resp/reply.js';
 import type { Command, CommandHandler } from '../command.js';
-import { inClusterMode } from './subcommand.js';
+import { requiringClusterMode } from './subcommand.js';
 
 /** Since Valkey 8, READONLY and READWRITE are also accepted outside cluster mode, where they matter with CLIENT CAPA redirect. */
 const worksWithoutCluster = since({ valkey: '8.0' });
@@ -17,7 +17,7 @@ const setReadonly =
     return OK;
   };
 
-export const clientModeCommands = [
+export const routingModeCommands = [
   {
     name: 'asking',
     summary: 'Announces that the next command follows an ASK redirection.',
@@ -27,7 +27,7 @@ export const clientModeCommands = [
     arity: 1,
     flags: ['fast'],
     aclCategories: ['connection'],
-    run: inClusterMode((_cluster, _argv, { session }) => {
+    run: requiringClusterMode((_cluster, _argv, { session }) => {
       session.asking = true;
       return OK;
     }),

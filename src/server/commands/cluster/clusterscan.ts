@@ -21,9 +21,9 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysThatMatch } from '../generic/scan.js';
 import { parseScanOptions } from '../generic/scan-arguments.js';
-import { keyScanOrder, pageSize } from '../table-order.js';
-import { wordAt } from '../word-at.js';
-import { inClusterMode, isError, slotOrError } from './subcommand.js';
+import { keyScanOrder, scanPageSize } from '../hash-table-order.js';
+import { keywordAt } from '../keywords.js';
+import { isError, requiringClusterMode, slotOrError } from './subcommand.js';
 
 const FINGERPRINT_LENGTH = 6;
 const FIRST_DIGIT = '0'.charCodeAt(0);
@@ -59,7 +59,7 @@ function runClusterScan(
   const step = context.db.scanSlots(
     { slot, position },
     last,
-    pageSize(context, slot + position, options.count),
+    scanPageSize(context, slot + position, options.count),
     keyScanOrder(context),
   );
   const found = keysThatMatch(context, step.keys, options);
@@ -78,7 +78,7 @@ function takeSlotOption(
   let slot: number | null = null;
   for (let index = 2; index < argv.length; index += 2) {
     const value = argv[index + 1];
-    if (wordAt(argv, index) !== 'slot') {
+    if (keywordAt(argv, index) !== 'slot') {
       rest.push(...argv.slice(index, index + 2));
       continue;
     }
@@ -123,5 +123,5 @@ export const clusterScanCommand = {
   aclCategories: ['keyspace'],
   keySpecs: [{ flags: ['not_key'], beginSearch: { index: 1 }, findKeys: { lastKey: 0, step: 1, limit: 0 } }],
   tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
-  run: inClusterMode(runClusterScan),
+  run: requiringClusterMode(runClusterScan),
 } as const satisfies Command;

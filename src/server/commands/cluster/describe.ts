@@ -7,9 +7,9 @@ import { describeShards } from '../../cluster/describe/describe-shards.js';
 import { describeSlots } from '../../cluster/describe/describe-slots.js';
 import { inValkey, since, until } from '../../releases/since.js';
 import type { Command } from '../command.js';
-import { audienceOf, inClusterMode } from './subcommand.js';
+import { askingClientOf, requiringClusterMode } from './subcommand.js';
 
-export const describeCommands = [
+export const clusterInfoCommands = [
   {
     name: 'info',
     summary: 'Returns the state of the cluster, epochs and message counts in text form.',
@@ -20,7 +20,7 @@ export const describeCommands = [
     flags: ['stale'],
     variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
-    run: inClusterMode((cluster) => describeInfo(cluster.state)),
+    run: requiringClusterMode((cluster) => describeInfo(cluster.state)),
   },
   {
     name: 'links',
@@ -32,7 +32,9 @@ export const describeCommands = [
     flags: ['stale'],
     variants: [[since({ redis: '8.8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
-    run: inClusterMode((cluster, _argv, context) => describeLinks(cluster.state, audienceOf(context))),
+    run: requiringClusterMode((cluster, _argv, context) =>
+      describeLinks(cluster.state, askingClientOf(context)),
+    ),
   },
   {
     name: 'myid',
@@ -43,7 +45,7 @@ export const describeCommands = [
     arity: 2,
     flags: ['stale'],
     variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
-    run: inClusterMode((cluster) => cluster.state.myself.id),
+    run: requiringClusterMode((cluster) => cluster.state.myself.id),
   },
   {
     name: 'myshardid',
@@ -55,7 +57,7 @@ export const describeCommands = [
     flags: ['stale'],
     variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
-    run: inClusterMode((cluster) => cluster.state.myself.shardId),
+    run: requiringClusterMode((cluster) => cluster.state.myself.shardId),
   },
   {
     name: 'nodes',
@@ -67,7 +69,9 @@ export const describeCommands = [
     flags: ['stale'],
     variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
-    run: inClusterMode((cluster, _argv, context) => describeNodes(cluster.state, audienceOf(context))),
+    run: requiringClusterMode((cluster, _argv, context) =>
+      describeNodes(cluster.state, askingClientOf(context)),
+    ),
   },
   {
     name: 'shards',
@@ -80,7 +84,9 @@ export const describeCommands = [
     history: [[{ valkey: '9.1.0' }, 'Shards have an `id`, nodes an `availability-zone`.']],
     tips: ['nondeterministic_output'],
     variants: [[until('7.2'), { flags: ['stale'] }]],
-    run: inClusterMode((cluster, _argv, context) => describeShards(cluster.state, audienceOf(context))),
+    run: requiringClusterMode((cluster, _argv, context) =>
+      describeShards(cluster.state, askingClientOf(context)),
+    ),
   },
   {
     name: 'slots',
@@ -101,6 +107,8 @@ export const describeCommands = [
       [inValkey, { deprecated: undefined }],
       [until('7.2'), { flags: ['stale'] }],
     ],
-    run: inClusterMode((cluster, _argv, context) => describeSlots(cluster.state, audienceOf(context))),
+    run: requiringClusterMode((cluster, _argv, context) =>
+      describeSlots(cluster.state, askingClientOf(context)),
+    ),
   },
 ] as const satisfies readonly Command[];

@@ -8,7 +8,7 @@ import {
 import { parseInteger } from '../../resp/integer.js';
 import { OK, SimpleString } from '../../resp/reply.js';
 import type { Command } from '../command.js';
-import { inClusterMode } from './subcommand.js';
+import { requiringClusterMode } from './subcommand.js';
 
 export const epochCommands = [
   {
@@ -20,7 +20,7 @@ export const epochCommands = [
     arity: 2,
     flags: ['admin', 'stale', 'no_async_loading'],
     tips: ['nondeterministic_output'],
-    run: inClusterMode((cluster) => {
+    run: requiringClusterMode((cluster) => {
       const outcome = cluster.bumpConfigEpoch() ? 'BUMPED' : 'STILL';
       return new SimpleString(`${outcome} ${cluster.state.myself.configEpoch}`);
     }),
@@ -33,7 +33,7 @@ export const epochCommands = [
     complexity: 'O(1)',
     arity: 3,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode((cluster, argv) => {
+    run: requiringClusterMode((cluster, argv) => {
       const { myself, nodes } = cluster.state;
       const epoch = parseInteger(argv[2]!);
       if (epoch === null) return NOT_AN_INTEGER;

@@ -11,10 +11,10 @@ import {
 } from '../../resp/errors/index.js';
 import { OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
-import { loggedRequester } from '../connection/logged-client.js';
+import { shortClientInfoForLog } from '../connection/logged-client.js';
 import type { CommandContext } from '../context.js';
-import { keywordOf } from '../word-at.js';
-import { inClusterMode, tooManyArguments } from './subcommand.js';
+import { keywordOf } from '../keywords.js';
+import { requiringClusterMode, tooManyArguments } from './subcommand.js';
 
 const takesBothWords = since({ valkey: '9.0.0' });
 
@@ -38,7 +38,7 @@ function failover(cluster: ClusterStateMachine, argv: readonly ByteString[], con
   context.preventPropagation();
   cluster.requestFailover(mode, {
     who: isOfMaster ? 'primary' : 'user',
-    client: () => loggedRequester(session, node.config),
+    client: () => shortClientInfoForLog(session, node.config),
   });
   return OK;
 }
@@ -52,6 +52,6 @@ export const failoverCommands = [
     complexity: 'O(1)',
     arity: -2,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode(failover),
+    run: requiringClusterMode(failover),
   },
 ] as const satisfies readonly Command[];

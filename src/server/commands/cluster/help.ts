@@ -3,7 +3,7 @@ import type { RedisVersion } from '../../releases/releases.js';
 import { isSince, type Since, since, until } from '../../releases/since.js';
 import type { Command } from '../command.js';
 import { helpReply } from '../help.js';
-import { inClusterMode } from './subcommand.js';
+import { requiringClusterMode } from './subcommand.js';
 
 const is70 = until('7.2');
 
@@ -122,7 +122,7 @@ export const helpCommands = [
     complexity: 'O(1)',
     arity: 2,
     flags: ['loading', 'stale'],
-    run: inClusterMode((_cluster, argv, context) =>
+    run: requiringClusterMode((_cluster, argv, context) =>
       helpReply(context, argv, helpLines(context.node.version)),
     ),
   },

@@ -3,9 +3,9 @@
 import { until } from '../../releases/since.js';
 import { unknownSubcommandOrArity } from '../../resp/errors/index.js';
 import type { CommandGroupTable } from '../command.js';
-import { clientModeCommands } from './client-mode.js';
+import { routingModeCommands } from './client-mode.js';
 import { clusterScanCommand } from './clusterscan.js';
-import { describeCommands } from './describe.js';
+import { clusterInfoCommands } from './describe.js';
 import { epochCommands } from './epochs.js';
 import { failoverCommands } from './failover.js';
 import { helpCommands } from './help.js';
@@ -17,7 +17,7 @@ import { setSlotCommands } from './setslot.js';
 import { slotKeyCommands } from './slot-keys.js';
 import { slotStatsCommands } from './slot-stats.js';
 import { slotCommands } from './slots.js';
-import { inClusterMode } from './subcommand.js';
+import { requiringClusterMode } from './subcommand.js';
 
 export const clusterCommands: CommandGroupTable = [
   {
@@ -31,7 +31,7 @@ export const clusterCommands: CommandGroupTable = [
     variants: [
       [
         until('7.0'),
-        { run: inClusterMode((_cluster, argv) => unknownSubcommandOrArity(argv[0]!, argv[1]!)) },
+        { run: requiringClusterMode((_cluster, argv) => unknownSubcommandOrArity(argv[0]!, argv[1]!)) },
       ],
     ],
     subcommands: [
@@ -42,14 +42,14 @@ export const clusterCommands: CommandGroupTable = [
       ...valkeyMigrationCommands,
       ...redisMigrationCommands,
       ...nodeCommands,
-      ...describeCommands,
+      ...clusterInfoCommands,
       ...epochCommands,
       ...failoverCommands,
       ...resetCommands,
       ...helpCommands,
     ],
   },
-  ...clientModeCommands,
+  ...routingModeCommands,
   clusterScanCommand,
 ];
 

@@ -6,10 +6,10 @@
 import { NODE_ID_LENGTH } from '../../cluster/constants.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import {
+  formatSlotRanges,
   overlappingRange,
-  printRanges,
   type SlotRange,
-  slotsOf,
+  slotsInRanges,
 } from '../../cluster/slot-migration/slot-ranges.js';
 import { SlotExport } from '../../cluster/slot-migration/valkey-export.js';
 import type { SlotMigrationJob } from '../../cluster/slot-migration/valkey-job.js';
@@ -22,10 +22,10 @@ import * as errors from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { type ErrorReply, MapReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command, CommandHandler } from '../command.js';
-import { loggedRequester } from '../connection/logged-client.js';
+import { shortClientInfoForLog } from '../connection/logged-client.js';
 import type { CommandContext } from '../context.js';
-import { keywordOf, wordAt } from '../word-at.js';
-import { inClusterMode, isError, slotOrError } from './subcommand.js';
+import { keywordAt, keywordOf } from '../keywords.js';
+import { isError, requiringClusterMode, slotOrError } from './subcommand.js';
 
 type Handler = (
   migrations: ValkeyMigrations,
@@ -35,7 +35,7 @@ type Handler = (
 ) => Reply;
 
 function ofValkey(handler: Handler): CommandHandler {
-  return inClusterMode((cluster, argv, context) => {
+  return requiringClusterMode((cluster, argv, context) => {
     const { slotMigrations } = context.node;
     if (slotMigrations?.family !== 'valkey') throw new Error(`${argv[1]} has no migrations to work on`);
     return handler(slotMigrations, cluster, argv, context);
@@ -73,7 +73,7 @@ function parseRanges(
     const last = slotOrError(argv[index + 1]!);
     if (isError(last)) return last;
     if (first > last) return errors.migrationRangeReversed(first, last);
-    for (const slot of slotsOf([[first, last]])) {
+    for (const slot of slotsInRanges([[first, last]])) {
       const each = state.slots.ownerOf(slot);
       if (each === null) return errors.slotServedByNobody(slot);
       owner ??= each;
@@ -102,7 +102,7 @@ function migrateSlots(
     requests.push(parsed);
     index = parsed.next;
   }
-  migrations.migrate(requests, loggedRequester(session, node.config));
+  migrations.migrate(requests, shortClientInfoForLog(session, node.config));
   return OK;
 }
 
@@ -115,18 +115,18 @@ function parseRequest(
   earlier: readonly ExportRequest[],
 ): (ExportRequest & { readonly next: number }) | ErrorReply {
   const { myself, nodes } = cluster.state;
-  if (wordAt(argv, start) !== 'slotsrange') return errors.SYNTAX_ERROR;
+  if (keywordAt(argv, start) !== 'slotsrange') return errors.SYNTAX_ERROR;
   const parsed = parseRanges(cluster, argv, start + 1);
   if (isError(parsed)) return parsed;
   const { ranges, owner, next } = parsed;
   if (owner !== myself) return errors.SLOTS_SERVED_ELSEWHERE;
-  for (const slot of slotsOf(ranges)) {
+  for (const slot of slotsInRanges(ranges)) {
     if (migrations.isExporting(slot)) return errors.alreadyMigratingSlot(slot);
   }
   const isRepeated = earlier.some((other) => ranges.some((range) => overlappingRange(range, other.ranges)));
   if (isRepeated) return errors.MIGRATIONS_OVERLAP;
   const id = argv[next + 1];
-  if (wordAt(argv, next) !== 'node' || id === undefined) return errors.SYNTAX_ERROR;
+  if (keywordAt(argv, next) !== 'node' || id === undefined) return errors.SYNTAX_ERROR;
   if (id.length !== NODE_ID_LENGTH) return errors.invalidNodeName(id);
   const target = nodes.get(id);
   if (target === undefined) return errors.unknownNodeName(id);
@@ -136,7 +136,7 @@ function parseRequest(
 function describe(job: SlotMigrationJob, version: RedisVersion): Reply {
   const nodes = job.nodes === null ? [] : ['target_node', job.nodes.target, 'source_node', job.nodes.source];
   return new MapReply([
-    ...['name', job.name, 'operation', job.operation, 'slot_ranges', printRanges(job.ranges), ...nodes],
+    ...['name', job.name, 'operation', job.operation, 'slot_ranges', formatSlotRanges(job.ranges), ...nodes],
     ...['create_time', job.createdAtS, 'last_update_time', job.updatedAtS],
     ...['last_ack_time', job.acknowledgedAtS, 'state', job.state, 'message', job.message],
     ...['cow_size', 0],
@@ -152,13 +152,13 @@ function syncSlots(
   argv: readonly ByteString[],
   context: CommandContext,
 ): Reply {
-  const what = wordAt(argv, 2);
+  const what = keywordAt(argv, 2);
   if (what === 'establish') return establish(migrations, cluster, argv, context);
   if (what === 'finish') return finish(migrations, argv, context);
   // The other SYNCSLOTS messages in our master's stream concern its own migrations, so they are ignored, as is CAPA.
   if (context.session.kind === 'master-link' || what === 'capa') return OK;
   const isKnown = /^(snapshot-eof|request-pause|paused|request-failover|failover-granted|ack)$/.test(what);
-  return isKnown ? errors.syncSlotsOfStranger(what) : errors.SYNTAX_ERROR;
+  return isKnown ? errors.syncSlotsWithoutMigration(what) : errors.SYNTAX_ERROR;
 }
 
 function establish(
@@ -175,7 +175,7 @@ function establish(
   let name: ByteString | null = null;
   let parsed: ParsedRanges | null = null;
   for (let index = 3; index < argv.length; ) {
-    const word = wordAt(argv, index);
+    const word = keywordAt(argv, index);
     const value = argv[index + 1];
     if (word === 'slotsrange' && parsed === null) {
       const ranges = parseRanges(cluster, argv, index + 1);
@@ -197,7 +197,7 @@ function establish(
     index += 2;
   }
   if (name === null || parsed === null || (source === null && !isFollowed)) return errors.SYNTAX_ERROR;
-  for (const slot of slotsOf(parsed.ranges)) {
+  for (const slot of slotsInRanges(parsed.ranges)) {
     if (migrations.isImporting(slot)) return errors.ALREADY_IMPORTING_SLOT;
   }
   if (source !== null && source !== parsed.owner) return errors.SOURCE_DOES_NOT_OWN_SLOTS;
@@ -210,7 +210,7 @@ function establish(
 function finish(migrations: ValkeyMigrations, argv: readonly ByteString[], context: CommandContext): Reply {
   const said = new Map<string, ByteString>();
   for (let index = 3; index < argv.length; index += 2) {
-    const word = wordAt(argv, index);
+    const word = keywordAt(argv, index);
     const value = argv[index + 1];
     if (value === undefined || said.has(word) || !['state', 'name', 'message'].includes(word))
       return errors.SYNTAX_ERROR;

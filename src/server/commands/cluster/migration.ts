@@ -7,10 +7,10 @@ import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { RedisMigrations } from '../../cluster/slot-migration/redis-migrations.js';
 import type { MigrationTask } from '../../cluster/slot-migration/redis-task.js';
 import {
+  formatSlotRanges,
   overlappingRange,
-  printRanges,
   type SlotRange,
-  slotsOf,
+  slotsInRanges,
 } from '../../cluster/slot-migration/slot-ranges.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -18,8 +18,8 @@ import * as errors from '../../resp/errors/index.js';
 import { type ErrorReply, MapReply, NO_REPLY, OK, type Reply, SimpleString } from '../../resp/reply.js';
 import type { Command, CommandHandler } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
-import { inClusterMode, isError, slotOrError } from './subcommand.js';
+import { keywordAt } from '../keywords.js';
+import { isError, requiringClusterMode, slotOrError } from './subcommand.js';
 
 type Handler = (
   migrations: RedisMigrations,
@@ -29,7 +29,7 @@ type Handler = (
 ) => Reply;
 
 function ofRedis(handler: Handler): CommandHandler {
-  return inClusterMode((cluster, argv, context) => {
+  return requiringClusterMode((cluster, argv, context) => {
     const { slotMigrations } = context.node;
     if (slotMigrations?.family !== 'redis') throw new Error(`${argv[1]} has no migrations to work on`);
     return handler(slotMigrations, cluster, argv, context);
@@ -39,9 +39,9 @@ function ofRedis(handler: Handler): CommandHandler {
 const WRONG_ARITY = errors.wrongArity('cluster|migration');
 
 const migration = ofRedis((migrations, cluster, argv) => {
-  const what = wordAt(argv, 2);
+  const what = keywordAt(argv, 2);
   if (what === 'import') return importSlots(migrations, cluster, argv);
-  const selector = wordAt(argv, 3);
+  const selector = keywordAt(argv, 3);
   const isById = selector === 'id' && argv.length === 5;
   const isAll = selector === 'all' && argv.length === 4;
   if (what === 'status') {
@@ -55,7 +55,7 @@ const migration = ofRedis((migrations, cluster, argv) => {
 function describe(task: MigrationTask): Reply {
   const { id, ranges, source, destination } = task.what;
   return new MapReply([
-    ...['id', id, 'slots', printRanges(ranges), 'source', source, 'dest', destination],
+    ...['id', id, 'slots', formatSlotRanges(ranges), 'source', source, 'dest', destination],
     ...['operation', task.operation, 'state', task.state, 'last_error', task.lastError],
     ...['retries', task.retries, 'create_time', task.createdAtMs, 'start_time', task.startedAtMs],
     ...['end_time', task.endedAtMs, 'write_pause_ms', task.writePauseMs],
@@ -94,7 +94,7 @@ function parseRanges(argv: readonly ByteString[]): SlotRange[] | ErrorReply {
     const last = slotOrError(argv[index + 1]!);
     if (isError(last)) return last;
     if (first > last) return errors.slotRangeReversed(first, last);
-    for (const slot of slotsOf([[first, last]])) {
+    for (const slot of slotsInRanges([[first, last]])) {
       if (seen.has(slot)) return errors.slotGivenTwice(slot);
       seen.add(slot);
     }
@@ -112,7 +112,7 @@ function parseRanges(argv: readonly ByteString[]): SlotRange[] | ErrorReply {
 
 function sourceOf({ state }: ClusterStateMachine, ranges: readonly SlotRange[]): ClusterNode | ErrorReply {
   let source: ClusterNode | null = null;
-  for (const slot of slotsOf(ranges)) {
+  for (const slot of slotsInRanges(ranges)) {
     const owner = state.slots.ownerOf(slot);
     if (owner === null) return errors.slotIsUnassigned(slot);
     if (owner === state.myself) return errors.SLOTS_OWNED_ALREADY;
@@ -123,7 +123,7 @@ function sourceOf({ state }: ClusterStateMachine, ranges: readonly SlotRange[]):
 }
 
 const syncSlots = ofRedis((migrations, cluster, argv, { session }) => {
-  const what = wordAt(argv, 2);
+  const what = keywordAt(argv, 2);
   if (session.kind === 'master-link') return OK;
   if (what === 'conf' && argv.length === 7)
     return migrations.introduce(session, argv[4]!, argv[6]!) ? OK : errors.SYNCSLOTS_FOR_NODES_ONLY;
@@ -131,7 +131,7 @@ const syncSlots = ofRedis((migrations, cluster, argv, { session }) => {
   if (what !== 'sync' || argv.length < 6) return errors.UNKNOWN_MIGRATION_ARGUMENT;
   const ranges = parseRanges(argv.slice(4));
   if (isError(ranges)) return ranges;
-  for (const slot of slotsOf(ranges)) {
+  for (const slot of slotsInRanges(ranges)) {
     if (cluster.state.slots.ownerOf(slot) !== cluster.state.myself) return errors.notTheSlotOwner(slot);
   }
   if (hasOpenSlots(cluster)) return errors.SLOTS_NOT_STABLE;

@@ -20,9 +20,15 @@ import { parseBigInteger } from '../../resp/integer.js';
 import { NO_REPLY, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { keywordAt } from '../keywords.js';
 import { failAssertion } from '../panic.js';
-import { wordAt } from '../word-at.js';
-import { audienceOf, inClusterMode, isError, nodeOrError, tooManyArguments } from './subcommand.js';
+import {
+  askingClientOf,
+  isError,
+  nodeOrError,
+  requiringClusterMode,
+  tooManyArguments,
+} from './subcommand.js';
 
 /** Since 7.2, FORGET is gossiped, so naming a recently forgotten node is not an error. */
 const spreadsForgotten = since('7.2');
@@ -67,7 +73,7 @@ function replicate(
 ): Reply {
   const { host, myself, version } = cluster.state;
   if (argv.length > 3) {
-    const isNobody = wordAt(argv, 2) === 'no' && wordAt(argv, 3) === 'one';
+    const isNobody = keywordAt(argv, 2) === 'no' && keywordAt(argv, 3) === 'one';
     if (argv.length > 4 || !isNobody || !mayReplicateNobody(version)) return tooManyArguments(argv);
     cluster.replicateNobody();
     return OK;
@@ -95,9 +101,9 @@ function listReplicas(
   const node = nodeOrError(cluster, argv[2]!);
   if (isError(node)) return node;
   if (node.isReplica) return NODE_NOT_A_MASTER;
-  const audience = audienceOf(context);
+  const askingClient = askingClientOf(context);
   return listedReplicas(node, cluster.state.version).map((replica) =>
-    describeNode(cluster.state, replica, audience),
+    describeNode(cluster.state, replica, askingClient),
   );
 }
 
@@ -113,7 +119,7 @@ export const nodeCommands = [
     variants: [[since({ redis: '8.8.0' }), { flags: ['admin', 'loading', 'stale'] }]],
     history: [[{ valkey: '9.0.0' }, 'Reports of a node that is marked as failed no longer count.']],
     tips: ['nondeterministic_output'],
-    run: inClusterMode((cluster, argv) => {
+    run: requiringClusterMode((cluster, argv) => {
       const node = nodeOrError(cluster, argv[2]!);
       return isError(node) ? node : cluster.countFailureReports(node);
     }),
@@ -126,7 +132,7 @@ export const nodeCommands = [
     complexity: 'O(1)',
     arity: 3,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode(forget),
+    run: requiringClusterMode(forget),
   },
   {
     name: 'meet',
@@ -137,7 +143,7 @@ export const nodeCommands = [
     arity: -4,
     flags: ['admin', 'stale', 'no_async_loading'],
     history: [['4.0.0', 'The port of the cluster bus can be given.']],
-    run: inClusterMode(meet),
+    run: requiringClusterMode(meet),
   },
   {
     name: 'replicas',
@@ -152,7 +158,7 @@ export const nodeCommands = [
       [since({ redis: '8.8.0' }), { flags: ['admin', 'loading', 'stale'] }],
       [until('7.2'), { complexity: 'O(1)' }],
     ],
-    run: inClusterMode(listReplicas),
+    run: requiringClusterMode(listReplicas),
   },
   {
     name: 'replicate',
@@ -171,7 +177,7 @@ export const nodeCommands = [
         },
       ],
     ],
-    run: inClusterMode(replicate),
+    run: requiringClusterMode(replicate),
   },
   {
     name: 'slaves',
@@ -187,6 +193,6 @@ export const nodeCommands = [
       [since({ redis: '8.8.0' }), { flags: ['admin', 'loading', 'stale'] }],
       [until('7.2'), { complexity: 'O(1)' }],
     ],
-    run: inClusterMode(listReplicas),
+    run: requiringClusterMode(listReplicas),
   },
 ] as const satisfies readonly Command[];

@@ -8,8 +8,8 @@ import { type ByteString, toByteString } from '../../resp/byte-string.js';
 import { cannotSaveClusterConfig, RESET_WITH_KEYS, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
-import { keywordOf } from '../word-at.js';
-import { inClusterMode, tooManyArguments } from './subcommand.js';
+import { keywordOf } from '../keywords.js';
+import { requiringClusterMode, tooManyArguments } from './subcommand.js';
 
 function reset(cluster: ClusterStateMachine, argv: readonly ByteString[]): Reply {
   if (argv.length > 3) return tooManyArguments(argv);
@@ -31,7 +31,7 @@ export const resetCommands = [
       'O(N) where N is the number of known nodes. The command may execute a FLUSHALL as a side effect.',
     arity: -2,
     flags: ['admin', 'noscript', 'stale'],
-    run: inClusterMode(reset),
+    run: requiringClusterMode(reset),
   },
   {
     name: 'saveconfig',
@@ -41,7 +41,7 @@ export const resetCommands = [
     complexity: 'O(1)',
     arity: 2,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode((cluster) => {
+    run: requiringClusterMode((cluster) => {
       const failure = cluster.saveConfig(true);
       return failure === null ? OK : cannotSaveClusterConfig(toByteString(failure));
     }),

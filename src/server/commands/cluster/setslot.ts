@@ -6,7 +6,7 @@
  */
 
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
-import { movesReplicasToo } from '../../cluster/slots/slot-commands.js';
+import { replicatesSetSlot } from '../../cluster/slots/slot-commands.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import { since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -30,8 +30,8 @@ import { ErrorReply, NO_REPLY, OK, type Reply } from '../../resp/reply.js';
 import { parseWaitTimeout } from '../block-timeout.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
-import { inClusterMode, isError, slotOrError } from './subcommand.js';
+import { keywordAt } from '../keywords.js';
+import { isError, requiringClusterMode, slotOrError } from './subcommand.js';
 
 /** How long Valkey waits for replicas to acknowledge SETSLOT, unless TIMEOUT is given. */
 const REPLICATION_TIMEOUT_MS = 2000;
@@ -44,7 +44,7 @@ type Apply = () => void;
 
 function setSlot(cluster: ClusterStateMachine, argv: readonly ByteString[], context: CommandContext): Reply {
   const { myself, version } = cluster.state;
-  const isFromMaster = context.session.kind === 'master-link' && movesReplicasToo(version);
+  const isFromMaster = context.session.kind === 'master-link' && replicatesSetSlot(version);
   if (myself.isReplica && !isFromMaster) return SETSLOT_ON_REPLICA;
   const migrations = context.node.slotMigrations;
   if (migrations?.isAnyImporting === true && namesImports(version)) return SLOT_IMPORT_IN_PROGRESS;
@@ -54,7 +54,7 @@ function setSlot(cluster: ClusterStateMachine, argv: readonly ByteString[], cont
   if (migrations?.family === 'redis' && migrations.isMoving(slot)) return slotInAtomicMigration(slot);
   const apply = changeOf(cluster, slot, argv);
   if (isError(apply)) return apply;
-  if (!movesReplicasToo(version)) {
+  if (!replicatesSetSlot(version)) {
     apply();
     return OK;
   }
@@ -108,9 +108,9 @@ function applyAfterReplicas(context: CommandContext, apply: () => Reply, timeout
 /** @returns the deadline in Unix ms; 0 if there is none. */
 function timeoutOf(context: CommandContext, argv: readonly ByteString[]): number | ErrorReply {
   let timeoutAtMs = context.nowMs + REPLICATION_TIMEOUT_MS;
-  const first = wordAt(argv, 3) === 'stable' ? 4 : 5;
+  const first = keywordAt(argv, 3) === 'stable' ? 4 : 5;
   for (let index = first; index < argv.length; index++) {
-    if (wordAt(argv, index) !== 'timeout') continue;
+    if (keywordAt(argv, index) !== 'timeout') continue;
     const value = argv[index + 1];
     if (value === undefined) return MISSING_TIMEOUT;
     const parsed = parseWaitTimeout(value, context);
@@ -126,8 +126,8 @@ function changeOf(
   slot: number,
   argv: readonly ByteString[],
 ): Apply | ErrorReply {
-  const takesMore = movesReplicasToo(cluster.state.version);
-  const action = wordAt(argv, 3);
+  const takesMore = replicatesSetSlot(cluster.state.version);
+  const action = keywordAt(argv, 3);
   const id = argv[4];
   if (action === 'stable' && (argv.length === 4 || takesMore)) return () => cluster.setSlotStable(slot);
   if (id !== undefined && (argv.length === 5 || takesMore)) {
@@ -192,12 +192,12 @@ export const setSlotCommands = [
     flags: ['admin', 'stale', 'no_async_loading'],
     variants: [
       [
-        movesReplicasToo,
+        replicatesSetSlot,
         {
           history: [[{ valkey: '8.0.0' }, 'Replicas get it first; TIMEOUT says how long that may take.']],
         },
       ],
     ],
-    run: inClusterMode(setSlot),
+    run: requiringClusterMode(setSlot),
   },
 ] as const satisfies readonly Command[];

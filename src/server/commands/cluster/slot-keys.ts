@@ -1,8 +1,8 @@
 /** CLUSTER KEYSLOT, COUNTKEYSINSLOT and GETKEYSINSLOT: keys by slot. https://redis.io/docs/latest/commands/cluster-getkeysinslot/ */
 
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
-import { isHiddenAsForeign } from '../../cluster/slots/foreign-keys.js';
 import { isSlot } from '../../cluster/slots/slot-assignment.js';
+import { isHiddenAsUnowned } from '../../cluster/slots/unowned-keys.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import { since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -17,8 +17,8 @@ import { parseInteger } from '../../resp/integer.js';
 import { OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { keywordOf } from '../word-at.js';
-import { inClusterMode, isError, slotOrError, tooManyArguments } from './subcommand.js';
+import { keywordOf } from '../keywords.js';
+import { isError, requiringClusterMode, slotOrError, tooManyArguments } from './subcommand.js';
 
 /** Since Valkey 9.1, CLUSTER KEYSLOT also works outside cluster mode. */
 const hashesAnywhere = since({ valkey: '9.1.0' });
@@ -59,7 +59,7 @@ export const slotKeyCommands = [
     arity: -3,
     flags: ['write', 'admin', 'no_async_loading'],
     aclCategories: ['keyspace'],
-    run: inClusterMode(flushSlot),
+    run: requiringClusterMode(flushSlot),
   },
   {
     name: 'countkeysinslot',
@@ -69,11 +69,11 @@ export const slotKeyCommands = [
     complexity: 'O(1)',
     arity: 3,
     flags: ['stale'],
-    run: inClusterMode((cluster, argv, { db }) => {
+    run: requiringClusterMode((cluster, argv, { db }) => {
       const slot = parseInteger(argv[2]!);
       if (slot === null) return NOT_AN_INTEGER;
       if (!isSlot(Number(slot))) return INVALID_SLOT;
-      return isHiddenAsForeign(cluster.state, Number(slot)) ? 0 : db.countInSlot(Number(slot));
+      return isHiddenAsUnowned(cluster.state, Number(slot)) ? 0 : db.countInSlot(Number(slot));
     }),
   },
   {
@@ -86,12 +86,12 @@ export const slotKeyCommands = [
     flags: ['stale'],
     tips: ['nondeterministic_output'],
     variants: [[until('7.2'), { complexity: 'O(log(N)) where N is the number of requested keys' }]],
-    run: inClusterMode((cluster, argv, { db }) => {
+    run: requiringClusterMode((cluster, argv, { db }) => {
       const slot = parseInteger(argv[2]!);
       const count = parseInteger(argv[3]!);
       if (slot === null || count === null) return NOT_AN_INTEGER;
       if (!isSlot(Number(slot)) || count < 0) return INVALID_SLOT_OR_KEY_COUNT;
-      if (isHiddenAsForeign(cluster.state, Number(slot))) return [];
+      if (isHiddenAsUnowned(cluster.state, Number(slot))) return [];
       // The keyspace gives the oldest keys first, Redis lists the newest ones first.
       const newestFirst = db.keysInSlot(Number(slot), Number.POSITIVE_INFINITY).reverse();
       return newestFirst.slice(0, Number(count));

@@ -19,9 +19,9 @@ import { parseIntegerInRange } from '../../resp/integer.js';
 import { type ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { keywordAt } from '../keywords.js';
 import { estimateKeySize } from '../server/key-size.js';
-import { wordAt } from '../word-at.js';
-import { inClusterMode, isError, slotOrError, tooManyArguments } from './subcommand.js';
+import { isError, requiringClusterMode, slotOrError, tooManyArguments } from './subcommand.js';
 
 interface Scope {
   readonly cluster: ClusterStateMachine;
@@ -73,7 +73,7 @@ function slotStats(
   argv: readonly ByteString[],
   context: CommandContext,
 ): Reply {
-  const kind = wordAt(argv, 2);
+  const kind = keywordAt(argv, 2);
   const scope = { cluster, context };
   const metrics = keptMetrics(context.node);
   if (kind === 'slotsrange' && argv.length === 5) return ofRange(scope, argv, metrics);
@@ -98,7 +98,7 @@ interface Order {
 }
 
 function ordered(scope: Scope, argv: readonly ByteString[], metrics: readonly Metric[]): Reply {
-  const name = wordAt(argv, 3);
+  const name = keywordAt(argv, 3);
   const measure = name === 'key-count' ? keyCount : metrics.find((metric) => metric.name === name)?.measure;
   if (measure === undefined) return UNKNOWN_SLOT_METRIC;
   const order = parseOrder(argv);
@@ -113,7 +113,7 @@ function parseOrder(argv: readonly ByteString[]): Order | ErrorReply {
   let limit: number | null = null;
   let isAscending: boolean | null = null;
   for (let index = 4; index < argv.length; index++) {
-    const option = wordAt(argv, index);
+    const option = keywordAt(argv, index);
     let isRepeated: boolean;
     if (option === 'limit' && index + 1 < argv.length) {
       isRepeated = limit !== null;
@@ -151,6 +151,6 @@ export const slotStatsCommands = [
     arity: -4,
     flags: ['loading', 'stale'],
     tips: ['nondeterministic_output', 'request_policy:all_shards'],
-    run: inClusterMode(slotStats),
+    run: requiringClusterMode(slotStats),
   },
 ] as const satisfies readonly Command[];

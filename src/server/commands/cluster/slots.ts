@@ -14,7 +14,7 @@ import {
 } from '../../resp/errors/index.js';
 import { type ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
-import { inClusterMode, isError, slotOrError } from './subcommand.js';
+import { isError, requiringClusterMode, slotOrError } from './subcommand.js';
 
 type Change = 'add' | 'delete';
 
@@ -84,7 +84,7 @@ export const slotCommands = [
     complexity: 'O(N) where N is the total number of hash slot arguments',
     arity: -3,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode((cluster, argv) => changeSlots(cluster, argv, 'add')),
+    run: requiringClusterMode((cluster, argv) => changeSlots(cluster, argv, 'add')),
   },
   {
     name: 'addslotsrange',
@@ -95,7 +95,7 @@ export const slotCommands = [
       'O(N) where N is the total number of the slots between the start slot and end slot arguments.',
     arity: -4,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode((cluster, argv) => changeSlotRanges(cluster, argv, 'add')),
+    run: requiringClusterMode((cluster, argv) => changeSlotRanges(cluster, argv, 'add')),
   },
   {
     name: 'delslots',
@@ -105,7 +105,7 @@ export const slotCommands = [
     complexity: 'O(N) where N is the total number of hash slot arguments',
     arity: -3,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode((cluster, argv) => changeSlots(cluster, argv, 'delete')),
+    run: requiringClusterMode((cluster, argv) => changeSlots(cluster, argv, 'delete')),
   },
   {
     name: 'delslotsrange',
@@ -116,7 +116,7 @@ export const slotCommands = [
       'O(N) where N is the total number of the slots between the start slot and end slot arguments.',
     arity: -4,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode((cluster, argv) => changeSlotRanges(cluster, argv, 'delete')),
+    run: requiringClusterMode((cluster, argv) => changeSlotRanges(cluster, argv, 'delete')),
   },
   {
     name: 'flushslots',
@@ -126,7 +126,7 @@ export const slotCommands = [
     complexity: 'O(1)',
     arity: 2,
     flags: ['admin', 'stale', 'no_async_loading'],
-    run: inClusterMode((cluster) => {
+    run: requiringClusterMode((cluster) => {
       if (cluster.state.host.keys.totalKeys() !== 0) return FLUSHSLOTS_WITH_KEYS;
       cluster.flushSlots();
       return OK;

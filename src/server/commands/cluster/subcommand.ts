@@ -1,7 +1,7 @@
 /** What the subcommands of CLUSTER have in common (clusterCommand in cluster.c). */
 
 import { SLOT_COUNT } from '../../cluster/constants.js';
-import type { ClusterAudience } from '../../cluster/describe/endpoint.js';
+import type { AskingClient } from '../../cluster/describe/endpoint.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -23,7 +23,7 @@ type ClusterHandler = (
   context: CommandContext,
 ) => Reply;
 
-export function inClusterMode(handler: ClusterHandler): CommandHandler {
+export function requiringClusterMode(handler: ClusterHandler): CommandHandler {
   return (context, argv) => {
     const { cluster } = context.node;
     return cluster === null ? CLUSTER_DISABLED : handler(cluster, argv, context);
@@ -31,7 +31,7 @@ export function inClusterMode(handler: ClusterHandler): CommandHandler {
 }
 
 /** The properties of the client that affect how the topology is described to it. */
-export function audienceOf({ node, session }: CommandContext): ClusterAudience {
+export function askingClientOf({ node, session }: CommandContext): AskingClient {
   return {
     version: node.version,
     tls: session.tls === true,

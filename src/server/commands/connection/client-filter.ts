@@ -19,16 +19,16 @@ import { ErrorReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
 import type { Session } from '../session.js';
 import { clientTypeOf, parseClientType } from './client-type.js';
-import { capabilitiesOf, flagsOf } from './describe-client.js';
+import { capabilitiesOf, clientFlagsOf } from './describe-client.js';
 
-export type ClientFilter = (session: Session) => boolean;
+export type SessionFilter = (session: Session) => boolean;
 
 interface FilterOption {
   readonly since: Since;
   /** The filter also has a `NOT-` form, since Valkey 9.0. */
   readonly hasOpposite?: true;
   /** @param name the filter's name in errors, such as `NOT-DB`. */
-  read(value: ByteString, name: string, context: CommandContext): ClientFilter | ErrorReply;
+  read(value: ByteString, name: string, context: CommandContext): SessionFilter | ErrorReply;
 }
 
 const ALWAYS = '2.8.12';
@@ -85,7 +85,7 @@ const OPTIONS: Readonly<Record<string, FilterOption>> = {
   },
   maxage: seconds(({ createdAtMs }) => createdAtMs, { redis: '7.4', valkey: '8.0' }),
   idle: seconds(({ lastInteractionMs }) => lastInteractionMs, MORE),
-  flags: letters(flagsOf, FLAGS),
+  flags: letters(clientFlagsOf, FLAGS),
   capa: letters(capabilitiesOf, CAPABILITIES),
   name: text(({ name }) => name, MORE),
   'lib-name': text(({ libName }) => libName, MORE),
@@ -114,9 +114,9 @@ export function parseClientFilter(
   argv: readonly ByteString[],
   at: number,
   skipsMe: boolean,
-): ClientFilter | ErrorReply {
+): SessionFilter | ErrorReply {
   const { version } = context.node;
-  const filters = new Map<string, ClientFilter>();
+  const filters = new Map<string, SessionFilter>();
   const idsOf = new Map<string, ReadonlySet<number>>();
   let skips = skipsMe;
   for (let index = at; index < argv.length; ) {
@@ -148,7 +148,7 @@ export function parseClientFilter(
   return (session) => [...filters.values()].every((filter) => filter(session));
 }
 
-function readOption(context: CommandContext, word: string, value: ByteString): ClientFilter | ErrorReply {
+function readOption(context: CommandContext, word: string, value: ByteString): SessionFilter | ErrorReply {
   const { version } = context.node;
   const isOpposite = word.startsWith('not-') && isSince(version, MORE);
   const option = ownValue(OPTIONS, isOpposite ? word.slice('not-'.length) : word);

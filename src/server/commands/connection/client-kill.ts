@@ -4,7 +4,7 @@ import { NO_SUCH_CLIENT } from '../../resp/errors/index.js';
 import { ErrorReply, OK } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { type ClientFilter, parseClientFilter } from './client-filter.js';
+import { parseClientFilter, type SessionFilter } from './client-filter.js';
 import { allClientsOf } from './client-type.js';
 
 export const clientKill = {
@@ -38,7 +38,7 @@ export const clientKill = {
   },
 } as const satisfies Command;
 
-function killMatching({ node, session: me }: CommandContext, filter: ClientFilter): number {
+function killMatching({ node, session: me }: CommandContext, filter: SessionFilter): number {
   let killed = 0;
   for (const session of allClientsOf(node).filter(filter)) {
     // The caller's own connection closes after the reply.

@@ -6,7 +6,7 @@ import { NOT_IN_IMPORT_MODE, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { NO_REPLY, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { keywordOf } from '../word-at.js';
+import { keywordOf } from '../keywords.js';
 
 export const clientModeCommands = [
   {

@@ -16,7 +16,7 @@ import {
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { OK, type Reply } from '../../resp/reply.js';
-import { checksTimeouts } from '../block-timeout.js';
+import { refusesTimeoutOverflow } from '../block-timeout.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 
@@ -73,7 +73,7 @@ function pause({ node, nowMs }: CommandContext, argv: readonly ByteString[]): Re
   if (timeoutMs === null) return TIMEOUT_NOT_AN_INTEGER;
   if (timeoutMs < 0) return TIMEOUT_NEGATIVE;
   const overflows = BigInt(timeoutMs) > MAX_INT64 - BigInt(nowMs);
-  if (overflows && checksTimeouts(node.version)) return TIMEOUT_OUT_OF_RANGE;
+  if (overflows && refusesTimeoutOverflow(node.version)) return TIMEOUT_OUT_OF_RANGE;
   // A timeout of 0, or one that overflows, gives a deadline in the past, so it starts no pause.
   if (node.slotMigrations?.family === 'redis') node.slotMigrations.onPause('client pause requested');
   node.pause.pause('client-command', mode, timeoutMs === 0 || overflows ? 0 : nowMs + Number(timeoutMs));

@@ -6,7 +6,7 @@ import { asCString, type ByteString } from '../../resp/byte-string.js';
 import { bulksOf } from '../../resp/long-bytes.js';
 import { argumentBytes, clientMemoryOf, outputBytesOf } from '../client-memory.js';
 import type { Session } from '../session.js';
-import { hasFlatTable } from '../table-before-70.js';
+import { lacksSubcommandEntries } from '../table-before-70.js';
 import { isSubscriber } from './client-type.js';
 
 const POINTER_BYTES = 8;
@@ -57,7 +57,7 @@ export function describeClient(
     ['name', asCString(session.name)],
     ['age', seconds(nowMs, session.createdAtMs)],
     ['idle', seconds(nowMs, session.lastInteractionMs)],
-    ['flags', flagsOf(session)],
+    ['flags', clientFlagsOf(session)],
     ...only(reportsCapabilities(version), ['capa', capabilitiesOf(session)]),
     ['db', session.dbIndex],
     ['sub', subscriptions?.channels.size ?? 0],
@@ -81,7 +81,7 @@ export function describeClient(
     ...only(reportsPipelines(version), ['omem-unshared', 0]),
     ['tot-mem', clientMemoryOf(session, version) + argvBytes],
     ['events', pendingBytes > 0 ? 'rw' : 'r'],
-    ['cmd', hasFlatTable(version) ? session.lastCommand.replace(/\|.*/, '') : session.lastCommand],
+    ['cmd', lacksSubcommandEntries(version) ? session.lastCommand.replace(/\|.*/, '') : session.lastCommand],
     ['user', session.user?.name ?? '(superuser)'],
     ['redir', tracking?.redirectTo ?? -1],
     ...only(hasFieldsOf70(version), ['resp', session.protocol]),
@@ -118,7 +118,7 @@ export function capabilitiesOf({ followsRedirects }: Session): string {
   return followsRedirects === true ? 'r' : '';
 }
 
-export function flagsOf(session: Session): string {
+export function clientFlagsOf(session: Session): string {
   const { tracking } = session;
   let flags = '';
   if (session.isReplica || session.isMonitor) flags += session.isMonitor ? 'O' : 'S';

@@ -1,5 +1,5 @@
 /** AUTH and HELLO: who the client is and which protocol it speaks. https://redis.io/docs/latest/commands/auth/ https://redis.io/docs/latest/commands/hello/ */
-import { compatibleNumberOf, type RedisVersion, releaseOf } from '../../releases/releases.js';
+import { type RedisVersion, releaseOf, reportedRedisVersion } from '../../releases/releases.js';
 import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
@@ -96,7 +96,7 @@ function greet(context: CommandContext, argv: readonly ByteString[]): Reply {
     'server',
     node.saysValkey ? 'valkey' : 'redis',
     'version',
-    seemsRedis ? compatibleNumberOf(node.version) : releaseOf(node.version).number,
+    seemsRedis ? reportedRedisVersion(node.version) : releaseOf(node.version).number,
     'proto',
     session.protocol,
     'id',

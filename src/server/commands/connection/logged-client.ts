@@ -11,13 +11,13 @@ export function hidesUserData({ version, values }: Config): boolean {
   return inValkey(version) && values['hide-user-data-from-log'];
 }
 
-export function loggedClient(session: Session, config: Config, nowMs: number): string {
+export function clientInfoForLog(session: Session, config: Config, nowMs: number): string {
   const line = describeClient(session, config.version, nowMs);
   return hidesUserData(config) ? line.replace(/ (name|user)=[^ ]*/g, ` $1=${HIDDEN_IN_LOG}`) : line;
 }
 
 /** A short description of the client for the log (Valkey's catClientInfoShortString). */
-export function loggedRequester(session: Session, config: Config): string {
-  const fields = loggedClient(session, config, session.lastInteractionMs).split(' ');
+export function shortClientInfoForLog(session: Session, config: Config): string {
+  const fields = clientInfoForLog(session, config, session.lastInteractionMs).split(' ');
   return fields.filter((field) => OF_REQUESTER.test(field)).join(' ');
 }

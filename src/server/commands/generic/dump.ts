@@ -7,7 +7,7 @@ import {
   verifyDumpPayload,
   versionOfPayload,
 } from '../../rdb/dump-payload.js';
-import { isForeignType } from '../../rdb/rdb-file.js';
+import { isUnknownRdbType } from '../../rdb/rdb-file.js';
 import { RdbFormatError, UnsupportedValueError } from '../../rdb/rdb-format-error.js';
 import { type RedisVersion, releaseOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
@@ -124,7 +124,7 @@ function valueOfPayload(context: CommandContext, bulk: Bulk): StoredValue | Erro
   const own = rdbVersionOf(version);
   const isRelaxed = config.values['rdb-version-check'] === 'relaxed';
   if (!verifyDumpPayload(payload, own, debugSwitches?.skipsChecksums, isRelaxed)) return WRONG_PAYLOAD;
-  if (isForeignType(payload[0] as number, versionOfPayload(payload), own)) return BAD_DATA_FORMAT;
+  if (isUnknownRdbType(payload[0] as number, versionOfPayload(payload), own)) return BAD_DATA_FORMAT;
   if (context.node.config.values['sanitize-dump-payload'] === 'yes') context.node.stats.sanitizedDumps++;
   if (!knowsNewStreams(context.node.version) && (payload[0] as number) > LAST_TYPE_OF_70)
     return BAD_DATA_FORMAT;

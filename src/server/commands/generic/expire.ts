@@ -10,7 +10,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { isConditionMet, parseExpiryConditions } from './expiry-conditions.js';
-import { deletePastKey, hasPassed } from './past-expiry.js';
+import { deleteAlreadyExpiredKey, isExpiryInPast } from './past-expiry.js';
 
 /** @param baseMs now for a relative time, or 0 for a Unix time. */
 function setExpiry(
@@ -32,8 +32,8 @@ function setExpiry(
   if (db.lookupWrite(key) === undefined) return 0;
   if (conditions.size > 0 && !isConditionMet(conditions, atMs, db.exactExpiry(key))) return 0;
 
-  if (hasPassed(context, atMs)) {
-    deletePastKey(context, key);
+  if (isExpiryInPast(context, atMs)) {
+    deleteAlreadyExpiredKey(context, key);
     return 1;
   }
   db.setExpiry(key, atMs);

@@ -24,7 +24,7 @@ export interface MigrationTarget {
 }
 
 /** The outcome of waiting for a MIGRATE target that does not respond. */
-export interface TargetWait {
+export interface TargetWaitResult {
   readonly waitedMs: number;
   readonly hasTimedOut: boolean;
 }

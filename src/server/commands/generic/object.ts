@@ -2,8 +2,8 @@
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { encodingOfValue, isStringValue } from '../../keyspace/values/stored-value.js';
 import {
+  defaultEncodingOf,
   isSharedInteger,
-  naturalEncodingOf,
   type StringEncoding,
 } from '../../keyspace/values/string-value.js';
 import type { RedisVersion } from '../../releases/releases.js';
@@ -79,7 +79,7 @@ function isShared(context: CommandContext, value: StoredValue): boolean {
  * these count towards the embstr limit.
  */
 function encodingOfText({ node, db }: CommandContext, key: ByteString, text: ByteString): StringEncoding {
-  const encoding = naturalEncodingOf(text);
+  const encoding = defaultEncodingOf(text);
   if (encoding === 'int') return encoding;
   const { room, timeBytes } = roomWithKey(node.version);
   if (room === null) return encoding;

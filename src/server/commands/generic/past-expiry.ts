@@ -8,12 +8,12 @@ import type { CommandContext } from '../context.js';
  * Whether the expiry is now or in the past. Always false during an AOF replay or slot import, with import-mode, and on a
  * replica, which keeps the key until its master deletes it.
  */
-export function hasPassed(context: CommandContext, atMs: Int64): boolean {
+export function isExpiryInPast(context: CommandContext, atMs: Int64): boolean {
   return atMs <= context.nowMs && !context.node.keyspace.host.isReplica();
 }
 
 /** Deletes an existing key. Redis publishes `del`, Valkey 8 and later `expired`. */
-export function deletePastKey(context: CommandContext, key: ByteString): void {
+export function deleteAlreadyExpiredKey(context: CommandContext, key: ByteString): void {
   const { db, node } = context;
   db.delete(key);
   context.propagateAs([node.config.values['lazyfree-lazy-expire'] ? 'UNLINK' : 'DEL', key]);

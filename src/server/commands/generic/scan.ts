@@ -7,7 +7,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { inTableOrder, keyScanOrder, pageSize } from '../table-order.js';
+import { inHashTableOrder, keyScanOrder, scanPageSize } from '../hash-table-order.js';
 import { matchesPattern, parseCursor, parseScanOptions, type ScanOptions } from './scan-arguments.js';
 
 const howToLook = perRelease<'inspect' | 'inspect-quietly'>('inspect-quietly', [until('7.2'), 'inspect']);
@@ -25,7 +25,7 @@ function runKeys(context: CommandContext, argv: readonly ByteString[]): Reply {
     )
       found.push(key);
   }
-  return inTableOrder(context, found);
+  return inHashTableOrder(context, found);
 }
 
 function runScan(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -34,7 +34,7 @@ function runScan(context: CommandContext, argv: readonly ByteString[]): Reply {
   const options = parseScanOptions(argv, 2, 'scan', context.node.version);
   if (options instanceof ErrorReply) return options;
   context.node.cluster?.hideForeignKeys();
-  const step = context.db.scan(cursor, pageSize(context, cursor, options.count), keyScanOrder(context));
+  const step = context.db.scan(cursor, scanPageSize(context, cursor, options.count), keyScanOrder(context));
   return [String(step.cursor), keysThatMatch(context, step.keys, options)];
 }
 

@@ -15,12 +15,15 @@ import {
 import { parseInteger } from '../../resp/integer.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import { mayReadEveryKey } from '../acl/permission.js';
-import { isSortPatternRefused, sortKnowsSlots } from '../cluster-limits.js';
+import { allowsSameSlotSortPatterns, isSortPatternRefused } from '../cluster-limits.js';
 import type { CommandContext } from '../context.js';
 
-const SORT_BY_IN_CLUSTER_MODE = perRelease(SORT_BY_DENIED_IN_CLUSTER, [sortKnowsSlots, SORT_BY_ACROSS_SLOTS]);
+const SORT_BY_IN_CLUSTER_MODE = perRelease(SORT_BY_DENIED_IN_CLUSTER, [
+  allowsSameSlotSortPatterns,
+  SORT_BY_ACROSS_SLOTS,
+]);
 const SORT_GET_IN_CLUSTER_MODE = perRelease(SORT_GET_DENIED_IN_CLUSTER, [
-  sortKnowsSlots,
+  allowsSameSlotSortPatterns,
   SORT_GET_ACROSS_SLOTS,
 ]);
 

@@ -12,9 +12,9 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { sortBetween } from '../../structures/partial-sort.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { membersOf } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
 import { listLimits } from '../list/list-lookup.js';
-import { membersOf } from '../table-order.js';
 import { keyPositionsOfSort, parseSortOptions, type SortOptions } from './sort-arguments.js';
 import { lookUpByPattern } from './sort-pattern.js';
 

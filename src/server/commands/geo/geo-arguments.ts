@@ -18,7 +18,12 @@ import { formatHumanDouble } from '../../resp/long-double.js';
 import { formatFixedPoint, formatShortestDigits } from '../../resp/number-format.js';
 import { DoubleReply, ErrorReply, type Reply } from '../../resp/reply.js';
 import type { SearchShape } from '../../structures/geo-search.js';
-import { LATITUDE_LIMIT, LONGITUDE_LIMIT, type Position, scoreToPosition } from '../../structures/geohash.js';
+import {
+  type GeoPosition,
+  LATITUDE_LIMIT,
+  LONGITUDE_LIMIT,
+  scoreToPosition,
+} from '../../structures/geohash.js';
 
 const formatOfPositions = perRelease(formatHumanDouble, [since({ redis: '8.0.0' }), formatShortestDigits]);
 
@@ -43,7 +48,7 @@ export function parsePosition(
   argv: readonly ByteString[],
   start: number,
   version: RedisVersion,
-): Position | ErrorReply {
+): GeoPosition | ErrorReply {
   const longitude = parseDouble(argv[start]!, version);
   const latitude = longitude === null ? null : parseDouble(argv[start + 1]!, version);
   if (longitude === null || latitude === null) return NOT_A_FLOAT;
@@ -53,7 +58,7 @@ export function parsePosition(
 }
 
 /** Returns the unit's length in meters. */
-export function parseUnit(text: ByteString, version: RedisVersion): number | ErrorReply {
+export function parseDistanceUnit(text: ByteString, version: RedisVersion): number | ErrorReply {
   const unit = asCString(text);
   return UNIT_METERS.get(ignoresCaseOfUnits(version) ? toLowerAscii(unit) : unit) ?? UNSUPPORTED_UNIT;
 }
@@ -67,7 +72,7 @@ export function parseRadius(
   const radius = parseDouble(argv[start]!, version);
   if (radius === null) return RADIUS_NOT_NUMERIC;
   if (radius < 0) return RADIUS_NEGATIVE;
-  const unitMeters = parseUnit(argv[start + 1]!, version);
+  const unitMeters = parseDistanceUnit(argv[start + 1]!, version);
   return unitMeters instanceof ErrorReply ? unitMeters : { radius, box: null, unitMeters };
 }
 
@@ -82,17 +87,17 @@ export function parseBox(
   const height = parseDouble(argv[start + 1]!, version);
   if (height === null) return HEIGHT_NOT_NUMERIC;
   if (height < 0 || width < 0) return BOX_NEGATIVE;
-  const unitMeters = parseUnit(argv[start + 2]!, version);
+  const unitMeters = parseDistanceUnit(argv[start + 2]!, version);
   return unitMeters instanceof ErrorReply ? unitMeters : { radius: 0, box: { width, height }, unitMeters };
 }
 
 /** Returns null if the member is missing. */
-export function positionOfMember(set: SortedSetValue, member: ByteString): Position | null {
+export function positionOfMember(set: SortedSetValue, member: ByteString): GeoPosition | null {
   const score = set.score(member);
   return score === undefined ? null : scoreToPosition(score);
 }
 
-export function positionReply({ longitude, latitude }: Position, version: RedisVersion): Reply {
+export function positionReply({ longitude, latitude }: GeoPosition, version: RedisVersion): Reply {
   const format = formatOfPositions(version);
   return [longitude, latitude].map((value) => new DoubleReply(value, format(value)));
 }

@@ -1,12 +1,12 @@
 /** The commands of the geo group. https://redis.io/docs/latest/commands/?group=geo */
 import { since } from '../../releases/since.js';
 import type { Command, CommandGroupTable } from '../command.js';
-import type { KeySpec, KeySpecFlag } from '../command-facts.js';
+import type { KeySpec, KeySpecFlag } from '../command-metadata.js';
 import { positionsOfSpecs } from '../key-positions.js';
 import { oneKey } from '../key-specs.js';
 import { geoadd, geodist, geohash, geopos } from './position.js';
 import { radiusKeyPositions } from './radius-keys.js';
-import { search } from './search.js';
+import { runGeoSearch } from './search.js';
 
 const RADIUS_COMPLEXITY =
   'O(N+log(M)), N being the number of members in the box around the circle and M the number of members of the sorted set.';
@@ -46,7 +46,7 @@ const geosearch = {
     ['7.0.0', 'Units may be in upper case.'],
     [{ valkey: '9.0.0' }, '`BYPOLYGON` came.'],
   ],
-  run: (context, argv) => search(context, argv, { center: 'option', stores: 'never' }),
+  run: (context, argv) => runGeoSearch(context, argv, { center: 'option', stores: 'never' }),
 } as const satisfies Command;
 
 const geosearchstore = {
@@ -56,7 +56,7 @@ const geosearchstore = {
   arity: -8,
   flags: ['write', 'denyoom'],
   keySpecs: [oneKey(1, 'OW', 'update'), oneKey(2, 'RO', 'access')],
-  run: (context, argv) => search(context, argv, { center: 'option', stores: 'destination' }),
+  run: (context, argv) => runGeoSearch(context, argv, { center: 'option', stores: 'destination' }),
 } as const satisfies Command;
 
 const georadius = {
@@ -79,7 +79,7 @@ const georadius = {
     [since({ valkey: '9.1.0' }), { keySpecs: radiusKeySpecs(6, 'variable_flags') }],
     [since({ redis: '8.6.0' }), { keyPositions: positionsOfSpecs(radiusKeySpecs(6)) }],
   ],
-  run: (context, argv) => search(context, argv, { center: 'position', stores: 'option' }),
+  run: (context, argv) => runGeoSearch(context, argv, { center: 'position', stores: 'option' }),
 } as const satisfies Command;
 
 const georadiusRo = {
@@ -95,7 +95,7 @@ const georadiusRo = {
   deprecated: { since: '6.2.0', replacedBy: '`GEOSEARCH` with the `BYRADIUS` argument' },
   history: [['6.2.0', 'Added `ANY`.']],
   variants: [[since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }]],
-  run: (context, argv) => search(context, argv, { center: 'position', stores: 'never' }),
+  run: (context, argv) => runGeoSearch(context, argv, { center: 'position', stores: 'never' }),
 } as const satisfies Command;
 
 const georadiusbymember = {
@@ -115,7 +115,7 @@ const georadiusbymember = {
     [since({ redis: '8.6.0' }), { keyPositions: positionsOfSpecs(radiusKeySpecs(5)) }],
     [since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }],
   ],
-  run: (context, argv) => search(context, argv, { center: 'member', stores: 'option' }),
+  run: (context, argv) => runGeoSearch(context, argv, { center: 'member', stores: 'option' }),
 } as const satisfies Command;
 
 const georadiusbymemberRo = {
@@ -130,7 +130,7 @@ const georadiusbymemberRo = {
   keySpecs: [oneKey(1, 'RO', 'access')],
   deprecated: { since: '6.2.0', replacedBy: '`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments' },
   variants: [[since({ redis: '7.4.0', valkey: '8.0.0' }), { history: GEORADIUS_HISTORY }]],
-  run: (context, argv) => search(context, argv, { center: 'member', stores: 'never' }),
+  run: (context, argv) => runGeoSearch(context, argv, { center: 'member', stores: 'never' }),
 } as const satisfies Command;
 
 export const geoCommands: CommandGroupTable = [

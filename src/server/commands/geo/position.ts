@@ -4,13 +4,19 @@ import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string
 import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { ErrorReply, NULL_ARRAY, type Reply } from '../../resp/reply.js';
 import { distanceBetween } from '../../structures/geo-search.js';
-import { geohashText, type Position, positionToScore } from '../../structures/geohash.js';
+import { type GeoPosition, geohashText, positionToScore } from '../../structures/geohash.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { addMembers } from '../sorted-set/add.js';
 import { sortedSetForRead } from '../sorted-set/sorted-set-lookup.js';
-import { distanceReply, parsePosition, parseUnit, positionOfMember, positionReply } from './geo-arguments.js';
+import {
+  distanceReply,
+  parseDistanceUnit,
+  parsePosition,
+  positionOfMember,
+  positionReply,
+} from './geo-arguments.js';
 
 const callsItZadd = since({ valkey: '9.1.0' });
 const ADD_OPTIONS: ReadonlySet<string> = new Set(['nx', 'xx', 'ch']);
@@ -40,7 +46,7 @@ function forEachMember(
   context: CommandContext,
   argv: readonly ByteString[],
   missing: Reply,
-  answer: (position: Position) => Reply,
+  answer: (position: GeoPosition) => Reply,
 ): Reply {
   const set = sortedSetForRead(context, argv[1]!);
   if (set instanceof ErrorReply) return set;
@@ -52,7 +58,7 @@ function forEachMember(
 
 function runGeodist(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (argv.length > 5) return SYNTAX_ERROR;
-  const unitMeters = argv.length === 5 ? parseUnit(argv[4]!, context.node.version) : 1;
+  const unitMeters = argv.length === 5 ? parseDistanceUnit(argv[4]!, context.node.version) : 1;
   if (unitMeters instanceof ErrorReply) return unitMeters;
   const set = sortedSetForRead(context, argv[1]!);
   if (set === null || set instanceof ErrorReply) return set;

@@ -19,13 +19,13 @@ import {
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply } from '../../resp/reply.js';
 import { centerOfPolygon } from '../../structures/geo-search.js';
-import type { Position } from '../../structures/geohash.js';
+import type { GeoPosition } from '../../structures/geohash.js';
 import { parseBox, parsePosition, parseRadius, positionOfMember, type SearchSize } from './geo-arguments.js';
 
 const INT_MAX = 0x7fffffff;
 
 /** How the GEOSEARCH and GEORADIUS variants differ. */
-export interface SearchForm {
+export interface GeoSearchVariant {
   /** How the center and the radius are given: as fixed arguments (GEORADIUS, GEORADIUSBYMEMBER) or by options (GEOSEARCH). */
   readonly center: 'position' | 'member' | 'option';
   /** Where the destination is: after STORE or STOREDIST (`option`), or in the first key (`destination`). */
@@ -33,8 +33,8 @@ export interface SearchForm {
 }
 
 /** The parsed search. Of a repeated option, the last one counts. */
-export interface SearchRequest {
-  center: Position | null;
+export interface GeoSearchRequest {
+  center: GeoPosition | null;
   size: SearchSize | null;
   /** COUNT; 0 for all. */
   count: number;
@@ -56,20 +56,20 @@ interface Given {
 interface Parsing {
   readonly version: RedisVersion;
   readonly argv: readonly ByteString[];
-  readonly form: SearchForm;
+  readonly form: GeoSearchVariant;
   readonly set: SortedSetValue | null;
-  readonly request: SearchRequest;
+  readonly request: GeoSearchRequest;
   readonly given: Given;
 }
 
 /** @param set the source; null if it is missing, but the arguments are still checked. */
-export function parseSearch(
+export function parseGeoSearch(
   argv: readonly ByteString[],
-  form: SearchForm,
+  form: GeoSearchVariant,
   set: SortedSetValue | null,
   version: RedisVersion,
-): SearchRequest | ErrorReply {
-  const request: SearchRequest = {
+): GeoSearchRequest | ErrorReply {
+  const request: GeoSearchRequest = {
     center: null,
     size: null,
     count: 0,
@@ -207,7 +207,7 @@ function parsePolygon({ argv, request, given, version }: Parsing, position: numb
   if (count === null || count < -INT_MAX - 1 || count > INT_MAX) return POLYGON_CORNERS_INVALID;
   const end = position + 2 + 2 * Number(count);
   if (count < 3 || end > argv.length) return POLYGON_TOO_FEW_CORNERS;
-  const polygon: Position[] = [];
+  const polygon: GeoPosition[] = [];
   for (let at = position + 2; at < end; at += 2) {
     const corner = parsePosition(argv, at, version);
     if (corner instanceof ErrorReply) return corner;
@@ -219,7 +219,7 @@ function parsePolygon({ argv, request, given, version }: Parsing, position: numb
   return end - position - 1;
 }
 
-function validated({ argv, form, request, given, version }: Parsing): SearchRequest | ErrorReply {
+function validated({ argv, form, request, given, version }: Parsing): GeoSearchRequest | ErrorReply {
   const { destination, withDistance, withHash, withPosition } = request;
   if (destination !== null && (withDistance || withHash || withPosition)) {
     return form.stores === 'destination' ? GEOSEARCHSTORE_WITH_DETAILS : GEORADIUS_STORE_WITH_DETAILS;

@@ -4,7 +4,7 @@ import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { cellsCovering, distanceWithin, type SearchShape } from '../../structures/geo-search.js';
-import { type Cell, type Position, scoresOf, scoreToPosition } from '../../structures/geohash.js';
+import { type GeohashCell, type GeoPosition, scoresOf, scoreToPosition } from '../../structures/geohash.js';
 import { sortFirst } from '../../structures/partial-sort.js';
 import type { RankedEntry } from '../../structures/ranked-tree.js';
 import type { CommandContext } from '../context.js';
@@ -16,21 +16,25 @@ import {
   storeResult,
 } from '../sorted-set/sorted-set-lookup.js';
 import { distanceReply, positionReply } from './geo-arguments.js';
-import { parseSearch, type SearchForm, type SearchRequest } from './search-arguments.js';
+import { type GeoSearchRequest, type GeoSearchVariant, parseGeoSearch } from './search-arguments.js';
 
 interface Found {
   readonly entry: RankedEntry;
-  readonly position: Position;
+  readonly position: GeoPosition;
   readonly meters: number;
 }
 
 const INT64_LIMIT = 2 ** 63;
 const INT64_MIN = -(2n ** 63n);
 
-export function search(context: CommandContext, argv: readonly ByteString[], form: SearchForm): Reply {
+export function runGeoSearch(
+  context: CommandContext,
+  argv: readonly ByteString[],
+  form: GeoSearchVariant,
+): Reply {
   const set = sortedSetForRead(context, argv[form.stores === 'destination' ? 2 : 1]!);
   if (set instanceof ErrorReply) return set;
-  const request = parseSearch(argv, form, set, context.node.version);
+  const request = parseGeoSearch(argv, form, set, context.node.version);
   if (request instanceof ErrorReply) return request;
   const { destination, center, size } = request;
   if (set === null || center === null || size === null) {
@@ -54,7 +58,7 @@ export function search(context: CommandContext, argv: readonly ByteString[], for
 /** Searches cell by cell, each in score order. @param limit the maximum number of results; 0 for all. */
 function findWithin(set: SortedSetValue, shape: SearchShape, limit: number): Found[] {
   const found: Found[] = [];
-  let previous: Cell | null = null;
+  let previous: GeohashCell | null = null;
   for (const [index, cell] of cellsCovering(shape).entries()) {
     // A huge radius can repeat a neighbour cell. Redis skips one that equals the previous cell, unless that is the center cell.
     if (previous !== null && isSame(previous, cell)) continue;
@@ -68,7 +72,7 @@ function findWithin(set: SortedSetValue, shape: SearchShape, limit: number): Fou
 function addFromCell(
   set: SortedSetValue,
   shape: SearchShape,
-  cell: Cell,
+  cell: GeohashCell,
   limit: number,
   found: Found[],
 ): void {
@@ -83,7 +87,7 @@ function addFromCell(
 }
 
 /** Sorts and limits the results. With COUNT, but neither an order nor ANY, it returns the nearest. */
-function ordered(found: Found[], { count, any, order }: SearchRequest): Found[] {
+function ordered(found: Found[], { count, any, order }: GeoSearchRequest): Found[] {
   const isLimited = count > 0 && count < found.length;
   const sorting = order === 'none' && count > 0 && !any ? 'asc' : order;
   if (sorting !== 'none') {
@@ -103,13 +107,13 @@ function farthestFirst(a: Found, b: Found): number {
   return -nearestFirst(a, b);
 }
 
-function isSame(a: Cell, b: Cell): boolean {
+function isSame(a: GeohashCell, b: GeohashCell): boolean {
   return a.x === b.x && a.y === b.y;
 }
 
 function resultReply(
   { entry, position, meters }: Found,
-  { withDistance, withHash, withPosition }: SearchRequest,
+  { withDistance, withHash, withPosition }: GeoSearchRequest,
   unitMeters: number,
   version: RedisVersion,
 ): Reply {

@@ -8,18 +8,18 @@ import type { Int64 } from '../../structures/int64.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { type ExpiryCondition, isConditionMet } from '../generic/expiry-conditions.js';
-import { hasPassed } from '../generic/past-expiry.js';
+import { isExpiryInPast } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
-import { isChangeable, liveValue } from './expired-fields.js';
+import { isFieldChangeable, liveValue } from './expired-fields.js';
 import {
+  allowsFieldsAnywhere,
   type ExpireArguments,
   fieldExpiryTime,
   parseExpireArguments,
   parseExpireArgumentsInOrder,
   parseExpireArgumentsOfValkey,
-  parseOnlyFields,
-  parseOnlyFieldsOfValkey,
-  takesAnyOrder,
+  parseTrailingFields,
+  parseTrailingFieldsOfValkey,
 } from './field-arguments.js';
 import { afterFieldChange, propagateFieldDeletions } from './field-changes.js';
 import { hashForWrite, hashLimits } from './hash-lookup.js';
@@ -78,9 +78,9 @@ function readInRedis(
   if (hash instanceof ErrorReply) return hash;
   const atMs = fieldExpiryTime(context, argv[2]!, baseMs, unitMs, false);
   if (atMs instanceof ErrorReply) return atMs;
-  const given = (takesAnyOrder(context.node.version) ? parseExpireArguments : parseExpireArgumentsInOrder)(
-    argv,
-  );
+  const given = (
+    allowsFieldsAnywhere(context.node.version) ? parseExpireArguments : parseExpireArgumentsInOrder
+  )(argv);
   return given instanceof ErrorReply ? given : { ...given, hash, atMs };
 }
 
@@ -105,9 +105,9 @@ function expireField(
   atMs: Int64,
   conditions: ReadonlySet<ExpiryCondition>,
 ): number {
-  if (!isChangeable(context, hash, field)) return NOT_THERE;
+  if (!isFieldChangeable(context, hash, field)) return NOT_THERE;
   if (!isConditionMet(conditions, atMs, hash.expiryOf(field))) return CONDITION_NOT_MET;
-  if (hasPassed(context, atMs)) {
+  if (isExpiryInPast(context, atMs)) {
     hash.delete(field);
     return DELETED;
   }
@@ -118,8 +118,8 @@ function expireField(
 function runHpersist(context: CommandContext, argv: readonly ByteString[]): Reply {
   const isValkey = inValkey(context.node.version);
   const given = isValkey
-    ? parseOnlyFieldsOfValkey(context, argv, FIELD_COUNT_MISMATCH)
-    : parseOnlyFields(argv);
+    ? parseTrailingFieldsOfValkey(context, argv, FIELD_COUNT_MISMATCH)
+    : parseTrailingFields(argv);
   if (isValkey && given instanceof ErrorReply) return given;
   const hash = hashForWrite(context, argv[1]!);
   if (hash instanceof ErrorReply) return hash;

@@ -35,12 +35,12 @@ export function liveFields(context: CommandContext, hash: HashValue): HashValue 
 }
 
 /** Whether HDEL and HEXPIRE find the field: in Redis they do not check its TTL. */
-export function isChangeable(context: CommandContext, hash: HashValue, field: ByteString): boolean {
+export function isFieldChangeable(context: CommandContext, hash: HashValue, field: ByteString): boolean {
   return hash.has(field) && !(inValkey(context.node.version) && isExpired(context, hash, field));
 }
 
 /** Whether the hash has expired fields that a read may delete. */
-export function mayReclaim(context: CommandContext, hash: HashValue): boolean {
+export function mayDeleteExpiredFields(context: CommandContext, hash: HashValue): boolean {
   const { version, keyspace } = context.node;
   return (
     hasExpiredFields(context, hash) &&
@@ -50,15 +50,15 @@ export function mayReclaim(context: CommandContext, hash: HashValue): boolean {
   );
 }
 
-/** Deletes the expired ones among `fields`, if mayReclaim() allows it. The caller deletes an emptied hash. */
-export function reclaim(
+/** Deletes the expired ones among `fields`, if mayDeleteExpiredFields() allows it. The caller deletes an emptied hash. */
+export function deleteExpiredFields(
   context: CommandContext,
   key: ByteString,
   hash: HashValue,
   fields: readonly ByteString[],
   notifiesOfLast = true,
 ): void {
-  if (!mayReclaim(context, hash)) return;
+  if (!mayDeleteExpiredFields(context, hash)) return;
   const expired = takeExpired(context, hash, fields);
   if (expired.length === 0) return;
   for (const field of expired)
@@ -67,24 +67,24 @@ export function reclaim(
   if (hash.size > 0 || notifiesOfLast) context.notify('h', 'hexpired', key, expired);
 }
 
-/** Like reclaim(), but also deletes the key if the hash becomes empty. */
-export function reclaimOnRead(
+/** Like deleteExpiredFields(), but also deletes the key if the hash becomes empty. */
+export function deleteExpiredOnRead(
   context: CommandContext,
   key: ByteString,
   hash: HashValue,
   fields: readonly ByteString[],
 ): void {
-  if (!mayReclaim(context, hash)) return;
+  if (!mayDeleteExpiredFields(context, hash)) return;
   const onlyDel = publishesOnlyDel(context.node.version);
   const isSilent = !onlyDel && context.command.fullName === 'hmget';
-  reclaim(context, key, hash, fields, !onlyDel && !isSilent);
+  deleteExpiredFields(context, key, hash, fields, !onlyDel && !isSilent);
   if (hash.size > 0) return;
   context.db.delete(key);
   if (!isSilent) context.notify('g', 'del', key);
 }
 
 /** In Valkey, drops the expired fields that a command is about to set. @returns their names. */
-export function dropBeforeSet(
+export function dropExpiredBeforeSet(
   context: CommandContext,
   key: ByteString,
   hash: HashValue,

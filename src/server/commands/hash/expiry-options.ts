@@ -4,19 +4,19 @@ import * as errors from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
+import { keywordAt } from '../keywords.js';
 import { NO_OPTIONS, parseStringOptions, type StringOptions } from '../string/string-options.js';
-import { wordAt } from '../word-at.js';
 import {
+  allowsFieldsAnywhere,
   type FieldRange,
   fieldExpiryTime,
   fieldsAfterCount,
-  findFields,
-  parseCount,
-  parseOnlyFields,
-  takesAnyOrder,
+  indexOfFieldsKeyword,
+  parseNumFields,
+  parseTrailingFields,
 } from './field-arguments.js';
 
-export type ExpiringCommand = 'hget' | 'hset';
+export type FieldExpiryCommand = 'hget' | 'hset';
 
 export interface FieldOptions extends FieldRange, Pick<StringOptions, 'condition' | 'fieldCondition'> {
   readonly keepTtl: boolean;
@@ -27,22 +27,22 @@ export interface FieldOptions extends FieldRange, Pick<StringOptions, 'condition
 export function parseFieldOptions(
   context: CommandContext,
   argv: readonly ByteString[],
-  command: ExpiringCommand,
+  command: FieldExpiryCommand,
 ): FieldOptions | ErrorReply {
   const isReading = command === 'hget';
-  const endsWithFields = !takesAnyOrder(context.node.version);
+  const endsWithFields = !allowsFieldsAnywhere(context.node.version);
   if (isReading && endsWithFields) return parseReadingInOrder(context, argv);
   const width = isReading ? 1 : 2;
   const options: StringOptions = { ...NO_OPTIONS };
   let fields: FieldRange | null = null;
   for (let position = 2; position < argv.length; position++) {
-    const word = wordAt(argv, position);
+    const word = keywordAt(argv, position);
     switch (word) {
       case 'fields': {
         if (fields !== null) return errors.FIELDS_REPEATED;
         if (endsWithFields && position + 2 >= argv.length) return errors.wrongArity('hsetex');
         if (position + 1 >= argv.length) return errors.TOO_FEW_FIELDS;
-        const count = parseCount(argv[position + 1]!);
+        const count = parseNumFields(argv[position + 1]!);
         if (count === null) return errors.FIELD_COUNT_INVALID;
         fields = { start: position + 2, end: position + 2 + count * width };
         if (endsWithFields && fields.end !== argv.length) return errors.wrongArity('hsetex');
@@ -88,7 +88,7 @@ function parseReadingInOrder(
   context: CommandContext,
   argv: readonly ByteString[],
 ): FieldOptions | ErrorReply {
-  const word = wordAt(argv, 2);
+  const word = keywordAt(argv, 2);
   const unit = (['ex', 'px', 'exat', 'pxat'] as const).find((one) => one === word);
   const expiry = unit === undefined ? null : { unit, text: argv[3]!, position: 2 };
   if (expiry !== null) {
@@ -96,7 +96,7 @@ function parseReadingInOrder(
     if (atMs instanceof ErrorReply) return atMs;
   }
   const persist = word === 'persist';
-  const fields = parseOnlyFields(argv, expiry !== null ? 4 : persist ? 3 : 2);
+  const fields = parseTrailingFields(argv, expiry !== null ? 4 : persist ? 3 : 2);
   return fields instanceof ErrorReply ? fields : { ...NO_OPTIONS, expiry, persist, ...fields };
 }
 
@@ -104,10 +104,10 @@ function parseReadingInOrder(
 export function parseFieldOptionsOfValkey(
   { node }: CommandContext,
   argv: readonly ByteString[],
-  command: ExpiringCommand,
+  command: FieldExpiryCommand,
 ): FieldOptions | ErrorReply {
   // As in Valkey, a key named FIELDS is mistaken for the keyword.
-  const at = findFields(argv, 1);
+  const at = indexOfFieldsKeyword(argv, 1);
   if (at === null) return errors.FIELD_COUNT_MISMATCH;
   const options = parseStringOptions(argv, [2, at], command, node.version);
   if (options instanceof ErrorReply) return options;

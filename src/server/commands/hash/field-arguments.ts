@@ -11,10 +11,10 @@ import { ErrorReply } from '../../resp/reply.js';
 import { addInt64, type Int64, multiplyInt64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
 import { type ExpiryCondition, parseExpiryConditions } from '../generic/expiry-conditions.js';
-import { wordAt } from '../word-at.js';
+import { keywordAt } from '../keywords.js';
 
 /** Before Redis 8.4, FIELDS must come last. */
-export const takesAnyOrder = since({ redis: '8.4.0' });
+export const allowsFieldsAnywhere = since({ redis: '8.4.0' });
 const checksKeyword = since({ valkey: '9.1.0' });
 
 export const INT_MAX = 0x7fffffff;
@@ -28,21 +28,21 @@ export interface FieldRange {
 }
 
 /** Parses `FIELDS numfields field ...` from argv[at] to the end, as for Redis's HTTL and HPERSIST. */
-export function parseOnlyFields(argv: readonly ByteString[], at = 2): FieldRange | ErrorReply {
-  if (wordAt(argv, at) !== 'fields') return errors.FIELDS_MISPLACED;
-  const count = parseCount(argv[at + 1]!);
+export function parseTrailingFields(argv: readonly ByteString[], at = 2): FieldRange | ErrorReply {
+  if (keywordAt(argv, at) !== 'fields') return errors.FIELDS_MISPLACED;
+  const count = parseNumFields(argv[at + 1]!);
   if (count === null) return errors.FIELD_COUNT_NOT_POSITIVE;
   if (count !== argv.length - at - 2) return errors.FIELD_COUNT_DIFFERS;
   return { start: at + 2, end: argv.length };
 }
 
-/** Valkey's `parseOnlyFields`. @param mismatch the error for a wrong numfields. */
-export function parseOnlyFieldsOfValkey(
+/** Valkey's `parseTrailingFields`. @param mismatch the error for a wrong numfields. */
+export function parseTrailingFieldsOfValkey(
   { node }: CommandContext,
   argv: readonly ByteString[],
   mismatch: ErrorReply,
 ): FieldRange | ErrorReply {
-  if (wordAt(argv, 2) !== 'fields' && checksKeyword(node.version)) return errors.SYNTAX_ERROR;
+  if (keywordAt(argv, 2) !== 'fields' && checksKeyword(node.version)) return errors.SYNTAX_ERROR;
   return fieldsAfterCount(argv, 3, 1, mismatch);
 }
 
@@ -69,7 +69,7 @@ export function parseExpireArguments(argv: readonly ByteString[]): ExpireArgumen
   const conditions = new Set<ExpiryCondition>();
   let fields: FieldRange | null = null;
   for (let position = 3; position < argv.length; position++) {
-    const word = wordAt(argv, position);
+    const word = keywordAt(argv, position);
     if (word === 'nx' || word === 'xx' || word === 'gt' || word === 'lt') {
       conditions.add(word);
       continue;
@@ -77,7 +77,7 @@ export function parseExpireArguments(argv: readonly ByteString[]): ExpireArgumen
     if (word !== 'fields') return errors.unknownArgument(argv[position]!);
     if (fields !== null) return errors.FIELDS_REPEATED;
     if (position + 2 >= argv.length) return errors.FIELDS_TOO_SHORT;
-    const count = parseCount(argv[position + 1]!);
+    const count = parseNumFields(argv[position + 1]!);
     if (count === null) return errors.FIELD_COUNT_TOO_SMALL;
     fields = { start: position + 2, end: position + 2 + count };
     if (fields.end > argv.length) return errors.TOO_FEW_FIELDS;
@@ -89,16 +89,18 @@ export function parseExpireArguments(argv: readonly ByteString[]): ExpireArgumen
 
 /** Like parseExpireArguments(), but with at most one condition, before FIELDS. */
 export function parseExpireArgumentsInOrder(argv: readonly ByteString[]): ExpireArguments | ErrorReply {
-  const conditions = new Set((['nx', 'xx', 'gt', 'lt'] as const).filter((word) => word === wordAt(argv, 3)));
+  const conditions = new Set(
+    (['nx', 'xx', 'gt', 'lt'] as const).filter((word) => word === keywordAt(argv, 3)),
+  );
   const start = 5 + conditions.size;
-  if (wordAt(argv, start - 2) !== 'fields') return errors.FIELDS_MISPLACED;
+  if (keywordAt(argv, start - 2) !== 'fields') return errors.FIELDS_MISPLACED;
   const count = parseInteger(argv[start - 1]!);
   if (count === null || count <= 0) return errors.FIELD_COUNT_TOO_SMALL;
   return count === argv.length - start ? { start, end: argv.length, conditions } : errors.FIELD_COUNT_DIFFERS;
 }
 
 export function parseExpireArgumentsOfValkey(argv: readonly ByteString[]): ExpireArguments | ErrorReply {
-  const at = findFields(argv, 3);
+  const at = indexOfFieldsKeyword(argv, 3);
   if (at === null) return errors.FIELD_COUNT_MISMATCH;
   const conditions = parseExpiryConditions(argv, 3, at);
   if (conditions instanceof ErrorReply) return conditions;
@@ -107,9 +109,9 @@ export function parseExpireArgumentsOfValkey(argv: readonly ByteString[]): Expir
 }
 
 /** The position of the keyword FIELDS; null if it is missing or comes last. */
-export function findFields(argv: readonly ByteString[], start: number): number | null {
+export function indexOfFieldsKeyword(argv: readonly ByteString[], start: number): number | null {
   for (let position = start; position < argv.length - 1; position++) {
-    if (wordAt(argv, position) === 'fields') return position;
+    if (keywordAt(argv, position) === 'fields') return position;
   }
   return null;
 }
@@ -133,7 +135,7 @@ export function fieldExpiryTime(
 }
 
 /** Parses numfields; null unless it is a positive 32-bit integer. */
-export function parseCount(text: ByteString): number | null {
+export function parseNumFields(text: ByteString): number | null {
   const count = parseInteger(text);
   return count === null || count <= 0 || count > INT_MAX ? null : Number(count);
 }

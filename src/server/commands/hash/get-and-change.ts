@@ -6,16 +6,16 @@ import { FIELD_COUNT_MISMATCH } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { hasPassed } from '../generic/past-expiry.js';
+import { isExpiryInPast } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
-import { liveValue, reclaim } from './expired-fields.js';
+import { deleteExpiredFields, liveValue } from './expired-fields.js';
 import {
   expiryOf,
   type FieldOptions,
   parseFieldOptions,
   parseFieldOptionsOfValkey,
 } from './expiry-options.js';
-import { parseOnlyFields, parseOnlyFieldsOfValkey } from './field-arguments.js';
+import { parseTrailingFields, parseTrailingFieldsOfValkey } from './field-arguments.js';
 import { afterFieldChange, propagateFieldDeletions } from './field-changes.js';
 import { hashForRead, hashForWrite, hashLimits } from './hash-lookup.js';
 
@@ -23,15 +23,15 @@ function runHgetdel(context: CommandContext, argv: readonly ByteString[]): Reply
   const isValkey = inValkey(context.node.version);
   const key = argv[1]!;
   const given = isValkey
-    ? parseOnlyFieldsOfValkey(context, argv, FIELD_COUNT_MISMATCH)
-    : parseOnlyFields(argv);
+    ? parseTrailingFieldsOfValkey(context, argv, FIELD_COUNT_MISMATCH)
+    : parseTrailingFields(argv);
   if (isValkey && given instanceof ErrorReply) return given;
   const hash = hashForWrite(context, key);
   if (hash instanceof ErrorReply) return hash;
   if (given instanceof ErrorReply) return given;
   const fields = argv.slice(given.start, given.end);
   if (hash === null) return fields.map(() => null);
-  reclaim(context, key, hash, fields);
+  deleteExpiredFields(context, key, hash, fields);
   const deleted: ByteString[] = [];
   const values = fields.map((field) => {
     const value = liveValue(context, hash, field);
@@ -57,10 +57,10 @@ function runHgetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   const key = argv[1]!;
   const fields = argv.slice(request.start, request.end);
   if (hash === null) return fields.map(() => null);
-  reclaim(context, key, hash, fields);
+  deleteExpiredFields(context, key, hash, fields);
   const limits = hashLimits(context);
   if (!isValkey && (atMs !== null || persist)) hash.prepareExpiry(limits);
-  const isDeleting = atMs !== null && hasPassed(context, atMs);
+  const isDeleting = atMs !== null && isExpiryInPast(context, atMs);
   const changed: ByteString[] = [];
   const values = fields.map((field) => {
     const value = liveValue(context, hash, field);

@@ -6,7 +6,7 @@ import { WRONG_TYPE } from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
 import { hashLimitsOf } from '../value-limits.js';
-import { reclaimOnRead } from './expired-fields.js';
+import { deleteExpiredOnRead } from './expired-fields.js';
 
 /** The hash, null where there is no key, or the error for a key of another type. */
 export function hashForRead(context: CommandContext, key: ByteString): HashValue | null | ErrorReply {
@@ -27,7 +27,8 @@ export function hashForInsert(
   readField?: ByteString,
 ): HashValue | ErrorReply {
   const found = hashForWrite(context, key);
-  if (found instanceof HashValue && readField !== undefined) reclaimOnRead(context, key, found, [readField]);
+  if (found instanceof HashValue && readField !== undefined)
+    deleteExpiredOnRead(context, key, found, [readField]);
   if (found instanceof ErrorReply || (found !== null && found.size > 0)) return found;
   const created = new HashValue();
   context.db.set(key, created);

@@ -18,7 +18,7 @@ import { addInt64 } from '../../structures/int64.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { dropBeforeSet, liveValue } from './expired-fields.js';
+import { dropExpiredBeforeSet, liveValue } from './expired-fields.js';
 import { hashForInsert, hashLimits } from './hash-lookup.js';
 
 function runHincrby(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -33,7 +33,7 @@ function runHincrby(context: CommandContext, argv: readonly ByteString[]): Reply
   const sum = addInt64(previous, increment);
   if (sum === null) return INCREMENT_OVERFLOW;
   const hadExpiringFields = hash.expiringCount > 0;
-  dropBeforeSet(context, key, hash, [field]);
+  dropExpiredBeforeSet(context, key, hash, [field]);
   hash.set(field, String(sum), limitsOfIncrement(context), true);
   context.db.signalModified(key);
   context.notify('h', 'hincrby', key, [field]);
@@ -57,7 +57,7 @@ function runHincrbyfloat(context: CommandContext, argv: readonly ByteString[]): 
   const sum = previous.plus(increment);
   if (sum === null) return NAN_OR_INFINITY;
   const text = sum.toHumanString();
-  dropBeforeSet(context, key, hash, [field]);
+  dropExpiredBeforeSet(context, key, hash, [field]);
   hash.set(field, text, limitsOfIncrement(context), true);
   context.db.signalModified(key);
   context.notify('h', 'hincrbyfloat', key, [field]);

@@ -2,15 +2,15 @@
 import type { HashValue } from '../../keyspace/values/hash-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, NO_REPLY, type Reply } from '../../resp/reply.js';
-import { SHORTEST_BULK } from '../../resp/reply-encoder.js';
+import { EMPTY_BULK_LENGTH } from '../../resp/reply-encoder.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { Random } from '../../time/random.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { inEncodingOrder } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
 import { distinctIndexes, parseRandomOptions } from '../random-choice.js';
-import { inOrderOf } from '../table-order.js';
-import { liveFields, mayReclaim } from './expired-fields.js';
+import { liveFields, mayDeleteExpiredFields } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
 function runHrandfield(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -25,11 +25,12 @@ function runHrandfield(context: CommandContext, argv: readonly ByteString[]): Re
   const hash = hashToDrawFrom(context, argv[1]!);
   if (hash === null) return [];
   if (hash instanceof ErrorReply) return hash;
-  if (options.count < 0 && context.overflowsOutput(-Number(options.count) * SHORTEST_BULK)) return NO_REPLY;
+  if (options.count < 0 && context.overflowsOutput(-Number(options.count) * EMPTY_BULK_LENGTH))
+    return NO_REPLY;
   const fields =
     options.count < 0
       ? drawn(hash, -Number(options.count), random)
-      : inOrderOf(context, hash, chosen(hash, options.count, random));
+      : inEncodingOrder(context, hash, chosen(hash, options.count, random));
   if (!options.withValues) return fields;
   const pairs = fields.map((field): Reply[] => [field, hash.get(field)!]);
   return context.session.protocol === 2 ? pairs.flat(1) : pairs;
@@ -38,7 +39,7 @@ function runHrandfield(context: CommandContext, argv: readonly ByteString[]): Re
 function hashToDrawFrom(context: CommandContext, key: ByteString): HashValue | null | ErrorReply {
   const hash = hashForRead(context, key);
   if (hash === null || hash instanceof ErrorReply) return hash;
-  if (mayReclaim(context, hash)) context.db.deleteExpiredFields(key, context.nowMs);
+  if (mayDeleteExpiredFields(context, hash)) context.db.deleteExpiredFields(key, context.nowMs);
   const live = liveFields(context, hash);
   return live.size === 0 ? null : live;
 }

@@ -4,9 +4,9 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { inEncodingOrder } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
-import { inOrderOf } from '../table-order.js';
-import { liveFields, liveValue, reclaimOnRead } from './expired-fields.js';
+import { deleteExpiredOnRead, liveFields, liveValue } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
 /** Replies from the hash at argv[1]. @param missing the reply for a missing key. */
@@ -22,7 +22,7 @@ function readHash(
 }
 
 function readField(context: CommandContext, argv: readonly ByteString[], hash: HashValue): ByteString | null {
-  if (hash.expiringCount > 0) reclaimOnRead(context, argv[1]!, hash, [argv[2]!]);
+  if (hash.expiringCount > 0) deleteExpiredOnRead(context, argv[1]!, hash, [argv[2]!]);
   return liveValue(context, hash, argv[2]!);
 }
 
@@ -34,12 +34,12 @@ function runHmget(context: CommandContext, argv: readonly ByteString[]): Reply {
   const hash = hashForRead(context, argv[1]!);
   if (hash instanceof ErrorReply) return hash;
   const fields = argv.slice(2);
-  if (hash !== null) reclaimOnRead(context, argv[1]!, hash, fields);
+  if (hash !== null) deleteExpiredOnRead(context, argv[1]!, hash, fields);
   return fields.map((field) => liveValue(context, hash, field));
 }
 
 function fieldsOf(context: CommandContext, hash: HashValue): ByteString[] {
-  return inOrderOf(context, hash, [...liveFields(context, hash).fields()]);
+  return inEncodingOrder(context, hash, [...liveFields(context, hash).fields()]);
 }
 
 function runHgetall(context: CommandContext, argv: readonly ByteString[]): Reply {

@@ -4,8 +4,8 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { matchesPattern, parseCursor, parseScanOptions } from '../generic/scan-arguments.js';
+import { scanOrder, scanPageSize } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
-import { pageSize, scanOrder } from '../table-order.js';
 import { isExpired } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
@@ -18,7 +18,7 @@ function runHscan(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (hash instanceof ErrorReply) return hash;
   const options = parseScanOptions(argv, 3, 'hscan', context.node.version);
   if (options instanceof ErrorReply) return options;
-  const step = hash.scan(cursor, pageSize(context, cursor, options.count), scanOrder(context));
+  const step = hash.scan(cursor, scanPageSize(context, cursor, options.count), scanOrder(context));
   const found: ByteString[] = [];
   for (const field of step.fields) {
     if (!matchesPattern(options, field) || isExpired(context, hash, field)) continue;

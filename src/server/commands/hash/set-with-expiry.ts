@@ -6,10 +6,10 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { hasPassed } from '../generic/past-expiry.js';
+import { isExpiryInPast } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
-import { wordAt } from '../word-at.js';
-import { dropBeforeSet, liveValue, reclaim } from './expired-fields.js';
+import { keywordAt } from '../keywords.js';
+import { deleteExpiredFields, dropExpiredBeforeSet, liveValue } from './expired-fields.js';
 import {
   expiryOf,
   type FieldOptions,
@@ -36,7 +36,7 @@ function runHsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   }
   const hash = found ?? new HashValue();
   if (found === null) context.db.set(key, hash);
-  if (atMs !== null && hasPassed(context, atMs)) deleteFields(context, argv, hash, options);
+  if (atMs !== null && isExpiryInPast(context, atMs)) deleteFields(context, argv, hash, options);
   else setFields(context, argv, hash, options, atMs);
   return 1;
 }
@@ -53,7 +53,8 @@ function meetsFieldCondition(
   const failing = fields.findIndex(
     (field) => (liveValue(context, hash, field) !== null) !== (fieldCondition === 'fxx'),
   );
-  if (hash !== null) reclaim(context, argv[1]!, hash, failing < 0 ? fields : fields.slice(0, failing + 1));
+  if (hash !== null)
+    deleteExpiredFields(context, argv[1]!, hash, failing < 0 ? fields : fields.slice(0, failing + 1));
   return failing < 0;
 }
 
@@ -67,7 +68,7 @@ function setFields(
   const limits = hashLimits(context);
   const { start, end, expiry, keepTtl } = options;
   const fields = fieldsOfPairs(argv, start, end);
-  const expired = dropBeforeSet(context, argv[1]!, hash, fields);
+  const expired = dropExpiredBeforeSet(context, argv[1]!, hash, fields);
   // Replicate the deletion first, or KEEPTTL would keep the expired TTL on a replica.
   if (keepTtl && expired.length > 0)
     context.node.keyspace.host.propagateFieldDeletion(context.db.index, argv[1]!, expired);
@@ -88,7 +89,7 @@ function setFields(
 function withoutConditions(argv: readonly ByteString[], start: number): ByteString[] {
   return argv.filter(
     (_, position) =>
-      position < 2 || position >= start || !['nx', 'xx', 'fnx', 'fxx'].includes(wordAt(argv, position)),
+      position < 2 || position >= start || !['nx', 'xx', 'fnx', 'fxx'].includes(keywordAt(argv, position)),
   );
 }
 

@@ -7,7 +7,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { liveValue } from './expired-fields.js';
-import { parseOnlyFields, parseOnlyFieldsOfValkey } from './field-arguments.js';
+import { parseTrailingFields, parseTrailingFieldsOfValkey } from './field-arguments.js';
 import { hashForRead } from './hash-lookup.js';
 
 const NOT_THERE = -2;
@@ -21,7 +21,9 @@ function timesOf(
   unitMs: 1 | 1000,
 ): Reply {
   const isValkey = inValkey(context.node.version);
-  const given = isValkey ? parseOnlyFieldsOfValkey(context, argv, SYNTAX_ERROR) : parseOnlyFields(argv);
+  const given = isValkey
+    ? parseTrailingFieldsOfValkey(context, argv, SYNTAX_ERROR)
+    : parseTrailingFields(argv);
   if (isValkey && given instanceof ErrorReply) return given;
   const hash = hashForRead(context, argv[1]!);
   if (hash instanceof ErrorReply) return hash;

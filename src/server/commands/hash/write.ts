@@ -6,7 +6,7 @@ import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { dropBeforeSet, isChangeable, liveValue } from './expired-fields.js';
+import { dropExpiredBeforeSet, isFieldChangeable, liveValue } from './expired-fields.js';
 import { fieldsOfPairs } from './field-arguments.js';
 import { afterFieldChange } from './field-changes.js';
 import { hashForInsert, hashForWrite, hashLimits } from './hash-lookup.js';
@@ -25,7 +25,7 @@ function setFields(context: CommandContext, argv: readonly ByteString[]): number
   const given = (argv.length - 2) / 2;
   if (given > limits.maxListpackEntries && convertsAhead(context.node.version)) hash.convertToHashtable();
   const fields = fieldsOfPairs(argv, 2, argv.length);
-  if (hash.expiringCount > 0) dropBeforeSet(context, key, hash, fields);
+  if (hash.expiringCount > 0) dropExpiredBeforeSet(context, key, hash, fields);
   let created = 0;
   for (let position = 2; position < argv.length; position += 2) {
     if (hash.set(argv[position]!, argv[position + 1]!, limits)) created++;
@@ -54,7 +54,7 @@ function runHsetnx(context: CommandContext, argv: readonly ByteString[]): Reply 
   // A Valkey replica may still have the expired field, so HSET is replicated.
   if (hash.expiringCount > 0 && inValkey(context.node.version))
     context.propagateAs(['HSET', ...argv.slice(1)]);
-  dropBeforeSet(context, key, hash, [field]);
+  dropExpiredBeforeSet(context, key, hash, [field]);
   hash.set(field, argv[3]!, hashLimits(context));
   context.db.signalModified(key);
   context.notify('h', 'hset', key, [field]);
@@ -67,7 +67,9 @@ function runHdel(context: CommandContext, argv: readonly ByteString[]): Reply {
   const hash = hashForWrite(context, key);
   if (hash === null) return 0;
   if (hash instanceof ErrorReply) return hash;
-  const deleted = argv.slice(2).filter((field) => isChangeable(context, hash, field) && hash.delete(field));
+  const deleted = argv
+    .slice(2)
+    .filter((field) => isFieldChangeable(context, hash, field) && hash.delete(field));
   afterFieldChange(context, key, hash, deleted, 'hdel');
   return deleted.length;
 }

@@ -2,14 +2,14 @@
 import { allOf, since, until } from '../../releases/since.js';
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
-import { countOf, REGISTERS } from '../../structures/hyperloglog.js';
+import { cardinalityOf, REGISTERS } from '../../structures/hyperloglog.js';
 import type { Command } from '../command.js';
-import type { KeySpec } from '../command-facts.js';
+import type { KeySpec } from '../command-metadata.js';
 import type { CommandContext } from '../context.js';
 import { positionsOfSpecs } from '../key-positions.js';
 import { allKeys, oneKey } from '../key-specs.js';
 import {
-  changeable,
+  asWritableHyperLogLog,
   hyperLogLogForInsert,
   hyperLogLogForRead,
   unlessCorrupted,
@@ -36,7 +36,7 @@ function runPfadd(context: CommandContext, argv: readonly ByteString[]): Reply {
 function runPfcount(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (argv.length > 2) return countUnion(context, argv.slice(1));
   const key = argv[1]!;
-  const found = changeable(context, key, context.db.lookupRead(key));
+  const found = asWritableHyperLogLog(context, key, context.db.lookupRead(key));
   if (found === null) return 0;
   if (found instanceof ErrorReply) return found;
   const cached = found.log.cachedCount;
@@ -52,7 +52,7 @@ function runPfcount(context: CommandContext, argv: readonly ByteString[]): Reply
 function countUnion(context: CommandContext, keys: readonly ByteString[]): Reply {
   const registers = new Uint8Array(REGISTERS);
   const merged = mergeAll(context, keys, registers);
-  return merged instanceof ErrorReply ? merged : BigInt.asIntN(64, countOf(registers));
+  return merged instanceof ErrorReply ? merged : BigInt.asIntN(64, cardinalityOf(registers));
 }
 
 function runPfmerge(context: CommandContext, argv: readonly ByteString[]): Reply {

@@ -18,7 +18,12 @@ import { decodeRuns } from '../../structures/hyperloglog-runs.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { changeable, type StoredHyperLogLog, sparseMaxBytes, unlessCorrupted } from './hyperloglog-lookup.js';
+import {
+  asWritableHyperLogLog,
+  type StoredHyperLogLog,
+  sparseMaxBytes,
+  unlessCorrupted,
+} from './hyperloglog-lookup.js';
 
 const HEADER_BYTES = 16;
 const DENSE = new SimpleString('dense');
@@ -28,7 +33,7 @@ const TESTED_ELEMENTS = 20_000;
 
 function runPfdebug(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[2]!;
-  const found = changeable(context, key, context.db.lookupWrite(key));
+  const found = asWritableHyperLogLog(context, key, context.db.lookupWrite(key));
   if (found === null) return PFDEBUG_NO_KEY;
   if (found instanceof ErrorReply) return found;
   const { log } = found;

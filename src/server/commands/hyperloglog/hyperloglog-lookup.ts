@@ -31,7 +31,7 @@ export interface StoredHyperLogLog {
 }
 
 /** The value as a HyperLogLog that can be changed; null where there is none. */
-export function changeable(
+export function asWritableHyperLogLog(
   context: CommandContext,
   key: ByteString,
   value: StoredValue | undefined,
@@ -49,7 +49,7 @@ export function hyperLogLogForInsert(
   context: CommandContext,
   key: ByteString,
 ): StoredHyperLogLog | ErrorReply {
-  const found = changeable(context, key, context.db.lookupWrite(key));
+  const found = asWritableHyperLogLog(context, key, context.db.lookupWrite(key));
   if (found !== null) return found;
   const log = HyperLogLog.empty(sparseMaxBytes(context));
   const string = new RawString('');

@@ -10,17 +10,17 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysByCount, oneKey } from '../key-specs.js';
 import { runBlockingMultiPop, runBlockingPop } from '../multi-pop.js';
-import { elementsRemoved, listForWrite, parseEnd } from './list-lookup.js';
+import { afterElementsRemoved, listForWrite, parseEnd } from './list-lookup.js';
 import { moveElement } from './move.js';
-import { multiPop, popCommandName } from './pop.js';
+import { listMultiPop, listPopCommandName } from './pop.js';
 
 function blockingPop(context: CommandContext, argv: readonly ByteString[], end: ListEnd): Reply {
   return runBlockingPop(context, argv, 'list', (key) => {
     const list = listForWrite(context, key);
     if (list === null || list instanceof ErrorReply) return list;
     const element = list.pop(end);
-    elementsRemoved(context, key, list, end, 1);
-    context.propagateAs([popCommandName(end), key]);
+    afterElementsRemoved(context, key, list, end, 1);
+    context.propagateAs([listPopCommandName(end), key]);
     return [key, element];
   });
 }
@@ -117,7 +117,7 @@ export const blmpop = {
   flags: ['write', 'blocking', 'movablekeys'],
   aclCategories: ['list'],
   keySpecs: [keysByCount(2, 'RW', 'access', 'delete')],
-  run: (context, argv) => runBlockingMultiPop(context, argv, multiPop),
+  run: (context, argv) => runBlockingMultiPop(context, argv, listMultiPop),
 } as const satisfies Command;
 
 export const blmove = {

@@ -11,7 +11,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { deleteIfEmpty, listForWrite, listLimits } from './list-lookup.js';
-import { rangeOf } from './read.js';
+import { resolveListRange } from './read.js';
 
 const refusesSmallestCount = since({ redis: '7.4.0', valkey: '8.0.0' });
 
@@ -68,7 +68,7 @@ function runLtrim(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (list === null) return OK;
   if (list instanceof ErrorReply) return list;
   const { size } = list;
-  const { start, count } = rangeOf(Number(from), Number(to), size);
+  const { start, count } = resolveListRange(Number(from), Number(to), size);
   list.removeRange(start + count, size - start - count);
   list.removeRange(0, start);
   context.notify('l', 'ltrim', key);

@@ -21,7 +21,7 @@ export function listLimits({ node }: CommandContext): ListLimits {
 }
 
 /** Publishes a pop of `count` elements, and deletes an empty list (listElementsRemoved in t_list.c). */
-export function elementsRemoved(
+export function afterElementsRemoved(
   context: CommandContext,
   key: ByteString,
   list: ListValue,

@@ -8,7 +8,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { elementsRemoved, listForWrite, listLimits, parseEnd } from './list-lookup.js';
+import { afterElementsRemoved, listForWrite, listLimits, parseEnd } from './list-lookup.js';
 
 /** @returns the element, null where there is no source, or the error for a key of another type. */
 export function moveElement(
@@ -31,7 +31,7 @@ export function moveElement(
   other.prepareToGrow([counted], 0, limits);
   other.push(to, element);
   context.notify('l', to === 'left' ? 'lpush' : 'rpush', target);
-  elementsRemoved(context, source, list, from, 1);
+  afterElementsRemoved(context, source, list, from, 1);
   return element;
 }
 

@@ -8,8 +8,8 @@ import { ErrorReply, NULL_ARRAY, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysByCount, oneKey } from '../key-specs.js';
-import { type MultiPopType, runMultiPop } from '../multi-pop.js';
-import { elementsRemoved, listForWrite, parseEnd } from './list-lookup.js';
+import { type MultiPopStrategy, runMultiPop } from '../multi-pop.js';
+import { afterElementsRemoved, listForWrite, parseEnd } from './list-lookup.js';
 
 const confusesNulls = until('6.2.7');
 
@@ -25,22 +25,22 @@ function pop(context: CommandContext, argv: readonly ByteString[], end: ListEnd)
   if (list instanceof ErrorReply) return list;
   if (count < 0) {
     const element = list.pop(end);
-    elementsRemoved(context, key, list, end, 1);
+    afterElementsRemoved(context, key, list, end, 1);
     return element;
   }
   const taken = Math.min(Number(count), list.size);
   if (taken === 0) return [];
   const elements = list.popMany(end, taken);
-  elementsRemoved(context, key, list, end, taken);
+  afterElementsRemoved(context, key, list, end, taken);
   return elements;
 }
 
 /** The command that replicates a pop from this end. */
-export function popCommandName(end: ListEnd): ByteString {
+export function listPopCommandName(end: ListEnd): ByteString {
   return end === 'left' ? 'LPOP' : 'RPOP';
 }
 
-export const multiPop: MultiPopType<ListEnd> = {
+export const listMultiPop: MultiPopStrategy<ListEnd> = {
   type: 'list',
   parseEnd,
   take(context, key, end, count) {
@@ -48,8 +48,8 @@ export const multiPop: MultiPopType<ListEnd> = {
     if (list === null || list instanceof ErrorReply) return list;
     const taken = Math.min(count, list.size);
     const elements = list.popMany(end, taken);
-    elementsRemoved(context, key, list, end, taken);
-    context.propagateAs([popCommandName(end), key, String(taken)]);
+    afterElementsRemoved(context, key, list, end, taken);
+    context.propagateAs([listPopCommandName(end), key, String(taken)]);
     return [key, elements];
   },
 };
@@ -85,5 +85,5 @@ export const lmpop = {
   flags: ['write', 'movablekeys'],
   aclCategories: ['list'],
   keySpecs: [keysByCount(1, 'RW', 'access', 'delete')],
-  run: (context, argv) => runMultiPop(context, argv, multiPop),
+  run: (context, argv) => runMultiPop(context, argv, listMultiPop),
 } as const satisfies Command;

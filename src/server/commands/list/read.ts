@@ -30,12 +30,12 @@ function runLrange(context: CommandContext, argv: readonly ByteString[]): Reply 
   const list = listForRead(context, argv[1]!);
   if (list === null) return [];
   if (list instanceof ErrorReply) return list;
-  const { start, count } = rangeOf(Number(from), Number(to), list.size);
+  const { start, count } = resolveListRange(Number(from), Number(to), list.size);
   return list.slice(start, count);
 }
 
 /** Resolves an inclusive range, with negative indexes counted from the end. An empty range has count 0. */
-export function rangeOf(from: number, to: number, size: number): { start: number; count: number } {
+export function resolveListRange(from: number, to: number, size: number): { start: number; count: number } {
   const start = Math.max(0, from < 0 ? size + from : from);
   const end = Math.min(to < 0 ? size + to : to, size - 1);
   return start > end ? { start: 0, count: 0 } : { start, count: end - start + 1 };

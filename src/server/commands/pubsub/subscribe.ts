@@ -9,7 +9,7 @@ import { PushReply, PushSequence, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { allKeys } from '../key-specs.js';
-import type { SubscriptionKind } from '../push-ports.js';
+import type { SubscriptionKind } from '../push-apis.js';
 import type { Session } from '../session.js';
 
 export const subscribeCommands = [

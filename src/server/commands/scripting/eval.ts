@@ -2,9 +2,9 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
-import type { CommandFlag, KeySpec } from '../command-facts.js';
+import type { CommandFlag, KeySpec } from '../command-metadata.js';
 import type { CommandContext, NodeContext } from '../context.js';
-import type { CommandTraits, KnownCommand } from '../known-command.js';
+import type { EffectiveCommandFlags, KnownCommand } from '../known-command.js';
 
 const FLAGS = [
   'noscript',
@@ -50,7 +50,7 @@ const BY_TEXT = {
     { scripting }: NodeContext,
     command: KnownCommand,
     argv: readonly ByteString[],
-  ): CommandTraits | null => scripting?.traitsOf(command, argv, false) ?? null,
+  ): EffectiveCommandFlags | null => scripting?.traitsOf(command, argv, false) ?? null,
 };
 const BY_SHA = {
   run: (context: CommandContext, argv: readonly ByteString[]): Reply => evaluate(context, argv, true),
@@ -58,7 +58,7 @@ const BY_SHA = {
     { scripting }: NodeContext,
     command: KnownCommand,
     argv: readonly ByteString[],
-  ): CommandTraits | null => scripting?.traitsOf(command, argv, true) ?? null,
+  ): EffectiveCommandFlags | null => scripting?.traitsOf(command, argv, true) ?? null,
 };
 
 export const EVAL_COMMANDS = [

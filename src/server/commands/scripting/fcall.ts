@@ -3,9 +3,9 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
-import type { KeySpec } from '../command-facts.js';
+import type { KeySpec } from '../command-metadata.js';
 import type { CommandContext, NodeContext } from '../context.js';
-import type { CommandTraits, KnownCommand } from '../known-command.js';
+import type { EffectiveCommandFlags, KnownCommand } from '../known-command.js';
 
 const KEYS = {
   beginSearch: { index: 2 },
@@ -26,7 +26,7 @@ const CALL = {
     { functions }: NodeContext,
     command: KnownCommand,
     argv: readonly ByteString[],
-  ): CommandTraits | null => functions?.traitsOf(command, argv) ?? null,
+  ): EffectiveCommandFlags | null => functions?.traitsOf(command, argv) ?? null,
 } as const;
 
 export const FCALL_COMMANDS = [

@@ -5,8 +5,8 @@ import { MISSING_LIBRARY_NAME, unknownListArgument } from '../../resp/errors/ind
 import { MapReply, type Reply, SetReply, SimpleString } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
 import type { CommandContext } from '../context.js';
-import type { FunctionDescription, LibraryDescription } from '../functions-port.js';
-import { keywordOf } from '../word-at.js';
+import type { FunctionDescription, LibraryDescription } from '../functions-api.js';
+import { keywordOf } from '../keywords.js';
 
 /** The order in which flags are listed (scripts_flags_def of script.c). */
 const FLAG_ORDER = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys'];

@@ -14,10 +14,10 @@ import {
 import { OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import type { RestorePolicy } from '../functions-port.js';
+import type { RestorePolicy } from '../functions-api.js';
 import { helpReply } from '../help.js';
-import { isObeyed } from '../session.js';
-import { keywordOf, wordAt } from '../word-at.js';
+import { keywordAt, keywordOf } from '../keywords.js';
+import { mustObeyClient } from '../session.js';
 import { listLibraries } from './function-list.js';
 import { functionStats } from './function-stats.js';
 
@@ -176,7 +176,7 @@ function load(context: CommandContext, argv: readonly ByteString[]): Reply {
     if (keywordOf(option) !== 'replace') return unknownLoadOption(option);
   }
   const { node, session } = context;
-  const name = node.functions?.load(code, options.length > 0, isObeyed(session));
+  const name = node.functions?.load(code, options.length > 0, mustObeyClient(session));
   if (typeof name === 'string') context.node.keyspace.dirty++;
   return name ?? MISSING_FUNCTION_CODE;
 }
@@ -189,7 +189,7 @@ function remove(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 function flush(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (argv.length > 3) return unknownSubcommandOrArity(argv[0]!, argv[1]!);
-  if (argv.length === 3 && !['sync', 'async'].includes(wordAt(argv, 2))) return BAD_FUNCTION_FLUSH;
+  if (argv.length === 3 && !['sync', 'async'].includes(keywordAt(argv, 2))) return BAD_FUNCTION_FLUSH;
   context.node.functions?.flush();
   context.node.keyspace.dirty++;
   return OK;

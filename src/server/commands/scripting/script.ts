@@ -14,7 +14,7 @@ import { OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { helpReply } from '../help.js';
-import { wordAt } from '../word-at.js';
+import { keywordAt } from '../keywords.js';
 
 const hasEngines = since({ valkey: '9.1.0' });
 const showsScripts = since({ valkey: '8.0.0' });
@@ -145,7 +145,7 @@ export const script = {
 } as const satisfies Command;
 
 function flush({ node }: CommandContext, argv: readonly ByteString[]): Reply {
-  const mode = argv[2] === undefined ? 'sync' : wordAt(argv, 2);
+  const mode = argv[2] === undefined ? 'sync' : keywordAt(argv, 2);
   if (argv.length > 3 || (mode !== 'sync' && mode !== 'async')) return BAD_SCRIPT_FLUSH;
   node.scripting?.flush();
   return OK;
@@ -154,7 +154,7 @@ function flush({ node }: CommandContext, argv: readonly ByteString[]): Reply {
 /** SCRIPT DEBUG. There is no Lua debugger here, so YES and SYNC are refused. */
 function setDebugMode({ session }: CommandContext, argv: readonly ByteString[]): Reply {
   if ((session.queuedBytes ?? 0) > 0) return SCRIPT_DEBUG_IN_PIPELINE;
-  const mode = wordAt(argv, 2);
+  const mode = keywordAt(argv, 2);
   if (mode === 'no') return OK;
   return mode === 'yes' || mode === 'sync' ? NO_SCRIPT_DEBUGGER : BAD_SCRIPT_DEBUG;
 }

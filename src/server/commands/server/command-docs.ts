@@ -1,10 +1,10 @@
 /** How COMMAND DOCS describes a command, in our own words. https://redis.io/docs/latest/commands/command-docs/ */
 import type { RedisVersion } from '../../releases/releases.js';
-import { firstNumberFor, isSince, since, until } from '../../releases/since.js';
+import { firstVersionFor, isSince, since, until } from '../../releases/since.js';
 import { MapReply, type Reply, SetReply } from '../../resp/reply.js';
-import { argumentsOf } from '../arguments/index.js';
+import { argumentDocsOf } from '../arguments/index.js';
 import type { ArgumentDoc } from '../arguments/notation.js';
-import type { CommandFacts } from '../command-facts.js';
+import type { CommandMetadata } from '../command-metadata.js';
 import type { KnownCommand } from '../known-command.js';
 import { statusSet } from './command-info.js';
 
@@ -18,7 +18,7 @@ export function deprecationOf({
   declaration: { deprecated },
   fullName,
   version,
-}: KnownCommand): CommandFacts['deprecated'] {
+}: KnownCommand): CommandMetadata['deprecated'] {
   if (deprecated === undefined || !isSince(version, deprecated.since)) return undefined;
   return !deprecatesOldWordsOnly(version) || /slave|^sentinel/.test(fullName) ? deprecated : undefined;
 }
@@ -37,7 +37,7 @@ export function documentCommand(command: KnownCommand, version: RedisVersion): R
   if (isDeprecated)
     docs.push(
       'deprecated_since',
-      firstNumberFor(version, deprecated.since),
+      firstVersionFor(version, deprecated.since),
       'replaced_by',
       deprecated.replacedBy,
     );
@@ -45,9 +45,9 @@ export function documentCommand(command: KnownCommand, version: RedisVersion): R
   if (changes.length > 0)
     docs.push(
       'history',
-      new SetReply(changes.map(([first, change]) => [firstNumberFor(version, first), change])),
+      new SetReply(changes.map(([first, change]) => [firstVersionFor(version, first), change])),
     );
-  const described = argumentsOf(command);
+  const described = argumentDocsOf(command);
   if (described.length > 0) docs.push('arguments', describeArguments(described, version));
   if (command.subcommands.size > 0) {
     docs.push(
@@ -72,9 +72,9 @@ function describeArguments(all: readonly ArgumentDoc[], version: RedisVersion): 
     if (!hasNoDisplayText(version) && parts.length === 0) fields.push('display_text', displayText);
     if (keySpec !== undefined) fields.push('key_spec_index', keySpec);
     if (token !== undefined) fields.push('token', token);
-    if (since !== undefined) fields.push('since', firstNumberFor(version, since));
+    if (since !== undefined) fields.push('since', firstVersionFor(version, since));
     if (deprecatedSince !== undefined)
-      fields.push('deprecated_since', firstNumberFor(version, deprecatedSince));
+      fields.push('deprecated_since', firstVersionFor(version, deprecatedSince));
     const flags = [
       ...(each.isOptional ? ['optional'] : []),
       ...(each.isMultiple ? ['multiple'] : []),

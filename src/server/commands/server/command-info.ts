@@ -2,10 +2,10 @@
 import { perRelease, since } from '../../releases/since.js';
 import { MapReply, type Reply, SetReply, SimpleString } from '../../resp/reply.js';
 import { categoriesOfCommand } from '../acl/categories.js';
-import type { CommandFlag, KeySpec, KeySpecFlag } from '../command-facts.js';
+import type { CommandFlag, KeySpec, KeySpecFlag } from '../command-metadata.js';
 import { keyRangeOf } from '../key-positions.js';
 import type { KnownCommand } from '../known-command.js';
-import { hasFlatTable } from '../table-before-70.js';
+import { lacksSubcommandEntries } from '../table-before-70.js';
 import { flagsBefore70 } from './listed-before-70.js';
 
 /** The flags that Redis prints since 7.0, in its order. The others are internal. */
@@ -53,7 +53,7 @@ const noSubcommands = perRelease<Reply>(new SetReply([]), [since({ valkey: '9.1.
 
 export function describeCommand(command: KnownCommand): Reply {
   const range = keyRangeOf(command.keySpecs);
-  const isFlat = hasFlatTable(command.version);
+  const isFlat = lacksSubcommandEntries(command.version);
   const flags = isFlat
     ? flagsBefore70(command, range.isMovable)
     : PRINTED_FLAGS.filter((flag) => command.flags.has(flag) || (flag === 'movablekeys' && range.isMovable));

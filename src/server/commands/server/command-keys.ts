@@ -7,7 +7,7 @@ import {
   INVALID_COMMAND,
 } from '../../resp/errors/index.js';
 import type { Reply } from '../../resp/reply.js';
-import type { KeySpecFlag } from '../command-facts.js';
+import type { KeySpecFlag } from '../command-metadata.js';
 import type { CommandContext } from '../context.js';
 import { hasKeys, keyReferencesOf } from '../key-references.js';
 import { describeKeyFlags } from './command-info.js';

@@ -6,16 +6,16 @@ import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { MapReply, type Reply } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
 import type { Command } from '../command.js';
-import type { AclCategory } from '../command-facts.js';
+import type { AclCategory } from '../command-metadata.js';
 import type { CommandContext } from '../context.js';
 import { helpReply } from '../help.js';
+import { subcommandName } from '../keywords.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
-import { hasFlatTable } from '../table-before-70.js';
-import { subcommandName } from '../word-at.js';
+import { lacksSubcommandEntries } from '../table-before-70.js';
 import { documentCommand } from './command-docs.js';
 import { describeCommand } from './command-info.js';
 import { getKeys, getKeysAndFlags } from './command-keys.js';
-import { listedBefore70 } from './listed-before-70.js';
+import { commandListBefore70 } from './listed-before-70.js';
 
 const subcommands = [
   {
@@ -53,7 +53,7 @@ const subcommands = [
     tips: ['nondeterministic_output_order'],
     history: [['7.0.0', 'Without names it describes every command.']],
     run({ node }, argv) {
-      if (argv.length === 2 && !hasFlatTable(node.version)) return describeAll(node.commands);
+      if (argv.length === 2 && !lacksSubcommandEntries(node.version)) return describeAll(node.commands);
       return argv.slice(2).map((name) => {
         const command = lookUp(node.commands, name);
         return command === null ? null : describeCommand(command);
@@ -148,12 +148,12 @@ function describeAll(table: KnownCommands): Reply {
 }
 
 function listed(table: KnownCommands): KnownCommand[] {
-  return hasFlatTable(table.version) ? listedBefore70(table) : [...table.commands.values()];
+  return lacksSubcommandEntries(table.version) ? commandListBefore70(table) : [...table.commands.values()];
 }
 
 /** @param name a command's name, or a subcommand's, such as `config|get`. */
 function lookUp(table: KnownCommands, name: ByteString): KnownCommand | null {
-  if (hasFlatTable(table.version))
+  if (lacksSubcommandEntries(table.version))
     return listed(table).find(({ fullName }) => fullName === toLowerAscii(name)) ?? null;
   const [container = '', subcommand, ...rest] = name.split('|');
   const found = table.get(container);

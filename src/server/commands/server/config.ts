@@ -4,8 +4,8 @@ import { lifecycleLogLevel } from '../../releases/lifecycle-log-level.js';
 import { until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
-  configFileNotForced,
   configFileNotRewritten,
+  forcedRewriteFailed,
   NO_CONFIG_FILE,
   SYNTAX_ERROR,
 } from '../../resp/errors/index.js';
@@ -137,13 +137,13 @@ function rewriteFile({ node }: CommandContext): Reply {
 }
 
 /** DEBUG CONFIG-REWRITE-FORCE-ALL: as CONFIG REWRITE, including default values. */
-export function rewriteAll({ node }: CommandContext): Reply {
+export function rewriteConfigWithDefaults({ node }: CommandContext): Reply {
   const file = node.configFile ?? null;
-  if (file === null) return configFileNotForced('Bad address');
+  if (file === null) return forcedRewriteFailed('Bad address');
   try {
     file.write(node.config.rewrite(file.read(), userLines(node), true));
   } catch (error) {
-    return configFileNotForced(error instanceof Error ? error.message : String(error));
+    return forcedRewriteFailed(error instanceof Error ? error.message : String(error));
   }
   return OK;
 }

@@ -1,5 +1,5 @@
 /** DBSIZE, FLUSHALL, FLUSHDB and SWAPDB: whole databases. https://redis.io/docs/latest/commands/flushall/ https://redis.io/docs/latest/commands/swapdb/ */
-import { hidesForeignKeys } from '../../cluster/slots/foreign-keys.js';
+import { hidesUnownedKeys } from '../../cluster/slots/unowned-keys.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   BAD_FIRST_DB_INDEX,
@@ -20,7 +20,7 @@ const FLUSH_HISTORY = [
 
 /** Since Redis 8.4, a replica omits the keys of other shards' slots, while a master counts them. */
 function countKeys({ db, node: { cluster, keyspace, version } }: CommandContext): number {
-  if (cluster?.state.myself.isReplica !== true || !hidesForeignKeys(version)) return db.visibleSize;
+  if (cluster?.state.myself.isReplica !== true || !hidesUnownedKeys(version)) return db.visibleSize;
   cluster.hideForeignKeys();
   let { size } = db;
   for (const slot of keyspace.hidden.slots) size -= db.countInSlot(slot);

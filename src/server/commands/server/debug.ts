@@ -5,26 +5,26 @@
 
 import { ownValue } from '../../../base/own-values.js';
 import type { RedisVersion } from '../../releases/releases.js';
-import { type ReleaseTrait, since, until } from '../../releases/since.js';
+import { type ReleasePredicate, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { unknownSubcommandOrArity } from '../../resp/errors/index.js';
 import type { Command, CommandHandler } from '../command.js';
-import { rewriteAll } from './config.js';
+import { rewriteConfigWithDefaults } from './config.js';
 import { configureReplyBuffers, describeClientEviction } from './debug/buffers.js';
-import { switching, switchMigrations } from './debug/cluster-switches.js';
+import { clusterSwitchHandler, debugSlotMigration } from './debug/cluster-switches.js';
 import { crash } from './debug/crash.js';
-import { describeObject, describeText, digest, digestValues, populate } from './debug/data.js';
+import { debugDigest, debugDigestValue, debugSdsLen, describeObject, populate } from './debug/data.js';
 import { help } from './debug/help.js';
 import {
-  accept,
-  allowAllInScripts,
+  allowAllCommandsInScripts,
   changeReplicationId,
+  debugError,
+  debugLog,
+  debugReplicate,
   dropPackets,
-  error,
   killClusterLink,
-  log,
   pauseCron,
-  replicate,
+  replyOkWithoutEffect,
   restart,
   setActiveExpire,
   setPackedThreshold,
@@ -46,7 +46,7 @@ const countsAsBefore72 = until('7.2');
 
 interface DebugSubcommand {
   /** The releases that have the subcommand; all if absent. */
-  readonly holds?: ReleaseTrait;
+  readonly holds?: ReleasePredicate;
   /** The allowed argument counts, including DEBUG and the subcommand; null for any. */
   readonly counts: readonly number[] | null;
   readonly counts70?: readonly number[];
@@ -66,55 +66,59 @@ const SUBCOMMANDS: Readonly<Partial<Record<string, DebugSubcommand>>> = {
   'crash-and-recover': { counts: ANY, run: restart },
   reload: { counts: ANY, run: reload },
   loadaof: { counts: ANY, run: loadAof },
-  log: { counts: [3], run: log },
-  leak: { counts: [3], run: accept },
-  error: { counts: [3], run: error },
+  log: { counts: [3], run: debugLog },
+  leak: { counts: [3], run: replyOkWithoutEffect },
+  error: { counts: [3], run: debugError },
   object: { counts: [3], run: describeObject },
-  sdslen: { counts: [3], run: describeText },
+  sdslen: { counts: [3], run: debugSdsLen },
   populate: { counts: [3, 4, 5], run: populate },
-  digest: { counts: [2], run: digest },
-  'digest-value': { counts: ANY, run: digestValues },
+  digest: { counts: [2], run: debugDigest },
+  'digest-value': { counts: ANY, run: debugDigestValue },
   protocol: { counts: [3], run: protocolValue },
   sleep: { counts: [3], run: sleep },
   'set-active-expire': { counts: [3], run: setActiveExpire },
   'quicklist-packed-threshold': { counts: [3], run: setPackedThreshold },
   'set-skip-checksum-validation': { counts: [3], run: skipChecksums },
-  'set-disable-deny-scripts': { counts: [3], run: allowAllInScripts },
-  replicate: { counts: ANY, atLeast: 3, run: replicate },
+  'set-disable-deny-scripts': { counts: [3], run: allowAllCommandsInScripts },
+  replicate: { counts: ANY, atLeast: 3, run: debugReplicate },
   structsize: { counts: [2], run: structSizes },
   htstats: { counts: ANY, atLeast: 3, counts70: [3], run: describeDatabaseTables },
   'htstats-key': { counts: ANY, atLeast: 3, counts70: [3], run: describeTableOfKey },
   listpack: { counts: [3], run: describeListpack },
   quicklist: { counts: [3, 4], run: describeQuicklist },
   'stringmatch-test': { counts: [2], run: testGlob },
-  'config-rewrite-force-all': { counts: [2], run: rewriteAll },
+  'config-rewrite-force-all': { counts: [2], run: rewriteConfigWithDefaults },
   'client-eviction': { counts: [2], run: describeClientEviction },
   replybuffer: { counts: [4], run: configureReplyBuffers },
-  'aof-flush-sleep': { counts: [3], run: accept },
+  'aof-flush-sleep': { counts: [3], run: replyOkWithoutEffect },
   'change-repl-id': { counts: [2], run: changeReplicationId },
   'pause-cron': { counts: [3], run: pauseCron },
   'drop-cluster-packet-filter': { counts: [3], run: dropPackets },
   'close-cluster-link-on-packet-drop': {
     counts: [3],
     holds: since({ valkey: '8.0.0' }),
-    run: switching('closesLinkOnDrop'),
+    run: clusterSwitchHandler('closesLinkOnDrop'),
   },
   'disable-cluster-random-ping': {
     counts: [3],
     holds: since({ valkey: '8.1.0' }),
-    run: switching('skipsRandomPings'),
+    run: clusterSwitchHandler('skipsRandomPings'),
   },
   'disable-cluster-reconnection': {
     counts: [3],
     holds: since({ valkey: '9.0.0' }),
-    run: switching('skipsReconnects'),
+    run: clusterSwitchHandler('skipsReconnects'),
   },
-  slotmigration: { counts: [4], holds: since({ valkey: '9.0.0' }), run: switchMigrations },
+  slotmigration: { counts: [4], holds: since({ valkey: '9.0.0' }), run: debugSlotMigration },
   clusterlink: { counts: [5], run: killClusterLink },
-  'dict-resizing': { counts: [3], holds: since({ redis: '7.4.0', valkey: '8.0.0' }), run: accept },
-  'client-enforce-reply-list': { counts: [3], holds: since({ valkey: '8.1.0' }), run: accept },
-  'hashtable-can-abort-shrink': { counts: [3], holds: since({ valkey: '9.1.0' }), run: accept },
-  'reply-copy-avoidance': { counts: [3], holds: since({ redis: '8.6.0' }), run: accept },
+  'dict-resizing': {
+    counts: [3],
+    holds: since({ redis: '7.4.0', valkey: '8.0.0' }),
+    run: replyOkWithoutEffect,
+  },
+  'client-enforce-reply-list': { counts: [3], holds: since({ valkey: '8.1.0' }), run: replyOkWithoutEffect },
+  'hashtable-can-abort-shrink': { counts: [3], holds: since({ valkey: '9.1.0' }), run: replyOkWithoutEffect },
+  'reply-copy-avoidance': { counts: [3], holds: since({ redis: '8.6.0' }), run: replyOkWithoutEffect },
 };
 
 export const debug = {

@@ -6,7 +6,7 @@ import { parseSafeInteger } from '../../resp/integer.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { wordAt } from '../word-at.js';
+import { keywordAt } from '../keywords.js';
 
 interface FailoverOptions {
   target: { readonly host: ByteString; readonly port: number } | null;
@@ -17,7 +17,7 @@ interface FailoverOptions {
 function runFailover({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   if (node.cluster !== null) return errors.FAILOVER_IN_CLUSTER_MODE;
   const { failover, isReplica, replicas } = node.replication;
-  if (argv.length === 2 && wordAt(argv, 1) === 'abort') {
+  if (argv.length === 2 && keywordAt(argv, 1) === 'abort') {
     if (failover.state === 'no-failover') return errors.NO_FAILOVER_IN_PROGRESS;
     failover.abort('Failover manually aborted');
     return OK;
@@ -41,7 +41,7 @@ function runFailover({ node }: CommandContext, argv: readonly ByteString[]): Rep
 function parseOptions(argv: readonly ByteString[]): FailoverOptions | ErrorReply {
   const options: FailoverOptions = { target: null, force: false, timeoutMs: 0 };
   for (let index = 1; index < argv.length; index++) {
-    const word = wordAt(argv, index);
+    const word = keywordAt(argv, index);
     if (word === 'timeout' && index + 1 < argv.length && options.timeoutMs === 0) {
       const timeoutMs = parseSafeInteger(argv[++index]!);
       if (timeoutMs === null) return errors.NOT_AN_INTEGER;

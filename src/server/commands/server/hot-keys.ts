@@ -15,13 +15,13 @@ export interface HotKeysOptions {
   readonly slots: readonly number[] | null;
 }
 
-export interface Use {
+export interface KeyCost {
   us: number;
   bytes: number;
 }
 
 /** The keys and cost of one executed command. */
-export interface UsedKeys extends Use {
+export interface CommandKeyCost extends KeyCost {
   readonly keys: readonly ByteString[];
   readonly slot: number | null;
 }
@@ -29,10 +29,10 @@ export interface UsedKeys extends Use {
 export class HotKeys {
   readonly options: HotKeysOptions;
   readonly startedAtMs: number;
-  readonly all: Use = { us: 0, bytes: 0 };
-  readonly selected: Use = { us: 0, bytes: 0 };
-  readonly sampled: Use = { us: 0, bytes: 0 };
-  readonly #byKey = new Map<ByteString, Use>();
+  readonly all: KeyCost = { us: 0, bytes: 0 };
+  readonly selected: KeyCost = { us: 0, bytes: 0 };
+  readonly sampled: KeyCost = { us: 0, bytes: 0 };
+  readonly #byKey = new Map<ByteString, KeyCost>();
   #stoppedAtMs: number | null = null;
 
   constructor(options: HotKeysOptions, nowMs: number) {
@@ -51,7 +51,7 @@ export class HotKeys {
     this.#stoppedAtMs = nowMs;
   }
 
-  add(used: UsedKeys, nowMs: number, random: Random): void {
+  add(used: CommandKeyCost, nowMs: number, random: Random): void {
     if (used.keys.length === 0 || this.endedAtMs(nowMs) !== null) return;
     addTo(this.all, used);
     const { slots, sampleRatio } = this.options;
@@ -74,7 +74,7 @@ export class HotKeys {
   }
 
   /** The top keys by time or bytes, highest first. */
-  hottest(by: keyof Use): readonly (readonly [ByteString, number])[] {
+  hottest(by: keyof KeyCost): readonly (readonly [ByteString, number])[] {
     return [...this.#byKey]
       .map(([key, use]) => [key, use[by]] as const)
       .filter(([, amount]) => amount > 0)
@@ -83,7 +83,7 @@ export class HotKeys {
   }
 }
 
-function addTo(sum: Use, { us, bytes }: Use): void {
+function addTo(sum: KeyCost, { us, bytes }: KeyCost): void {
   sum.us += us;
   sum.bytes += bytes;
 }

@@ -19,7 +19,7 @@ import { keySizesSection } from './info/key-sizes-section.js';
 import { measureMemory, memoryFields } from './info/memory-section.js';
 import { persistenceFields } from './info/persistence-section.js';
 import { scriptingEnginesSection, threadsSection, tlsSection } from './info/release-fields.js';
-import { fromLines, fromTable, type SectionText } from './info/render.js';
+import { rendererOfLines, rendererOfTable, type SectionRenderer } from './info/render.js';
 import type { InfoSection, InfoSource } from './info/section.js';
 import { clientsFields, countClients, cpuFields, serverFields } from './info/server-section.js';
 import { debugSection, statsFields } from './info/stats-section.js';
@@ -38,7 +38,7 @@ const itself = (source: InfoSource): InfoSource => source;
 interface NamedSection {
   readonly name: string;
   readonly title: string;
-  readonly text: SectionText;
+  readonly text: SectionRenderer;
   /** Plain INFO and INFO DEFAULT leave the section out. */
   readonly onDemand?: true;
   /** The section exists since the given release, and is shown only when asked for by name. */
@@ -48,44 +48,50 @@ interface NamedSection {
 
 /** In the order in which they are printed. */
 const SECTIONS: readonly NamedSection[] = [
-  { name: 'server', title: 'Server', text: fromTable(serverFields, itself) },
-  { name: 'tls', title: 'TLS', text: fromLines(tlsSection), onDemand: true, since: { valkey: '9.1.0' } },
-  { name: 'clients', title: 'Clients', text: fromTable(clientsFields, countClients) },
-  { name: 'memory', title: 'Memory', text: fromTable(memoryFields, measureMemory) },
-  { name: 'persistence', title: 'Persistence', text: fromTable(persistenceFields, itself) },
-  { name: 'threads', title: 'Threads', text: fromLines(threadsSection), since: { redis: '8.0.0' } },
-  { name: 'stats', title: 'Stats', text: fromTable(statsFields, itself) },
-  { name: 'replication', title: 'Replication', text: fromLines(replicationSection) },
-  { name: 'cpu', title: 'CPU', text: fromTable(cpuFields, itself) },
-  { name: 'hotkeys', title: 'Hotkeys', text: fromLines(hotkeysSection), since: { redis: '8.6.0' } },
-  { name: 'module_list', title: 'Modules', text: fromLines(modulesSection) },
-  { name: 'commandstats', title: 'Commandstats', text: fromLines(commandStatsSection), onDemand: true },
-  { name: 'errorstats', title: 'Errorstats', text: fromLines(errorStatsSection) },
+  { name: 'server', title: 'Server', text: rendererOfTable(serverFields, itself) },
+  {
+    name: 'tls',
+    title: 'TLS',
+    text: rendererOfLines(tlsSection),
+    onDemand: true,
+    since: { valkey: '9.1.0' },
+  },
+  { name: 'clients', title: 'Clients', text: rendererOfTable(clientsFields, countClients) },
+  { name: 'memory', title: 'Memory', text: rendererOfTable(memoryFields, measureMemory) },
+  { name: 'persistence', title: 'Persistence', text: rendererOfTable(persistenceFields, itself) },
+  { name: 'threads', title: 'Threads', text: rendererOfLines(threadsSection), since: { redis: '8.0.0' } },
+  { name: 'stats', title: 'Stats', text: rendererOfTable(statsFields, itself) },
+  { name: 'replication', title: 'Replication', text: rendererOfLines(replicationSection) },
+  { name: 'cpu', title: 'CPU', text: rendererOfTable(cpuFields, itself) },
+  { name: 'hotkeys', title: 'Hotkeys', text: rendererOfLines(hotkeysSection), since: { redis: '8.6.0' } },
+  { name: 'module_list', title: 'Modules', text: rendererOfLines(modulesSection) },
+  { name: 'commandstats', title: 'Commandstats', text: rendererOfLines(commandStatsSection), onDemand: true },
+  { name: 'errorstats', title: 'Errorstats', text: rendererOfLines(errorStatsSection) },
   {
     name: 'latencystats',
     title: 'Latencystats',
-    text: fromLines(latencyStatsSection),
+    text: rendererOfLines(latencyStatsSection),
     onDemand: true,
     since: '7.0',
   },
-  { name: 'cluster', title: 'Cluster', text: fromLines(clusterSection) },
+  { name: 'cluster', title: 'Cluster', text: rendererOfLines(clusterSection) },
   {
     name: 'cluster_info',
     title: 'Cluster Info',
-    text: fromLines(clusterInfoSection),
+    text: rendererOfLines(clusterInfoSection),
     onDemand: true,
     since: { valkey: '9.1.0' },
   },
   {
     name: 'scriptingengines',
     title: 'Scripting Engines',
-    text: fromLines(scriptingEnginesSection),
+    text: rendererOfLines(scriptingEnginesSection),
     onDemand: true,
     since: { valkey: '9.1.0' },
   },
-  { name: 'keyspace', title: 'Keyspace', text: fromLines(keyspaceSection) },
-  { name: 'keysizes', title: 'Keysizes', text: fromLines(keySizesSection), since: { redis: '8.0.0' } },
-  { name: 'debug', title: 'Debug', text: fromLines(debugSection), onDemand: true, byNameOnly: '7.2' },
+  { name: 'keyspace', title: 'Keyspace', text: rendererOfLines(keyspaceSection) },
+  { name: 'keysizes', title: 'Keysizes', text: rendererOfLines(keySizesSection), since: { redis: '8.0.0' } },
+  { name: 'debug', title: 'Debug', text: rendererOfLines(debugSection), onDemand: true, byNameOnly: '7.2' },
 ];
 
 export const info = {
@@ -125,7 +131,7 @@ function moduleSectionsFor(asked: readonly string[], { node }: CommandContext): 
   return modules.flatMap(({ name: module, infoSections = {} }) =>
     Object.entries(infoSections)
       .filter(([name]) => wantsAll || asked.includes(module) || asked.includes(name))
-      .map(([name, section]) => ({ name, title: name, text: fromLines(section) })),
+      .map(([name, section]) => ({ name, title: name, text: rendererOfLines(section) })),
   );
 }
 

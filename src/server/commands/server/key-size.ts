@@ -11,7 +11,7 @@ import {
   SKIPLIST_BYTES,
   SKIPLIST_NODE_BYTES,
   STREAM_BYTES,
-  STREAM_NODE_ROOM,
+  STREAM_NODE_PREALLOC_BYTES,
 } from '../../keyspace/struct-sizes.js';
 import { ListValue } from '../../keyspace/values/list-value.js';
 import { SetValue } from '../../keyspace/values/set-value.js';
@@ -22,7 +22,7 @@ import { compressedNodeOf } from '../../rdb/list-compression.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { formatDoubleOrInteger } from '../../resp/number-format.js';
-import { allocated, dictTableBytes, textBytes } from '../../structures/allocation-size.js';
+import { allocationSize, dictTableBytes, sdsAllocationSize } from '../../structures/allocation-size.js';
 import { LISTPACK_FRAME_BYTES, listpackEntryBytes } from '../../structures/listpack-size.js';
 import { radixTreeNodes } from '../../structures/radix-tree-size.js';
 import type { StreamId } from '../../structures/stream-id.js';
@@ -48,7 +48,7 @@ export function estimateKeySize(
   { cluster, version }: Pick<NodeContext, 'cluster' | 'version'>,
 ): number {
   const linkBytes = cluster === null ? 0 : SLOT_LINK_BYTES;
-  return textBytes(key.length) + DICT_ENTRY_BYTES + linkBytes + valueBytes(value, version);
+  return sdsAllocationSize(key.length) + DICT_ENTRY_BYTES + linkBytes + valueBytes(value, version);
 }
 
 function valueBytes(value: StoredValue, version: RedisVersion): number {
@@ -57,9 +57,9 @@ function valueBytes(value: StoredValue, version: RedisVersion): number {
       case 'int':
         return OBJECT_BYTES;
       case 'embstr':
-        return allocated(OBJECT_BYTES + 4 + value.length);
+        return allocationSize(OBJECT_BYTES + 4 + value.length);
       default:
-        return OBJECT_BYTES + textBytes(value.length);
+        return OBJECT_BYTES + sdsAllocationSize(value.length);
     }
   }
   if (value instanceof ListValue) return listBytes(value);
@@ -73,35 +73,36 @@ function valueBytes(value: StoredValue, version: RedisVersion): number {
     for (const [field, fieldValue] of value.entries()) bytes += field.length + fieldValue.length + 4;
     // A listpackex stores an expiry for each field: eight bytes, or a zero without a TTL.
     if (value.encoding === 'listpackex') bytes += LISTPACKEX_BYTES + 2 * value.size + 8 * value.expiringCount;
-    return OBJECT_BYTES + allocated(bytes);
+    return OBJECT_BYTES + allocationSize(bytes);
   }
   let bytes = OBJECT_BYTES + DICT_BYTES + dictTableBytes(value.size);
   for (const [field, fieldValue] of value.entries()) {
-    bytes += DICT_ENTRY_BYTES + textBytes(field.length) + textBytes(fieldValue.length);
+    bytes += DICT_ENTRY_BYTES + sdsAllocationSize(field.length) + sdsAllocationSize(fieldValue.length);
   }
   return bytes + FIELD_EXPIRY_BYTES * value.expiringCount;
 }
 
 function setBytes(set: SetValue): number {
-  if (set.intWidth !== null) return OBJECT_BYTES + allocated(INTSET_HEADER_BYTES + set.intWidth * set.size);
+  if (set.intWidth !== null)
+    return OBJECT_BYTES + allocationSize(INTSET_HEADER_BYTES + set.intWidth * set.size);
   let bytes = 0;
   if (set.encoding === 'listpack') {
     for (const member of set.members()) bytes += listpackEntryBytes(member);
-    return OBJECT_BYTES + allocated(LISTPACK_FRAME_BYTES + bytes);
+    return OBJECT_BYTES + allocationSize(LISTPACK_FRAME_BYTES + bytes);
   }
-  for (const member of set.members()) bytes += DICT_ENTRY_BYTES + textBytes(member.length);
+  for (const member of set.members()) bytes += DICT_ENTRY_BYTES + sdsAllocationSize(member.length);
   return OBJECT_BYTES + DICT_BYTES + dictTableBytes(set.size) + bytes;
 }
 
 /** A quicklist's size is extrapolated from its first nodes. */
 function listBytes(list: ListValue): number {
-  if (list.encoding === 'listpack') return OBJECT_BYTES + allocated(list.node(0).bytes);
+  if (list.encoding === 'listpack') return OBJECT_BYTES + allocationSize(list.node(0).bytes);
   const samples = Math.min(list.nodeCount, SAMPLED_NODES);
   let bytes = 0;
   for (let index = 0; index < samples; index++) {
     const compressed = compressedNodeOf(list, index);
     const held = compressed === null ? list.node(index).bytes : LZF_HEADER_BYTES + compressed.length;
-    bytes += LIST_NODE_BYTES + allocated(held);
+    bytes += LIST_NODE_BYTES + allocationSize(held);
   }
   return OBJECT_BYTES + LIST_BYTES + Math.floor((bytes / samples) * list.nodeCount);
 }
@@ -112,12 +113,12 @@ function sortedSetBytes(set: SortedSetValue, version: RedisVersion): number {
     for (const { member, score } of set.entries()) {
       bytes += listpackEntryBytes(member) + listpackEntryBytes(formatDoubleOrInteger(score, version));
     }
-    return OBJECT_BYTES + allocated(bytes);
+    return OBJECT_BYTES + allocationSize(bytes);
   }
   const samples = set.slice(0, SAMPLED_NODES);
   let bytes = 0;
   for (const { member } of samples)
-    bytes += textBytes(member.length) + DICT_ENTRY_BYTES + SKIPLIST_NODE_BYTES;
+    bytes += sdsAllocationSize(member.length) + DICT_ENTRY_BYTES + SKIPLIST_NODE_BYTES;
   return (
     OBJECT_BYTES +
     SKIPLIST_BYTES +
@@ -149,7 +150,7 @@ function streamBytes(stream: StreamValue): number {
 
 /** The last node is preallocated, so it may be larger than its content. */
 function nodeBytes(node: StreamNode, isLast: boolean): number {
-  return allocated(isLast ? Math.max(node.bytes, STREAM_NODE_ROOM) : node.bytes);
+  return allocationSize(isLast ? Math.max(node.bytes, STREAM_NODE_PREALLOC_BYTES) : node.bytes);
 }
 
 /** Redis's own estimate of a radix tree's size. */

@@ -1,5 +1,5 @@
 /** The command table as COMMAND and ACL CAT of Redis 6.2 show it. */
-import type { CommandFlag } from '../command-facts.js';
+import type { CommandFlag } from '../command-metadata.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
 import { ResolvedCommand } from '../table.js';
 
@@ -26,7 +26,7 @@ export function flagsBefore70({ fullName, flags }: KnownCommand, isMovable: bool
 }
 
 /** Redis 6.2 omits QUIT, but lists POST and Host:, which only close the connection of an HTTP request. */
-export function listedBefore70({ commands, version }: KnownCommands): KnownCommand[] {
+export function commandListBefore70({ commands, version }: KnownCommands): KnownCommand[] {
   const facts = {
     summary: '',
     since: '3.2.7',

@@ -6,7 +6,7 @@ import { parseIntegerInRange } from '../../resp/integer.js';
 import { OK, type Reply, SimpleString } from '../../resp/reply.js';
 import type { Command, CommandGroupTable } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { keywordOf, wordAt } from '../word-at.js';
+import { keywordAt, keywordOf } from '../keywords.js';
 import { failover } from './failover.js';
 
 const ALREADY_CONNECTED = new SimpleString('OK Already connected to specified master');
@@ -22,7 +22,7 @@ function runReplicaof(context: CommandContext, argv: readonly ByteString[]): Rep
   if (replication.failover.state !== 'no-failover') return errors.REPLICAOF_WHILE_FAILING_OVER;
   const host = argv[1]!;
   const user = `id=${session.id} addr=${session.address}`;
-  if (keywordOf(host) === 'no' && wordAt(argv, 2) === 'one') {
+  if (keywordOf(host) === 'no' && keywordAt(argv, 2) === 'one') {
     if (!replication.isReplica) return OK;
     replication.stopReplicating();
     node.log('notice', `MASTER MODE enabled (user request from '${user}')`);

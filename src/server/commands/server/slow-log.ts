@@ -2,7 +2,7 @@
  * The log behind SLOWLOG and COMMANDLOG: slow commands, large requests or large replies. Dispatch adds to it (slowlog.c).
  * https://redis.io/docs/latest/commands/slowlog/
  */
-import { type ByteString, clipped, detached } from '../../resp/byte-string.js';
+import { type ByteString, detachedCopy, truncateForLog } from '../../resp/byte-string.js';
 import { bulkAt } from '../../resp/long-bytes.js';
 
 export interface SlowLogEntry {
@@ -32,7 +32,7 @@ export class SlowLog {
     this.#entries.unshift({
       ...entry,
       argv: shorten(entry.argv, maxArguments, maxBytes),
-      clientName: clipped(entry.clientName),
+      clientName: truncateForLog(entry.clientName),
       id: this.#nextId++,
     });
     if (this.#entries.length > maxLength) this.#entries.length = maxLength;
@@ -52,7 +52,7 @@ function shorten(argv: readonly ByteString[], maxArguments: number, maxBytes: nu
   const kept = isCut ? argv.slice(0, maxArguments - 1) : argv;
   const shortened = kept.map((arg, position) =>
     arg.length > maxBytes
-      ? `${detached(arg.slice(0, maxBytes))}... (${bulkAt(argv, position).length - maxBytes} more bytes)`
+      ? `${detachedCopy(arg.slice(0, maxBytes))}... (${bulkAt(argv, position).length - maxBytes} more bytes)`
       : arg,
   );
   if (isCut) shortened.push(`... (${argv.length - maxArguments + 1} more arguments)`);

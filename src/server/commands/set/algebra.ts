@@ -16,13 +16,13 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { allKeys, keysByCount, keysFrom, oneKey } from '../key-specs.js';
 import {
-  answerCombined,
-  difference,
-  eachCommon,
-  intersection,
-  operandsOf,
-  storeCombined,
-  union,
+  forEachCommonMember,
+  operandSetsOf,
+  replyWithSetOperation,
+  setDifference,
+  setIntersection,
+  setUnion,
+  storeSetOperation,
 } from './combine.js';
 
 function runSintercard(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -38,10 +38,10 @@ function runSintercard(context: CommandContext, argv: readonly ByteString[]): Re
     if (value === null || value < 0) return LIMIT_NEGATIVE;
     limit = Number(value);
   }
-  const sets = operandsOf(context, argv.slice(2, optionsAt));
+  const sets = operandSetsOf(context, argv.slice(2, optionsAt));
   if (sets instanceof ErrorReply) return sets;
   let count = 0;
-  eachCommon(sets, () => ++count !== limit);
+  forEachCommonMember(sets, () => ++count !== limit);
   return count;
 }
 
@@ -56,7 +56,7 @@ export const sinter = {
   aclCategories: ['set'],
   keySpecs: [allKeys(1, 'RO', 'access')],
   tips: ['nondeterministic_output_order'],
-  run: (context, argv) => answerCombined(context, argv.slice(1), intersection),
+  run: (context, argv) => replyWithSetOperation(context, argv.slice(1), setIntersection),
 } as const satisfies Command;
 
 export const sunion = {
@@ -64,14 +64,14 @@ export const sunion = {
   name: 'sunion',
   summary: 'Lists the members that at least one of several sets has.',
   complexity: 'O(N), N being the number of members of all sets.',
-  run: (context, argv) => answerCombined(context, argv.slice(1), union),
+  run: (context, argv) => replyWithSetOperation(context, argv.slice(1), setUnion),
 } as const satisfies Command;
 
 export const sdiff = {
   ...sunion,
   name: 'sdiff',
   summary: 'Lists the members of a set that none of several others has.',
-  run: (context, argv) => answerCombined(context, argv.slice(1), difference),
+  run: (context, argv) => replyWithSetOperation(context, argv.slice(1), setDifference),
 } as const satisfies Command;
 
 export const sinterstore = {
@@ -90,7 +90,7 @@ export const sinterstore = {
       { keySpecs: [oneKey(1, 'OW', 'update'), keysFrom(2, 'RO', 'access')] },
     ],
   ],
-  run: (context, argv) => storeCombined(context, argv, intersection, 'sinterstore'),
+  run: (context, argv) => storeSetOperation(context, argv, setIntersection, 'sinterstore'),
 } as const satisfies Command;
 
 export const sunionstore = {
@@ -99,14 +99,14 @@ export const sunionstore = {
   summary: 'Stores the members that at least one of several sets has.',
   complexity: 'O(N), N being the number of members of all sets.',
   keySpecs: [oneKey(1, 'OW', 'update'), keysFrom(2, 'RO', 'access')],
-  run: (context, argv) => storeCombined(context, argv, union, 'sunionstore'),
+  run: (context, argv) => storeSetOperation(context, argv, setUnion, 'sunionstore'),
 } as const satisfies Command;
 
 export const sdiffstore = {
   ...sunionstore,
   name: 'sdiffstore',
   summary: 'Stores the members of a set that none of several others has.',
-  run: (context, argv) => storeCombined(context, argv, difference, 'sdiffstore'),
+  run: (context, argv) => storeSetOperation(context, argv, setDifference, 'sdiffstore'),
 } as const satisfies Command;
 
 export const sintercard = {

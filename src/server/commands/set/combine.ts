@@ -4,7 +4,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
-import { membersOf } from '../table-order.js';
+import { membersOf } from '../hash-table-order.js';
 import { setForRead, setLimits } from './set-lookup.js';
 
 /** The input sets; null stands for a missing key. */
@@ -16,7 +16,7 @@ type Walk = (set: SetValue) => Iterable<ByteString>;
 type Combine = (sets: Operands, limits: SetLimits, walk: Walk) => SetValue;
 
 /** The sets in the order of the keys, or the error for a key of another type. */
-export function operandsOf(
+export function operandSetsOf(
   context: CommandContext,
   keys: readonly ByteString[],
 ): (SetValue | null)[] | ErrorReply {
@@ -29,19 +29,19 @@ export function operandsOf(
   return sets;
 }
 
-export function answerCombined(
+export function replyWithSetOperation(
   context: CommandContext,
   keys: readonly ByteString[],
   combine: Combine,
 ): Reply {
-  const sets = operandsOf(context, keys);
+  const sets = operandSetsOf(context, keys);
   if (sets instanceof ErrorReply) return sets;
   const result = combine(sets, setLimits(context), (set) => membersOf(context, set));
   return new SetReply(membersOf(context, result));
 }
 
 /** Stores the result; an empty one deletes the target. @param event the keyspace event. */
-export function storeCombined(
+export function storeSetOperation(
   context: CommandContext,
   argv: readonly ByteString[],
   combine: Combine,
@@ -49,7 +49,7 @@ export function storeCombined(
 ): Reply {
   const { db } = context;
   const target = argv[1]!;
-  const sets = operandsOf(context, argv.slice(2));
+  const sets = operandSetsOf(context, argv.slice(2));
   if (sets instanceof ErrorReply) return sets;
   const result = combine(sets, setLimits(context), (set) => membersOf(context, set));
   if (result.size > 0) {
@@ -66,7 +66,7 @@ export function storeCombined(
 }
 
 /** Visits each common member, in the order of the smallest set, until `visit` returns false. */
-export function eachCommon(
+export function forEachCommonMember(
   sets: Operands,
   visit: (member: ByteString) => boolean,
   walk: Walk = (set) => set.members(),
@@ -79,7 +79,7 @@ export function eachCommon(
 }
 
 /** Since 7.2, the initial encoding depends on the smallest set, and an all-integer result becomes an intset if it fits. */
-export function intersection(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
+export function setIntersection(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const smallest = (sets as SetValue[]).reduce(
     (least, set) => (set?.size < least?.size ? set : least),
     sets[0]!,
@@ -87,7 +87,7 @@ export function intersection(sets: Operands, limits: SetLimits, walk: Walk): Set
   const startsAsIntset = !limits.hasListpacks || smallest?.encoding === 'intset';
   const result = SetValue.withEncoding(startsAsIntset ? 'intset' : 'listpack');
   let onlyIntegers = true;
-  eachCommon(
+  forEachCommonMember(
     sets,
     (member) => {
       onlyIntegers &&= parseInteger(member) !== null;
@@ -100,7 +100,7 @@ export function intersection(sets: Operands, limits: SetLimits, walk: Walk): Set
   return result;
 }
 
-export function union(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
+export function setUnion(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const result = SetValue.withEncoding('intset');
   for (const set of sets) {
     for (const member of set === null ? [] : walk(set)) result.add(member, limits);
@@ -109,7 +109,7 @@ export function union(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
 }
 
 /** The members of the first set that no other has. Like Redis, picks the cheaper of two algorithms. */
-export function difference(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
+export function setDifference(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const result = SetValue.withEncoding('intset');
   const [first, ...others] = sets;
   if (first === null || first === undefined || others.includes(first)) return result;

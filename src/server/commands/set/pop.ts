@@ -7,9 +7,9 @@ import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { inEncodingOrder, membersOf } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
-import { inOrderOf, membersOf } from '../table-order.js';
-import { anyOf, chosenFrom } from './random-member.js';
+import { distinctRandomMembers, randomMemberOf } from './random-member.js';
 import { setForWrite, setLimits } from './set-lookup.js';
 
 const removesOneByOne = until('7.2');
@@ -28,7 +28,7 @@ function runSpop(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
   const set = setForWrite(context, key);
   if (set === null || set instanceof ErrorReply) return set;
-  const member = anyOf(set.numbered(), context.node.random);
+  const member = randomMemberOf(set.numbered(), context.node.random);
   set.delete(member);
   context.notify('s', 'spop', key);
   context.propagateAs(['SREM', key, member]);
@@ -60,7 +60,7 @@ function popMany(context: CommandContext, key: ByteString, countText: ByteString
   }
   context.preventPropagation();
   context.db.signalModified(key, count);
-  return new SetReply(inOrderOf(context, set, popped));
+  return new SetReply(inEncodingOrder(context, set, popped));
 }
 
 function popAll(context: CommandContext, key: ByteString, set: SetValue): Reply {
@@ -74,7 +74,7 @@ function popAll(context: CommandContext, key: ByteString, set: SetValue): Reply 
 }
 
 function takeFrom({ node }: CommandContext, set: SetValue, count: number): ByteString[] {
-  const popped = chosenFrom(set.numbered(), count, node.random);
+  const popped = distinctRandomMembers(set.numbered(), count, node.random);
   for (const member of popped) set.delete(member);
   return popped;
 }
@@ -82,7 +82,7 @@ function takeFrom({ node }: CommandContext, set: SetValue, count: number): ByteS
 /** Moves the few remaining members to a new set, with a fresh encoding. @returns the popped members. */
 function rebuild(context: CommandContext, key: ByteString, set: SetValue, remaining: number): ByteString[] {
   const limits = setLimits(context);
-  const kept = chosenFrom(set.numbered(), remaining, context.node.random);
+  const kept = distinctRandomMembers(set.numbered(), remaining, context.node.random);
   const isIntset = set.encoding === 'intset';
   const replacement = limits.hasListpacks
     ? SetValue.withEncoding(isIntset ? 'intset' : 'listpack')

@@ -3,14 +3,14 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { NOT_AN_INTEGER, outOfRangeBetween, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, NO_REPLY, type Reply } from '../../resp/reply.js';
-import { SHORTEST_BULK } from '../../resp/reply-encoder.js';
+import { EMPTY_BULK_LENGTH } from '../../resp/reply-encoder.js';
 import { INT64_MAX } from '../../structures/int64.js';
 import type { Random } from '../../time/random.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { inEncodingOrder } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
 import { distinctIndexes } from '../random-choice.js';
-import { inOrderOf } from '../table-order.js';
 import { setForRead } from './set-lookup.js';
 
 function runSrandmember(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -18,7 +18,7 @@ function runSrandmember(context: CommandContext, argv: readonly ByteString[]): R
   if (argv.length === 2) {
     const set = setForRead(context, argv[1]!);
     if (set === null || set instanceof ErrorReply) return set;
-    return anyOf(set.numbered(), random);
+    return randomMemberOf(set.numbered(), random);
   }
   if (argv.length > 3) return SYNTAX_ERROR;
   const count = parseInteger(argv[2]!);
@@ -28,18 +28,22 @@ function runSrandmember(context: CommandContext, argv: readonly ByteString[]): R
   if (set === null) return [];
   if (set instanceof ErrorReply) return set;
   const members = set.numbered();
-  if (count < 0 && context.overflowsOutput(-Number(count) * SHORTEST_BULK)) return NO_REPLY;
-  if (count < 0) return Array.from({ length: -Number(count) }, () => anyOf(members, random));
-  return inOrderOf(context, set, chosenFrom(members, Number(count), random));
+  if (count < 0 && context.overflowsOutput(-Number(count) * EMPTY_BULK_LENGTH)) return NO_REPLY;
+  if (count < 0) return Array.from({ length: -Number(count) }, () => randomMemberOf(members, random));
+  return inEncodingOrder(context, set, distinctRandomMembers(members, Number(count), random));
 }
 
 /** Up to `count` distinct random members. */
-export function chosenFrom(members: readonly ByteString[], count: number, random: Random): ByteString[] {
+export function distinctRandomMembers(
+  members: readonly ByteString[],
+  count: number,
+  random: Random,
+): ByteString[] {
   if (count >= members.length) return [...members];
   return distinctIndexes(members.length, count, true, random).map((index) => members[index]!);
 }
 
-export function anyOf(members: readonly ByteString[], random: Random): ByteString {
+export function randomMemberOf(members: readonly ByteString[], random: Random): ByteString {
   return members[random.below(members.length)]!;
 }
 

@@ -3,8 +3,8 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { membersOf } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
-import { membersOf } from '../table-order.js';
 import { setForRead } from './set-lookup.js';
 
 function runScard(context: CommandContext, argv: readonly ByteString[]): Reply {

@@ -4,8 +4,8 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { matchesPattern, parseCursor, parseScanOptions } from '../generic/scan-arguments.js';
+import { scanOrder, scanPageSize } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
-import { pageSize, scanOrder } from '../table-order.js';
 import { setForRead } from './set-lookup.js';
 
 /** Options are not checked if the key is missing. */
@@ -17,7 +17,7 @@ function runSscan(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (set instanceof ErrorReply) return set;
   const options = parseScanOptions(argv, 3, 'sscan', context.node.version);
   if (options instanceof ErrorReply) return options;
-  const step = set.scan(cursor, pageSize(context, cursor, options.count), scanOrder(context));
+  const step = set.scan(cursor, scanPageSize(context, cursor, options.count), scanOrder(context));
   return [String(step.cursor), step.members.filter((member) => matchesPattern(options, member))];
 }
 

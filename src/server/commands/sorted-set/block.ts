@@ -6,15 +6,15 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysByCount } from '../key-specs.js';
 import { runBlockingMultiPop, runBlockingPop } from '../multi-pop.js';
-import { multiPop, popCommandName, type ScoreEnd, takeMembers } from './pop.js';
+import { popMembers, type ScoreEnd, zsetMultiPop, zsetPopCommandName } from './pop.js';
 import { sortedSetForWrite } from './sorted-set-lookup.js';
 
 function blockingPop(context: CommandContext, argv: readonly ByteString[], end: ScoreEnd): Reply {
   return runBlockingPop(context, argv, 'zset', (key) => {
     const set = sortedSetForWrite(context, key);
     if (set === null || set instanceof ErrorReply) return set;
-    const [entry] = takeMembers(context, key, set, end, 1);
-    context.propagateAs([popCommandName(end), key]);
+    const [entry] = popMembers(context, key, set, end, 1);
+    context.propagateAs([zsetPopCommandName(end), key]);
     return [key, entry!.member, new DoubleReply(entry!.score)];
   });
 }
@@ -60,5 +60,5 @@ export const bzmpop = {
   flags: ['write', 'blocking', 'movablekeys'],
   aclCategories: ['sortedset'],
   keySpecs: [keysByCount(2, 'RW', 'access', 'delete')],
-  run: (context, argv) => runBlockingMultiPop(context, argv, multiPop),
+  run: (context, argv) => runBlockingMultiPop(context, argv, zsetMultiPop),
 } as const satisfies Command;

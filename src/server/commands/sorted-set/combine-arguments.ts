@@ -15,14 +15,14 @@ import {
 import { parseInteger } from '../../resp/integer.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
-import { type CombineSource, combineSourceOf } from './combine-source.js';
+import { type SetOperand, setOperandOf } from './combine-source.js';
 
 const hasCount = since({ redis: '8.8.0' });
 
-export type Aggregate = 'sum' | 'min' | 'max' | 'count';
+export type ScoreAggregate = 'sum' | 'min' | 'max' | 'count';
 
 /** How the ZUNION, ZINTER and ZDIFF variants differ. */
-export interface CombineForm {
+export interface SetOperationVariant {
   /** ZUNIONSTORE & co: the destination comes first. */
   readonly stores: boolean;
   /** WEIGHTS and AGGREGATE are accepted. */
@@ -31,29 +31,29 @@ export interface CombineForm {
   readonly counts?: boolean;
 }
 
-export interface CombineRequest {
-  readonly sources: readonly CombineSource[];
-  aggregate: Aggregate;
+export interface SetOperationRequest {
+  readonly sources: readonly SetOperand[];
+  aggregate: ScoreAggregate;
   withScores: boolean;
   /** LIMIT; 0 for no limit. */
   limit: number;
 }
 
 /** Also looks up the keys, because WRONGTYPE takes precedence over an error in the options. */
-export function parseCombine(
+export function parseSetOperation(
   context: CommandContext,
   argv: readonly ByteString[],
-  form: CombineForm,
-): CombineRequest | ErrorReply {
+  form: SetOperationVariant,
+): SetOperationRequest | ErrorReply {
   const first = form.stores ? 3 : 2;
   const count = parseInteger(argv[first - 1]!);
   if (count === null) return NOT_AN_INTEGER;
   if (count < 1) return atLeastOneKey(context.command.fullName);
   const optionsAt = first + Number(count);
   if (optionsAt > argv.length) return SYNTAX_ERROR;
-  const sources: CombineSource[] = [];
+  const sources: SetOperand[] = [];
   for (let position = first; position < optionsAt; position++) {
-    const source = combineSourceOf(context.db.lookupRead(argv[position]!));
+    const source = setOperandOf(context.db.lookupRead(argv[position]!));
     if (source === null) return WRONG_TYPE;
     sources.push(source);
   }
@@ -63,11 +63,11 @@ export function parseCombine(
 function parseOptions(
   argv: readonly ByteString[],
   first: number,
-  { stores, aggregates, counts = false }: CombineForm,
-  sources: readonly CombineSource[],
+  { stores, aggregates, counts = false }: SetOperationVariant,
+  sources: readonly SetOperand[],
   version: RedisVersion,
-): CombineRequest | ErrorReply {
-  const request: CombineRequest = { sources, aggregate: 'sum', withScores: false, limit: 0 };
+): SetOperationRequest | ErrorReply {
+  const request: SetOperationRequest = { sources, aggregate: 'sum', withScores: false, limit: 0 };
   for (let position = first; position < argv.length; position++) {
     const option = toLowerAscii(asCString(argv[position]!));
     const remaining = argv.length - position;

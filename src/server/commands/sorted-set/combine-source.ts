@@ -5,7 +5,7 @@ import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { RankedEntry } from '../../structures/ranked-tree.js';
 
-export interface CombineSource {
+export interface SetOperand {
   readonly size: number;
   weight: number;
   score(member: ByteString): number | undefined;
@@ -13,7 +13,7 @@ export interface CombineSource {
 }
 
 /** Returns null for a value of the wrong type. */
-export function combineSourceOf(value: StoredValue | undefined): CombineSource | null {
+export function setOperandOf(value: StoredValue | undefined): SetOperand | null {
   if (value === undefined) {
     return { size: 0, weight: 1, score: () => undefined, entries: () => [] };
   }

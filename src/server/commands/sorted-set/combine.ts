@@ -5,18 +5,18 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysByCount, oneKey } from '../key-specs.js';
-import { type Aggregate, type CombineRequest, parseCombine } from './combine-arguments.js';
-import type { CombineSource } from './combine-source.js';
-import { entriesReply, sortedSetLimits, storeResult } from './sorted-set-lookup.js';
+import { parseSetOperation, type ScoreAggregate, type SetOperationRequest } from './combine-arguments.js';
+import type { SetOperand } from './combine-source.js';
+import { membersReply, sortedSetLimits, storeResult } from './sorted-set-lookup.js';
 
 type Scores = ReadonlyMap<ByteString, number>;
 
 /** Sorts the sources smallest first, which is also the order in which scores are summed. */
-function bySize(sources: readonly CombineSource[]): CombineSource[] {
+function bySize(sources: readonly SetOperand[]): SetOperand[] {
   return [...sources].sort((a, b) => a.size - b.size);
 }
 
-function union({ sources, aggregate }: CombineRequest): Scores {
+function union({ sources, aggregate }: SetOperationRequest): Scores {
   const scores = new Map<ByteString, number>();
   for (const source of bySize(sources)) {
     for (const { member, score } of source.entries()) {
@@ -29,9 +29,9 @@ function union({ sources, aggregate }: CombineRequest): Scores {
 }
 
 /** @param limit the maximum number of members; 0 for all. */
-function intersection({ sources, aggregate }: CombineRequest, limit = 0): Scores {
+function intersection({ sources, aggregate }: SetOperationRequest, limit = 0): Scores {
   const scores = new Map<ByteString, number>();
-  const [smallest, ...others] = bySize(sources) as [CombineSource, ...CombineSource[]];
+  const [smallest, ...others] = bySize(sources) as [SetOperand, ...SetOperand[]];
   for (const { member, score } of smallest.entries()) {
     let sum: number | null = zeroIfNaN(weigh(smallest, score, aggregate));
     for (const other of others) {
@@ -49,20 +49,20 @@ function intersection({ sources, aggregate }: CombineRequest, limit = 0): Scores
   return scores;
 }
 
-function difference({ sources }: CombineRequest): Scores {
+function difference({ sources }: SetOperationRequest): Scores {
   const scores = new Map<ByteString, number>();
-  const [first, ...others] = sources as [CombineSource, ...CombineSource[]];
+  const [first, ...others] = sources as [SetOperand, ...SetOperand[]];
   for (const { member, score } of first.entries()) {
     if (others.every((other) => other.score(member) === undefined)) scores.set(member, score);
   }
   return scores;
 }
 
-function weigh({ weight }: CombineSource, score: number, aggregate: Aggregate): number {
+function weigh({ weight }: SetOperand, score: number, aggregate: ScoreAggregate): number {
   return aggregate === 'count' ? weight : weight * score;
 }
 
-function aggregated(target: number, value: number, aggregate: Aggregate): number {
+function aggregated(target: number, value: number, aggregate: ScoreAggregate): number {
   // +inf plus -inf is NaN, which counts as 0.
   if (aggregate === 'sum' || aggregate === 'count') return zeroIfNaN(target + value);
   // Not Math.min or Math.max, because a NaN must not replace the score.
@@ -80,18 +80,18 @@ function sortedSetOf(scores: Scores): SortedSetValue {
   return result;
 }
 
-function reader(combine: (request: CombineRequest) => Scores, aggregates: boolean) {
+function reader(combine: (request: SetOperationRequest) => Scores, aggregates: boolean) {
   return (context: CommandContext, argv: readonly ByteString[]): Reply => {
-    const request = parseCombine(context, argv, { stores: false, aggregates });
+    const request = parseSetOperation(context, argv, { stores: false, aggregates });
     if (request instanceof ErrorReply) return request;
     const result = sortedSetOf(combine(request));
-    return entriesReply(context, result.slice(0, result.size), request.withScores);
+    return membersReply(context, result.slice(0, result.size), request.withScores);
   };
 }
 
-function storer(combine: (request: CombineRequest) => Scores, aggregates: boolean) {
+function storer(combine: (request: SetOperationRequest) => Scores, aggregates: boolean) {
   return (context: CommandContext, argv: readonly ByteString[]): Reply => {
-    const request = parseCombine(context, argv, { stores: true, aggregates });
+    const request = parseSetOperation(context, argv, { stores: true, aggregates });
     if (request instanceof ErrorReply) return request;
     const result = sortedSetOf(combine(request));
     result.convertToListpackIfSmall(sortedSetLimits(context));
@@ -100,7 +100,7 @@ function storer(combine: (request: CombineRequest) => Scores, aggregates: boolea
 }
 
 function runZintercard(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const request = parseCombine(context, argv, { stores: false, aggregates: false, counts: true });
+  const request = parseSetOperation(context, argv, { stores: false, aggregates: false, counts: true });
   return request instanceof ErrorReply ? request : intersection(request, request.limit).size;
 }
 

@@ -9,20 +9,20 @@ import type { RankedEntry } from '../../structures/ranked-tree.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysByCount, oneKey } from '../key-specs.js';
-import { type MultiPopType, runMultiPop } from '../multi-pop.js';
-import { entriesReply, sortedSetForWrite } from './sorted-set-lookup.js';
+import { type MultiPopStrategy, runMultiPop } from '../multi-pop.js';
+import { membersReply, sortedSetForWrite } from './sorted-set-lookup.js';
 
 const takesAnyCount = until('7.0');
 
 export type ScoreEnd = 'min' | 'max';
 
 /** The command that replicates a pop from this end. */
-export function popCommandName(end: ScoreEnd): ByteString {
+export function zsetPopCommandName(end: ScoreEnd): ByteString {
   return end === 'min' ? 'ZPOPMIN' : 'ZPOPMAX';
 }
 
 /** Pops 1 to `count` members, and deletes the key if it becomes empty. */
-export function takeMembers(
+export function popMembers(
   context: CommandContext,
   key: ByteString,
   set: SortedSetValue,
@@ -53,13 +53,13 @@ function pop(context: CommandContext, argv: readonly ByteString[], end: ScoreEnd
   if (set === null) return [];
   if (set instanceof ErrorReply) return set;
   if (count === 0) return [];
-  const entries = takeMembers(context, key, set, end, Number(count));
-  if (hasCount) return entriesReply(context, entries, true);
+  const entries = popMembers(context, key, set, end, Number(count));
+  if (hasCount) return membersReply(context, entries, true);
   // Without a count, the reply is one flat pair, even in RESP3.
   return entries.flatMap(({ member, score }): Reply[] => [member, new DoubleReply(score)]);
 }
 
-export const multiPop: MultiPopType<ScoreEnd> = {
+export const zsetMultiPop: MultiPopStrategy<ScoreEnd> = {
   type: 'zset',
   parseEnd(word) {
     const end = toLowerAscii(asCString(word));
@@ -68,8 +68,8 @@ export const multiPop: MultiPopType<ScoreEnd> = {
   take(context, key, end, count) {
     const set = sortedSetForWrite(context, key);
     if (set === null || set instanceof ErrorReply) return set;
-    const entries = takeMembers(context, key, set, end, count);
-    context.propagateAs([popCommandName(end), key, String(entries.length)]);
+    const entries = popMembers(context, key, set, end, count);
+    context.propagateAs([zsetPopCommandName(end), key, String(entries.length)]);
     return [key, entries.map(({ member, score }): Reply[] => [member, new DoubleReply(score)])];
   },
 };
@@ -106,5 +106,5 @@ export const zmpop = {
   flags: ['write', 'movablekeys'],
   aclCategories: ['sortedset'],
   keySpecs: [keysByCount(1, 'RW', 'access', 'delete')],
-  run: (context, argv) => runMultiPop(context, argv, multiPop),
+  run: (context, argv) => runMultiPop(context, argv, zsetMultiPop),
 } as const satisfies Command;

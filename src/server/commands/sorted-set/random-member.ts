@@ -2,7 +2,7 @@
 import type { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, NO_REPLY, type Reply } from '../../resp/reply.js';
-import { SHORTEST_BULK } from '../../resp/reply-encoder.js';
+import { EMPTY_BULK_LENGTH } from '../../resp/reply-encoder.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { RankedEntry } from '../../structures/ranked-tree.js';
 import type { Random } from '../../time/random.js';
@@ -10,7 +10,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { distinctIndexes, parseRandomOptions } from '../random-choice.js';
-import { entriesReply, sortedSetForRead } from './sorted-set-lookup.js';
+import { membersReply, sortedSetForRead } from './sorted-set-lookup.js';
 
 function runZrandmember(context: CommandContext, argv: readonly ByteString[]): Reply {
   const { random } = context.node;
@@ -25,9 +25,9 @@ function runZrandmember(context: CommandContext, argv: readonly ByteString[]): R
   if (set === null) return [];
   if (set instanceof ErrorReply) return set;
   const { count, withValues } = options;
-  if (count < 0 && context.overflowsOutput(-Number(count) * SHORTEST_BULK)) return NO_REPLY;
+  if (count < 0 && context.overflowsOutput(-Number(count) * EMPTY_BULK_LENGTH)) return NO_REPLY;
   const entries = count < 0 ? drawn(set, -Number(count), random) : chosen(set, count, random);
-  return entriesReply(context, entries, withValues);
+  return membersReply(context, entries, withValues);
 }
 
 /** `count` random members, with repetitions. */

@@ -16,7 +16,7 @@ import { type Bounds, parseMemberBounds, parseScoreBounds, ranksWithin } from '.
 export type RangeKind = 'rank' | 'score' | 'member';
 
 /** What the command's name implies. A field is null if the options decide it. */
-export interface RangeForm {
+export interface ZrangeVariant {
   readonly kind: RangeKind | null;
   readonly reverse: boolean | null;
   /** ZRANGESTORE: the destination comes first. */
@@ -41,9 +41,9 @@ interface RangeOptions {
   limit: number;
 }
 
-export function parseRange(
+export function parseZrange(
   argv: readonly ByteString[],
-  form: RangeForm,
+  form: ZrangeVariant,
   version: RedisVersion,
 ): RangeRequest | ErrorReply {
   const first = form.stores ? 2 : 1;
@@ -87,7 +87,7 @@ export function resolveRanks(
 function parseOptions(
   argv: readonly ByteString[],
   first: number,
-  { kind, reverse, stores }: RangeForm,
+  { kind, reverse, stores }: ZrangeVariant,
 ): RangeOptions | ErrorReply {
   const options: RangeOptions = { kind, reverse, withScores: false, offset: 0, limit: -1 };
   for (let position = first; position < argv.length; position++) {

@@ -5,13 +5,13 @@ import { asCString, type ByteString } from '../../resp/byte-string.js';
 import { parseLooseDouble } from '../../resp/double.js';
 import { MIN_OR_MAX_NOT_A_FLOAT, MIN_OR_MAX_NOT_A_STRING_RANGE } from '../../resp/errors/index.js';
 import type { ErrorReply } from '../../resp/reply.js';
-import type { EntryTest } from '../../structures/ranked-tree.js';
+import type { EntryPredicate } from '../../structures/ranked-tree.js';
 
 export interface Bounds {
   /** Whether an entry satisfies the minimum. */
-  readonly isFromMin: EntryTest;
+  readonly isFromMin: EntryPredicate;
   /** Whether an entry satisfies the maximum. */
-  readonly isUpToMax: EntryTest;
+  readonly isUpToMax: EntryPredicate;
   /** Whether the bounds alone exclude every entry, as when min is above max. */
   readonly isEmpty: boolean;
   /** Whether the range is lexicographic. That order is guaranteed only if all scores are equal. */
@@ -132,7 +132,7 @@ function compareMemberBounds(a: MemberBound, b: MemberBound): number {
 }
 
 /** Tests a member against a bound. @param side 1 for a minimum, -1 for a maximum. */
-function memberTest({ value, excluded }: Bound<MemberBound>, side: 1 | -1): EntryTest {
+function memberTest({ value, excluded }: Bound<MemberBound>, side: 1 | -1): EntryPredicate {
   if (typeof value === 'number') return () => value === -side;
   if (side === 1) return excluded ? ({ member }) => member > value : ({ member }) => member >= value;
   return excluded ? ({ member }) => member < value : ({ member }) => member <= value;

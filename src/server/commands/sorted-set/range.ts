@@ -7,8 +7,8 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { parseRange, type RangeForm, type RangeKind } from './range-arguments.js';
-import { entriesReply, sortedSetForRead, sortedSetLimits, storeResult } from './sorted-set-lookup.js';
+import { parseZrange, type RangeKind, type ZrangeVariant } from './range-arguments.js';
+import { membersReply, sortedSetForRead, sortedSetLimits, storeResult } from './sorted-set-lookup.js';
 
 /**
  * In Redis 7.2 and Valkey before 7.2.6, ZRANGESTORE by score or lex stores a skiplist, as the length is not known in
@@ -16,22 +16,22 @@ import { entriesReply, sortedSetForRead, sortedSetLimits, storeResult } from './
  */
 const fearsTheUnknown = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '7.2.6' }));
 
-function runForm(form: RangeForm): (context: CommandContext, argv: readonly ByteString[]) => Reply {
+function runForm(form: ZrangeVariant): (context: CommandContext, argv: readonly ByteString[]) => Reply {
   return (context, argv) => {
-    const request = parseRange(argv, form, context.node.version);
+    const request = parseZrange(argv, form, context.node.version);
     if (request instanceof ErrorReply) return request;
     const set = sortedSetForRead(context, request.source);
     if (set instanceof ErrorReply) return set;
-    return set === null ? [] : entriesReply(context, request.select(set), request.withScores);
+    return set === null ? [] : membersReply(context, request.select(set), request.withScores);
   };
 }
 
-function olderForm(kind: RangeKind, reverse: boolean): RangeForm {
+function olderForm(kind: RangeKind, reverse: boolean): ZrangeVariant {
   return { kind, reverse, stores: false };
 }
 
 function runZrangestore(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const request = parseRange(argv, { kind: null, reverse: null, stores: true }, context.node.version);
+  const request = parseZrange(argv, { kind: null, reverse: null, stores: true }, context.node.version);
   if (request instanceof ErrorReply) return request;
   const set = sortedSetForRead(context, request.source);
   if (set instanceof ErrorReply) return set;

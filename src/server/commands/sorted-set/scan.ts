@@ -5,8 +5,8 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { matchesPattern, parseCursor, parseScanOptions } from '../generic/scan-arguments.js';
+import { scanOrder, scanPageSize } from '../hash-table-order.js';
 import { oneKey } from '../key-specs.js';
-import { pageSize, scanOrder } from '../table-order.js';
 import { sortedSetForRead } from './sorted-set-lookup.js';
 
 const SKIPLIST_DIGITS = 17;
@@ -20,7 +20,7 @@ function runZscan(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (set instanceof ErrorReply) return set;
   const options = parseScanOptions(argv, 3, 'zscan', context.node.version);
   if (options instanceof ErrorReply) return options;
-  const step = set.scan(cursor, pageSize(context, cursor, options.count), scanOrder(context));
+  const step = set.scan(cursor, scanPageSize(context, cursor, options.count), scanOrder(context));
   // A listpack stores scores as text, which ZSCAN returns unchanged.
   const isListpack = set.encoding === 'listpack';
   const found: ByteString[] = [];

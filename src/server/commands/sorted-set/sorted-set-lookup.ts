@@ -28,7 +28,7 @@ export function sortedSetLimits({ node }: CommandContext): SortedSetLimits {
 }
 
 /** Members, or members with scores: pairs in RESP3, one flat list in RESP2. */
-export function entriesReply(
+export function membersReply(
   context: CommandContext,
   entries: readonly RankedEntry[],
   withScores: boolean,

@@ -20,8 +20,8 @@ import {
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { type AddedId, parseStreamIds } from './id-arguments.js';
-import { nameOf } from './produced-entry.js';
+import { parseStreamIds, type XaddId } from './id-arguments.js';
+import { idempotentIdOf } from './idempotent-id.js';
 import { countChange, newStream, streamForWrite, streamLimits } from './stream-lookup.js';
 import { makeTrimExact, parseAddOrTrim, trimStream } from './trim-arguments.js';
 
@@ -43,7 +43,8 @@ function runXadd(context: CommandContext, argv: readonly ByteString[]): Reply {
     stream = newStream(context);
     context.db.set(key, stream);
   }
-  const produced = options.produced === null ? null : nameOf(options.produced, argv.slice(idPosition + 1));
+  const produced =
+    options.produced === null ? null : idempotentIdOf(options.produced, argv.slice(idPosition + 1));
   if (produced !== null) {
     stream.producers.forgetOld(context.nowMs);
     const known = stream.producers.find(produced.producer, produced.name);
@@ -75,7 +76,7 @@ function runXadd(context: CommandContext, argv: readonly ByteString[]): Reply {
 }
 
 /** The new entry's ID. The caller refuses one that is not above `lastId`, or exceeds the maximum. */
-function nextId(added: AddedId, lastId: StreamId, nowMs: number): StreamId {
+function nextId(added: XaddId, lastId: StreamId, nowMs: number): StreamId {
   if (added.kind === 'given') return added.id;
   const lastMs = millisecondsOf(lastId);
   const ms = added.kind === 'sequence' ? added.ms : BigInt(nowMs);

@@ -11,7 +11,7 @@ import { formatStreamId, MIN_STREAM_ID, type StreamId } from '../../structures/s
 import type { StreamEntry } from '../../structures/stream-node.js';
 import type { CommandContext } from '../context.js';
 import { parseAutoclaimArguments, parseClaimArguments } from './claim-arguments.js';
-import { consumerOf, type GroupPlace, propagateClaim, propagateLastId } from './deliver.js';
+import { consumerOf, type KeyAndGroup, propagateClaim, propagateLastId } from './deliver.js';
 import { countChange, entryReply, groupForRead } from './stream-lookup.js';
 
 /** Before 7.0, a deleted entry stays pending, and is claimed as nil. */
@@ -33,7 +33,7 @@ export function runXclaim(context: CommandContext, argv: readonly ByteString[]):
   if (found instanceof ErrorReply) return found;
   const options = parseClaimArguments(context, argv);
   if (options instanceof ErrorReply) return options;
-  const place: GroupPlace = { key: argv[1]!, ...found };
+  const place: KeyAndGroup = { key: argv[1]!, ...found };
   const { stream, group } = found;
   const { minIdleMs } = options;
   const claimant = new Claimant(context, place, argv[3]!);
@@ -71,7 +71,7 @@ export function runXautoclaim(context: CommandContext, argv: readonly ByteString
   const options = parseAutoclaimArguments(argv);
   if (options instanceof ErrorReply) return options;
   if (found instanceof ErrorReply) return found;
-  const place: GroupPlace = { key: argv[1]!, ...found };
+  const place: KeyAndGroup = { key: argv[1]!, ...found };
   const { stream, group } = found;
   const claimant = new Claimant(context, place, argv[3]!);
   const claim: Claim = { deliveredAtMs: context.nowMs, deliveries: null, justId: options.justId };
@@ -103,11 +103,11 @@ export function runXautoclaim(context: CommandContext, argv: readonly ByteString
 /** The claiming consumer. It is created immediately or, before 7.2, with its first claimed entry. */
 class Claimant {
   readonly #context: CommandContext;
-  readonly #place: GroupPlace;
+  readonly #place: KeyAndGroup;
   readonly #name: ByteString;
   #consumer: Consumer | null = null;
 
-  constructor(context: CommandContext, place: GroupPlace, name: ByteString) {
+  constructor(context: CommandContext, place: KeyAndGroup, name: ByteString) {
     this.#context = context;
     this.#place = place;
     this.#name = name;
@@ -139,7 +139,7 @@ class Claimant {
 /** Removes a deleted entry from the pending list. */
 function dropDeleted(
   context: CommandContext,
-  place: GroupPlace,
+  place: KeyAndGroup,
   id: StreamId,
   text: ByteString,
   pending: PendingEntry,

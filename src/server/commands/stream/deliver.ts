@@ -3,8 +3,8 @@
  * t_stream.c).
  */
 import type { Consumer, ConsumerGroup, PendingEntry } from '../../keyspace/values/consumer-group.js';
-import type { StreamCounting, StreamValue } from '../../keyspace/values/stream-value.js';
-import { PLAIN_COUNTING } from '../../keyspace/values/stream-value.js';
+import type { LagRules, StreamValue } from '../../keyspace/values/stream-value.js';
+import { DEFAULT_LAG_RULES } from '../../keyspace/values/stream-value.js';
 import { perRelease, since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { NULL_ARRAY, type Reply } from '../../resp/reply.js';
@@ -13,15 +13,15 @@ import { formatStreamId, MAX_STREAM_ID, type StreamId } from '../../structures/s
 import type { CommandContext } from '../context.js';
 import { countChange, entryReply } from './stream-lookup.js';
 
-const ahead = { ...PLAIN_COUNTING, looksBack: true };
-export const countingOf = perRelease<StreamCounting>(
-  PLAIN_COUNTING,
+const ahead = { ...DEFAULT_LAG_RULES, looksBack: true };
+export const lagRulesOf = perRelease<LagRules>(
+  DEFAULT_LAG_RULES,
   [since({ valkey: '8.1.0' }), { ...ahead, remembersDeleted: true, startsAtFirst: true }],
   [since({ redis: '7.4.0' }), { ...ahead, startsAtFirst: true, goesByLength: true }],
 );
 
 /** The key, stream and group, for the commands that are replicated. */
-export interface GroupPlace {
+export interface KeyAndGroup {
   readonly key: ByteString;
   readonly stream: StreamValue;
   readonly group: ConsumerGroup;
@@ -30,7 +30,7 @@ export interface GroupPlace {
 /** Returns the consumer, creating it if needed. @param isReplicated whether to replicate XGROUP CREATECONSUMER. */
 export function consumerOf(
   context: CommandContext,
-  { key, group }: GroupPlace,
+  { key, group }: KeyAndGroup,
   name: ByteString,
   isReplicated = false,
 ): Consumer {
@@ -53,7 +53,7 @@ const reportsLastIdOnce = since({ redis: '8.4.0' });
 /** Delivers the entries after `after`. @param count 0 for all. @param noAck they do not become pending. */
 export function deliverNew(
   context: CommandContext,
-  place: GroupPlace,
+  place: KeyAndGroup,
   consumer: Consumer,
   after: StreamId,
   count: bigint | number,
@@ -67,7 +67,7 @@ export function deliverNew(
   for (const entry of stream.range(after + 1n, MAX_STREAM_ID)) {
     const { id } = entry;
     if (id > group.lastId) {
-      stream.advance(group, id, countingOf(version));
+      stream.advance(group, id, lagRulesOf(version));
       lastIdChanged = true;
     }
     replies.push(entryReply(entry));
@@ -137,7 +137,7 @@ export function claimableEntries(
 /** Assigns pending entries to the consumer. Each reply includes the idle time and previous delivery count. */
 export function deliverClaimed(
   context: CommandContext,
-  place: GroupPlace,
+  place: KeyAndGroup,
   consumer: Consumer,
   entries: readonly ClaimableEntry[],
 ): Reply[] {
@@ -157,7 +157,7 @@ export function deliverClaimed(
 /** Replicates the entry's owner and delivery metadata as an XCLAIM. */
 export function propagateClaim(
   context: CommandContext,
-  { key, group }: GroupPlace,
+  { key, group }: KeyAndGroup,
   id: ByteString,
   { consumer, deliveredAtMs, deliveries }: PendingEntry,
   lastId: StreamId = group.lastId,
@@ -169,7 +169,7 @@ export function propagateClaim(
   ]);
 }
 
-export function propagateLastId(context: CommandContext, { key, group }: GroupPlace): void {
+export function propagateLastId(context: CommandContext, { key, group }: KeyAndGroup): void {
   const { name, lastId, entriesRead } = group;
   context.alsoPropagate([
     ...['XGROUP', 'SETID', key, name, formatStreamId(lastId)],

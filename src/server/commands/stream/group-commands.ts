@@ -5,13 +5,13 @@ import type { Command } from '../command.js';
 import { helpReply } from '../help.js';
 import { oneKey } from '../key-specs.js';
 import {
-  refuseBefore70,
-  runCreate,
-  runCreateconsumer,
-  runDelconsumer,
-  runDestroy,
-  runSetid,
   runXack,
+  runXgroupCreate,
+  runXgroupCreateConsumer,
+  runXgroupDelConsumer,
+  runXgroupDestroy,
+  runXgroupSetId,
+  xgroupErrorBefore70,
 } from './group.js';
 
 const HELP = [
@@ -42,7 +42,7 @@ const create = {
   aclCategories: ['stream'],
   keySpecs: [oneKey(2, 'RW', 'insert')],
   history: [['7.0.0', 'Added `ENTRIESREAD`.']],
-  run: runCreate,
+  run: runXgroupCreate,
 } as const satisfies Command;
 
 const destroy = {
@@ -55,7 +55,7 @@ const destroy = {
   flags: ['write'],
   aclCategories: ['stream'],
   keySpecs: [oneKey(2, 'RW', 'delete')],
-  run: runDestroy,
+  run: runXgroupDestroy,
 } as const satisfies Command;
 
 export const xgroup = {
@@ -66,7 +66,7 @@ export const xgroup = {
   complexity: 'That of the subcommand.',
   arity: -2,
   flags: [],
-  variants: [[until('7.0'), { run: refuseBefore70 }]],
+  variants: [[until('7.0'), { run: xgroupErrorBefore70 }]],
   subcommands: [
     create,
     {
@@ -79,7 +79,7 @@ export const xgroup = {
       flags: ['write', 'denyoom'],
       aclCategories: ['stream'],
       keySpecs: [oneKey(2, 'RW', 'insert')],
-      run: runCreateconsumer,
+      run: runXgroupCreateConsumer,
     },
     {
       ...destroy,
@@ -87,7 +87,7 @@ export const xgroup = {
       summary: 'Deletes a consumer of a group.',
       complexity: 'O(1)',
       arity: 5,
-      run: runDelconsumer,
+      run: runXgroupDelConsumer,
     },
     destroy,
     {
@@ -112,7 +112,7 @@ export const xgroup = {
       aclCategories: ['stream'],
       keySpecs: [oneKey(2, 'RW', 'update')],
       history: [['7.0.0', 'Added `ENTRIESREAD`.']],
-      run: runSetid,
+      run: runXgroupSetId,
     },
   ],
 } as const satisfies Command;

@@ -16,12 +16,12 @@ import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import { MIN_STREAM_ID, type StreamId } from '../../structures/stream-id.js';
 import type { CommandContext } from '../context.js';
-import { isObeyed } from '../session.js';
-import { wordAt } from '../word-at.js';
-import { parseStreamId, parseStreamIdOrEdge, parseStreamIds } from './id-arguments.js';
+import { keywordAt } from '../keywords.js';
+import { mustObeyClient } from '../session.js';
+import { parseStreamId, parseStreamIdOrMinMax, parseStreamIds } from './id-arguments.js';
 import { countChange, newStream, type StreamGroup, streamForRead, streamForWrite } from './stream-lookup.js';
 
-export const countsEntries = since('7.0');
+export const hasEntriesRead = since('7.0');
 const limitsEntriesRead = since({ redis: '8.2.2' });
 
 interface GroupOptions {
@@ -29,7 +29,7 @@ interface GroupOptions {
   readonly entriesRead: bigint;
 }
 
-export function runCreate(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXgroupCreate(context: CommandContext, argv: readonly ByteString[]): Reply {
   const options = parseGroupOptions(context, argv, true);
   if (options instanceof ErrorReply) return options;
   const key = argv[2]!;
@@ -51,7 +51,7 @@ export function runCreate(context: CommandContext, argv: readonly ByteString[]):
   return OK;
 }
 
-export function runSetid(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXgroupSetId(context: CommandContext, argv: readonly ByteString[]): Reply {
   const options = parseGroupOptions(context, argv, false);
   if (options instanceof ErrorReply) return options;
   const found = streamAndGroup(context, argv);
@@ -67,7 +67,7 @@ export function runSetid(context: CommandContext, argv: readonly ByteString[]): 
   return OK;
 }
 
-export function runDestroy(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXgroupDestroy(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[2]!;
   const stream = streamForWrite(context, key);
   if (stream instanceof ErrorReply) return stream;
@@ -80,7 +80,7 @@ export function runDestroy(context: CommandContext, argv: readonly ByteString[])
   return 1;
 }
 
-export function runCreateconsumer(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXgroupCreateConsumer(context: CommandContext, argv: readonly ByteString[]): Reply {
   const found = streamAndGroup(context, argv);
   if (found instanceof ErrorReply) return found;
   const name = argv[4]!;
@@ -92,7 +92,7 @@ export function runCreateconsumer(context: CommandContext, argv: readonly ByteSt
 }
 
 /** Replies with the number of the consumer's pending entries, which are dropped. */
-export function runDelconsumer(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXgroupDelConsumer(context: CommandContext, argv: readonly ByteString[]): Reply {
   const found = streamAndGroup(context, argv);
   if (found instanceof ErrorReply) return found;
   const consumer = found.group.consumers.get(argv[4]!);
@@ -118,10 +118,10 @@ export function runXack(context: CommandContext, argv: readonly ByteString[]): R
 }
 
 /** Redis 6.2 checks the key and the group before the subcommand and its arguments. */
-export function refuseBefore70(context: CommandContext, argv: readonly ByteString[]): ErrorReply {
+export function xgroupErrorBefore70(context: CommandContext, argv: readonly ByteString[]): ErrorReply {
   const unknown = unknownSubcommandOrArity(argv[0]!, argv[1]!);
   if (argv.length < 4) return unknown;
-  const found = ['setid', 'createconsumer', 'delconsumer'].includes(wordAt(argv, 1))
+  const found = ['setid', 'createconsumer', 'delconsumer'].includes(keywordAt(argv, 1))
     ? streamAndGroup(context, argv)
     : (streamForWrite(context, argv[2]!) ?? XGROUP_NEEDS_KEY);
   return found instanceof ErrorReply ? found : unknown;
@@ -140,8 +140,12 @@ function parseGroupOptions(
 ): GroupOptions | ErrorReply {
   // Redis 6.2 has no ENTRIESREAD. But our 6.2 nodes write the replication stream and AOF of 7.0, so they accept it
   // from there.
-  if (!countsEntries(context.node.version) && !isObeyed(context.session) && argv.length > (isCreate ? 6 : 5))
-    return refuseBefore70(context, argv);
+  if (
+    !hasEntriesRead(context.node.version) &&
+    !mustObeyClient(context.session) &&
+    argv.length > (isCreate ? 6 : 5)
+  )
+    return xgroupErrorBefore70(context, argv);
   let makesStream = false;
   let entriesRead = UNKNOWN_ENTRIES_READ;
   for (let position = 5; position < argv.length; position++) {
@@ -162,7 +166,7 @@ function parseGroupOptions(
 
 function parseLastId(text: ByteString, stream: StreamValue | null, takesEdges: boolean): StreamId | null {
   if (asCString(text) === '$') return stream?.lastId ?? MIN_STREAM_ID;
-  return takesEdges ? parseStreamIdOrEdge(text) : parseStreamId(text);
+  return takesEdges ? parseStreamIdOrMinMax(text) : parseStreamId(text);
 }
 
 function streamAndGroup(context: CommandContext, argv: readonly ByteString[]): StreamGroup | ErrorReply {

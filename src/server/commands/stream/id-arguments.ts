@@ -25,14 +25,14 @@ export function parseStreamId(text: ByteString, missingSequence = 0n): StreamId 
 }
 
 /** Like parseStreamId(), but also accepts `-` and `+`, the smallest and the greatest ID. */
-export function parseStreamIdOrEdge(text: ByteString, missingSequence = 0n): StreamId | null {
+export function parseStreamIdOrMinMax(text: ByteString, missingSequence = 0n): StreamId | null {
   const id = asCString(text);
   if (text.length <= LONGEST_ID && id === '-') return MIN_STREAM_ID;
   if (text.length <= LONGEST_ID && id === '+') return MAX_STREAM_ID;
   return parseStreamId(text, missingSequence);
 }
 
-export type AddedId =
+export type XaddId =
   | { readonly kind: 'given'; readonly id: StreamId }
   /** `<ms>-*`: the sequence is generated. */
   | { readonly kind: 'sequence'; readonly ms: bigint }
@@ -40,7 +40,7 @@ export type AddedId =
   | { readonly kind: 'generated' };
 
 /** Parses the ID argument of XADD, except for `*`. */
-export function parseAddedId(text: ByteString): AddedId | null {
+export function parseXaddId(text: ByteString): XaddId | null {
   const id = asCString(text);
   if (text.length <= LONGEST_ID && id.endsWith('-*') && id.indexOf('-') === id.length - 2) {
     const ms = parseUnsigned64(id.slice(0, -2));
@@ -52,14 +52,14 @@ export function parseAddedId(text: ByteString): AddedId | null {
 
 /** Parses the start of a range. A leading `(` makes it exclusive. */
 export function parseIntervalStart(text: ByteString): StreamId | ErrorReply {
-  if (!isExclusive(text)) return parseStreamIdOrEdge(text) ?? INVALID_STREAM_ID;
+  if (!isExclusive(text)) return parseStreamIdOrMinMax(text) ?? INVALID_STREAM_ID;
   const id = parseStreamId(text.slice(1));
   if (id === null) return INVALID_STREAM_ID;
   return id === MAX_STREAM_ID ? INVALID_INTERVAL_START : id + 1n;
 }
 
 export function parseIntervalEnd(text: ByteString): StreamId | ErrorReply {
-  if (!isExclusive(text)) return parseStreamIdOrEdge(text, MAX_SEQUENCE) ?? INVALID_STREAM_ID;
+  if (!isExclusive(text)) return parseStreamIdOrMinMax(text, MAX_SEQUENCE) ?? INVALID_STREAM_ID;
   const id = parseStreamId(text.slice(1), MAX_SEQUENCE);
   if (id === null) return INVALID_STREAM_ID;
   return id === MIN_STREAM_ID ? INVALID_INTERVAL_END : id - 1n;

@@ -4,7 +4,7 @@ import { until } from '../../releases/since.js';
 import type { Command } from '../command.js';
 import { helpReply } from '../help.js';
 import { oneKey } from '../key-specs.js';
-import { refuseBefore70, runConsumers, runGroups, runStream } from './info.js';
+import { runXinfoConsumers, runXinfoGroups, runXinfoStream, xinfoErrorBefore70 } from './info.js';
 
 const HELP = [
   'CONSUMERS <key> <groupname>',
@@ -26,7 +26,7 @@ const groups = {
   aclCategories: ['stream'],
   keySpecs: [oneKey(2, 'RO', 'access')],
   history: [['7.0.0', 'Added `entries-read` and `lag`.']],
-  run: runGroups,
+  run: runXinfoGroups,
 } as const satisfies Command;
 
 export const xinfo = {
@@ -37,7 +37,7 @@ export const xinfo = {
   complexity: 'That of the subcommand.',
   arity: -2,
   flags: [],
-  variants: [[until('7.0'), { run: refuseBefore70 }]],
+  variants: [[until('7.0'), { run: xinfoErrorBefore70 }]],
   subcommands: [
     {
       ...groups,
@@ -46,7 +46,7 @@ export const xinfo = {
       arity: 4,
       tips: ['nondeterministic_output'],
       history: [['7.2.0', 'Added `inactive`.']],
-      run: runConsumers,
+      run: runXinfoConsumers,
     },
     groups,
     {
@@ -75,7 +75,7 @@ export const xinfo = {
         [{ redis: '8.6.0' }, 'What is known of producers came.'],
         [{ redis: '8.8.0' }, 'Added `nacked-count`.'],
       ],
-      run: runStream,
+      run: runXinfoStream,
     },
   ],
 } as const satisfies Command;

@@ -22,10 +22,10 @@ import { radixTreeNodes } from '../../structures/radix-tree-size.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID, type StreamId } from '../../structures/stream-id.js';
 import type { StreamIdMap } from '../../structures/stream-id-map.js';
 import type { CommandContext } from '../context.js';
-import { countingOf } from './deliver.js';
-import { countsEntries } from './group.js';
+import { lagRulesOf } from './deliver.js';
+import { hasEntriesRead } from './group.js';
 import { entriesReply, entryReply, streamForRead } from './stream-lookup.js';
-import { knowsProducers } from './trim-arguments.js';
+import { hasIdempotentAdd } from './trim-arguments.js';
 
 const countsReleased = since({ redis: '8.8.0' });
 const reportsActivity = since('7.2');
@@ -33,7 +33,7 @@ const reportsActivity = since('7.2');
 const ID_BYTES = 16;
 const COUNT_UNLESS_GIVEN = 10;
 
-export function runStream(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXinfoStream(context: CommandContext, argv: readonly ByteString[]): Reply {
   const stream = streamOf(context, argv[2]!);
   if (stream instanceof ErrorReply) return stream;
   const flat = [...countersOf(stream, context.node.version), ...producersOf(context, stream)];
@@ -55,7 +55,7 @@ export function runStream(context: CommandContext, argv: readonly ByteString[]):
   return new MapReply(flat);
 }
 
-export function runGroups(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXinfoGroups(context: CommandContext, argv: readonly ByteString[]): Reply {
   const stream = streamOf(context, argv[2]!);
   if (stream instanceof ErrorReply) return stream;
   return stream
@@ -70,7 +70,7 @@ export function runGroups(context: CommandContext, argv: readonly ByteString[]):
     );
 }
 
-export function runConsumers(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function runXinfoConsumers(context: CommandContext, argv: readonly ByteString[]): Reply {
   const stream = streamOf(context, argv[2]!);
   if (stream instanceof ErrorReply) return stream;
   const group = stream.groups.get(argv[3]!);
@@ -84,7 +84,7 @@ export function runConsumers(context: CommandContext, argv: readonly ByteString[
 }
 
 /** Redis 6.2 checks the key before the subcommand and its arguments. */
-export function refuseBefore70(context: CommandContext, argv: readonly ByteString[]): ErrorReply {
+export function xinfoErrorBefore70(context: CommandContext, argv: readonly ByteString[]): ErrorReply {
   const found = argv.length > 2 && streamOf(context, argv[2]!);
   return found instanceof ErrorReply ? found : unknownSubcommandOrArity(argv[0]!, argv[1]!);
 }
@@ -115,7 +115,7 @@ function countersOf(stream: StreamValue, version: RedisVersion): Reply[] {
     ...['radix-tree-nodes', radixTreeNodes(keys, ID_BYTES)],
     ...['last-generated-id', formatStreamId(stream.lastId)],
   ];
-  if (!countsEntries(version)) return counters;
+  if (!hasEntriesRead(version)) return counters;
   return [
     ...counters,
     ...['max-deleted-entry-id', formatStreamId(stream.maxDeletedId)],
@@ -126,7 +126,7 @@ function countersOf(stream: StreamValue, version: RedisVersion): Reply[] {
 
 /** The idempotency fields of XINFO STREAM, since Redis 8.6. */
 function producersOf({ node, nowMs }: CommandContext, { producers }: StreamValue): Reply[] {
-  if (!knowsProducers(node.version)) return [];
+  if (!hasIdempotentAdd(node.version)) return [];
   producers.forgetOld(nowMs);
   return [
     ...['idmp-duration', producers.durationS, 'idmp-maxsize', producers.maxSize],
@@ -136,9 +136,9 @@ function producersOf({ node, nowMs }: CommandContext, { producers }: StreamValue
 }
 
 function progressOf(stream: StreamValue, group: ConsumerGroup, version: RedisVersion): Reply[] {
-  if (!countsEntries(version)) return [];
+  if (!hasEntriesRead(version)) return [];
   const read = group.entriesRead === UNKNOWN_ENTRIES_READ ? null : group.entriesRead;
-  return ['entries-read', read, 'lag', stream.lagOf(group, countingOf(version))];
+  return ['entries-read', read, 'lag', stream.lagOf(group, lagRulesOf(version))];
 }
 
 function fullGroup(

@@ -19,8 +19,8 @@ import {
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply } from '../../resp/reply.js';
-import { checksTimeouts } from '../block-timeout.js';
-import type { KeySpec, KeySpecFlag } from '../command-facts.js';
+import { refusesTimeoutOverflow } from '../block-timeout.js';
+import type { KeySpec, KeySpecFlag } from '../command-metadata.js';
 import type { CommandContext } from '../context.js';
 import { parseCount } from './id-arguments.js';
 
@@ -133,7 +133,7 @@ function parseBlock({ node, nowMs }: CommandContext, text: ByteString): number |
   if (duration === 0) return 0;
   if (duration > INT64_MAX - BigInt(nowMs)) {
     // Before 7.2, the deadline overflows into the past.
-    return checksTimeouts(node.version) ? TIMEOUT_OUT_OF_RANGE : nowMs;
+    return refusesTimeoutOverflow(node.version) ? TIMEOUT_OUT_OF_RANGE : nowMs;
   }
   return nowMs + Number(duration);
 }

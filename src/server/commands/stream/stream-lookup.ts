@@ -9,7 +9,7 @@ import type { StreamLimits } from '../../structures/stream-entries.js';
 import { formatStreamId } from '../../structures/stream-id.js';
 import type { StreamEntry } from '../../structures/stream-node.js';
 import type { CommandContext } from '../context.js';
-import { knowsProducers } from './trim-arguments.js';
+import { hasIdempotentAdd } from './trim-arguments.js';
 
 /** The stream, null where there is no key, or the error for a key of another type. */
 export function streamForRead(context: CommandContext, key: ByteString): StreamValue | null | ErrorReply {
@@ -23,7 +23,7 @@ export function streamForWrite(context: CommandContext, key: ByteString): Stream
 /** An empty stream with the configured idempotency settings. */
 export function newStream({ node }: CommandContext): StreamValue {
   const stream = new StreamValue();
-  if (knowsProducers(node.version)) {
+  if (hasIdempotentAdd(node.version)) {
     const { values } = node.config;
     stream.producers.configure(values['stream-idmp-duration'], values['stream-idmp-maxsize']);
   }

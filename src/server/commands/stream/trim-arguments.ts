@@ -21,10 +21,10 @@ import { ErrorReply } from '../../resp/reply.js';
 import type { TrimTarget } from '../../structures/stream-entries.js';
 import { formatStreamId } from '../../structures/stream-id.js';
 import type { CommandContext } from '../context.js';
-import { isObeyed } from '../session.js';
-import { type AddedId, parseAddedId, parseStreamId } from './id-arguments.js';
+import { mustObeyClient } from '../session.js';
+import { parseStreamId, parseXaddId, type XaddId } from './id-arguments.js';
 
-export interface Trim {
+export interface TrimOptions {
   readonly target: TrimTarget;
   /** The argv position of the MAXLEN or MINID threshold. */
   readonly position: number;
@@ -36,24 +36,24 @@ export interface Trim {
 }
 
 /** The producer and idempotent id that keep a repeated entry from being added twice. */
-export interface ProducedEntry {
+export interface IdempotencyOption {
   readonly producer: ByteString;
   /** The idempotent id; null to derive it from the content (IDMPAUTO). */
   readonly name: ByteString | null;
 }
 
 export interface AddOrTrimArguments {
-  readonly trim: Trim | null;
-  readonly produced: ProducedEntry | null;
+  readonly trim: TrimOptions | null;
+  readonly produced: IdempotencyOption | null;
   readonly noMakeStream: boolean;
   /** For XADD: the ID and its argv position. */
-  readonly id: AddedId;
+  readonly id: XaddId;
   readonly idPosition: number;
 }
 
 const generatesSequences = since('7.0');
 export const hasReferencePolicies = since({ redis: '8.2.0' });
-export const knowsProducers = since({ redis: '8.6.0' });
+export const hasIdempotentAdd = since({ redis: '8.6.0' });
 
 /** The default LIMIT with `~` is this many times stream-node-max-entries, up to GREATEST_LIMIT. */
 const NODES_AT_ONCE = 100;
@@ -66,12 +66,12 @@ export function parseAddOrTrim(
   isAdd: boolean,
 ): AddOrTrimArguments | ErrorReply {
   const { version } = context.node;
-  let trim: Omit<Trim, 'limit' | 'policy'> | null = null;
+  let trim: Omit<TrimOptions, 'limit' | 'policy'> | null = null;
   let policy: ReferencePolicy | null = null;
-  let produced: ProducedEntry | null = null;
+  let produced: IdempotencyOption | null = null;
   let limit: bigint | number | null = null;
   let noMakeStream = false;
-  let id: AddedId = { kind: 'generated' };
+  let id: XaddId = { kind: 'generated' };
   let position = 2;
   for (; position < argv.length; position++) {
     const option = toLowerAscii(asCString(argv[position]!));
@@ -93,14 +93,14 @@ export function parseAddOrTrim(
       noMakeStream = true;
     } else if (policy === null && isReferencePolicy(option) && hasReferencePolicies(version)) {
       policy = option;
-    } else if (isAdd && (option === 'idmp' || option === 'idmpauto') && knowsProducers(version)) {
+    } else if (isAdd && (option === 'idmp' || option === 'idmpauto') && hasIdempotentAdd(version)) {
       if (produced !== null) return TWO_IDEMPOTENT_NAMES;
       const given = parseProducedEntry(option, argv, position + 1);
       if (given instanceof ErrorReply) return given;
       produced = given;
       position += option === 'idmp' ? 2 : 1;
     } else if (isAdd) {
-      const given = parseAddedId(argv[position]!);
+      const given = parseXaddId(argv[position]!);
       if (given === null || (given.kind === 'sequence' && !generatesSequences(context.node.version)))
         return INVALID_STREAM_ID;
       id = given;
@@ -109,12 +109,13 @@ export function parseAddOrTrim(
       return SYNTAX_ERROR;
     }
   }
-  if (produced !== null && id.kind !== 'generated' && !isObeyed(context.session)) return IDEMPOTENT_WITH_ID;
+  if (produced !== null && id.kind !== 'generated' && !mustObeyClient(context.session))
+    return IDEMPOTENT_WITH_ID;
   if (trim === null) {
     if (limit !== null && limit !== 0) return LIMIT_WITHOUT_STRATEGY;
     if (!isAdd) return XTRIM_WITHOUT_STRATEGY;
     // LIMIT 0 means no limit, but a client's is still refused without `~`.
-    if (limit !== null && !isObeyed(context.session)) return LIMIT_WITHOUT_TILDE;
+    if (limit !== null && !mustObeyClient(context.session)) return LIMIT_WITHOUT_TILDE;
     return { trim: null, produced, noMakeStream, id, idPosition: position };
   }
   const actualLimit = limitOf(context, trim.isApproximate, limit);
@@ -131,12 +132,19 @@ export function parseAddOrTrim(
 }
 
 /** @returns the number of trimmed entries. */
-export function trimStream(stream: StreamValue, { target, isApproximate, limit, policy }: Trim): number {
+export function trimStream(
+  stream: StreamValue,
+  { target, isApproximate, limit, policy }: TrimOptions,
+): number {
   return stream.trim(target, isApproximate, limit, policy);
 }
 
 /** Rewrites `argv` to an exact trim, for replication. */
-export function makeTrimExact(stream: StreamValue, { target, position }: Trim, argv: ByteString[]): void {
+export function makeTrimExact(
+  stream: StreamValue,
+  { target, position }: TrimOptions,
+  argv: ByteString[],
+): void {
   argv[position - 1] = '=';
   argv[position] =
     target.strategy === 'maxlen' ? String(stream.length) : formatStreamId(stream.firstStoredId);
@@ -152,7 +160,7 @@ function parseProducedEntry(
   option: 'idmp' | 'idmpauto',
   argv: readonly ByteString[],
   at: number,
-): ProducedEntry | ErrorReply {
+): IdempotencyOption | ErrorReply {
   const isNamed = option === 'idmp';
   const producer = argv[at];
   const name = isNamed ? argv[at + 1] : null;
@@ -177,7 +185,7 @@ function limitOf(
   given: bigint | number | null,
 ): bigint | number | ErrorReply {
   // Trims from the master or the AOF are already exact, so no limit applies.
-  if (isObeyed(context.session)) return 0;
+  if (mustObeyClient(context.session)) return 0;
   if (given !== null) return isApproximate ? given : LIMIT_WITHOUT_TILDE;
   if (!isApproximate) return 0;
   const limit = NODES_AT_ONCE * context.node.config.values['stream-node-max-entries'];

@@ -10,11 +10,11 @@ import type { Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { isObeyed } from '../session.js';
+import { mustObeyClient } from '../session.js';
 
 /** Whether that length fits proto-max-bulk-len. The master, the AOF and slot imports have no limit. */
 export function isAllowedLength(context: CommandContext, bytes: number): boolean {
-  return isObeyed(context.session) || bytes <= context.node.config.values['proto-max-bulk-len'];
+  return mustObeyClient(context.session) || bytes <= context.node.config.values['proto-max-bulk-len'];
 }
 
 /** Converts the value to the raw encoding, which can be changed in place. The TTL is kept. */

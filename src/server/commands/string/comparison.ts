@@ -10,10 +10,10 @@ import { type Bulk, bulkToBytes } from '../../resp/long-bytes.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import { xxh3 } from '../../structures/xxh3.js';
 
-export type ComparisonKind = 'ifeq' | 'ifne' | 'ifdeq' | 'ifdne';
+export type ValueConditionKind = 'ifeq' | 'ifne' | 'ifdeq' | 'ifdne';
 
-export interface Comparison {
-  readonly kind: ComparisonKind;
+export interface ValueCondition {
+  readonly kind: ValueConditionKind;
   readonly with: ByteString;
 }
 
@@ -25,7 +25,10 @@ export function digestOfString(text: Bulk): ByteString {
 }
 
 /** For a missing key, IFNE and IFDNE always hold, and the others never do. */
-export function holds(comparison: Comparison, value: StoredValue | undefined): boolean | ErrorReply {
+export function meetsValueCondition(
+  comparison: ValueCondition,
+  value: StoredValue | undefined,
+): boolean | ErrorReply {
   const { kind, with: expected } = comparison;
   const isNegative = kind === 'ifne' || kind === 'ifdne';
   if (value === undefined) return isNegative;

@@ -7,10 +7,10 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { type ComparisonKind, digestOfString, holds } from './comparison.js';
+import { digestOfString, meetsValueCondition, type ValueConditionKind } from './comparison.js';
 import { runGet } from './get.js';
 
-const KINDS: ReadonlySet<string> = new Set<ComparisonKind>(['ifeq', 'ifne', 'ifdeq', 'ifdne']);
+const KINDS: ReadonlySet<string> = new Set<ValueConditionKind>(['ifeq', 'ifne', 'ifdeq', 'ifdne']);
 
 function runDelex(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
@@ -25,13 +25,17 @@ function runDelex(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (!isStringValue(value)) return DELEX_NEEDS_STRING;
   const kind = toLowerAscii(asCString(argv[2]!));
   if (!KINDS.has(kind)) return DELEX_CONDITION;
-  return deleteIf(context, key, holds({ kind: kind as ComparisonKind, with: argv[3]! }, value));
+  return deleteIf(
+    context,
+    key,
+    meetsValueCondition({ kind: kind as ValueConditionKind, with: argv[3]! }, value),
+  );
 }
 
 function runDelifeq(context: CommandContext, argv: readonly ByteString[]): Reply {
   const value = context.db.lookupWrite(argv[1]!);
   if (value === undefined) return 0;
-  return deleteIf(context, argv[1]!, holds({ kind: 'ifeq', with: argv[2]! }, value));
+  return deleteIf(context, argv[1]!, meetsValueCondition({ kind: 'ifeq', with: argv[2]! }, value));
 }
 
 function deleteIf(context: CommandContext, key: ByteString, isHeld: boolean | ErrorReply): Reply {

@@ -4,7 +4,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { deletePastKey, hasPassed } from '../generic/past-expiry.js';
+import { deleteAlreadyExpiredKey, isExpiryInPast } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
 import { runGet } from './get.js';
 import { expiryTime, parseStringOptions } from './string-options.js';
@@ -43,8 +43,8 @@ function runGetex(context: CommandContext, argv: readonly ByteString[]): Reply {
     const atMs = expiryTime(context, expiry);
     if (atMs instanceof ErrorReply) return atMs;
     const isAbsolute = expiry.unit === 'exat' || expiry.unit === 'pxat';
-    if (isAbsolute && hasPassed(context, atMs)) {
-      deletePastKey(context, key);
+    if (isAbsolute && isExpiryInPast(context, atMs)) {
+      deleteAlreadyExpiredKey(context, key);
     } else {
       db.setExpiry(key, atMs);
       context.propagateAs(['PEXPIREAT', key, String(atMs)]);

@@ -1,6 +1,6 @@
 /** Numbers kept as strings: INCR, INCRBY, DECR, DECRBY, INCRBYFLOAT. https://redis.io/docs/latest/commands/incr/ */
 import { isStringValue } from '../../keyspace/values/stored-value.js';
-import { type StringValue, textValue } from '../../keyspace/values/string-value.js';
+import { nonIntStringValue, type StringValue } from '../../keyspace/values/string-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
   DECREMENT_OVERFLOW,
@@ -61,7 +61,7 @@ function runIncrbyfloat(context: CommandContext, argv: readonly ByteString[]): R
   const sum = previous.plus(increment);
   if (sum === null) return NAN_OR_INFINITY;
   const text = sum.toHumanString();
-  storeResult(context, key, textValue(text), value !== undefined);
+  storeResult(context, key, nonIntStringValue(text), value !== undefined);
   context.notify('$', 'incrbyfloat', key);
   // Replicated as SET, because a replica's floating-point arithmetic might differ.
   context.propagateAs(['SET', key, text, 'KEEPTTL']);

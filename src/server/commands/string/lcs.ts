@@ -16,7 +16,7 @@ import { ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { allKeys } from '../key-specs.js';
-import { wordAt } from '../word-at.js';
+import { keywordAt } from '../keywords.js';
 
 type Strings = readonly [StringValue, StringValue];
 
@@ -44,7 +44,7 @@ function runLcs(context: CommandContext, argv: readonly ByteString[]): Reply {
 }
 
 function runStralgo(context: CommandContext, argv: readonly ByteString[]): Reply {
-  if (wordAt(argv, 1) !== 'lcs') return SYNTAX_ERROR;
+  if (keywordAt(argv, 1) !== 'lcs') return SYNTAX_ERROR;
   const options = parseOptions(context, argv, true);
   if (options instanceof ErrorReply) return options;
   return options.strings === undefined ? STRALGO_WITHOUT_STRINGS : compare(context, options.strings, options);
@@ -183,7 +183,7 @@ export const stralgo = {
   keySpecs: [{ flags: ['RO', 'access'], beginSearch: 'unknown', findKeys: 'unknown' }],
   keyPositions(argv) {
     const at = argv.findIndex((word) => /^(keys|strings)$/i.test(word));
-    return at > 0 && wordAt(argv, at) === 'keys' && at + 2 < argv.length ? [at + 1, at + 2] : [];
+    return at > 0 && keywordAt(argv, at) === 'keys' && at + 2 < argv.length ? [at + 1, at + 2] : [];
   },
   run: runStralgo,
 } as const satisfies Command;

@@ -13,7 +13,7 @@ import { parseInteger } from '../../resp/integer.js';
 import { argvOf, bulkAt, bulksOf } from '../../resp/long-bytes.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
-import type { KeySpec } from '../command-facts.js';
+import type { KeySpec } from '../command-metadata.js';
 import type { CommandContext } from '../context.js';
 import { positionsOfSpecs } from '../key-positions.js';
 import { allKeys } from '../key-specs.js';

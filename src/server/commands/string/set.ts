@@ -7,9 +7,9 @@ import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
-import { deletePastKey, hasPassed } from '../generic/past-expiry.js';
+import { deleteAlreadyExpiredKey, isExpiryInPast } from '../generic/past-expiry.js';
 import { oneKey } from '../key-specs.js';
-import { holds } from './comparison.js';
+import { meetsValueCondition } from './comparison.js';
 import { runGet } from './get.js';
 import { expiryTime, NO_OPTIONS, parseStringOptions, type StringOptions } from './string-options.js';
 
@@ -55,13 +55,13 @@ function setWithOptions(
   const replaced = context.db.lookupWrite(key);
   const exists = replaced !== undefined;
   if (comparison !== null) {
-    const isHeld = holds(comparison, replaced);
+    const isHeld = meetsValueCondition(comparison, replaced);
     if (isHeld instanceof ErrorReply) return isHeld;
     if (!isHeld) return previous;
   }
   if ((condition === 'nx' && exists) || (condition === 'xx' && !exists)) return previous;
-  if (atMs !== null && deletesPastKeys(context.node.version) && hasPassed(context, atMs)) {
-    if (exists) deletePastKey(context, key);
+  if (atMs !== null && deletesPastKeys(context.node.version) && isExpiryInPast(context, atMs)) {
+    if (exists) deleteAlreadyExpiredKey(context, key);
     return get ? previous : OK;
   }
   store(context, key, value, options.keepTtl);

@@ -3,14 +3,14 @@
  * (parseExtendedStringArgumentsOrReply in t_string.c, parseExtendedCommandArgumentsOrReply in Valkey).
  */
 import type { RedisVersion } from '../../releases/releases.js';
-import { inValkey, type ReleaseTrait, since, until } from '../../releases/since.js';
+import { inValkey, type ReleasePredicate, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { invalidExpireTime, NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import type { ErrorReply } from '../../resp/reply.js';
 import { addInt64, type Int64, multiplyInt64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
-import type { Comparison } from './comparison.js';
+import type { ValueCondition } from './comparison.js';
 
 const refusesNxWithGet = until('7.0');
 /** Since Valkey 9.1, HSETEX accepts NX and XX. */
@@ -30,7 +30,7 @@ export interface StringOptions {
   condition: 'nx' | 'xx' | null;
   /** The condition on hash fields (HSETEX). */
   fieldCondition: 'fnx' | 'fxx' | null;
-  comparison: Comparison | null;
+  comparison: ValueCondition | null;
   get: boolean;
   keepTtl: boolean;
   persist: boolean;
@@ -48,9 +48,9 @@ export const NO_OPTIONS: Readonly<StringOptions> = {
 };
 
 /** The kind of command whose options are parsed. */
-export type OptionsOf = 'get' | 'set' | 'mset' | 'hget' | 'hset';
+export type StringOptionsCommand = 'get' | 'set' | 'mset' | 'hget' | 'hset';
 
-const COMPARISONS: Readonly<Record<Comparison['kind'], ReleaseTrait>> = {
+const COMPARISONS: Readonly<Record<ValueCondition['kind'], ReleasePredicate>> = {
   ifeq: since({ redis: '8.4.0', valkey: '8.1.0' }),
   ifne: since({ redis: '8.4.0' }),
   ifdeq: since({ redis: '8.4.0' }),
@@ -61,7 +61,7 @@ const COMPARISONS: Readonly<Record<Comparison['kind'], ReleaseTrait>> = {
 export function parseStringOptions(
   argv: readonly ByteString[],
   [start, end]: readonly [start: number, end: number],
-  command: OptionsOf,
+  command: StringOptionsCommand,
   version: RedisVersion,
 ): StringOptions | ErrorReply {
   const options: StringOptions = { ...NO_OPTIONS };

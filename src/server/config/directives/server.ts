@@ -1,10 +1,10 @@
 // Directives of the process, its log, security, latency tracking and shutdown.
 import type { RedisVersion } from '../../releases/releases.js';
 import { inRedis, inValkey, type Since, since, until } from '../../releases/since.js';
-import { directiveTable, varying } from '../directive.js';
+import { directiveTable, withReleaseVariants } from '../directive.js';
 import { keyspaceEvents, oomScoreValues, percentiles } from '../list-directives.js';
-import { INT_MAX, integer, LONG_MAX } from '../number-directives.js';
-import { choice, choices, text, yesNo } from '../scalar-directives.js';
+import { INT_MAX, integerDirective, LONG_MAX } from '../number-directives.js';
+import { enumDirective, multiEnumDirective, stringDirective, yesNo } from '../scalar-directives.js';
 import { validateLocale, validateProcTitleTemplate } from '../validators.js';
 
 const PROTECTED_ACTION = ['no', 'yes', 'local'] as const;
@@ -25,15 +25,18 @@ const HZ_MIN = 1n;
 const HZ_MAX = 500n;
 
 /** The enable-* directives. Redis 6.2 lacks them, and allows everything. */
-const protection = varying(choice(PROTECTED_ACTION, 'no', { immutable: true }), [
+const protection = withReleaseVariants(enumDirective(PROTECTED_ACTION, 'no', { immutable: true }), [
   until('7.0'),
-  choice(PROTECTED_ACTION, 'yes', { since: '7.0' }),
+  enumDirective(PROTECTED_ACTION, 'yes', { since: '7.0' }),
 ]);
 
-const shutdownOptions = varying(choices(SHUTDOWN_OPTIONS, { conflict: SHUTDOWN_CONFLICT, since: '7.0' }), [
-  since({ valkey: '9.0' }),
-  choices(SHUTDOWN_OPTIONS_OF_VALKEY_9, { conflict: SHUTDOWN_CONFLICT }),
-]);
+const shutdownOptions = withReleaseVariants(
+  multiEnumDirective(SHUTDOWN_OPTIONS, { conflict: SHUTDOWN_CONFLICT, since: '7.0' }),
+  [
+    since({ valkey: '9.0' }),
+    multiEnumDirective(SHUTDOWN_OPTIONS_OF_VALKEY_9, { conflict: SHUTDOWN_CONFLICT }),
+  ],
+);
 
 /**
  * The releases whose real server in our comparisons has Redis's own jemalloc. The conda-forge builds do, and
@@ -55,30 +58,30 @@ const defragWithoutJemalloc = (product: string) =>
 
 export const SERVER_DIRECTIVES = directiveTable({
   daemonize: yesNo(false, { immutable: true }),
-  supervised: choice(['upstart', 'systemd', 'auto', 'no'], 'no', { immutable: true }),
-  pidfile: text('', { immutable: true }),
-  loglevel: choice(['debug', 'verbose', 'notice', 'warning', 'nothing'], 'notice', {
+  supervised: enumDirective(['upstart', 'systemd', 'auto', 'no'], 'no', { immutable: true }),
+  pidfile: stringDirective('', { immutable: true }),
+  loglevel: enumDirective(['debug', 'verbose', 'notice', 'warning', 'nothing'], 'notice', {
     wordsSince: { nothing: '7.2' },
   }),
-  logfile: text('', { immutable: true, emptyIsValue: true }),
+  logfile: stringDirective('', { immutable: true, emptyIsValue: true }),
   'syslog-enabled': yesNo(false, { immutable: true }),
-  'syslog-ident': varying(text('redis', { immutable: true, emptyIsValue: true }), [
+  'syslog-ident': withReleaseVariants(stringDirective('redis', { immutable: true, emptyIsValue: true }), [
     inValkey,
-    text('valkey', { immutable: true, emptyIsValue: true }),
+    stringDirective('valkey', { immutable: true, emptyIsValue: true }),
   ]),
-  'log-format': choice(['legacy', 'logfmt', 'json'], 'legacy', {
+  'log-format': enumDirective(['legacy', 'logfmt', 'json'], 'legacy', {
     since: { valkey: '8.1' },
     wordsSince: { json: { valkey: '9.1' } },
   }),
-  'log-timestamp-format': choice(['legacy', 'iso8601', 'milliseconds'], 'legacy', {
+  'log-timestamp-format': enumDirective(['legacy', 'iso8601', 'milliseconds'], 'legacy', {
     since: { valkey: '8.1' },
   }),
-  'hide-user-data-from-log': varying(yesNo(false, { since: PARTED }), [
+  'hide-user-data-from-log': withReleaseVariants(yesNo(false, { since: PARTED }), [
     inValkey,
     yesNo(true, { since: PARTED }),
   ]),
   'import-mode': yesNo(false, { since: { valkey: '8.1' } }),
-  'syslog-facility': choice(
+  'syslog-facility': enumDirective(
     ['user', 'local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'],
     'local0',
     { immutable: true },
@@ -86,8 +89,8 @@ export const SERVER_DIRECTIVES = directiveTable({
   'crash-log-enabled': yesNo(true),
   'crash-memcheck-enabled': yesNo(true),
   'enable-debug-assert': yesNo(false, { immutable: true, hidden: true, since: { valkey: '8.0' } }),
-  'debug-context': text('', { hidden: true, emptyIsValue: true, since: { valkey: '8.0' } }),
-  'lua-enable-deprecated-api': varying(
+  'debug-context': stringDirective('', { hidden: true, emptyIsValue: true, since: { valkey: '8.0' } }),
+  'lua-enable-deprecated-api': withReleaseVariants(
     yesNo(false, {
       hidden: true,
       protected: true,
@@ -99,72 +102,84 @@ export const SERVER_DIRECTIVES = directiveTable({
   'use-exit-on-panic': yesNo(false, { hidden: since('7.0') }),
   'always-show-logo': yesNo(false, { immutable: true }),
   'set-proc-title': yesNo(true, { immutable: true }),
-  'proc-title-template': text('{title} {listen-addr} {server-mode}', {
+  'proc-title-template': stringDirective('{title} {listen-addr} {server-mode}', {
     emptyIsValue: true,
     validate: validateProcTitleTemplate,
   }),
-  'ignore-warnings': text('', { emptyIsValue: true }),
-  'locale-collate': text('', { emptyIsValue: true, since: '7.2', validate: validateLocale }),
-  databases: integer(16, 1, INT_MAX, { immutable: true }),
+  'ignore-warnings': stringDirective('', { emptyIsValue: true }),
+  'locale-collate': stringDirective('', { emptyIsValue: true, since: '7.2', validate: validateLocale }),
+  databases: integerDirective(16, 1, INT_MAX, { immutable: true }),
   'extended-redis-compatibility': yesNo(false, { since: { valkey: '8.0' } }),
-  'availability-zone': text('', { emptyIsValue: true, since: { valkey: '8.0' } }),
-  hz: integer(10, 0, INT_MAX, { clamp: (hz) => (hz < HZ_MIN ? HZ_MIN : hz > HZ_MAX ? HZ_MAX : hz) }),
+  'availability-zone': stringDirective('', { emptyIsValue: true, since: { valkey: '8.0' } }),
+  hz: integerDirective(10, 0, INT_MAX, { clamp: (hz) => (hz < HZ_MIN ? HZ_MIN : hz > HZ_MAX ? HZ_MAX : hz) }),
   'dynamic-hz': yesNo(true, { until: { valkey: '8.1' } }),
-  'watchdog-period': integer(0, 0, INT_MAX, { hidden: since('7.0') }),
+  'watchdog-period': integerDirective(0, 0, INT_MAX, { hidden: since('7.0') }),
   activerehashing: yesNo(true),
   'disable-thp': yesNo(true, { immutable: true }),
   'jemalloc-bg-thread': yesNo(true),
-  server_cpulist: text('', { immutable: true, renamed: { to: 'server-cpulist', since: PARTED } }),
-  bio_cpulist: text('', { immutable: true, renamed: { to: 'bio-cpulist', since: PARTED } }),
-  aof_rewrite_cpulist: text('', { immutable: true, renamed: { to: 'aof-rewrite-cpulist', since: PARTED } }),
-  bgsave_cpulist: text('', { immutable: true, renamed: { to: 'bgsave-cpulist', since: PARTED } }),
-  'oom-score-adj': choice(['no', 'yes', 'absolute'], 'no', { synonyms: { relative: 'yes' } }),
+  server_cpulist: stringDirective('', { immutable: true, renamed: { to: 'server-cpulist', since: PARTED } }),
+  bio_cpulist: stringDirective('', { immutable: true, renamed: { to: 'bio-cpulist', since: PARTED } }),
+  aof_rewrite_cpulist: stringDirective('', {
+    immutable: true,
+    renamed: { to: 'aof-rewrite-cpulist', since: PARTED },
+  }),
+  bgsave_cpulist: stringDirective('', { immutable: true, renamed: { to: 'bgsave-cpulist', since: PARTED } }),
+  'oom-score-adj': enumDirective(['no', 'yes', 'absolute'], 'no', { synonyms: { relative: 'yes' } }),
   'oom-score-adj-values': oomScoreValues([0, 200, 800]),
 
-  aclfile: text('', { immutable: true, emptyIsValue: true }),
-  requirepass: text('', { sensitive: true, binary: true }),
-  'acl-pubsub-default': varying(choice(['allchannels', 'resetchannels'], 'resetchannels'), [
-    until('7.0'),
-    choice(['allchannels', 'resetchannels'], 'allchannels'),
-  ]),
-  'acllog-max-len': integer(128, 0, LONG_MAX),
+  aclfile: stringDirective('', { immutable: true, emptyIsValue: true }),
+  requirepass: stringDirective('', { sensitive: true, binary: true }),
+  'acl-pubsub-default': withReleaseVariants(
+    enumDirective(['allchannels', 'resetchannels'], 'resetchannels'),
+    [until('7.0'), enumDirective(['allchannels', 'resetchannels'], 'allchannels')],
+  ),
+  'acllog-max-len': integerDirective(128, 0, LONG_MAX),
   'enable-protected-configs': protection,
   'enable-debug-command': protection,
   'enable-module-command': protection,
 
   'lua-replicate-commands': yesNo(true, { until: '7.0' }),
-  'busy-reply-threshold': integer(5000, 0, LONG_MAX, { alias: 'lua-time-limit', nameSince: '7.0' }),
-  'slowlog-log-slower-than': integer(10000, -1, LONG_MAX, {
+  'busy-reply-threshold': integerDirective(5000, 0, LONG_MAX, { alias: 'lua-time-limit', nameSince: '7.0' }),
+  'slowlog-log-slower-than': integerDirective(10000, -1, LONG_MAX, {
     renamed: { to: 'commandlog-execution-slower-than', since: COMMAND_LOG },
   }),
-  'slowlog-entry-max-argc': integer(32, 2, INT_MAX, { since: { redis: '8.8' } }),
-  'slowlog-entry-max-string-len': integer(128, 1, LONG_MAX, { since: { redis: '8.8' } }),
-  'slowlog-max-len': integer(128, 0, LONG_MAX, {
+  'slowlog-entry-max-argc': integerDirective(32, 2, INT_MAX, { since: { redis: '8.8' } }),
+  'slowlog-entry-max-string-len': integerDirective(128, 1, LONG_MAX, { since: { redis: '8.8' } }),
+  'slowlog-max-len': integerDirective(128, 0, LONG_MAX, {
     renamed: { to: 'commandlog-slow-execution-max-len', since: COMMAND_LOG },
   }),
-  'commandlog-request-larger-than': integer(MB, -1, LONG_MAX, { since: COMMAND_LOG }),
-  'commandlog-large-request-max-len': integer(128, 0, LONG_MAX, { unsigned: true, since: COMMAND_LOG }),
-  'commandlog-reply-larger-than': integer(MB, -1, LONG_MAX, { since: COMMAND_LOG }),
-  'commandlog-large-reply-max-len': integer(128, 0, LONG_MAX, { unsigned: true, since: COMMAND_LOG }),
-  'latency-monitor-threshold': integer(0, 0, LONG_MAX),
+  'commandlog-request-larger-than': integerDirective(MB, -1, LONG_MAX, { since: COMMAND_LOG }),
+  'commandlog-large-request-max-len': integerDirective(128, 0, LONG_MAX, {
+    unsigned: true,
+    since: COMMAND_LOG,
+  }),
+  'commandlog-reply-larger-than': integerDirective(MB, -1, LONG_MAX, { since: COMMAND_LOG }),
+  'commandlog-large-reply-max-len': integerDirective(128, 0, LONG_MAX, {
+    unsigned: true,
+    since: COMMAND_LOG,
+  }),
+  'latency-monitor-threshold': integerDirective(0, 0, LONG_MAX),
   'latency-tracking': yesNo(true, { since: '7.0' }),
   'latency-tracking-info-percentiles': { ...percentiles([50, 99, 99.9]), since: '7.0' },
   'notify-keyspace-events': keyspaceEvents(),
 
   // Redis 6.2 does not wait for its replicas.
-  'shutdown-timeout': varying(integer(10, 0, INT_MAX), [until('7.0'), integer(0, 0, 0, { since: '7.0' })]),
+  'shutdown-timeout': withReleaseVariants(integerDirective(10, 0, INT_MAX), [
+    until('7.0'),
+    integerDirective(0, 0, 0, { since: '7.0' }),
+  ]),
   'shutdown-on-sigint': shutdownOptions,
   'shutdown-on-sigterm': shutdownOptions,
 
-  activedefrag: varying(
+  activedefrag: withReleaseVariants(
     defragWithoutJemalloc('Redis '),
     [(version) => CAN_DEFRAGMENT.includes(version), yesNo(false)],
     [inValkey, defragWithoutJemalloc('')],
   ),
-  'active-defrag-cycle-min': integer(1, 1, 99),
-  'active-defrag-cycle-us': integer(500, 0, 100_000, { since: { valkey: '8.1' } }),
-  'active-defrag-cycle-max': integer(25, 1, 99),
-  'active-defrag-threshold-lower': integer(10, 0, 1000),
-  'active-defrag-threshold-upper': integer(100, 0, 1000),
-  'active-defrag-max-scan-fields': integer(1000, 1, LONG_MAX),
+  'active-defrag-cycle-min': integerDirective(1, 1, 99),
+  'active-defrag-cycle-us': integerDirective(500, 0, 100_000, { since: { valkey: '8.1' } }),
+  'active-defrag-cycle-max': integerDirective(25, 1, 99),
+  'active-defrag-threshold-lower': integerDirective(10, 0, 1000),
+  'active-defrag-threshold-upper': integerDirective(100, 0, 1000),
+  'active-defrag-max-scan-fields': integerDirective(1000, 1, LONG_MAX),
 });

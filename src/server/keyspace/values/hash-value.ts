@@ -3,7 +3,7 @@
  * https://redis.io/docs/latest/develop/data-types/hashes/
  */
 import type { ByteString } from '../../resp/byte-string.js';
-import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
+import { DEFAULT_SCAN_ORDER, OpenScans } from '../../structures/scan-index.js';
 import { ExpiryTable } from '../expiry-table.js';
 
 /** hash-max-listpack-entries and hash-max-listpack-value: beyond either, a listpack is converted. */
@@ -19,7 +19,7 @@ export type HashEncoding = 'listpack' | 'listpackex' | 'hashtable';
 
 export class HashValue {
   readonly type = 'hash';
-  // The fields in insertion order, except in a listpackex. See commands/table-order.ts for the order in which a hash table is
+  // The fields in insertion order, except in a listpackex. See commands/hash-table-order.ts for the order in which a hash table is
   // read.
   #fields: Map<ByteString, ByteString>;
   #encoding: HashEncoding;
@@ -204,7 +204,7 @@ export class HashValue {
   scan(
     cursor: number,
     count: number,
-    order = COMMON_ORDER,
+    order = DEFAULT_SCAN_ORDER,
   ): { readonly cursor: number; readonly fields: ByteString[] } {
     if (this.#encoding !== 'hashtable') return { cursor: 0, fields: [...this.#fields.keys()] };
     this.#scans ??= new OpenScans(this.#fields);

@@ -3,7 +3,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
 import { IndexedSet } from '../../structures/indexed-set.js';
 import { IntSet } from '../../structures/int-set.js';
-import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
+import { DEFAULT_SCAN_ORDER, OpenScans } from '../../structures/scan-index.js';
 
 /** What decides the encoding of a set: set-max-intset-entries, set-max-listpack-entries, set-max-listpack-value. */
 export interface SetLimits {
@@ -157,7 +157,7 @@ export class SetValue {
   scan(
     cursor: number,
     count: number,
-    order = COMMON_ORDER,
+    order = DEFAULT_SCAN_ORDER,
   ): { readonly cursor: number; readonly members: ByteString[] } {
     const members = this.#members;
     if (!(members instanceof IndexedSet)) return { cursor: 0, members: this.toArray() };

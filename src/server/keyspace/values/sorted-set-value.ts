@@ -1,7 +1,7 @@
 /** A sorted set: members in the order of their scores. https://redis.io/docs/latest/develop/data-types/sorted-sets/ */
 import type { ByteString } from '../../resp/byte-string.js';
-import { type EntryTest, type RankedEntry, RankedTree } from '../../structures/ranked-tree.js';
-import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
+import { type EntryPredicate, type RankedEntry, RankedTree } from '../../structures/ranked-tree.js';
+import { DEFAULT_SCAN_ORDER, OpenScans } from '../../structures/scan-index.js';
 
 /** zset-max-listpack-entries and zset-max-listpack-value: beyond either, a listpack is converted. */
 export interface SortedSetLimits {
@@ -86,7 +86,7 @@ export class SortedSetValue {
   }
 
   /** The rank of the first entry that passes. The test must fail for all earlier entries and pass for all later ones. */
-  rankOfFirst(passes: EntryTest): number {
+  rankOfFirst(passes: EntryPredicate): number {
     return this.#byScore.rankOfFirst(passes);
   }
 
@@ -144,7 +144,7 @@ export class SortedSetValue {
   scan(
     cursor: number,
     count: number,
-    order = COMMON_ORDER,
+    order = DEFAULT_SCAN_ORDER,
   ): { readonly cursor: number; readonly members: ByteString[] } {
     if (this.#encoding === 'listpack') {
       return { cursor: 0, members: this.slice(0, this.size).map(({ member }) => member) };

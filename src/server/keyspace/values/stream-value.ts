@@ -11,7 +11,7 @@ import { ConsumerGroup, sortedByName, UNKNOWN_ENTRIES_READ } from './consumer-gr
 import { StreamProducers } from './stream-producers.js';
 
 /** How a release computes a group's entries-read and lag. */
-export interface StreamCounting {
+export interface LagRules {
   /** Deletions since the last read invalidate the counter, not only those ahead of the group. */
   readonly looksBack: boolean;
   /** A group positioned before the first entry recomputes its entries-read counter. */
@@ -22,7 +22,7 @@ export interface StreamCounting {
   readonly goesByLength: boolean;
 }
 
-export const PLAIN_COUNTING: StreamCounting = {
+export const DEFAULT_LAG_RULES: LagRules = {
   looksBack: false,
   startsAtFirst: false,
   remembersDeleted: false,
@@ -148,13 +148,13 @@ export class StreamValue implements StreamCounters {
   }
 
   /** Whether XDEL may have deleted an entry at or after `start` (streamRangeHasTombstones). */
-  hasDeletedFrom(start: StreamId, counting: StreamCounting): boolean {
+  hasDeletedFrom(start: StreamId, counting: LagRules): boolean {
     if (this.length === 0 || this.maxDeletedId === MIN_STREAM_ID) return false;
     return (counting.remembersDeleted || this.firstId <= this.maxDeletedId) && start <= this.maxDeletedId;
   }
 
   /** How many entries were added up to that ID, or UNKNOWN_ENTRIES_READ (streamEstimateDistanceFromFirstEverEntry). */
-  entriesUpTo(id: StreamId, counting: StreamCounting = PLAIN_COUNTING): bigint {
+  entriesUpTo(id: StreamId, counting: LagRules = DEFAULT_LAG_RULES): bigint {
     if (this.entriesAdded === 0n) return 0n;
     if (this.length === 0 && id <= this.lastId) return this.entriesAdded;
     if (counting.remembersDeleted && id !== MIN_STREAM_ID && id < this.maxDeletedId)
@@ -170,7 +170,7 @@ export class StreamValue implements StreamCounters {
   }
 
   /** The number of entries that the group has not read; null if unknown (streamReplyWithCGLag). */
-  lagOf(group: ConsumerGroup, counting: StreamCounting): bigint | null {
+  lagOf(group: ConsumerGroup, counting: LagRules): bigint | null {
     if (this.entriesAdded === 0n) return 0n;
     if (counting.goesByLength && this.#isAllAhead(group.lastId)) return BigInt(this.length);
     const isExact =
@@ -180,7 +180,7 @@ export class StreamValue implements StreamCounters {
   }
 
   /** Records that this entry was delivered to the group. */
-  advance(group: ConsumerGroup, id: StreamId, counting: StreamCounting): void {
+  advance(group: ConsumerGroup, id: StreamId, counting: LagRules): void {
     const from = counting.looksBack ? group.lastId : id;
     const isOnItsWay = !counting.startsAtFirst || group.lastId >= this.firstId;
     if (group.entriesRead !== UNKNOWN_ENTRIES_READ && isOnItsWay && !this.hasDeletedFrom(from, counting))

@@ -45,17 +45,17 @@ export type StringValue = ByteString | BoxedString | RawString;
 export type StringEncoding = 'int' | 'embstr' | 'raw';
 
 /** The encoding that Redis gives a string value when it is stored as a whole (tryObjectEncoding). */
-export function naturalEncodingOf(text: ByteString): StringEncoding {
+export function defaultEncodingOf(text: ByteString): StringEncoding {
   if (isEncodedAsInteger(text)) return 'int';
   return text.length <= EMBSTR_LIMIT ? 'embstr' : 'raw';
 }
 
 export function stringEncodingOf(value: StringValue): StringEncoding {
-  return typeof value === 'string' ? naturalEncodingOf(value) : value.encoding;
+  return typeof value === 'string' ? defaultEncodingOf(value) : value.encoding;
 }
 
 /** Stores text without the int encoding, even if it is an integer (INCRBYFLOAT). */
-export function textValue(text: ByteString): StringValue {
+export function nonIntStringValue(text: ByteString): StringValue {
   return isEncodedAsInteger(text) ? new BoxedString(text, 'embstr') : text;
 }
 

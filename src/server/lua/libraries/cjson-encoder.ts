@@ -6,7 +6,7 @@ import { LuaError } from '../engine.js';
 import { type LuaState, LuaType } from '../state.js';
 import type { ValueMemory } from '../value-memory.js';
 import type { ByteWriter } from './byte-writer.js';
-import { ARRAY_MARK, type CjsonSettings, INVALID_NUMBERS, SETTING } from './cjson-settings.js';
+import { ARRAY_MARK, CJSON_SETTING, type CjsonSettings, INVALID_NUMBERS } from './cjson-settings.js';
 import { MAX_STACK_SLOTS } from './stack-limit.js';
 
 const QUOTE = 0x22;
@@ -69,8 +69,8 @@ export class CjsonEncoder {
     this.#out = out;
     this.#settings = settings;
     this.#behind = behind;
-    this.#maxDepth = settings.get(SETTING.encodeMaxDepth);
-    this.#precision = settings.get(SETTING.encodeNumberPrecision);
+    this.#maxDepth = settings.get(CJSON_SETTING.encodeMaxDepth);
+    this.#precision = settings.get(CJSON_SETTING.encodeNumberPrecision);
   }
 
   /** Writes the value at this address. Throws LuaError for one that has no form in JSON. */
@@ -134,7 +134,7 @@ export class CjsonEncoder {
   #isMarked(table: number): boolean {
     const memory = this.#memory;
     const metatable = memory.metatable(table);
-    if (metatable === 0 || this.#settings.get(SETTING.canMarkArrays) === 0) return false;
+    if (metatable === 0 || this.#settings.get(CJSON_SETTING.canMarkArrays) === 0) return false;
     for (let place = 0; place < memory.nodeCount(metatable); place++) {
       const node = memory.node(metatable, place);
       const key = memory.nodeKey(node);
@@ -195,9 +195,10 @@ export class CjsonEncoder {
 
   #isTooSparse(max: number, items: number): boolean {
     const settings = this.#settings;
-    const ratio = settings.get(SETTING.sparseRatio);
-    if (ratio <= 0 || max <= Math.imul(items, ratio) || max <= settings.get(SETTING.sparseSafe)) return false;
-    if (settings.get(SETTING.sparseConvert) === 0) refuse(LuaType.table, 'excessively sparse array');
+    const ratio = settings.get(CJSON_SETTING.sparseRatio);
+    if (ratio <= 0 || max <= Math.imul(items, ratio) || max <= settings.get(CJSON_SETTING.sparseSafe))
+      return false;
+    if (settings.get(CJSON_SETTING.sparseConvert) === 0) refuse(LuaType.table, 'excessively sparse array');
     return true;
   }
 
@@ -279,7 +280,7 @@ export class CjsonEncoder {
       return;
     }
     if (!Number.isFinite(value)) {
-      const invalidNumbers = this.#settings.get(SETTING.encodeInvalidNumbers);
+      const invalidNumbers = this.#settings.get(CJSON_SETTING.encodeInvalidNumbers);
       if (invalidNumbers === INVALID_NUMBERS.refused) refuse(LuaType.number, 'must not be NaN or Inf');
       if (invalidNumbers === INVALID_NUMBERS.asNull) {
         this.#out.text('null');

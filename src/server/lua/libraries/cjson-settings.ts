@@ -7,7 +7,7 @@ export const ARRAY_MARK = '__is_cjson_array';
 export const INVALID_NUMBERS = { refused: 0, accepted: 1, asNull: 2 } as const;
 
 /** Where each setting lies in the userdata, as an index of 32-bit integers. */
-export const SETTING = {
+export const CJSON_SETTING = {
   sparseConvert: 0,
   sparseRatio: 1,
   sparseSafe: 2,
@@ -22,9 +22,9 @@ export const SETTING = {
   canMarkArrays: 10,
 } as const;
 
-export type Setting = (typeof SETTING)[keyof typeof SETTING];
+export type CjsonSetting = (typeof CJSON_SETTING)[keyof typeof CJSON_SETTING];
 
-const DEFAULTS: Readonly<Record<keyof typeof SETTING, number>> = {
+const DEFAULTS: Readonly<Record<keyof typeof CJSON_SETTING, number>> = {
   sparseConvert: 0,
   sparseRatio: 2,
   sparseSafe: 10,
@@ -39,7 +39,7 @@ const DEFAULTS: Readonly<Record<keyof typeof SETTING, number>> = {
 };
 
 const INTEGER_SIZE = 4;
-export const SETTINGS_SIZE = INTEGER_SIZE * Object.keys(SETTING).length;
+export const SETTINGS_SIZE = INTEGER_SIZE * Object.keys(CJSON_SETTING).length;
 
 export class CjsonSettings {
   readonly #engine: LuaState['engine'];
@@ -51,16 +51,16 @@ export class CjsonSettings {
   }
 
   reset(): void {
-    for (const [name, place] of Object.entries(SETTING)) {
-      this.set(place, DEFAULTS[name as keyof typeof SETTING]);
+    for (const [name, place] of Object.entries(CJSON_SETTING)) {
+      this.set(place, DEFAULTS[name as keyof typeof CJSON_SETTING]);
     }
   }
 
-  get(setting: Setting): number {
+  get(setting: CjsonSetting): number {
     return this.#engine.buffer.readInt32LE(this.#pointer + INTEGER_SIZE * setting);
   }
 
-  set(setting: Setting, value: number): void {
+  set(setting: CjsonSetting, value: number): void {
     this.#engine.buffer.writeInt32LE(value, this.#pointer + INTEGER_SIZE * setting);
   }
 }

@@ -8,8 +8,8 @@ import { checkInteger, checkOption, refuseArgument } from './arguments.js';
 import { luaIntegerToInt32 } from './c-integers.js';
 import { CjsonDecoder } from './cjson-decoder.js';
 import { CjsonEncoder } from './cjson-encoder.js';
-import { CjsonSettings, SETTING, SETTINGS_SIZE, type Setting } from './cjson-settings.js';
-import { Workspace } from './workspace.js';
+import { CJSON_SETTING, type CjsonSetting, CjsonSettings, SETTINGS_SIZE } from './cjson-settings.js';
+import { LibraryBuffers } from './workspace.js';
 
 const INT_MAX = 2 ** 31 - 1;
 const SWITCH = ['off', 'on'] as const;
@@ -27,7 +27,7 @@ export function pushCjson(lua: LuaState, canMarkArrays: boolean): void {
   lua.newTable();
   const settings = new CjsonSettings(lua.engine, lua_newuserdata(lua.thread, SETTINGS_SIZE));
   settings.reset();
-  settings.set(SETTING.canMarkArrays, canMarkArrays ? 1 : 0);
+  settings.set(CJSON_SETTING.canMarkArrays, canMarkArrays ? 1 : 0);
   for (const [name, run] of Object.entries(canMarkArrays ? { ...FUNCTIONS, ...MARKING } : FUNCTIONS)) {
     lua_pushnumber(lua.thread, lua.engine.idOf(run));
     lua.pushValue(-2);
@@ -49,7 +49,7 @@ function settingsOf(lua: LuaState): CjsonSettings {
 
 function encode(lua: LuaState): number {
   if (lua.top !== 1) lua.argumentError(1, 'expected 1 argument');
-  const workspace = Workspace.of(lua);
+  const workspace = LibraryBuffers.of(lua);
   const { memory, out } = workspace;
   out.clear();
   new CjsonEncoder(memory, out, settingsOf(lua), lua.behind).write(memory.argument(lua.thread, 1));
@@ -68,9 +68,9 @@ function decode(lua: LuaState): number {
     throw new LuaError('JSON parser does not support UTF-16 or UTF-32');
   }
   new CjsonDecoder(lua, input, pointer, {
-    maxDepth: settings.get(SETTING.decodeMaxDepth),
-    acceptInvalidNumbers: settings.get(SETTING.decodeInvalidNumbers) !== 0,
-    marksArrays: settings.get(SETTING.marksArrays) !== 0,
+    maxDepth: settings.get(CJSON_SETTING.decodeMaxDepth),
+    acceptInvalidNumbers: settings.get(CJSON_SETTING.decodeInvalidNumbers) !== 0,
+    marksArrays: settings.get(CJSON_SETTING.marksArrays) !== 0,
   }).decode();
   return 1;
 }
@@ -89,7 +89,7 @@ function integerSetting(
   lua: LuaState,
   settings: CjsonSettings,
   argument: number,
-  setting: Setting,
+  setting: CjsonSetting,
   min: number,
   max: number,
 ): void {
@@ -106,7 +106,7 @@ function choiceSetting(
   lua: LuaState,
   settings: CjsonSettings,
   argument: number,
-  setting: Setting,
+  setting: CjsonSetting,
   options: readonly string[],
 ): void {
   const type = lua.type(argument);
@@ -121,37 +121,37 @@ const FUNCTIONS: Readonly<Record<string, HostFunction>> = {
   encode,
   decode,
   encode_sparse_array: configures(3, (lua, settings) => {
-    choiceSetting(lua, settings, 1, SETTING.sparseConvert, SWITCH);
-    integerSetting(lua, settings, 2, SETTING.sparseRatio, 0, INT_MAX);
-    integerSetting(lua, settings, 3, SETTING.sparseSafe, 0, INT_MAX);
+    choiceSetting(lua, settings, 1, CJSON_SETTING.sparseConvert, SWITCH);
+    integerSetting(lua, settings, 2, CJSON_SETTING.sparseRatio, 0, INT_MAX);
+    integerSetting(lua, settings, 3, CJSON_SETTING.sparseSafe, 0, INT_MAX);
   }),
   encode_max_depth: configures(1, (lua, settings) => {
-    integerSetting(lua, settings, 1, SETTING.encodeMaxDepth, 1, INT_MAX);
+    integerSetting(lua, settings, 1, CJSON_SETTING.encodeMaxDepth, 1, INT_MAX);
   }),
   decode_max_depth: configures(1, (lua, settings) => {
-    integerSetting(lua, settings, 1, SETTING.decodeMaxDepth, 1, INT_MAX);
+    integerSetting(lua, settings, 1, CJSON_SETTING.decodeMaxDepth, 1, INT_MAX);
   }),
   encode_number_precision: configures(1, (lua, settings) => {
-    integerSetting(lua, settings, 1, SETTING.encodeNumberPrecision, 1, 14);
+    integerSetting(lua, settings, 1, CJSON_SETTING.encodeNumberPrecision, 1, 14);
   }),
   // The setting is stored, but does not affect encoding.
   encode_keep_buffer: configures(1, (lua, settings) => {
-    choiceSetting(lua, settings, 1, SETTING.encodeKeepBuffer, SWITCH);
+    choiceSetting(lua, settings, 1, CJSON_SETTING.encodeKeepBuffer, SWITCH);
   }),
   encode_invalid_numbers: configures(1, (lua, settings) => {
-    choiceSetting(lua, settings, 1, SETTING.encodeInvalidNumbers, INVALID_NUMBER_CHOICES);
+    choiceSetting(lua, settings, 1, CJSON_SETTING.encodeInvalidNumbers, INVALID_NUMBER_CHOICES);
   }),
   decode_invalid_numbers: configures(1, (lua, settings) => {
-    choiceSetting(lua, settings, 1, SETTING.decodeInvalidNumbers, SWITCH);
+    choiceSetting(lua, settings, 1, CJSON_SETTING.decodeInvalidNumbers, SWITCH);
   }),
   new: (lua) => {
-    pushCjson(lua, settingsOf(lua).get(SETTING.canMarkArrays) !== 0);
+    pushCjson(lua, settingsOf(lua).get(CJSON_SETTING.canMarkArrays) !== 0);
     return 1;
   },
 };
 
 const MARKING: Readonly<Record<string, HostFunction>> = {
   decode_array_with_array_mt: configures(1, (lua, settings) => {
-    choiceSetting(lua, settings, 1, SETTING.marksArrays, SWITCH);
+    choiceSetting(lua, settings, 1, CJSON_SETTING.marksArrays, SWITCH);
   }),
 };

@@ -5,7 +5,7 @@ import type { LuaExports } from '../lua-api.js';
 import type { LuaState } from '../state.js';
 import { pushDouble } from './doubles.js';
 import { MAX_STACK_SLOTS } from './stack-limit.js';
-import { Workspace } from './workspace.js';
+import { LibraryBuffers } from './workspace.js';
 
 /** Lua's stack is grown by this many slots at a time. */
 const SLOT_PORTION = 32;
@@ -39,7 +39,7 @@ export class CmsgpackUnpacker {
   constructor(lua: LuaState, pointer: number, length: number, offset: number) {
     this.#lua = lua;
     this.#api = lua.engine.exports;
-    this.#bytes = Workspace.of(lua).memory.bytes;
+    this.#bytes = LibraryBuffers.of(lua).memory.bytes;
     this.#view = new DataView(this.#bytes.buffer);
     this.#start = pointer;
     this.#end = pointer + length;
@@ -78,7 +78,7 @@ export class CmsgpackUnpacker {
     this.#slots++;
     // A view becomes empty when the interpreter's memory grows.
     if (this.#bytes.length === 0) {
-      this.#bytes = Workspace.of(this.#lua).memory.bytes;
+      this.#bytes = LibraryBuffers.of(this.#lua).memory.bytes;
       this.#view = new DataView(this.#bytes.buffer);
     }
     const head = this.#bytes[this.#at]!;

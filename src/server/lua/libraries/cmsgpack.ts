@@ -5,7 +5,7 @@ import type { HostFunction, LuaState } from '../state.js';
 import { checkInteger, optionalInteger, reserveStack } from './arguments.js';
 import { CmsgpackPacker } from './cmsgpack-packer.js';
 import { CmsgpackUnpacker } from './cmsgpack-unpacker.js';
-import { Workspace } from './workspace.js';
+import { LibraryBuffers } from './workspace.js';
 
 export function pushCmsgpack(lua: LuaState): void {
   lua.newTable();
@@ -31,7 +31,7 @@ function pack(lua: LuaState): number {
   if (count === 0) lua.argumentError(0, 'MessagePack pack needs input.');
   // Redis keeps each packed argument on the stack.
   if (!lua.reserve(count)) lua.argumentError(0, 'Too many arguments for MessagePack pack.');
-  const workspace = Workspace.of(lua);
+  const workspace = LibraryBuffers.of(lua);
   const { memory, out } = workspace;
   out.clear();
   const packer = new CmsgpackPacker(memory, out, lua.behind);

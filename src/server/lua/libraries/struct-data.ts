@@ -1,11 +1,11 @@
 /** The input of struct.unpack, read in place from Lua's memory. */
 import { LuaError } from '../engine.js';
 import type { LuaState } from '../state.js';
-import { Workspace } from './workspace.js';
+import { LibraryBuffers } from './workspace.js';
 
 export class StructData {
   readonly #lua: LuaState;
-  readonly #workspace: Workspace;
+  readonly #workspace: LibraryBuffers;
   readonly #argument: number;
   readonly #pointer: number;
   readonly #length: number;
@@ -14,7 +14,7 @@ export class StructData {
   constructor(lua: LuaState, argument: number) {
     const { engine } = lua;
     this.#lua = lua;
-    this.#workspace = Workspace.of(lua);
+    this.#workspace = LibraryBuffers.of(lua);
     this.#argument = argument;
     this.#pointer = engine.exports.luaL_checklstring(lua.thread, argument, engine.out);
     this.#length = engine.word(engine.out);

@@ -8,7 +8,7 @@ import { toUint64 } from './c-integers.js';
 import { pushDouble } from './doubles.js';
 import { StructData } from './struct-data.js';
 import { StructFormat } from './struct-format.js';
-import { Workspace } from './workspace.js';
+import { LibraryBuffers } from './workspace.js';
 
 export function pushStruct(lua: LuaState): void {
   lua.newTable();
@@ -25,7 +25,7 @@ const SHIFT_MASK = 63;
 
 function pack(lua: LuaState): number {
   const format = new StructFormat(lua, asCString(lua.checkBytes(1)));
-  const workspace = Workspace.of(lua);
+  const workspace = LibraryBuffers.of(lua);
   const { out } = workspace;
   out.clear();
   // This makes a missing argument appear as nil in errors.
@@ -58,7 +58,7 @@ function pack(lua: LuaState): number {
 
 function writeInteger(lua: LuaState, argument: number, size: number, bigEndian: boolean): void {
   const number = lua.checkNumber(argument);
-  const { out } = Workspace.of(lua);
+  const { out } = LibraryBuffers.of(lua);
   const start = out.length;
   out.fill(0, size);
   const target = out.written;
@@ -80,7 +80,7 @@ function writeDouble(lua: LuaState, argument: number, size: number, bigEndian: b
   const number = lua.checkNumber(argument);
   if (size === 4) DOUBLE.setFloat32(0, number, !bigEndian);
   else DOUBLE.setFloat64(0, number, !bigEndian);
-  const { memory, out } = Workspace.of(lua);
+  const { memory, out } = LibraryBuffers.of(lua);
   if (Number.isNaN(number)) {
     const sign = memory.isNegative(memory.argument(lua.thread, argument)) ? 0x80 : 0;
     const place = bigEndian ? 0 : size - 1;

@@ -6,7 +6,7 @@ import { ByteWriter } from './byte-writer.js';
 
 const HAND_OVER_BYTES = 65536;
 
-export class Workspace {
+export class LibraryBuffers {
   readonly out = new ByteWriter();
   readonly #engine: LuaState['engine'];
   readonly #handOver: number;
@@ -16,11 +16,11 @@ export class Workspace {
     this.#handOver = engine.exports.malloc(HAND_OVER_BYTES);
   }
 
-  static of(lua: LuaState): Workspace {
+  static of(lua: LuaState): LibraryBuffers {
     const { engine } = lua;
     let workspace = WORKSPACES.get(engine);
     if (workspace === undefined) {
-      workspace = new Workspace(engine);
+      workspace = new LibraryBuffers(engine);
       WORKSPACES.set(engine, workspace);
     }
     return workspace;
@@ -51,4 +51,4 @@ export class Workspace {
   }
 }
 
-const WORKSPACES = new WeakMap<LuaState['engine'], Workspace>();
+const WORKSPACES = new WeakMap<LuaState['engine'], LibraryBuffers>();

@@ -4,15 +4,24 @@ import { formatGeneral } from '../../resp/number-format.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import { BloomFilter, bloomFromHeader, MAX_EXPANSION } from './bloom-filter.js';
 import { loadChunk, scanDump } from './chunks.js';
-import { type Call, commandsOf, double, indexOfWord, info, integer, refuse, truth } from './declare.js';
+import {
+  type BloomCommandCall,
+  booleanReply,
+  commandFactoryFor,
+  doubleArgumentOrFail,
+  indexOfWord,
+  infoMapReply,
+  integerArgumentOrFail,
+  throwBloomError,
+} from './declare.js';
 import { isWithin } from './stored.js';
 
 const MAX_CAPACITY = 2 ** 30;
 const MAX_ERROR_RATE = 0.25;
 
 const ADD_REPLIES = {
-  added: truth(true),
-  present: truth(false),
+  added: booleanReply(true),
+  present: booleanReply(false),
   full: new ErrorReply('ERR non scaling filter is full'),
   'too large': new ErrorReply('ERR problem inserting into filter'),
 };
@@ -25,7 +34,7 @@ interface Settings {
   isFixed?: boolean;
 }
 
-function defaultsOf({ config }: Call<BloomFilter>): Settings {
+function defaultsOf({ config }: BloomCommandCall<BloomFilter>): Settings {
   return {
     capacity: config['bf-initial-size'],
     errorRate: config['bf-error-rate'],
@@ -33,14 +42,21 @@ function defaultsOf({ config }: Call<BloomFilter>): Settings {
   };
 }
 
-function create(call: Call<BloomFilter>, { capacity, errorRate, expansion, isFixed }: Settings): BloomFilter {
+function create(
+  call: BloomCommandCall<BloomFilter>,
+  { capacity, errorRate, expansion, isFixed }: Settings,
+): BloomFilter {
   const filter = new BloomFilter(!isFixed && expansion > 0, expansion);
   return filter.grow(capacity, Math.min(errorRate, MAX_ERROR_RATE))
     ? call.store(filter)
-    : refuse('ERR Insufficient memory to create filter');
+    : throwBloomError('ERR Insufficient memory to create filter');
 }
 
-function addAll(call: Call<BloomFilter>, items: readonly ByteString[], settings?: Settings): Reply[] {
+function addAll(
+  call: BloomCommandCall<BloomFilter>,
+  items: readonly ByteString[],
+  settings?: Settings,
+): Reply[] {
   const filter = call.find() ?? create(call, settings ?? defaultsOf(call));
   const replies: Reply[] = [];
   for (const item of items) {
@@ -50,12 +66,13 @@ function addAll(call: Call<BloomFilter>, items: readonly ByteString[], settings?
   return call.changed(replies);
 }
 
-function reserve(call: Call<BloomFilter>): Reply {
+function reserve(call: BloomCommandCall<BloomFilter>): Reply {
   const { args } = call;
   call.checkArity(args.length <= 5);
-  const errorRate = double(args[0], 'ERR bad error rate');
-  if (errorRate <= 0 || errorRate >= 1) refuse('ERR error rate must be in the range (0.000000, 1.000000)');
-  const capacity = integer(
+  const errorRate = doubleArgumentOrFail(args[0], 'ERR bad error rate');
+  if (errorRate <= 0 || errorRate >= 1)
+    throwBloomError('ERR error rate must be in the range (0.000000, 1.000000)');
+  const capacity = integerArgumentOrFail(
     args[1],
     'ERR bad capacity',
     1,
@@ -66,17 +83,20 @@ function reserve(call: Call<BloomFilter>): Reply {
   let { expansion } = defaultsOf(call);
   const at = indexOfWord(args, 'expansion');
   if (at >= 0) {
-    expansion = integer(args[at + 1] ?? refuse('ERR no expansion'), 'ERR bad expansion');
-    if (isFixed && expansion !== 0) refuse('Nonscaling filters cannot expand');
+    expansion = integerArgumentOrFail(
+      args[at + 1] ?? throwBloomError('ERR no expansion'),
+      'ERR bad expansion',
+    );
+    if (isFixed && expansion !== 0) throwBloomError('Nonscaling filters cannot expand');
     if (!isWithin(expansion, 0, MAX_EXPANSION))
-      refuse(`ERR expansion must be in the range [0, ${MAX_EXPANSION}]`);
+      throwBloomError(`ERR expansion must be in the range [0, ${MAX_EXPANSION}]`);
   }
-  if (call.find() !== null) refuse('ERR item exists');
+  if (call.find() !== null) throwBloomError('ERR item exists');
   create(call, { capacity, errorRate, expansion, isFixed });
   return call.changed(OK);
 }
 
-function insert(call: Call<BloomFilter>): Reply {
+function insert(call: BloomCommandCall<BloomFilter>): Reply {
   const { args } = call;
   const settings = defaultsOf(call);
   let [at, creates] = [0, true];
@@ -88,18 +108,20 @@ function insert(call: Call<BloomFilter>): Reply {
   for (let word = next().toLowerCase(); word[0] !== 'i'; word = next().toLowerCase()) {
     if (word.startsWith('noc')) creates = false;
     else if (word[0] === 'n') settings.isFixed = true;
-    else if (word[0] === 'c') settings.capacity = integer(next(), 'Bad capacity', 1, MAX_CAPACITY);
-    else if (word.startsWith('er')) settings.errorRate = double(next(), 'Bad error rate');
-    else if (word[0] === 'e') settings.expansion = integer(next(), 'Bad expansion', 0, MAX_EXPANSION);
-    else refuse('Unknown argument received');
-    if (settings.errorRate <= 0 || settings.errorRate >= 1) refuse('Bad error rate');
+    else if (word[0] === 'c')
+      settings.capacity = integerArgumentOrFail(next(), 'Bad capacity', 1, MAX_CAPACITY);
+    else if (word.startsWith('er')) settings.errorRate = doubleArgumentOrFail(next(), 'Bad error rate');
+    else if (word[0] === 'e')
+      settings.expansion = integerArgumentOrFail(next(), 'Bad expansion', 0, MAX_EXPANSION);
+    else throwBloomError('Unknown argument received');
+    if (settings.errorRate <= 0 || settings.errorRate >= 1) throwBloomError('Bad error rate');
   }
   call.checkArity(at < args.length);
   if (!creates) call.get();
   return addAll(call, args.slice(at), settings);
 }
 
-function describe(call: Call<BloomFilter>): Reply {
+function describe(call: BloomCommandCall<BloomFilter>): Reply {
   call.checkArity(call.args.length <= 1);
   const { bytes, layers, count, scales, expansion } = call.get();
   const fields = {
@@ -109,10 +131,10 @@ function describe(call: Call<BloomFilter>): Reply {
     'Number of items inserted': count,
     'Expansion rate': scales ? expansion : null,
   };
-  if (call.args.length === 0) return info(fields);
+  if (call.args.length === 0) return infoMapReply(fields);
   const index = ['capacity', 'size', 'filters', 'items', 'expansion'].indexOf(call.args[0]!.toLowerCase());
-  const [name, value] = Object.entries(fields)[index] ?? refuse('Invalid information value');
-  return call.context.session.protocol === 3 ? info({ [name]: value }) : [value];
+  const [name, value] = Object.entries(fields)[index] ?? throwBloomError('Invalid information value');
+  return call.context.session.protocol === 3 ? infoMapReply({ [name]: value }) : [value];
 }
 
 function debug(filter: BloomFilter): Reply {
@@ -123,12 +145,12 @@ function debug(filter: BloomFilter): Reply {
   return [`size:${filter.count}`, ...lines];
 }
 
-function test(call: Call<BloomFilter>): Reply[] {
+function test(call: BloomCommandCall<BloomFilter>): Reply[] {
   const filter = call.peek();
-  return call.args.map((item) => truth(filter?.has(item) ?? false));
+  return call.args.map((item) => booleanReply(filter?.has(item) ?? false));
 }
 
-const command = commandsOf({ type: BloomFilter, category: 'bloom', missing: 'ERR not found' });
+const command = commandFactoryFor({ type: BloomFilter, category: 'bloom', missing: 'ERR not found' });
 
 export const bloomCommands = [
   command('bf.reserve', -4, 'create', 'Creates a Bloom filter.', reserve),
@@ -141,7 +163,7 @@ export const bloomCommands = [
   command('bf.info', -2, 'info', 'Describes a Bloom filter.', describe),
   command('bf.debug', -1, 'test', 'Describes each layer.', (call) => debug(call.get())),
   command('bf.scandump', 3, 'test', 'Reads a chunk of a filter.', (call) =>
-    scanDump(call.get(), integer(call.args[0], 'Second argument must be numeric'), ''),
+    scanDump(call.get(), integerArgumentOrFail(call.args[0], 'Second argument must be numeric'), ''),
   ),
   command('bf.loadchunk', 4, 'write', 'Restores a chunk of BF.SCANDUMP.', (call) =>
     loadChunk(call, bloomFromHeader),

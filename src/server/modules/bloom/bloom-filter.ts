@@ -6,7 +6,7 @@ import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { murmurHash64 } from '../../structures/murmur-hash.js';
 import { HeaderFormat } from './chunks.js';
-import { checkStored, isWithin, MAX_BYTES, readBytes, storedType } from './stored.js';
+import { assertValidRdbValue, defineModuleType, isWithin, MAX_BYTES, readBytes } from './stored.js';
 
 export const MAX_EXPANSION = 32_768;
 const HASH_SEED = 0xc6a4a7935bd1e995n;
@@ -51,7 +51,7 @@ function holds(layer: Layer, hash: Hash): boolean {
   return true;
 }
 
-export const bloomType: ModuleType = storedType('MBbloom--', 4, (fields) => {
+export const bloomType: ModuleType = defineModuleType('MBbloom--', 4, (fields) => {
   const [count, layers] = [fields.number(), fields.count()];
   const filter = storedFilter({ count, layers, options: fields.number(), expansion: fields.number() });
   while (filter.layers.length < layers) {
@@ -62,9 +62,9 @@ export const bloomType: ModuleType = storedType('MBbloom--', 4, (fields) => {
       bitsPerItem: fields.double(),
       bits: fields.number(),
     };
-    checkStored(fields.number() === 0);
+    assertValidRdbValue(fields.number() === 0);
     const data = readBytes(fields, shape.bits / 8);
-    checkStored(filter.addLayer(shape, fields.number(), data));
+    assertValidRdbValue(filter.addLayer(shape, fields.number(), data));
   }
   return filter;
 });
@@ -72,8 +72,8 @@ export const bloomType: ModuleType = storedType('MBbloom--', 4, (fields) => {
 function storedFilter(header: ReturnType<typeof HEADER.unpack>): BloomFilter {
   const { count, layers, options, expansion } = header;
   const scales = options === OPTIONS.scaling;
-  checkStored(isWithin(count, 0) && layers > 0 && isWithin(expansion, Number(scales), MAX_EXPANSION));
-  checkStored(scales || options === OPTIONS.nonScaling);
+  assertValidRdbValue(isWithin(count, 0) && layers > 0 && isWithin(expansion, Number(scales), MAX_EXPANSION));
+  assertValidRdbValue(scales || options === OPTIONS.nonScaling);
   return new BloomFilter(scales, expansion, count);
 }
 
@@ -81,10 +81,10 @@ function storedFilter(header: ReturnType<typeof HEADER.unpack>): BloomFilter {
 export function bloomFromHeader(text: ByteString): BloomFilter {
   const header = HEADER.unpack(text.slice(0, HEADER.length));
   const filter = storedFilter(header);
-  checkStored(text.length === HEADER.length + header.layers * LAYER_HEADER.length);
+  assertValidRdbValue(text.length === HEADER.length + header.layers * LAYER_HEADER.length);
   for (let at = HEADER.length; at < text.length; at += LAYER_HEADER.length) {
     const { bytes, power, count, ...shape } = LAYER_HEADER.unpack(text.slice(at, at + LAYER_HEADER.length));
-    checkStored(power === 0 && shape.bits === 8 * bytes && filter.addLayer(shape, count));
+    assertValidRdbValue(power === 0 && shape.bits === 8 * bytes && filter.addLayer(shape, count));
   }
   return filter;
 }

@@ -6,8 +6,8 @@ import type { ModuleValue } from '../../keyspace/values/module-value.js';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { type ByteString, byteStringToBytes, bytesToByteString } from '../../resp/byte-string.js';
 import { OK, type Reply } from '../../resp/reply.js';
-import { type Call, integer, refuse } from './declare.js';
-import { checkStored } from './stored.js';
+import { type BloomCommandCall, integerArgumentOrFail, throwBloomError } from './declare.js';
+import { assertValidRdbValue } from './stored.js';
 
 const MAX_CHUNK_BYTES = 16 * 2 ** 20;
 
@@ -45,7 +45,7 @@ export class HeaderFormat<Name extends string> {
 
   /** @throws RdbFormatError */
   unpack(header: ByteString): Record<Name, number> {
-    checkStored(header.length === this.length);
+    assertValidRdbValue(header.length === this.length);
     const bytes = Buffer.from(header, 'latin1');
     const values = this.#fields.map(({ name, kind, at }) => {
       if (kind === 'double') return [name, bytes.readDoubleLE(at)];
@@ -71,22 +71,22 @@ export function scanDump(filter: ChunkedFilter, position: number, end: Reply): R
 }
 
 export function loadChunk<Filter extends ChunkedFilter>(
-  call: Call<Filter>,
+  call: BloomCommandCall<Filter>,
   fromHeader: (header: ByteString) => Filter,
 ): Reply {
   const [given, data = ''] = call.args;
-  const position = integer(given, 'ERR Second argument must be numeric');
+  const position = integerArgumentOrFail(given, 'ERR Second argument must be numeric');
   if (position === 1 && call.find() === null) {
     try {
       call.store(fromHeader(data));
     } catch (error) {
-      if (error instanceof RdbFormatError) refuse('ERR received bad data');
+      if (error instanceof RdbFormatError) throwBloomError('ERR received bad data');
       throw error;
     }
     return call.changed(OK);
   }
   const target = restOfLayer(call.get(), position - 1 - data.length);
-  if (target === undefined || target.length < data.length) return refuse('ERR received bad data');
+  if (target === undefined || target.length < data.length) return throwBloomError('ERR received bad data');
   target.set(byteStringToBytes(data));
   return call.changed(OK);
 }

@@ -3,12 +3,20 @@ import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import { murmurHash32 } from '../../structures/murmur-hash.js';
-import { type Call, commandsOf, double, indexOfWord, info, integer, refuse } from './declare.js';
-import { bytesOf, isWithin, MAX_BYTES, readCounters, storedType } from './stored.js';
+import {
+  type BloomCommandCall,
+  commandFactoryFor,
+  doubleArgumentOrFail,
+  indexOfWord,
+  infoMapReply,
+  integerArgumentOrFail,
+  throwBloomError,
+} from './declare.js';
+import { bytesOfCounters, defineModuleType, isWithin, MAX_BYTES, readCounters } from './stored.js';
 
 const MAX_COUNT = 2 ** 32 - 1;
 
-export const sketchType: ModuleType = storedType('CMSk-TYPE', 0, (fields) => {
+export const sketchType: ModuleType = defineModuleType('CMSk-TYPE', 0, (fields) => {
   const [width, depth, total] = [fields.number(), fields.number(), fields.number64()];
   return new CountMinSketch(width, readCounters(fields, width * depth), total);
 });
@@ -53,30 +61,30 @@ class CountMinSketch extends ModuleValue {
     fields.number(this.width);
     fields.number(this.depth);
     fields.number64(this.total);
-    fields.bytes(bytesOf(this.counters));
+    fields.bytes(bytesOfCounters(this.counters));
   }
 }
 
-function create(call: Call<CountMinSketch>, dimensions: () => readonly [number, number]): Reply {
-  if (call.peek() !== null) refuse('CMS: key already exists');
+function create(call: BloomCommandCall<CountMinSketch>, dimensions: () => readonly [number, number]): Reply {
+  if (call.peek() !== null) throwBloomError('CMS: key already exists');
   const [width, depth] = dimensions();
-  if (4 * width * depth > MAX_BYTES) refuse('CMS: Insufficient memory to create the key');
+  if (4 * width * depth > MAX_BYTES) throwBloomError('CMS: Insufficient memory to create the key');
   call.store(new CountMinSketch(width, new Uint32Array(width * depth)));
   return call.changed(OK);
 }
 
 function fraction(text: ByteString | undefined, error: string): number {
-  const value = double(text, error);
-  return value > 0 && value < 1 ? value : refuse(error);
+  const value = doubleArgumentOrFail(text, error);
+  return value > 0 && value < 1 ? value : throwBloomError(error);
 }
 
-function increment(call: Call<CountMinSketch>): Reply {
+function increment(call: BloomCommandCall<CountMinSketch>): Reply {
   call.checkArity(call.args.length % 2 === 0);
   const sketch = call.get();
   const amounts = call.args
     .filter((_, at) => at % 2 === 1)
     .map((text) =>
-      integer(
+      integerArgumentOrFail(
         text,
         'CMS: Cannot parse number',
         0,
@@ -90,10 +98,10 @@ function increment(call: Call<CountMinSketch>): Reply {
   );
 }
 
-function merge(call: Call<CountMinSketch>): Reply {
+function merge(call: BloomCommandCall<CountMinSketch>): Reply {
   const target = call.get();
   const [given, ...rest] = call.args;
-  const count = integer(
+  const count = integerArgumentOrFail(
     given,
     'CMS: invalid numkeys',
     1,
@@ -101,33 +109,38 @@ function merge(call: Call<CountMinSketch>): Reply {
     'CMS: Number of keys must be positive',
   );
   const at = indexOfWord(rest, 'weights');
-  if (at < 0 && rest.length !== count) refuse('CMS: wrong number of keys');
-  if (at >= 0 && (at !== count || rest.length !== 2 * count + 1)) refuse('CMS: wrong number of keys/weights');
+  if (at < 0 && rest.length !== count) throwBloomError('CMS: wrong number of keys');
+  if (at >= 0 && (at !== count || rest.length !== 2 * count + 1))
+    throwBloomError('CMS: wrong number of keys/weights');
   const sources = rest.slice(0, count).map((key, index) => {
-    const weight = at < 0 ? 1 : integer(rest[at + 1 + index], 'CMS: invalid weight value');
+    const weight = at < 0 ? 1 : integerArgumentOrFail(rest[at + 1 + index], 'CMS: invalid weight value');
     const sketch = call.get(key);
     if (sketch.width !== target.width || sketch.depth !== target.depth)
-      refuse('CMS: width/depth is not equal');
+      throwBloomError('CMS: width/depth is not equal');
     return { sketch, weight };
   });
   const counters = target.counters.map((_, place) => {
     const sum = sources.reduce((total, { sketch, weight }) => total + weight * sketch.counters[place]!, 0);
-    return isWithin(sum, 0, MAX_COUNT) ? sum : refuse('CMS: MERGE overflow');
+    return isWithin(sum, 0, MAX_COUNT) ? sum : throwBloomError('CMS: MERGE overflow');
   });
   const total = sources.reduce((sum, { sketch, weight }) => sum + BigInt(weight) * sketch.total, 0n);
-  if (total !== BigInt.asUintN(63, total)) refuse('CMS: MERGE overflow');
+  if (total !== BigInt.asUintN(63, total)) throwBloomError('CMS: MERGE overflow');
   target.counters.set(counters);
   target.total = total;
   return call.changed(OK);
 }
 
-const command = commandsOf({ type: CountMinSketch, category: 'cms', missing: 'CMS: key does not exist' });
+const command = commandFactoryFor({
+  type: CountMinSketch,
+  category: 'cms',
+  missing: 'CMS: key does not exist',
+});
 
 export const sketchCommands = [
   command('cms.initbydim', 4, 'create', 'Creates a sketch of a given width and depth.', (call) =>
     create(call, () => [
-      integer(call.args[0], 'CMS: invalid width', 1),
-      integer(call.args[1], 'CMS: invalid depth', 1),
+      integerArgumentOrFail(call.args[0], 'CMS: invalid width', 1),
+      integerArgumentOrFail(call.args[1], 'CMS: invalid depth', 1),
     ]),
   ),
   command('cms.initbyprob', 4, 'create', 'Creates a sketch for a given error and probability.', (call) =>
@@ -144,6 +157,6 @@ export const sketchCommands = [
   command('cms.merge', -4, 'write', 'Stores the weighted sum of sketches.', merge),
   command('cms.info', 2, 'rank', 'Describes a sketch.', (call) => {
     const { width, depth, total } = call.get();
-    return info({ width, depth, count: total });
+    return infoMapReply({ width, depth, count: total });
   }),
 ];

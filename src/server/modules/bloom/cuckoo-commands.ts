@@ -2,13 +2,21 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import { OK, type Reply } from '../../resp/reply.js';
 import { loadChunk, scanDump } from './chunks.js';
-import { CuckooFilter, cuckooFromHeader, type Options, powerOfTwo } from './cuckoo-filter.js';
-import { type Call, commandsOf, indexOfWord, info, integer, refuse, truth } from './declare.js';
+import { CuckooFilter, type CuckooOptions, cuckooFromHeader, nextPowerOfTwo } from './cuckoo-filter.js';
+import {
+  type BloomCommandCall,
+  booleanReply,
+  commandFactoryFor,
+  indexOfWord,
+  infoMapReply,
+  integerArgumentOrFail,
+  throwBloomError,
+} from './declare.js';
 import { isWithin } from './stored.js';
 
 const MAX_CAPACITY = 2 ** 30;
 
-function defaultsOf({ config }: Call<CuckooFilter>): Options {
+function defaultsOf({ config }: BloomCommandCall<CuckooFilter>): CuckooOptions {
   return {
     bucketSize: config['cf-bucket-size'],
     maxIterations: config['cf-max-iterations'],
@@ -17,24 +25,24 @@ function defaultsOf({ config }: Call<CuckooFilter>): Options {
 }
 
 function create(
-  call: Call<CuckooFilter>,
+  call: BloomCommandCall<CuckooFilter>,
   capacity = call.config['cf-initial-size'],
   settings = defaultsOf(call),
 ): CuckooFilter {
-  const buckets = powerOfTwo(Math.max(1, Math.floor(capacity / settings.bucketSize)));
-  const filter = new CuckooFilter({ ...settings, buckets, expansion: powerOfTwo(settings.expansion) });
-  return filter.grow() ? call.store(filter) : refuse("Couldn't create Cuckoo Filter");
+  const buckets = nextPowerOfTwo(Math.max(1, Math.floor(capacity / settings.bucketSize)));
+  const filter = new CuckooFilter({ ...settings, buckets, expansion: nextPowerOfTwo(settings.expansion) });
+  return filter.grow() ? call.store(filter) : throwBloomError("Couldn't create Cuckoo Filter");
 }
 
-function reserve(call: Call<CuckooFilter>): Reply {
+function reserve(call: BloomCommandCall<CuckooFilter>): Reply {
   const { args } = call;
   call.checkArity(args.length % 2 === 1);
-  const capacity = integer(args[0], 'Bad capacity');
+  const capacity = integerArgumentOrFail(args[0], 'Bad capacity');
   const option = (name: string, usual: number, min: number, max: number): number => {
     const at = indexOfWord(args, name.toLowerCase());
     return at < 0
       ? usual
-      : integer(
+      : integerArgumentOrFail(
           args[at + 1],
           `Couldn't parse ${name}`,
           min,
@@ -49,21 +57,21 @@ function reserve(call: Call<CuckooFilter>): Reply {
     expansion: option('EXPANSION', defaults.expansion, 0, 32_768),
   };
   if (!isWithin(capacity, 2 * settings.bucketSize, MAX_CAPACITY))
-    refuse(`Capacity must be in the range [2 * BUCKETSIZE, ${MAX_CAPACITY}]`);
-  if (call.find() !== null) refuse('ERR item exists');
+    throwBloomError(`Capacity must be in the range [2 * BUCKETSIZE, ${MAX_CAPACITY}]`);
+  if (call.find() !== null) throwBloomError('ERR item exists');
   create(call, capacity, settings);
   return call.changed(OK);
 }
 
-function add(call: Call<CuckooFilter>, onlyNew: boolean): Reply {
+function add(call: BloomCommandCall<CuckooFilter>, onlyNew: boolean): Reply {
   const [filter, item = ''] = [call.find() ?? create(call), call.args[0]];
-  if (onlyNew && filter.occurrences(item) > 0) return call.changed(truth(false));
+  if (onlyNew && filter.occurrences(item) > 0) return call.changed(booleanReply(false));
   return filter.add(item, call.config['cf-max-expansions'])
-    ? call.changed(truth(true))
-    : refuse('Filter is full');
+    ? call.changed(booleanReply(true))
+    : throwBloomError('Filter is full');
 }
 
-function insert(call: Call<CuckooFilter>, onlyNew: boolean): Reply {
+function insert(call: BloomCommandCall<CuckooFilter>, onlyNew: boolean): Reply {
   const { args } = call;
   let [at, creates] = [0, true];
   let capacity: number | undefined;
@@ -75,14 +83,14 @@ function insert(call: Call<CuckooFilter>, onlyNew: boolean): Reply {
   for (let word = next().toLowerCase(); word[0] !== 'i'; word = next().toLowerCase()) {
     if (word[0] === 'n') creates = false;
     else if (word[0] === 'c')
-      capacity = integer(
+      capacity = integerArgumentOrFail(
         next(),
         'Bad capacity',
         2 * call.config['cf-bucket-size'],
         MAX_CAPACITY,
         `Capacity must be in the range [cf-bucket-size * 2, ${MAX_CAPACITY}]`,
       );
-    else refuse('Unknown argument received');
+    else throwBloomError('Unknown argument received');
   }
   call.checkArity(at < args.length);
   const filter = creates ? (call.find() ?? create(call, capacity)) : call.get();
@@ -96,16 +104,18 @@ function insert(call: Call<CuckooFilter>, onlyNew: boolean): Reply {
           : -1,
     );
   return call.changed(
-    onlyNew || call.context.session.protocol === 2 ? results : results.map((result) => truth(result === 1)),
+    onlyNew || call.context.session.protocol === 2
+      ? results
+      : results.map((result) => booleanReply(result === 1)),
   );
 }
 
-function test(call: Call<CuckooFilter>): Reply[] {
+function test(call: BloomCommandCall<CuckooFilter>): Reply[] {
   const filter = call.peek();
-  return call.args.map((item) => truth((filter?.occurrences(item) ?? 0) > 0));
+  return call.args.map((item) => booleanReply((filter?.occurrences(item) ?? 0) > 0));
 }
 
-const command = commandsOf({ type: CuckooFilter, category: 'cuckoo', missing: 'ERR not found' });
+const command = commandFactoryFor({ type: CuckooFilter, category: 'cuckoo', missing: 'ERR not found' });
 
 export const cuckooCommands = [
   command('cf.reserve', -3, 'create', 'Creates a cuckoo filter.', reserve),
@@ -123,15 +133,15 @@ export const cuckooCommands = [
     (call) => call.peek()?.occurrences(call.args[0]!) ?? 0,
   ),
   command('cf.del', 3, 'remove', 'Deletes one occurrence of an item.', (call) =>
-    call.changed(truth((call.peek() ?? refuse('Not found')).delete(call.args[0]!))),
+    call.changed(booleanReply((call.peek() ?? throwBloomError('Not found')).delete(call.args[0]!))),
   ),
   command('cf.compact', -1, 'test', 'Merges the layers of a filter.', (call) => {
-    (call.peek() ?? refuse('Cuckoo filter was not found')).compact();
+    (call.peek() ?? throwBloomError('Cuckoo filter was not found')).compact();
     return call.changed(OK);
   }),
   command('cf.info', 2, 'info', 'Describes a cuckoo filter.', (call) => {
     const { bytes, layers, count, deletions, settings } = call.get();
-    return info({
+    return infoMapReply({
       Size: bytes,
       'Number of buckets': settings.buckets,
       'Number of filters': layers.length,
@@ -148,7 +158,7 @@ export const cuckooCommands = [
     return `bktsize:${bucketSize} buckets:${buckets} items:${count} deletes:${deletions} filters:${layers.length} max_iterations:${maxIterations} expansion:${expansion}`;
   }),
   command('cf.scandump', 3, 'test', 'Reads a chunk of a filter.', (call) => {
-    const position = integer(call.args[0], 'Invalid position', 0);
+    const position = integerArgumentOrFail(call.args[0], 'Invalid position', 0);
     const filter = call.get();
     return filter.count === 0 ? [0, null] : scanDump(filter, position, null);
   }),

@@ -3,10 +3,10 @@ import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { murmurHash64 } from '../../structures/murmur-hash.js';
 import { HeaderFormat } from './chunks.js';
-import { checkStored, isWithin, MAX_BYTES, readBytes, storedType } from './stored.js';
+import { assertValidRdbValue, defineModuleType, isWithin, MAX_BYTES, readBytes } from './stored.js';
 
-export type Options = Readonly<Record<'bucketSize' | 'maxIterations' | 'expansion', number>>;
-type Settings = Options & { readonly buckets: number };
+export type CuckooOptions = Readonly<Record<'bucketSize' | 'maxIterations' | 'expansion', number>>;
+type Settings = CuckooOptions & { readonly buckets: number };
 /** A fingerprint from 1 to 255 (0 marks a free place), and a hash that selects one of its two buckets. */
 type Entry = readonly [fingerprint: number, hash: number];
 type Layer = { readonly data: Uint8Array };
@@ -22,7 +22,7 @@ const HEADER = new HeaderFormat({
   expansion: 2,
 });
 
-export function powerOfTwo(atLeast: number): number {
+export function nextPowerOfTwo(atLeast: number): number {
   return 2 ** Math.ceil(Math.log2(atLeast));
 }
 
@@ -36,7 +36,7 @@ function otherHash([fingerprint, hash]: Entry): number {
   return hash ^ Math.imul(fingerprint, 0x5bd1e995);
 }
 
-export const cuckooType: ModuleType = storedType('MBbloomCF', 4, (fields) => {
+export const cuckooType: ModuleType = defineModuleType('MBbloomCF', 4, (fields) => {
   const header = {
     layers: fields.count(),
     buckets: fields.number(),
@@ -52,11 +52,13 @@ export const cuckooType: ModuleType = storedType('MBbloomCF', 4, (fields) => {
 function storedFilter(header: ReturnType<typeof HEADER.unpack>, nextLayer?: () => Uint8Array): CuckooFilter {
   const { layers, count, deletions, ...settings } = header;
   const { buckets, bucketSize, maxIterations, expansion } = settings;
-  checkStored(layers > 0 && isWithin(count, 0) && isWithin(deletions, 0));
-  checkStored(buckets === powerOfTwo(buckets) && expansion === powerOfTwo(expansion));
-  checkStored(isWithin(bucketSize, 1, 255) && isWithin(maxIterations, 1, 65_535) && expansion <= 32_768);
+  assertValidRdbValue(layers > 0 && isWithin(count, 0) && isWithin(deletions, 0));
+  assertValidRdbValue(buckets === nextPowerOfTwo(buckets) && expansion === nextPowerOfTwo(expansion));
+  assertValidRdbValue(
+    isWithin(bucketSize, 1, 255) && isWithin(maxIterations, 1, 65_535) && expansion <= 32_768,
+  );
   const filter = new CuckooFilter(settings, count, deletions);
-  while (filter.layers.length < layers) checkStored(filter.grow(nextLayer?.()));
+  while (filter.layers.length < layers) assertValidRdbValue(filter.grow(nextLayer?.()));
   return filter;
 }
 

@@ -1,6 +1,6 @@
 /** What the commands of this module share: their declaration, key lookup and arguments. */
 import type { Command } from '../../commands/command.js';
-import type { AclCategory, CommandFlag } from '../../commands/command-facts.js';
+import type { AclCategory, CommandFlag } from '../../commands/command-metadata.js';
 import type { CommandContext } from '../../commands/context.js';
 import { oneKey } from '../../commands/key-specs.js';
 import { moduleCategory } from '../../commands/known-module.js';
@@ -16,11 +16,11 @@ import type { BloomConfig } from './directives.js';
 /** Ends a command with an error reply. */
 class Refusal extends Error {}
 
-export function refuse(message: string): never {
+export function throwBloomError(message: string): never {
   throw new Refusal(message);
 }
 
-export class Call<Value extends ModuleValue> {
+export class BloomCommandCall<Value extends ModuleValue> {
   readonly context: CommandContext;
   readonly key: ByteString;
   /** The arguments after the key. */
@@ -48,11 +48,11 @@ export class Call<Value extends ModuleValue> {
 
   find(key = this.key): Value | null {
     const value = this.peek(key);
-    return value === undefined ? refuse(WRONG_TYPE.text) : value;
+    return value === undefined ? throwBloomError(WRONG_TYPE.text) : value;
   }
 
   get(key = this.key): Value {
-    return this.find(key) ?? refuse(this.#family.missing);
+    return this.find(key) ?? throwBloomError(this.#family.missing);
   }
 
   store(value: Value): Value {
@@ -66,7 +66,7 @@ export class Call<Value extends ModuleValue> {
   }
 
   checkArity(isValid: boolean): void {
-    if (!isValid) refuse(wrongArity(this.context.command.fullName).text);
+    if (!isValid) throwBloomError(wrongArity(this.context.command.fullName).text);
   }
 }
 
@@ -88,13 +88,13 @@ const ACCESS = {
   info: [['readonly', 'fast'], ['fast']],
 } as const satisfies Record<string, readonly [readonly CommandFlag[], readonly AclCategory[]]>;
 
-export function commandsOf<Value extends ModuleValue>(family: Family<Value>) {
+export function commandFactoryFor<Value extends ModuleValue>(family: Family<Value>) {
   return (
     name: string,
     arity: number,
     access: keyof typeof ACCESS,
     summary: string,
-    run: (call: Call<Value>) => Reply,
+    run: (call: BloomCommandCall<Value>) => Reply,
   ): Command => {
     const [flags, categories] = ACCESS[access];
     const isWrite = flags[0] === 'write';
@@ -114,7 +114,7 @@ export function commandsOf<Value extends ModuleValue>(family: Family<Value>) {
       run(context, argv) {
         if (arity === -1 && argv.length !== 2) return wrongArity(name);
         try {
-          return run(new Call(family, context, argv));
+          return run(new BloomCommandCall(family, context, argv));
         } catch (error) {
           if (error instanceof Refusal) return new ErrorReply(error.message);
           throw error;
@@ -124,30 +124,30 @@ export function commandsOf<Value extends ModuleValue>(family: Family<Value>) {
   };
 }
 
-export function integer(
+export function integerArgumentOrFail(
   text: ByteString | undefined,
   error: string,
   min = Number.NEGATIVE_INFINITY,
   max = Number.POSITIVE_INFINITY,
   rangeError = error,
 ): number {
-  const value = Number(parseInteger(text ?? '') ?? refuse(error));
-  return value >= min && value <= max ? value : refuse(rangeError);
+  const value = Number(parseInteger(text ?? '') ?? throwBloomError(error));
+  return value >= min && value <= max ? value : throwBloomError(rangeError);
 }
 
-export function double(text: ByteString | undefined, error: string): number {
-  return parseDouble(text ?? '') ?? refuse(error);
+export function doubleArgumentOrFail(text: ByteString | undefined, error: string): number {
+  return parseDouble(text ?? '') ?? throwBloomError(error);
 }
 
 export function indexOfWord(args: readonly ByteString[], word: string): number {
   return args.findIndex((arg) => arg.toLowerCase() === word);
 }
 
-export function truth(value: boolean): Reply {
+export function booleanReply(value: boolean): Reply {
   return value ? TRUE : FALSE;
 }
 
-export function info(fields: Readonly<Record<string, Reply>>): Reply {
+export function infoMapReply(fields: Readonly<Record<string, Reply>>): Reply {
   return new MapReply(
     Object.entries(fields).flatMap(([name, value]): Reply[] => [new SimpleString(name), value]),
   );

@@ -2,7 +2,7 @@
 // https://redis.io/docs/latest/develop/data-types/probabilistic/configuration/
 
 import { type Directive, directiveTable, type ValueOf } from '../../config/directive.js';
-import { integer } from '../../config/number-directives.js';
+import { integerDirective } from '../../config/number-directives.js';
 import { parseDouble } from '../../resp/double.js';
 
 const MAX_CAPACITY = 2 ** 30;
@@ -22,13 +22,13 @@ const errorRate: Directive<number> = {
 
 export const BLOOM_DIRECTIVES = directiveTable({
   'bf-error-rate': errorRate,
-  'bf-initial-size': integer(100, 1, MAX_CAPACITY),
-  'bf-expansion-factor': integer(2, 0, 32_768),
-  'cf-initial-size': integer(1024, 2, MAX_CAPACITY),
-  'cf-bucket-size': integer(2, 1, 255),
-  'cf-max-iterations': integer(20, 1, 65_535),
-  'cf-expansion-factor': integer(1, 0, 32_768),
-  'cf-max-expansions': integer(32, 1, 65_536),
+  'bf-initial-size': integerDirective(100, 1, MAX_CAPACITY),
+  'bf-expansion-factor': integerDirective(2, 0, 32_768),
+  'cf-initial-size': integerDirective(1024, 2, MAX_CAPACITY),
+  'cf-bucket-size': integerDirective(2, 1, 255),
+  'cf-max-iterations': integerDirective(20, 1, 65_535),
+  'cf-expansion-factor': integerDirective(1, 0, 32_768),
+  'cf-max-expansions': integerDirective(32, 1, 65_536),
 });
 
 export type BloomConfig = {

@@ -5,7 +5,7 @@ import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 /** The most bytes that one filter or sketch may allocate. */
 export const MAX_BYTES = 256 * 2 ** 20;
 
-export function checkStored(isValid: boolean): void {
+export function assertValidRdbValue(isValid: boolean): void {
   if (!isValid) throw new RdbFormatError('Broken module data');
 }
 
@@ -13,7 +13,7 @@ export function checkStored(isValid: boolean): void {
  * Declares a value type that loads only the encoding version that Redis 8.8 writes, because we do not know the layout
  * and hash function of other versions.
  */
-export function storedType(
+export function defineModuleType(
   name: string,
   encodingVersion: number,
   read: (fields: ModuleReader) => ModuleValue,
@@ -33,13 +33,13 @@ export function isWithin(value: number, min: number, max = Number.MAX_SAFE_INTEG
   return Number.isInteger(value) && value >= min && value <= max;
 }
 
-export function bytesOf(counters: Uint32Array): Uint8Array {
+export function bytesOfCounters(counters: Uint32Array): Uint8Array {
   return new Uint8Array(counters.buffer);
 }
 
 export function readBytes(fields: ModuleReader, length: number): Uint8Array<ArrayBuffer> {
   const bytes = fields.bytes();
-  checkStored(length > 0 && bytes.length === length);
+  assertValidRdbValue(length > 0 && bytes.length === length);
   return new Uint8Array(bytes);
 }
 

@@ -2,7 +2,15 @@
 import { keysByCount, oneKey } from '../../commands/key-specs.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { DoubleReply, OK, type Reply } from '../../resp/reply.js';
-import { type Call, commandsOf, double, indexOfWord, info, integer, refuse } from './declare.js';
+import {
+  type BloomCommandCall,
+  commandFactoryFor,
+  doubleArgumentOrFail,
+  indexOfWord,
+  infoMapReply,
+  integerArgumentOrFail,
+  throwBloomError,
+} from './declare.js';
 import { MAX_BYTES } from './stored.js';
 import { TDigest, weightOf } from './t-digest.js';
 
@@ -10,39 +18,41 @@ const problem = (text: string): string => `ERR T-Digest: ${text}`;
 const unparsed = (name: string): string => problem(`error parsing ${name}`);
 
 function compressionOf(text: ByteString | undefined): number {
-  const value = integer(
+  const value = integerArgumentOrFail(
     text,
     unparsed('compression parameter'),
     1,
     Number.POSITIVE_INFINITY,
     problem('compression parameter needs to be a positive integer'),
   );
-  return 96 * value > MAX_BYTES ? refuse(problem('allocation failed')) : value;
+  return 96 * value > MAX_BYTES ? throwBloomError(problem('allocation failed')) : value;
 }
 
-function create(call: Call<TDigest>): Reply {
+function create(call: BloomCommandCall<TDigest>): Reply {
   const [word, compression = '100'] = call.args;
   call.checkArity(call.args.length === 0 || call.args.length === 2);
-  if (call.find() !== null) refuse(problem('key already exists'));
-  if (word !== undefined && word.toLowerCase() !== 'compression') refuse(problem('wrong keyword'));
+  if (call.find() !== null) throwBloomError(problem('key already exists'));
+  if (word !== undefined && word.toLowerCase() !== 'compression') throwBloomError(problem('wrong keyword'));
   call.store(new TDigest(compressionOf(compression)));
   return call.changed(OK);
 }
 
-function add(call: Call<TDigest>): Reply {
+function add(call: BloomCommandCall<TDigest>): Reply {
   const digest = call.get();
   const values = call.args.map((text) => {
-    const value = double(text, unparsed('val parameter'));
-    return Number.isFinite(value) ? value : refuse(problem('val parameter needs to be a finite number'));
+    const value = doubleArgumentOrFail(text, unparsed('val parameter'));
+    return Number.isFinite(value)
+      ? value
+      : throwBloomError(problem('val parameter needs to be a finite number'));
   });
   for (const value of values) digest.add(value);
   return call.changed(OK);
 }
 
-function merge(call: Call<TDigest>): Reply {
+function merge(call: BloomCommandCall<TDigest>): Reply {
   const target = call.find();
   const [given, ...rest] = call.args;
-  const count = integer(
+  const count = integerArgumentOrFail(
     given,
     unparsed('numkeys'),
     1,
@@ -55,7 +65,7 @@ function merge(call: Call<TDigest>): Reply {
   call.checkArity(at < 0 || at + 1 < options.length);
   const compression = at < 0 ? undefined : compressionOf(options[at + 1]);
   const overrides = indexOfWord(options, 'override') >= 0;
-  if (options.length > 0 && at < 0 && !overrides) refuse(problem('wrong keyword'));
+  if (options.length > 0 && at < 0 && !overrides) throwBloomError(problem('wrong keyword'));
   const sources = rest.slice(0, count).map((key) => call.get(key));
   const kept = overrides || target === null ? [] : [target];
   const result = new TDigest(
@@ -64,7 +74,7 @@ function merge(call: Call<TDigest>): Reply {
       sources.reduce((most, each) => Math.max(most, each.compression), 0),
   );
   if ([...kept, ...sources].reduce((sum, each) => sum + each.observations, 0) > Number.MAX_SAFE_INTEGER)
-    refuse(problem('overflow detected'));
+    throwBloomError(problem('overflow detected'));
   for (const source of [...kept, ...sources]) {
     result.compress();
     for (const [mean, weight] of [...source.compress().merged, ...source.unmerged]) result.add(mean, weight);
@@ -77,7 +87,7 @@ function merge(call: Call<TDigest>): Reply {
 
 /** Builds a command that parses all its arguments first, and then returns an estimate for each. */
 function estimates(parse: (text: ByteString) => number, estimate: (digest: TDigest, value: number) => Reply) {
-  return (call: Call<TDigest>): Reply => {
+  return (call: BloomCommandCall<TDigest>): Reply => {
     const digest = call.get();
     return call.args.map(parse).map((value) => estimate(digest, value));
   };
@@ -85,7 +95,7 @@ function estimates(parse: (text: ByteString) => number, estimate: (digest: TDige
 
 function ranks(isReverse: boolean) {
   return estimates(
-    (text) => double(text, unparsed('value')),
+    (text) => doubleArgumentOrFail(text, unparsed('value')),
     (digest, value) => {
       const total = digest.observations;
       if (total === 0) return -2;
@@ -103,7 +113,13 @@ function ranks(isReverse: boolean) {
 function valuesByRank(isReverse: boolean) {
   return estimates(
     (text) =>
-      integer(text, unparsed('rank'), 0, Number.POSITIVE_INFINITY, problem('rank needs to be non negative')),
+      integerArgumentOrFail(
+        text,
+        unparsed('rank'),
+        0,
+        Number.POSITIVE_INFINITY,
+        problem('rank needs to be non negative'),
+      ),
     (digest, rank) => {
       const total = digest.observations;
       if (total === 0) return new DoubleReply(Number.NaN);
@@ -116,17 +132,17 @@ function valuesByRank(isReverse: boolean) {
 }
 
 function quantileOf(text: ByteString): number {
-  const share = double(text, unparsed('quantile'));
-  return share >= 0 && share <= 1 ? share : refuse(problem('quantile should be in [0,1]'));
+  const share = doubleArgumentOrFail(text, unparsed('quantile'));
+  return share >= 0 && share <= 1 ? share : throwBloomError(problem('quantile should be in [0,1]'));
 }
 
-function trimmedMean(call: Call<TDigest>): Reply {
+function trimmedMean(call: BloomCommandCall<TDigest>): Reply {
   const digest = call.get();
-  const low = double(call.args[0], unparsed('low_cut_percentile'));
-  const high = double(call.args[1], unparsed('high_cut_percentile'));
+  const low = doubleArgumentOrFail(call.args[0], unparsed('low_cut_percentile'));
+  const high = doubleArgumentOrFail(call.args[1], unparsed('high_cut_percentile'));
   if (Math.min(low, high) < 0 || Math.max(low, high) > 1)
-    refuse(problem('low_cut_percentile and high_cut_percentile should be in [0,1]'));
-  if (low >= high) refuse(problem('low_cut_percentile should be lower than high_cut_percentile'));
+    throwBloomError(problem('low_cut_percentile and high_cut_percentile should be in [0,1]'));
+  if (low >= high) throwBloomError(problem('low_cut_percentile should be lower than high_cut_percentile'));
   return new DoubleReply(digest.trimmedMean(low, high));
 }
 
@@ -134,7 +150,11 @@ function extreme(digest: TDigest, which: 'min' | 'max'): Reply {
   return new DoubleReply(digest.observations === 0 ? Number.NaN : digest[which]);
 }
 
-const command = commandsOf({ type: TDigest, category: 'tdigest', missing: problem('key does not exist') });
+const command = commandFactoryFor({
+  type: TDigest,
+  category: 'tdigest',
+  missing: problem('key does not exist'),
+});
 
 export const tDigestCommands = [
   command('tdigest.create', -2, 'create', 'Creates a t-digest.', create),
@@ -165,7 +185,7 @@ export const tDigestCommands = [
     'rank',
     'Estimates the share of observations below each value.',
     estimates(
-      (text) => double(text, unparsed('cdf')),
+      (text) => doubleArgumentOrFail(text, unparsed('cdf')),
       (digest, value) => new DoubleReply(digest.weightBelow(value) / digest.observations),
     ),
   ),
@@ -176,7 +196,7 @@ export const tDigestCommands = [
   command('tdigest.trimmed_mean', 4, 'read', 'Estimates the mean between two quantiles.', trimmedMean),
   command('tdigest.info', 2, 'rank', 'Describes a t-digest.', (call) => {
     const { compression, capacity, merged, unmerged, observations, compressions, bytes } = call.get();
-    return info({
+    return infoMapReply({
       Compression: compression,
       Capacity: capacity,
       'Merged nodes': merged.length,

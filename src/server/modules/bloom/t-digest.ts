@@ -1,10 +1,10 @@
 /** A merging t-digest (Dunning and Ertl, https://arxiv.org/abs/1902.04023), with the RDB format of Redis. */
 import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/values/module-value.js';
-import { checkStored, storedType } from './stored.js';
+import { assertValidRdbValue, defineModuleType } from './stored.js';
 
 type Centroid = readonly [mean: number, weight: number];
 
-export const tDigestType: ModuleType = storedType('TDIS-TYPE', 0, (fields) => {
+export const tDigestType: ModuleType = defineModuleType('TDIS-TYPE', 0, (fields) => {
   const digest = new TDigest(fields.double());
   [digest.min, digest.max] = [fields.double(), fields.double()];
   fields.number();
@@ -16,10 +16,10 @@ export const tDigestType: ModuleType = storedType('TDIS-TYPE', 0, (fields) => {
   digest.compressions = compressions;
   // Redis leaves a single observation unmerged, and stores it only as the minimum and maximum.
   if (count === 0 && unmerged === 1) digest.unmerged = [[digest.min, unmergedWeight]];
-  checkStored(
+  assertValidRdbValue(
     unmerged === digest.unmerged.length && Number.isSafeInteger(digest.compression) && digest.compression > 0,
   );
-  checkStored(
+  assertValidRdbValue(
     [...digest.merged, ...digest.unmerged].every(
       ([mean, weight]) => Number.isFinite(mean) && Number.isSafeInteger(weight) && weight > 0,
     ),

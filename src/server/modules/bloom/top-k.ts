@@ -4,8 +4,23 @@ import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
 import { DoubleReply, ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import { murmurHash32 } from '../../structures/murmur-hash.js';
-import { type Call, commandsOf, double, info, integer, refuse, truth } from './declare.js';
-import { bytesOf, checkStored, isWithin, MAX_BYTES, readCounters, storedType } from './stored.js';
+import {
+  type BloomCommandCall,
+  booleanReply,
+  commandFactoryFor,
+  doubleArgumentOrFail,
+  infoMapReply,
+  integerArgumentOrFail,
+  throwBloomError,
+} from './declare.js';
+import {
+  assertValidRdbValue,
+  bytesOfCounters,
+  defineModuleType,
+  isWithin,
+  MAX_BYTES,
+  readCounters,
+} from './stored.js';
 import { TopKHeap } from './top-k-heap.js';
 
 const BAD_DECAY = "TopK: invalid decay value. must be '<= 1' & '> 0'";
@@ -20,19 +35,19 @@ const ENTRY = { words: 6, fingerprint: 0, length: 1, pointer: 2, count: 4 } as c
 
 type Shape = Readonly<Record<'k' | 'width' | 'depth' | 'decay', number>>;
 
-export const topKType: ModuleType = storedType('TopK-TYPE', 0, (fields) => {
+export const topKType: ModuleType = defineModuleType('TopK-TYPE', 0, (fields) => {
   const shape = {
     k: fields.number(),
     width: fields.number(),
     depth: fields.number(),
     decay: fields.double(),
   };
-  checkStored(shape.k > 0 && shape.decay > 0 && shape.decay <= 1);
+  assertValidRdbValue(shape.k > 0 && shape.decay > 0 && shape.decay <= 1);
   const cells = readCounters(fields, 2 * shape.width * shape.depth);
   const heap = readCounters(fields, ENTRY.words * shape.k);
   const top = Array.from({ length: shape.k }, (_, place) => {
     const item = fields.string();
-    checkStored(item.endsWith('\0'));
+    assertValidRdbValue(item.endsWith('\0'));
     return [item.slice(0, -1), heap[ENTRY.words * place + ENTRY.count]!] as const;
   });
   const last = top.findLastIndex(([, count]) => count > 0);
@@ -100,7 +115,7 @@ class TopK extends ModuleValue {
     const { k, width, depth, decay } = this.shape;
     for (const number of [k, width, depth]) fields.number(number);
     fields.double(decay);
-    fields.bytes(bytesOf(this.#cells));
+    fields.bytes(bytesOfCounters(this.#cells));
     const { entries } = this.top;
     const heap = new Uint32Array(ENTRY.words * k);
     const last = entries.findLastIndex(([, count]) => count > 0);
@@ -112,29 +127,29 @@ class TopK extends ModuleValue {
       heap[at + ENTRY.pointer] = place === last ? this.#draws : 0;
       heap[at + ENTRY.count] = count;
     }
-    fields.bytes(bytesOf(heap));
+    fields.bytes(bytesOfCounters(heap));
     for (const [item] of entries) fields.string(`${item}\0`);
   }
 }
 
-function reserve(call: Call<TopK>): Reply {
+function reserve(call: BloomCommandCall<TopK>): Reply {
   call.checkArity(call.args.length === 1 || call.args.length === 4);
-  if (call.peek() !== null) refuse('TopK: key already exists');
+  if (call.peek() !== null) throwBloomError('TopK: key already exists');
   const [k, width = '8', depth = '7', decay = '0.9'] = call.args;
   const shape = {
-    k: integer(k, 'TopK: invalid k', 1),
-    width: integer(width, 'TopK: invalid width', 1),
-    depth: integer(depth, 'TopK: invalid depth', 1),
-    decay: double(decay, BAD_DECAY),
+    k: integerArgumentOrFail(k, 'TopK: invalid k', 1),
+    width: integerArgumentOrFail(width, 'TopK: invalid width', 1),
+    depth: integerArgumentOrFail(depth, 'TopK: invalid depth', 1),
+    decay: doubleArgumentOrFail(decay, BAD_DECAY),
   };
-  if (shape.decay <= 0 || shape.decay > 1) refuse(BAD_DECAY);
+  if (shape.decay <= 0 || shape.decay > 1) throwBloomError(BAD_DECAY);
   if (24 * shape.k + 8 * shape.width * shape.depth > MAX_BYTES)
-    refuse('TopK: Insufficient memory to create topk data structure');
+    throwBloomError('TopK: Insufficient memory to create topk data structure');
   call.store(new TopK(shape, new Uint32Array(2 * shape.width * shape.depth)));
   return call.changed(OK);
 }
 
-function increment(call: Call<TopK>): Reply {
+function increment(call: BloomCommandCall<TopK>): Reply {
   const { args } = call;
   call.checkArity(args.length % 2 === 0);
   const list = call.get();
@@ -147,12 +162,12 @@ function increment(call: Call<TopK>): Reply {
   return call.changed(replies);
 }
 
-function forEachItem(call: Call<TopK>, reply: (list: TopK, item: ByteString) => Reply): Reply {
+function forEachItem(call: BloomCommandCall<TopK>, reply: (list: TopK, item: ByteString) => Reply): Reply {
   const list = call.get();
   return call.args.map((item) => reply(list, item));
 }
 
-const command = commandsOf({ type: TopK, category: 'topk', missing: 'TopK: key does not exist' });
+const command = commandFactoryFor({ type: TopK, category: 'topk', missing: 'TopK: key does not exist' });
 
 export const topKCommands = [
   command('topk.reserve', -3, 'create', 'Creates a Top-K list.', reserve),
@@ -161,7 +176,7 @@ export const topKCommands = [
   ),
   command('topk.incrby', -4, 'write', 'Increases the counts of items.', increment),
   command('topk.query', -3, 'read', 'Tests whether items are in the list.', (call) =>
-    forEachItem(call, (list, item) => truth(list.top.has(item))),
+    forEachItem(call, (list, item) => booleanReply(list.top.has(item))),
   ),
   command('topk.count', -3, 'read', 'Estimates the counts of items.', (call) =>
     forEachItem(call, (list, item) => list.count(item)),
@@ -169,12 +184,13 @@ export const topKCommands = [
   command('topk.list', -2, 'read', 'Lists the most frequent items.', (call) => {
     call.checkArity(call.args.length <= 1);
     const [option] = call.args;
-    if (option !== undefined && option.toLowerCase() !== 'withcount') refuse('WITHCOUNT keyword expected');
+    if (option !== undefined && option.toLowerCase() !== 'withcount')
+      throwBloomError('WITHCOUNT keyword expected');
     const sorted = call.get().top.sorted();
     return option === undefined ? sorted.map(([item]) => item) : sorted.flat();
   }),
   command('topk.info', 2, 'rank', 'Describes a Top-K list.', (call) => {
     const { shape } = call.get();
-    return info({ ...shape, decay: new DoubleReply(shape.decay) });
+    return infoMapReply({ ...shape, decay: new DoubleReply(shape.decay) });
   }),
 ];

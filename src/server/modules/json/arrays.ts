@@ -2,11 +2,18 @@
 import type { CommandContext } from '../../commands/context.js';
 import { toLowerAscii } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
-import { fail, NO_ARRAY } from './errors.js';
-import { type Argv, byPathSyntax, failArity, integerArgument, updateMatches, utf8 } from './lookup.js';
-import { parseJson } from './parse-json.js';
-import { isLegacy } from './parse-path.js';
-import { inFormat, parseReplyFormat } from './replies.js';
+import { NO_ARRAY, throwJsonError } from './errors.js';
+import {
+  type Argv,
+  failArity,
+  integerArgument,
+  requireUtf8,
+  resultsForPathSyntax,
+  updateMatches,
+} from './lookup.js';
+import { parseJsonDocument } from './parse-json.js';
+import { isLegacyPath } from './parse-path.js';
+import { parseReplyFormat, replyInFormat } from './replies.js';
 import { clone, isArray } from './tree.js';
 
 const ON_ARRAYS = { accepts: isArray, noMatch: NO_ARRAY };
@@ -19,7 +26,7 @@ function insert(
   index: number | null,
   texts: Argv,
 ): Reply {
-  const values = texts.map((text) => parseJson(utf8(text)));
+  const values = texts.map((text) => parseJsonDocument(requireUtf8(text)));
   const lengths = updateMatches(context, key!, path!, {
     ...ON_ARRAYS,
     event,
@@ -28,12 +35,12 @@ function insert(
     change(array) {
       const { length } = array.items;
       const at = index === null ? length : index < 0 ? length + index : index;
-      if (at < 0 || at > length) fail('ERR index out of bounds');
+      if (at < 0 || at > length) throwJsonError('ERR index out of bounds');
       array.insert(at, values.map(clone));
       return array.items.length;
     },
   });
-  return byPathSyntax(path!, lengths);
+  return resultsForPathSyntax(path!, lengths);
 }
 
 export function arrappend(context: CommandContext, argv: Argv): Reply {
@@ -49,7 +56,8 @@ export function arrpop(context: CommandContext, [, key, ...rest]: Argv): Reply {
   const hasFormat = rest.length > 1 && toLowerAscii(rest[0]!) === 'format';
   const format = hasFormat ? parseReplyFormat(context, rest[1]!, 'string') : 'strings';
   const [path = '.', indexText = ''] = rest.slice(hasFormat ? 2 : 0);
-  if (format !== 'strings' && isLegacy(path)) fail('Legacy paths are supported only with FORMAT STRINGS');
+  if (format !== 'strings' && isLegacyPath(path))
+    throwJsonError('Legacy paths are supported only with FORMAT STRINGS');
   // If the index is not an integer, Redis uses the default of -1.
   const index = /^[+-]?\d+$/.test(indexText) ? Number(indexText) : -1;
   const popped = updateMatches(context, key!, path, {
@@ -60,12 +68,12 @@ export function arrpop(context: CommandContext, [, key, ...rest]: Argv): Reply {
       const { length } = array.items;
       if (length === 0) return undefined;
       const at = index < 0 ? Math.max(length + index, 0) : Math.min(index, length - 1);
-      const reply = inFormat(array.items[at]!, format);
+      const reply = replyInFormat(array.items[at]!, format);
       array.remove(at, 1);
       return reply;
     },
   });
-  return byPathSyntax(path, popped);
+  return resultsForPathSyntax(path, popped);
 }
 
 export function arrtrim(context: CommandContext, [, key, path, from, to]: Argv): Reply {
@@ -83,5 +91,5 @@ export function arrtrim(context: CommandContext, [, key, path, from, to]: Argv):
       return array.items.length;
     },
   });
-  return byPathSyntax(path!, lengths);
+  return resultsForPathSyntax(path!, lengths);
 }

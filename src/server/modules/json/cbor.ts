@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { asBuffer, type ByteString } from '../../resp/byte-string.js';
 import { type FloatFormat, fromHalfBits, roundTo, toHalfBits } from './floats.js';
-import { MAX_DEPTH, MAX_DOCUMENT_BYTES } from './limits.js';
+import { MAX_DOCUMENT_BYTES, MAX_JSON_DEPTH } from './limits.js';
 import { isArray, isObject, type Json, JsonArray, JsonObject, MIN_INTEGER, sizeOf } from './tree.js';
 
 const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5, tag: 6, simple: 7 } as const;
@@ -221,7 +221,7 @@ export function decodeCbor(input: Uint8Array): Json {
     const argument = argumentOf(head);
     if (major === MAJOR.unsigned) return argument;
     if (major === MAJOR.negative) return -1n - argument >= MIN_INTEGER ? -1n - argument : broken();
-    if (depth > MAX_DEPTH || major === MAJOR.bytes) broken();
+    if (depth > MAX_JSON_DEPTH || major === MAJOR.bytes) broken();
     if (major === MAJOR.tag) return typedArray(Number(argument), head === BF16_HEAD);
     const container = major === MAJOR.array ? new JsonArray() : new JsonObject();
     for (let left = Number(argument); left > 0; left--) {

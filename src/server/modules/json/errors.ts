@@ -10,11 +10,11 @@ export const NO_ARRAY = `${NO_PATH} or not an array`;
 export const NO_OBJECT = `${NO_PATH} or not an object`;
 export const NOT_AT_ROOT = 'ERR new objects must be created at the root';
 export const BAD_OBJECT_TYPE = 'ERR bad object type';
-export const SYNTAX = 'ERR syntax error';
+export const JSON_SYNTAX_ERROR = 'ERR syntax error';
 
 export const wrongPathType = (expected: string): string =>
   `WRONGTYPE wrong type of path value - expected ${expected}`;
 
-export function fail(message: string): never {
+export function throwJsonError(message: string): never {
   throw new JsonError(message);
 }

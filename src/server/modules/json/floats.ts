@@ -21,7 +21,7 @@ export function roundTo(format: FloatFormat, value: number): number {
 }
 
 /** The narrowest format that holds `value` exactly, and everything that `current` holds. */
-export function widened(current: FloatFormat | null, value: number): FloatFormat {
+export function widenFormatFor(current: FloatFormat | null, value: number): FloatFormat {
   if (current === 'fp64') return current;
   const candidates = current === null ? FLOAT_FORMATS : ([current, 'fp32', 'fp64'] as const);
   return candidates.find((format) => roundTo(format, value) === value) ?? 'fp64';

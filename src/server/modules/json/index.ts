@@ -7,10 +7,21 @@ import { ErrorReply } from '../../resp/reply.js';
 import { arrappend, arrinsert, arrpop, arrtrim } from './arrays.js';
 import { JsonError } from './errors.js';
 import { jsonType } from './json-value.js';
-import { arrindex, arrlen, debug, get, mget, objkeys, objlen, resp, strlen, type } from './read.js';
-import { clear, del } from './remove.js';
+import {
+  arrindex,
+  arrlen,
+  jsonDebug,
+  jsonGet,
+  jsonMget,
+  jsonResp,
+  jsonStrlen,
+  jsonTypeCommand,
+  objkeys,
+  objlen,
+} from './read.js';
+import { jsonClear, jsonDel } from './remove.js';
 import { numincrby, nummultby, numpowby, strappend, toggle } from './scalars.js';
-import { merge, mset, set } from './set.js';
+import { jsonMerge, jsonMset, jsonSet } from './set.js';
 
 type Access = Pick<Command, 'flags' | 'aclCategories' | 'keySpecs'>;
 
@@ -75,32 +86,32 @@ const ROWS: readonly Row[] = [
     'key:key#0 path start:int stop:int',
     'Trims the arrays at a path to a range.',
   ],
-  ['clear', -2, WRITES, clear, 'key:key#0 path?', 'Empties arrays and objects, and sets numbers to 0.'],
+  ['clear', -2, WRITES, jsonClear, 'key:key#0 path?', 'Empties arrays and objects, and sets numbers to 0.'],
   [
     'debug',
     -2,
     { ...READS, keySpecs: [] },
-    debug,
+    jsonDebug,
     'subcommand key? path?',
     'Reports the memory that values take.',
   ],
-  ['del', -2, WRITES, del, 'key:key#0 path?', 'Deletes the values at a path.'],
-  ['forget', -2, WRITES, del, 'key:key#0 path?', 'Another name for JSON.DEL.'],
+  ['del', -2, WRITES, jsonDel, 'key:key#0 path?', 'Deletes the values at a path.'],
+  ['forget', -2, WRITES, jsonDel, 'key:key#0 path?', 'Another name for JSON.DEL.'],
   [
     'get',
     -2,
     READS,
-    get,
+    jsonGet,
     'key:key#0 INDENT>indent? NEWLINE>newline? SPACE>space? path?*',
     'Returns the values at paths as JSON text.',
   ],
-  ['merge', -4, GROWS, merge, 'key:key#0 path value', 'Applies a merge patch to the values at a path.'],
-  ['mget', -3, READS_MANY, mget, 'key:key#0* path', 'Returns the values at a path from several keys.'],
+  ['merge', -4, GROWS, jsonMerge, 'key:key#0 path value', 'Applies a merge patch to the values at a path.'],
+  ['mget', -3, READS_MANY, jsonMget, 'key:key#0* path', 'Returns the values at a path from several keys.'],
   [
     'mset',
     -4,
     { ...GROWS, keySpecs: [allKeys(3, 'RW')] },
-    mset,
+    jsonMset,
     'triplet(key:key#0 path value)*',
     'Sets values in several keys.',
   ],
@@ -109,19 +120,26 @@ const ROWS: readonly Row[] = [
   ['numpowby', 4, WRITES, numpowby, 'key:key#0 path value', 'Raises the numbers at a path to a power.'],
   ['objkeys', -2, READS, objkeys, 'key:key#0 path?', 'Returns the member names of the objects at a path.'],
   ['objlen', -2, READS, objlen, 'key:key#0 path?', 'Counts the members of the objects at a path.'],
-  ['resp', -2, READS, resp, 'key:key#0 path?', 'Returns the values at a path as RESP.'],
+  ['resp', -2, READS, jsonResp, 'key:key#0 path?', 'Returns the values at a path as RESP.'],
   [
     'set',
     -4,
     GROWS,
-    set,
+    jsonSet,
     'key:key#0 path value condition(!NX | !XX)? FPHA>fpha-type?',
     'Sets the values at a path.',
   ],
   ['strappend', -3, GROWS, strappend, 'key:key#0 path? value', 'Appends to the strings at a path.'],
-  ['strlen', -2, READS, strlen, 'key:key#0 path?', 'Returns the lengths in bytes of the strings at a path.'],
+  [
+    'strlen',
+    -2,
+    READS,
+    jsonStrlen,
+    'key:key#0 path?',
+    'Returns the lengths in bytes of the strings at a path.',
+  ],
   ['toggle', 3, WRITES, toggle, 'key:key#0 path', 'Inverts the booleans at a path.'],
-  ['type', -2, READS, type, 'key:key#0 path?', 'Returns the types of the values at a path.'],
+  ['type', -2, READS, jsonTypeCommand, 'key:key#0 path?', 'Returns the types of the values at a path.'],
 ];
 
 function commandOf([name, arity, access, run, , summary]: Row): Command {

@@ -1,7 +1,7 @@
 /** The limits that keep one command from exhausting the stack or the heap. docs/differences.md states them. */
 
 /** The nesting limit for arrays and objects in a document, and for filters and parentheses in a path. */
-export const MAX_DEPTH = 128;
+export const MAX_JSON_DEPTH = 128;
 /** The maximum length of JSON text to parse. */
 export const MAX_TEXT_BYTES = 64 * 2 ** 20;
 /** The limit on the estimated memory of a document, and of all values in one reply. */

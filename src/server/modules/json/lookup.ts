@@ -6,18 +6,18 @@ import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { wrongArity } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
-import { fail, NO_KEY, NO_PATH, WRONG_KEY_TYPE } from './errors.js';
+import { NO_KEY, NO_PATH, throwJsonError, WRONG_KEY_TYPE } from './errors.js';
 import { JsonValue } from './json-value.js';
 import { MAX_DOCUMENT_BYTES, REPLY_TOO_LARGE } from './limits.js';
-import { isLegacy, parsePath } from './parse-path.js';
-import { innerFirst, type Match, select } from './select.js';
+import { isLegacyPath, parsePath } from './parse-path.js';
+import { type PathMatch, select, sortInnerFirst } from './select.js';
 import { type Json, sizeOf } from './tree.js';
 
 export type Argv = readonly ByteString[];
 
 function asDocument(value: StoredValue | undefined): JsonValue | null {
   if (value === undefined) return null;
-  return value instanceof JsonValue ? value : fail(WRONG_KEY_TYPE);
+  return value instanceof JsonValue ? value : throwJsonError(WRONG_KEY_TYPE);
 }
 
 export const documentForRead = (context: CommandContext, key: ByteString): JsonValue | null =>
@@ -30,13 +30,13 @@ export function documentForWrite(context: CommandContext, key: ByteString): Json
   return asDocument(value);
 }
 
-export function matchesIn(document: JsonValue, path: ByteString): Match[] {
-  return select(document.root, parsePath(utf8(path)));
+export function matchesIn(document: JsonValue, path: ByteString): PathMatch[] {
+  return select(document.root, parsePath(requireUtf8(path)));
 }
 
 export function checkReplySize(values: readonly Json[]): void {
   if (values.reduce<number>((sum, value) => sum + sizeOf(value), 0) > MAX_DOCUMENT_BYTES)
-    fail(REPLY_TOO_LARGE);
+    throwJsonError(REPLY_TOO_LARGE);
 }
 
 export function valuesIn(document: JsonValue, path: ByteString): Json[] {
@@ -45,22 +45,22 @@ export function valuesIn(document: JsonValue, path: ByteString): Json[] {
   return values;
 }
 
-export function firstOf(values: readonly Json[]): Json {
-  return values.length > 0 ? values[0]! : fail(NO_PATH);
+export function firstMatchOrFail(values: readonly Json[]): Json {
+  return values.length > 0 ? values[0]! : throwJsonError(NO_PATH);
 }
 
-export function utf8(text: ByteString): ByteString {
+export function requireUtf8(text: ByteString): ByteString {
   return !/[\x80-\xff]/.test(text) || isUtf8(Buffer.from(text, 'latin1'))
     ? text
-    : fail("Couldn't parse as UTF-8 string");
+    : throwJsonError("Couldn't parse as UTF-8 string");
 }
 
 export function integerArgument(text: ByteString): number {
-  return Number(parseInteger(text) ?? fail("Couldn't parse as integer"));
+  return Number(parseInteger(text) ?? throwJsonError("Couldn't parse as integer"));
 }
 
 export function failArity(context: CommandContext): never {
-  return fail(wrongArity(context.command.fullName).text);
+  return throwJsonError(wrongArity(context.command.fullName).text);
 }
 
 /** Marks the key as modified, for replication and WATCH, and sends the keyspace notification. */
@@ -79,9 +79,9 @@ interface Update<Value extends Json, Result> {
   /** For changes that move elements: inner matches and higher indexes go first. */
   readonly movesElements?: boolean;
   /** Runs before the first change. */
-  readonly prepare?: (document: JsonValue, accepted: readonly Match[]) => void;
+  readonly prepare?: (document: JsonValue, accepted: readonly PathMatch[]) => void;
   /** Changes one match. @returns its result, or undefined if nothing changed. */
-  readonly change: (value: Value, match: Match, document: JsonValue) => Result | undefined;
+  readonly change: (value: Value, match: PathMatch, document: JsonValue) => Result | undefined;
 }
 
 /**
@@ -94,21 +94,21 @@ export function updateMatches<Value extends Json, Result>(
   path: ByteString,
   { event, accepts, skips, noMatch, movesElements, prepare, change }: Update<Value, Result>,
 ): (Result | null)[] {
-  const document = documentForWrite(context, key) ?? fail(NO_KEY);
+  const document = documentForWrite(context, key) ?? throwJsonError(NO_KEY);
   const matches = matchesIn(document, path);
   const accepted = matches.filter((match) => accepts(match.value) && !skips?.(match.value));
-  if (accepted.length === 0 && noMatch !== null && isLegacy(path)) fail(noMatch);
+  if (accepted.length === 0 && noMatch !== null && isLegacyPath(path)) throwJsonError(noMatch);
   prepare?.(document, accepted);
-  const results = new Map<Match, Result | null>();
+  const results = new Map<PathMatch, Result | null>();
   let hasChanged = false;
   try {
-    for (const match of movesElements ? innerFirst(accepted) : accepted) {
+    for (const match of movesElements ? sortInnerFirst(accepted) : accepted) {
       const value = document.current(match);
-      const result = change(accepts(value) ? value : fail(NO_PATH), match, document);
+      const result = change(accepts(value) ? value : throwJsonError(NO_PATH), match, document);
       results.set(match, result ?? null);
       hasChanged ||= result !== undefined;
     }
-    return isLegacy(path) && noMatch !== null
+    return isLegacyPath(path) && noMatch !== null
       ? [...results.values()]
       : matches.map((match) => results.get(match) ?? null);
   } finally {
@@ -118,6 +118,6 @@ export function updateMatches<Value extends Json, Result>(
 }
 
 /** The last result for a legacy path, or all results for JSONPath. */
-export function byPathSyntax<Result>(path: ByteString, results: Result[]): Result | Result[] {
-  return isLegacy(path) ? results.at(-1)! : results;
+export function resultsForPathSyntax<Result>(path: ByteString, results: Result[]): Result | Result[] {
+  return isLegacyPath(path) ? results.at(-1)! : results;
 }

@@ -1,11 +1,11 @@
 /** Parses JSON text (RFC 8259), with the error messages and positions of Redis. */
 import type { ByteString } from '../../resp/byte-string.js';
-import { fail } from './errors.js';
+import { throwJsonError } from './errors.js';
 import { type FloatFormat, roundTo } from './floats.js';
 import {
   DOCUMENT_TOO_LARGE,
-  MAX_DEPTH,
   MAX_DOCUMENT_BYTES,
+  MAX_JSON_DEPTH,
   MAX_TEXT_BYTES,
   TEXT_TOO_LONG,
 } from './limits.js';
@@ -31,9 +31,9 @@ const ESCAPES: Readonly<Record<string, string>> = {
 const LONGEST_INTEGER = 20;
 const POWERS_OF_TEN = Array.from({ length: 309 }, (_, exponent) => Number(`1e${exponent}`));
 
-export function parseJson(text: ByteString, options: ParseOptions = {}): Json {
-  if (text.length > MAX_TEXT_BYTES) fail(TEXT_TOO_LONG);
-  if (isSurelyTooLarge(text)) fail(DOCUMENT_TOO_LARGE);
+export function parseJsonDocument(text: ByteString, options: ParseOptions = {}): Json {
+  if (text.length > MAX_TEXT_BYTES) throwJsonError(TEXT_TOO_LONG);
+  if (isSurelyTooLarge(text)) throwJsonError(DOCUMENT_TOO_LARGE);
   return new JsonParser(text, options).document();
 }
 
@@ -96,7 +96,7 @@ class JsonParser {
     const before = this.#bytes;
     const value = this.#read(depth);
     this.#bytes = before + sizeOf(value);
-    if (this.#bytes > MAX_DOCUMENT_BYTES) fail(DOCUMENT_TOO_LARGE);
+    if (this.#bytes > MAX_DOCUMENT_BYTES) throwJsonError(DOCUMENT_TOO_LARGE);
     return value;
   }
 
@@ -108,7 +108,7 @@ class JsonParser {
     if (next === 'f') return this.#word('false', false);
     if (next === 'n') return this.#word('null', null);
     if (next !== '[' && next !== '{') this.#failAtNext('expected value');
-    if (depth > MAX_DEPTH) this.#failAtNext('recursion limit exceeded');
+    if (depth > MAX_JSON_DEPTH) this.#failAtNext('recursion limit exceeded');
     this.#at++;
     return next === '[' ? this.#array(depth) : this.#object(depth);
   }
@@ -257,6 +257,6 @@ class JsonParser {
     let line = 1;
     for (let at = read.indexOf('\n'); at >= 0; at = read.indexOf('\n', at + 1)) line++;
     const column = read.length - read.lastIndexOf('\n') - 1;
-    return fail(`${this.#options.errorPrefix ?? ''}${reason} at line ${line} column ${column}`);
+    return throwJsonError(`${this.#options.errorPrefix ?? ''}${reason} at line ${line} column ${column}`);
   }
 }

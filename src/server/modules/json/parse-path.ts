@@ -1,10 +1,10 @@
 /** Parses both path syntaxes: JSONPath, which starts with `$`, and the legacy one (`.a.b`, `a[0]`). */
 import type { ByteString } from '../../resp/byte-string.js';
-import { fail } from './errors.js';
-import { MAX_DEPTH, MAX_PATH_BYTES, PATH_TOO_LONG, TOO_DEEP } from './limits.js';
+import { throwJsonError } from './errors.js';
+import { MAX_JSON_DEPTH, MAX_PATH_BYTES, PATH_TOO_LONG, TOO_DEEP } from './limits.js';
 import type { Json } from './tree.js';
 
-export type Step =
+export type PathSegment =
   | { readonly kind: 'names'; readonly names: readonly ByteString[] }
   | { readonly kind: 'indexes'; readonly indexes: readonly number[] }
   | {
@@ -14,17 +14,24 @@ export type Step =
       readonly stride: number;
     }
   | { readonly kind: 'children' | 'descendants' }
-  | { readonly kind: 'filter'; readonly filter: Filter };
+  | { readonly kind: 'filter'; readonly filter: PathFilter };
 
-export type Term = { readonly from: '@' | '$'; readonly steps: readonly Step[] } | { readonly literal: Json };
+export type FilterOperand =
+  | { readonly from: '@' | '$'; readonly steps: readonly PathSegment[] }
+  | { readonly literal: Json };
 
 const OPERATORS = ['==', '!=', '<=', '>=', '=~', '<', '>'] as const;
-export type Operator = (typeof OPERATORS)[number];
+export type FilterOperator = (typeof OPERATORS)[number];
 
-export type Filter =
-  | { readonly kind: 'and' | 'or'; readonly parts: readonly Filter[] }
-  | { readonly kind: 'exists'; readonly term: Term }
-  | { readonly kind: 'compare'; readonly left: Term; readonly operator: Operator; readonly right: Term };
+export type PathFilter =
+  | { readonly kind: 'and' | 'or'; readonly parts: readonly PathFilter[] }
+  | { readonly kind: 'exists'; readonly term: FilterOperand }
+  | {
+      readonly kind: 'compare';
+      readonly left: FilterOperand;
+      readonly operator: FilterOperator;
+      readonly right: FilterOperand;
+    };
 
 const AFTER_TERM = "ge, gt, le, lt, eq, ne, re, and, or, '..'";
 const NAME = /[\w$:/#%^~+\\`;{}-]+/y;
@@ -38,13 +45,13 @@ const WORDS: readonly (readonly [string, Json])[] = [
 ];
 
 /** Whether the path has the legacy syntax, whose replies have one value instead of a list of matches. */
-export const isLegacy = (path: ByteString): boolean => !/^\$($|[.[])/.test(path);
+export const isLegacyPath = (path: ByteString): boolean => !/^\$($|[.[])/.test(path);
 export const isRoot = (path: ByteString): boolean => path === '$' || path === '.';
 
-export function parsePath(path: ByteString): readonly Step[] {
-  if (path.length > MAX_PATH_BYTES) fail(PATH_TOO_LONG);
+export function parsePath(path: ByteString): readonly PathSegment[] {
+  if (path.length > MAX_PATH_BYTES) throwJsonError(PATH_TOO_LONG);
   if (isRoot(path)) return [];
-  const prefix = !isLegacy(path) ? '' : path.startsWith('.') ? '$' : '$.';
+  const prefix = !isLegacyPath(path) ? '' : path.startsWith('.') ? '$' : '$.';
   return new PathParser(prefix + path).path();
 }
 
@@ -59,14 +66,14 @@ class PathParser {
     this.#text = text;
   }
 
-  path(): Step[] {
+  path(): PathSegment[] {
     const steps = this.#steps();
     if (this.#at < this.#text.length) this.#expected("EOI, '..'");
     return steps;
   }
 
-  #steps(): Step[] {
-    const steps: Step[] = [];
+  #steps(): PathSegment[] {
+    const steps: PathSegment[] = [];
     for (;;) {
       if (this.#accept('..')) steps.push({ kind: 'descendants' }, this.#afterDot());
       else if (this.#accept('.')) steps.push(this.#afterDot());
@@ -75,13 +82,13 @@ class PathParser {
     }
   }
 
-  #afterDot(): Step {
+  #afterDot(): PathSegment {
     if (this.#accept('*')) return { kind: 'children' };
     if (this.#accept('[')) return this.#bracket();
     return { kind: 'names', names: [this.#match(NAME) ?? this.#expected("<string>, '*'")] };
   }
 
-  #bracket(): Step {
+  #bracket(): PathSegment {
     const start = this.#at;
     const step = this.#selector();
     if (this.#accept(']')) return step;
@@ -90,7 +97,7 @@ class PathParser {
     return this.#expected("['start:end:steps']");
   }
 
-  #selector(): Step {
+  #selector(): PathSegment {
     if (this.#accept('*')) return { kind: 'children' };
     if (this.#accept('?')) return { kind: 'filter', filter: this.#filter() };
     const name = this.#quoted();
@@ -113,9 +120,9 @@ class PathParser {
     return { kind: 'indexes', indexes };
   }
 
-  #filter(): Filter {
-    if (++this.#depth > MAX_DEPTH) fail(TOO_DEEP);
-    const alternatives: Filter[] = [];
+  #filter(): PathFilter {
+    if (++this.#depth > MAX_JSON_DEPTH) throwJsonError(TOO_DEEP);
+    const alternatives: PathFilter[] = [];
     do {
       const parts = [this.#condition()];
       while (this.#accept('&&')) parts.push(this.#condition());
@@ -125,7 +132,7 @@ class PathParser {
     return { kind: 'or', parts: alternatives };
   }
 
-  #condition(): Filter {
+  #condition(): PathFilter {
     if (this.#accept('(')) {
       const inner = this.#filter();
       return this.#accept(')')
@@ -142,7 +149,7 @@ class PathParser {
     return { kind: 'compare', left, operator, right };
   }
 
-  #term(expected: string): Term {
+  #term(expected: string): FilterOperand {
     for (const from of ['@', '$'] as const) if (this.#accept(from)) return { from, steps: this.#steps() };
     for (const [word, literal] of WORDS) if (this.#accept(word)) return { literal };
     const number = this.#match(DECIMAL);
@@ -193,7 +200,7 @@ class PathParser {
 
   #expected(what: string): never {
     const at = this.#at;
-    return fail(
+    return throwJsonError(
       `Error occurred at position ${at}, Error at position ${at}: expected one of the following: ${what}`,
     );
   }

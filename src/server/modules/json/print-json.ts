@@ -1,17 +1,17 @@
 /** Prints JSON text as Redis does. */
 import type { ByteString } from '../../resp/byte-string.js';
-import { fail } from './errors.js';
+import { throwJsonError } from './errors.js';
 import { roundTo } from './floats.js';
 import { MAX_DOCUMENT_BYTES, REPLY_TOO_LARGE } from './limits.js';
 import { isArray, isObject, type Json, type JsonArray } from './tree.js';
 
-export interface Layout {
+export interface JsonFormatting {
   readonly indent: ByteString;
   readonly newline: ByteString;
   readonly space: ByteString;
 }
 
-export const COMPACT: Layout = { indent: '', newline: '', space: '' };
+export const COMPACT: JsonFormatting = { indent: '', newline: '', space: '' };
 
 /** A JSON value, or a temporary list or map of values that still belong to their document. */
 export type Printable = Json | Printable[] | Map<ByteString, Printable>;
@@ -36,14 +36,14 @@ function shortened({ items, floatFormat: format }: JsonArray): readonly Json[] {
   });
 }
 
-export function printJson(root: Printable, { indent, newline, space }: Layout = COMPACT): ByteString {
+export function printJson(root: Printable, { indent, newline, space }: JsonFormatting = COMPACT): ByteString {
   let text = '';
   let length = 0;
   // Joined in batches: a string built from millions of small parts takes many times its length in memory.
   const parts: string[] = [];
   const add = (part: string): void => {
     length += part.length;
-    if (length > MAX_DOCUMENT_BYTES) fail(REPLY_TOO_LARGE);
+    if (length > MAX_DOCUMENT_BYTES) throwJsonError(REPLY_TOO_LARGE);
     if (parts.push(part) === 4096) text += parts.splice(0).join('');
   };
   const breakLine = (depth: number): void => {

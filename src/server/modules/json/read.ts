@@ -2,7 +2,7 @@
 import type { CommandContext } from '../../commands/context.js';
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
-import { fail, JsonError, NO_ARRAY, NO_KEY, NO_OBJECT, NO_PATH, wrongPathType } from './errors.js';
+import { JsonError, NO_ARRAY, NO_KEY, NO_OBJECT, NO_PATH, throwJsonError, wrongPathType } from './errors.js';
 import type { JsonValue } from './json-value.js';
 import { MAX_DOCUMENT_BYTES, REPLY_TOO_LARGE } from './limits.js';
 import {
@@ -10,16 +10,16 @@ import {
   checkReplySize,
   documentForRead,
   failArity,
-  firstOf,
+  firstMatchOrFail,
   integerArgument,
   matchesIn,
-  utf8,
+  requireUtf8,
   valuesIn,
 } from './lookup.js';
-import { parseJson } from './parse-json.js';
-import { isLegacy, parsePath } from './parse-path.js';
+import { parseJsonDocument } from './parse-json.js';
+import { isLegacyPath, parsePath } from './parse-path.js';
 import { COMPACT, type Printable, printJson } from './print-json.js';
-import { inFormat, isResp3, parseReplyFormat, type ReplyFormat, respForm } from './replies.js';
+import { isResp3, jsonToResp, parseReplyFormat, type ReplyFormat, replyInFormat } from './replies.js';
 import { equals, isArray, isObject, isString, type Json, MAX_INTEGER, sizeOf } from './tree.js';
 
 const matchedValues = (document: JsonValue, path: ByteString): Json[] =>
@@ -37,14 +37,14 @@ function orNull<Result>(attempt: () => Result): Result | null {
 
 const parses = (path: ByteString): boolean => orNull(() => parsePath(path)) !== null;
 
-export function get(context: CommandContext, argv: Argv): Reply {
+export function jsonGet(context: CommandContext, argv: Argv): Reply {
   const layout = { ...COMPACT };
   const paths: ByteString[] = [];
   let format: ReplyFormat = 'string';
   for (let at = 2; at < argv.length; at++) {
     const word = toLowerAscii(argv[at]!);
     if (word === 'indent' || word === 'newline' || word === 'space')
-      layout[word] = utf8(argv[++at] ?? failArity(context));
+      layout[word] = requireUtf8(argv[++at] ?? failArity(context));
     else if (word === 'format') {
       const name = argv[++at] ?? failArity(context);
       if (paths.length === 0 || isResp3(context)) format = parseReplyFormat(context, name, 'strings');
@@ -56,34 +56,34 @@ export function get(context: CommandContext, argv: Argv): Reply {
   if (format !== 'string') {
     const lists = paths.map((path) => (parses(path) ? matchedValues(document, path) : []));
     checkReplySize(lists.flat());
-    return lists.map((values) => values.map((value) => inFormat(value, format, layout)));
+    return lists.map((values) => values.map((value) => replyInFormat(value, format, layout)));
   }
-  const areLegacy = paths.every(isLegacy);
+  const areLegacy = paths.every(isLegacyPath);
   const found = (path: ByteString): Printable =>
-    areLegacy ? firstOf(matchedValues(document, path)) : valuesIn(document, path);
+    areLegacy ? firstMatchOrFail(matchedValues(document, path)) : valuesIn(document, path);
   if (paths.length === 1) return printJson(found(paths[0]!), layout);
   // Among several paths, Redis leaves out those that do not parse.
   const valid = paths.filter(parses);
   return printJson(new Map(valid.map((path) => [path, found(path)])), layout);
 }
 
-export function mget(context: CommandContext, argv: Argv): Reply {
+export function jsonMget(context: CommandContext, argv: Argv): Reply {
   const path = argv.at(-1)!;
   const lists = argv.slice(1, -1).map((key) =>
     orNull(() => {
       const document = documentForRead(context, key);
       if (document === null) return null;
       const values = matchedValues(document, path);
-      return isLegacy(path) ? [firstOf(values)] : values;
+      return isLegacyPath(path) ? [firstMatchOrFail(values)] : values;
     }),
   );
   checkReplySize(lists.flatMap((values) => values ?? []));
   let length = 0;
   return lists.map((values) => {
-    const text = values && printJson(isLegacy(path) ? firstOf(values) : values);
+    const text = values && printJson(isLegacyPath(path) ? firstMatchOrFail(values) : values);
     // The size is checked again, because escapes can make the text longer than the values.
     length += text?.length ?? 0;
-    return length > MAX_DOCUMENT_BYTES ? fail(REPLY_TOO_LARGE) : text;
+    return length > MAX_DOCUMENT_BYTES ? throwJsonError(REPLY_TOO_LARGE) : text;
   });
 }
 
@@ -93,22 +93,22 @@ function typeName(value: Json): string {
   return isArray(value) ? 'array' : typeof value;
 }
 
-export function type(context: CommandContext, [, key, path = '.']: Argv): Reply {
+export function jsonTypeCommand(context: CommandContext, [, key, path = '.']: Argv): Reply {
   const document = documentForRead(context, key!);
   let reply: Reply = null;
   if (document !== null) {
     const names = (): string[] => matchedValues(document, path).map(typeName);
-    reply = isLegacy(path) ? (orNull(names)?.[0] ?? null) : names();
+    reply = isLegacyPath(path) ? (orNull(names)?.[0] ?? null) : names();
   }
   return isResp3(context) ? [reply] : reply;
 }
 
-export function resp(context: CommandContext, [, key, path = '.']: Argv): Reply {
+export function jsonResp(context: CommandContext, [, key, path = '.']: Argv): Reply {
   const document = documentForRead(context, key!);
   if (document === null) return null;
-  return isLegacy(path)
-    ? respForm(firstOf(matchedValues(document, path)))
-    : valuesIn(document, path).map(respForm);
+  return isLegacyPath(path)
+    ? jsonToResp(firstMatchOrFail(matchedValues(document, path)))
+    : valuesIn(document, path).map(jsonToResp);
 }
 
 interface Measure {
@@ -124,17 +124,17 @@ interface Measure {
 function measuring({ of, noKey, noMatch, wrongType }: Measure) {
   return (context: CommandContext, [, key, path = '.']: Argv): Reply => {
     const document = documentForRead(context, key!);
-    if (!isLegacy(path)) return matchedValues(document ?? fail(noKey), path).map(of);
+    if (!isLegacyPath(path)) return matchedValues(document ?? throwJsonError(noKey), path).map(of);
     if (document === null) return null;
     const value = (
       noMatch === undefined ? orNull(() => matchedValues(document, path)) : matchedValues(document, path)
     )?.[0];
-    if (value === undefined) return noMatch === undefined ? null : fail(noMatch);
-    return of(value) ?? fail(wrongType);
+    if (value === undefined) return noMatch === undefined ? null : throwJsonError(noMatch);
+    return of(value) ?? throwJsonError(wrongType);
   };
 }
 
-export const strlen = measuring({
+export const jsonStrlen = measuring({
   of: (value) => (isString(value) ? value.length : null),
   noKey: NO_KEY,
   noMatch: NO_PATH,
@@ -162,8 +162,8 @@ export function arrindex(context: CommandContext, argv: Argv): Reply {
   const start = integerArgument(from);
   const stop = integerArgument(to);
   if (argv.length > 6) failArity(context);
-  const wanted = parseJson(utf8(text!), { errorPrefix: 'ERR ' });
-  const values = matchedValues(documentForRead(context, key!) ?? fail(NO_PATH), path!);
+  const wanted = parseJsonDocument(requireUtf8(text!), { errorPrefix: 'ERR ' });
+  const values = matchedValues(documentForRead(context, key!) ?? throwJsonError(NO_PATH), path!);
   const search = (value: Json): number | null => {
     if (!isArray(value)) return null;
     const { length } = value.items;
@@ -172,16 +172,18 @@ export function arrindex(context: CommandContext, argv: Argv): Reply {
       if (equals(wanted, value.items[at])) return at;
     return -1;
   };
-  return isLegacy(path!) ? (search(firstOf(values)) ?? fail(wrongPathType('array'))) : values.map(search);
+  return isLegacyPath(path!)
+    ? (search(firstMatchOrFail(values)) ?? throwJsonError(wrongPathType('array')))
+    : values.map(search);
 }
 
-export function debug(context: CommandContext, [, subcommand, key, path = '.']: Argv): Reply {
+export function jsonDebug(context: CommandContext, [, subcommand, key, path = '.']: Argv): Reply {
   const name = toLowerAscii(subcommand!);
   if (name === 'help')
     return ['MEMORY <key> [path] - reports memory usage', 'HELP                - this message'];
-  if (name !== 'memory') fail('ERR unknown subcommand - try `JSON.DEBUG HELP`');
+  if (name !== 'memory') throwJsonError('ERR unknown subcommand - try `JSON.DEBUG HELP`');
   const document = documentForRead(context, key ?? failArity(context));
-  if (document === null) return isLegacy(path) ? 0 : [];
+  if (document === null) return isLegacyPath(path) ? 0 : [];
   const values = matchedValues(document, path);
-  return isLegacy(path) ? sizeOf(firstOf(values)) : values.map(sizeOf);
+  return isLegacyPath(path) ? sizeOf(firstMatchOrFail(values)) : values.map(sizeOf);
 }

@@ -2,9 +2,9 @@
 import type { CommandContext } from '../../commands/context.js';
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { BooleanReply, DoubleReply, MapReply, type Reply, SimpleString } from '../../resp/reply.js';
-import { fail } from './errors.js';
-import { type Layout, printJson } from './print-json.js';
-import { Container, isArray, isObject, type Json, type JsonObject, MAX_INTEGER } from './tree.js';
+import { throwJsonError } from './errors.js';
+import { type JsonFormatting, printJson } from './print-json.js';
+import { isArray, isObject, type Json, JsonContainer, type JsonObject, MAX_INTEGER } from './tree.js';
 
 const FORMATS = ['string', 'strings', 'expand1', 'expand'] as const;
 export type ReplyFormat = (typeof FORMATS)[number];
@@ -16,9 +16,10 @@ export function parseReplyFormat(
   word: ByteString,
   refused: ReplyFormat,
 ): ReplyFormat {
-  const format = FORMATS.find((each) => each === toLowerAscii(word)) ?? fail('ERR wrong reply format');
-  if (format === refused) fail('ERR wrong reply format');
-  if (!isResp3(context)) fail('ERR FORMAT argument is not supported on RESP2');
+  const format =
+    FORMATS.find((each) => each === toLowerAscii(word)) ?? throwJsonError('ERR wrong reply format');
+  if (format === refused) throwJsonError('ERR wrong reply format');
+  if (!isResp3(context)) throwJsonError('ERR FORMAT argument is not supported on RESP2');
   return format;
 }
 
@@ -29,9 +30,9 @@ export function numberReply(value: bigint | number): Reply {
 const flatMembers = (object: JsonObject, convert: (value: Json) => Reply): Reply[] =>
   object.names.flatMap((name, index) => [name, convert(object.items[index]!)]);
 
-export function respForm(value: Json): Reply {
-  if (isArray(value)) return [new SimpleString('['), ...value.items.map(respForm)];
-  if (isObject(value)) return [new SimpleString('{'), ...flatMembers(value, respForm)];
+export function jsonToResp(value: Json): Reply {
+  if (isArray(value)) return [new SimpleString('['), ...value.items.map(jsonToResp)];
+  if (isObject(value)) return [new SimpleString('{'), ...flatMembers(value, jsonToResp)];
   if (typeof value === 'boolean') return new SimpleString(String(value));
   return value === null || typeof value === 'string' ? value : numberReply(value);
 }
@@ -44,8 +45,8 @@ function expanded(value: Json): Reply {
 }
 
 /** EXPAND gives RESP3 types throughout; EXPAND1 gives strings, arrays and objects as JSON text. */
-export function inFormat(value: Json, format: ReplyFormat, layout?: Layout): Reply {
+export function replyInFormat(value: Json, format: ReplyFormat, layout?: JsonFormatting): Reply {
   const isText =
-    format === 'expand1' ? typeof value === 'string' || value instanceof Container : format !== 'expand';
+    format === 'expand1' ? typeof value === 'string' || value instanceof JsonContainer : format !== 'expand';
   return isText ? printJson(value, layout) : expanded(value);
 }

@@ -2,10 +2,10 @@
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';
-import { fail, NO_PATH, wrongPathType } from './errors.js';
-import { type Argv, byPathSyntax, updateMatches, utf8 } from './lookup.js';
-import { parseJson } from './parse-json.js';
-import { isLegacy } from './parse-path.js';
+import { NO_PATH, throwJsonError, wrongPathType } from './errors.js';
+import { type Argv, requireUtf8, resultsForPathSyntax, updateMatches } from './lookup.js';
+import { parseJsonDocument } from './parse-json.js';
+import { isLegacyPath } from './parse-path.js';
 import { printJson } from './print-json.js';
 import { isResp3, numberReply } from './replies.js';
 import { isNumber, isString, type Json, MAX_INTEGER, MIN_INTEGER } from './tree.js';
@@ -18,11 +18,11 @@ function arithmetic(
   onFloats: (one: number, other: number) => number,
 ) {
   const calculate = (value: bigint | number, operand: Json): bigint | number => {
-    if (!isNumber(operand)) return fail('bad input number');
+    if (!isNumber(operand)) return throwJsonError('bad input number');
     if (typeof value === 'number' || typeof operand === 'number' || value > MAX_INTEGER)
       return onFloats(Number(value), Number(operand));
     const result = onIntegers(value, operand);
-    return result >= MIN_INTEGER && result <= MAX_INTEGER ? result : fail(OVERFLOW);
+    return result >= MIN_INTEGER && result <= MAX_INTEGER ? result : throwJsonError(OVERFLOW);
   };
   return (context: CommandContext, [, key, path, text]: Argv): Reply => {
     let operand: Json = null;
@@ -31,23 +31,23 @@ function arithmetic(
       accepts: isNumber,
       noMatch: isResp3(context) ? null : `${NO_PATH} or does not contains a number`,
       prepare() {
-        operand = parseJson(utf8(text!), { errorPrefix: 'ERR ' });
+        operand = parseJsonDocument(requireUtf8(text!), { errorPrefix: 'ERR ' });
       },
       change(value, match, document) {
         const result = calculate(value, operand);
-        if (!Number.isFinite(Number(result))) fail('ERR result is not a number');
+        if (!Number.isFinite(Number(result))) throwJsonError('ERR result is not a number');
         document.put(match, result);
         return result;
       },
     });
     if (isResp3(context)) return results.map((result) => (result === null ? null : numberReply(result)));
-    return printJson(byPathSyntax(path!, results));
+    return printJson(resultsForPathSyntax(path!, results));
   };
 }
 
 function power(base: bigint, exponent: bigint): bigint {
   const isSmallBase = base >= -1n && base <= 1n;
-  if (exponent < 0n || exponent >= (isSmallBase ? 2n ** 32n : 64n)) fail(OVERFLOW);
+  if (exponent < 0n || exponent >= (isSmallBase ? 2n ** 32n : 64n)) throwJsonError(OVERFLOW);
   return base ** (exponent < 64n ? exponent : 2n + (exponent % 2n));
 }
 
@@ -73,7 +73,7 @@ export function toggle(context: CommandContext, [, key, path]: Argv): Reply {
       return !value;
     },
   });
-  return isLegacy(path!)
+  return isLegacyPath(path!)
     ? String(results.at(-1))
     : results.map((result) => (result === null ? null : Number(result)));
 }
@@ -87,8 +87,8 @@ export function strappend(context: CommandContext, argv: Argv): Reply {
     noMatch: `${NO_PATH} or not a string`,
     prepare(document, accepted) {
       if (accepted.length === 0) return;
-      const value = parseJson(utf8(text), { errorPrefix: 'ERR ' });
-      suffix = isString(value) ? value : fail(wrongPathType('string'));
+      const value = parseJsonDocument(requireUtf8(text), { errorPrefix: 'ERR ' });
+      suffix = isString(value) ? value : throwJsonError(wrongPathType('string'));
       document.checkRoom(accepted, [suffix]);
     },
     change(value, match, document) {
@@ -96,5 +96,5 @@ export function strappend(context: CommandContext, argv: Argv): Reply {
       return value.length + suffix.length;
     },
   });
-  return byPathSyntax(path, results);
+  return resultsForPathSyntax(path, results);
 }

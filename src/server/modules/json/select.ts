@@ -2,19 +2,19 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import { compileRegex } from '../../structures/regex-matcher.js';
 import { BackreferenceError, RegexError } from '../../structures/regex-parser.js';
-import { fail } from './errors.js';
+import { throwJsonError } from './errors.js';
 import { MAX_PATH_VISITS, TOO_MANY_VISITS } from './limits.js';
-import type { Filter, Operator, Step, Term } from './parse-path.js';
-import { Container, equals, isArray, isNumber, isObject, isString, type Json } from './tree.js';
+import type { FilterOperand, FilterOperator, PathFilter, PathSegment } from './parse-path.js';
+import { equals, isArray, isNumber, isObject, isString, type Json, JsonContainer } from './tree.js';
 
 /** A matched value and its location. The root has no parent. */
-export interface Match {
+export interface PathMatch {
   readonly value: Json;
-  readonly parent: Match | null;
+  readonly parent: PathMatch | null;
   readonly key: ByteString | number;
 }
 
-export function select(root: Json, steps: readonly Step[]): Match[] {
+export function select(root: Json, steps: readonly PathSegment[]): PathMatch[] {
   return new Selection(root).from(root, steps);
 }
 
@@ -23,12 +23,12 @@ export function childOf(value: Json | undefined, key: ByteString | number): Json
   return isObject(value) ? value.get(key) : undefined;
 }
 
-function leastVisits(step: Step, matches: readonly Match[]): number {
+function leastVisits(step: PathSegment, matches: readonly PathMatch[]): number {
   if (step.kind === 'slice') return 0;
   const each =
     step.kind === 'names' ? step.names.length : step.kind === 'indexes' ? step.indexes.length : null;
   return matches.reduce(
-    (sum, { value }) => sum + (value instanceof Container ? (each ?? value.items.length) : 0),
+    (sum, { value }) => sum + (value instanceof JsonContainer ? (each ?? value.items.length) : 0),
     0,
   );
 }
@@ -36,20 +36,20 @@ function leastVisits(step: Step, matches: readonly Match[]): number {
 class Selection {
   readonly #root: Json;
   readonly #patterns = new Map<ByteString, (text: ByteString) => boolean>();
-  readonly #rootTerms = new Map<Term, readonly Json[]>();
+  readonly #rootTerms = new Map<FilterOperand, readonly Json[]>();
   #visits = 0;
 
   constructor(root: Json) {
     this.#root = root;
   }
 
-  from(value: Json, steps: readonly Step[]): Match[] {
-    let matches: Match[] = [{ value, parent: null, key: 0 }];
+  from(value: Json, steps: readonly PathSegment[]): PathMatch[] {
+    let matches: PathMatch[] = [{ value, parent: null, key: 0 }];
     for (const step of steps) {
       // Check the visit limit in advance where that is cheap, to avoid building millions of matches first.
       if (matches.length > 1 && this.#visits + leastVisits(step, matches) > MAX_PATH_VISITS)
-        fail(TOO_MANY_VISITS);
-      const found: Match[] = [];
+        throwJsonError(TOO_MANY_VISITS);
+      const found: PathMatch[] = [];
       for (const match of matches) this.#apply(step, match, found);
       matches = found;
       if (found.length === 0) break;
@@ -58,12 +58,12 @@ class Selection {
   }
 
   #visit(): void {
-    if (++this.#visits > MAX_PATH_VISITS) fail(TOO_MANY_VISITS);
+    if (++this.#visits > MAX_PATH_VISITS) throwJsonError(TOO_MANY_VISITS);
   }
 
-  #apply(step: Step, parent: Match, found: Match[]): void {
+  #apply(step: PathSegment, parent: PathMatch, found: PathMatch[]): void {
     const container = parent.value;
-    if (!(container instanceof Container)) return;
+    if (!(container instanceof JsonContainer)) return;
     const { length } = container.items;
     const add = (key: ByteString | number): void => {
       this.#visit();
@@ -90,7 +90,7 @@ class Selection {
     }
   }
 
-  #holds(filter: Filter, current: Json): boolean {
+  #holds(filter: PathFilter, current: Json): boolean {
     if (filter.kind === 'exists') return this.#valuesOf(filter.term, current).length > 0;
     if (filter.kind !== 'compare')
       return filter.parts[filter.kind === 'and' ? 'every' : 'some']((part) => this.#holds(part, current));
@@ -109,7 +109,7 @@ class Selection {
     );
   }
 
-  #valuesOf(term: Term, current: Json): readonly Json[] {
+  #valuesOf(term: FilterOperand, current: Json): readonly Json[] {
     this.#visit();
     if ('literal' in term) return [term.literal];
     const known = this.#rootTerms.get(term);
@@ -138,7 +138,7 @@ class Selection {
   }
 }
 
-function compare(left: Json, operator: Exclude<Operator, '=~'>, right: Json): boolean {
+function compare(left: Json, operator: Exclude<FilterOperator, '=~'>, right: Json): boolean {
   const order = orderOf(left, right);
   if (operator === '==' || operator === '!=')
     return (order === 0 || equals(left, right)) === (operator === '==');
@@ -149,7 +149,7 @@ function compare(left: Json, operator: Exclude<Operator, '=~'>, right: Json): bo
 /** Null if the values cannot be ordered. */
 function orderOf(left: Json, right: Json): number | null {
   if (left === null || right === null) return left === right ? 0 : null;
-  if (left instanceof Container || right instanceof Container) return null;
+  if (left instanceof JsonContainer || right instanceof JsonContainer) return null;
   if (typeof left !== typeof right) {
     if (!isNumber(left) || !isNumber(right)) return null;
     return Math.sign(Number(left) - Number(right));
@@ -158,23 +158,23 @@ function orderOf(left: Json, right: Json): number | null {
 }
 
 /** Drops the matches that are inside another match. */
-export function outermost<Found extends Match>(matches: readonly Found[]): Found[] {
+export function outermostMatches<Found extends PathMatch>(matches: readonly Found[]): Found[] {
   const containers = new Set<Json>(
-    matches.map((match) => match.value).filter((value) => value instanceof Container),
+    matches.map((match) => match.value).filter((value) => value instanceof JsonContainer),
   );
-  const isInside = ({ parent }: Match): boolean =>
+  const isInside = ({ parent }: PathMatch): boolean =>
     parent !== null && (containers.has(parent.value) || isInside(parent));
   return matches.filter((match) => !isInside(match));
 }
 
-const keysTo = ({ parent, key }: Match): (ByteString | number)[] =>
+const keysTo = ({ parent, key }: PathMatch): (ByteString | number)[] =>
   parent === null ? [] : [...keysTo(parent), key];
 
 /**
  * Sorts matches so that moving the elements of one does not move a later one: inner matches and higher indexes
  * first.
  */
-export function innerFirst(matches: readonly Match[]): Match[] {
+export function sortInnerFirst(matches: readonly PathMatch[]): PathMatch[] {
   const routes = matches.map((match) => ({ match, keys: keysTo(match) }));
   routes.sort(({ keys: one }, { keys: other }) => {
     const at = one.findIndex((key, index) => key !== other[index]);
@@ -188,6 +188,6 @@ export function innerFirst(matches: readonly Match[]): Match[] {
  * Whether the match is an element of a packed array of numbers (see tree.ts). Redis cannot clear or merge into such an
  * element.
  */
-export function isPacked({ parent }: Match): boolean {
+export function isInPackedArray({ parent }: PathMatch): boolean {
   return isArray(parent?.value) && parent.value.packing !== 'mixed';
 }

@@ -2,20 +2,20 @@
 import type { CommandContext } from '../../commands/context.js';
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { OK, type Reply } from '../../resp/reply.js';
-import { BAD_OBJECT_TYPE, fail, NOT_AT_ROOT, SYNTAX } from './errors.js';
+import { BAD_OBJECT_TYPE, JSON_SYNTAX_ERROR, NOT_AT_ROOT, throwJsonError } from './errors.js';
 import { FLOAT_FORMATS, type FloatFormat } from './floats.js';
 import { JsonValue } from './json-value.js';
-import { type Argv, documentForWrite, failArity, reportChange, utf8 } from './lookup.js';
-import { parseJson } from './parse-json.js';
-import { isRoot, parsePath, type Step } from './parse-path.js';
-import { isPacked, type Match, outermost, select } from './select.js';
+import { type Argv, documentForWrite, failArity, reportChange, requireUtf8 } from './lookup.js';
+import { parseJsonDocument } from './parse-json.js';
+import { isRoot, type PathSegment, parsePath } from './parse-path.js';
+import { isInPackedArray, outermostMatches, type PathMatch, select } from './select.js';
 import { clone, isObject, type Json, JsonObject, sizeOf } from './tree.js';
 
 type Condition = 'nx' | 'xx' | null;
 
-type Place = Match & { readonly isNew?: true };
+type Place = PathMatch & { readonly isNew?: true };
 
-const isStatic = (step: Step): boolean =>
+const isStatic = (step: PathSegment): boolean =>
   (step.kind === 'names' && step.names.length === 1) ||
   (step.kind === 'indexes' && step.indexes.length === 1);
 
@@ -24,25 +24,26 @@ const isStatic = (step: Step): boolean =>
  * XX).
  */
 function placesFor({ root }: JsonValue, path: ByteString, condition: Condition): Place[] {
-  const steps = parsePath(utf8(path));
+  const steps = parsePath(requireUtf8(path));
   const matches = select(root, steps);
   if (condition === 'xx' || (condition === null && matches.length > 0)) return matches;
-  if (!steps.every(isStatic)) fail('Err wrong static path');
+  if (!steps.every(isStatic)) throwJsonError('Err wrong static path');
   if (matches.length > 0) return [];
   const last = steps.at(-1);
-  if (last?.kind !== 'names') return fail('ERR array index out of range');
+  if (last?.kind !== 'names') return throwJsonError('ERR array index out of range');
   return select(root, steps.slice(0, -1))
     .filter((parent) => isObject(parent.value))
     .map((parent) => ({ value: null, parent, key: last.names[0]!, isNew: true }));
 }
 
-function putAll(document: JsonValue, places: readonly Match[], value: Json): void {
+function putAll(document: JsonValue, places: readonly PathMatch[], value: Json): void {
   if (places[0]?.parent !== null) document.checkRoom(places, [value]);
-  for (const place of outermost(places)) document.put(place, places.length === 1 ? value : clone(value));
+  for (const place of outermostMatches(places))
+    document.put(place, places.length === 1 ? value : clone(value));
 }
 
 function create(context: CommandContext, key: ByteString, path: ByteString, value: Json): void {
-  if (!isRoot(path)) fail(NOT_AT_ROOT);
+  if (!isRoot(path)) throwJsonError(NOT_AT_ROOT);
   context.db.set(key, new JsonValue(value));
 }
 
@@ -76,30 +77,31 @@ function parseOptions(
     else if (word === 'fpha' || word === 'format') {
       const name = toLowerAscii(words[++at] ?? failArity(context));
       if (word === 'fpha')
-        floatFormat = FLOAT_FORMATS.find((each) => each === name) ?? fail('ERR invalid FPHA type');
-      else if (name !== 'json' && name !== 'string') fail('ERR wrong format');
-    } else fail(SYNTAX);
+        floatFormat = FLOAT_FORMATS.find((each) => each === name) ?? throwJsonError('ERR invalid FPHA type');
+      else if (name !== 'json' && name !== 'string') throwJsonError('ERR wrong format');
+    } else throwJsonError(JSON_SYNTAX_ERROR);
   }
   return { condition, floatFormat };
 }
 
-export function set(context: CommandContext, [, key, path, text, ...words]: Argv): Reply {
+export function jsonSet(context: CommandContext, [, key, path, text, ...words]: Argv): Reply {
   const { condition, floatFormat } = parseOptions(context, words);
   documentForWrite(context, key!);
-  if (!store(context, key!, path!, parseJson(utf8(text!), { floatFormat }), condition)) return null;
+  if (!store(context, key!, path!, parseJsonDocument(requireUtf8(text!), { floatFormat }), condition))
+    return null;
   reportChange(context, key!, 'json.set');
   return OK;
 }
 
-export function mset(context: CommandContext, argv: Argv): Reply {
+export function jsonMset(context: CommandContext, argv: Argv): Reply {
   const changes: { key: ByteString; path: ByteString; places: Place[]; value: Json }[] = [];
   let pendingBytes = 0;
   // The triplets of key, path and value are checked first, against the documents as they were before the command.
   for (let at = 1; at < argv.length; at += 3) {
     const [key, path] = [argv[at]!, argv[at + 1] ?? failArity(context)];
     const document = documentForWrite(context, key);
-    const places = isRoot(path) ? [] : placesFor(document ?? fail(NOT_AT_ROOT), path, null);
-    const value = parseJson(utf8(argv[at + 2] ?? failArity(context)));
+    const places = isRoot(path) ? [] : placesFor(document ?? throwJsonError(NOT_AT_ROOT), path, null);
+    const value = parseJsonDocument(requireUtf8(argv[at + 2] ?? failArity(context)));
     pendingBytes += isRoot(path) ? sizeOf(value) : document!.checkRoom(places, [value], 0, pendingBytes);
     changes.push({ key, path, places, value });
   }
@@ -108,7 +110,7 @@ export function mset(context: CommandContext, argv: Argv): Reply {
     else {
       const document = documentForWrite(context, key)!;
       // An earlier triplet of this JSON.MSET may have removed a match, or added the same member.
-      const targets = outermost(places);
+      const targets = outermostMatches(places);
       const remaining = targets.filter(
         (place) => (document.current(place) === undefined) === (place.isNew ?? false),
       );
@@ -137,17 +139,18 @@ function merged(target: Json | undefined, patch: Json): Json {
   return object;
 }
 
-export function merge(context: CommandContext, [, key, path, text, ...words]: Argv): Reply {
-  if (words.length > 0 && (words.length !== 2 || toLowerAscii(words[0]!) !== 'format')) fail(SYNTAX);
+export function jsonMerge(context: CommandContext, [, key, path, text, ...words]: Argv): Reply {
+  if (words.length > 0 && (words.length !== 2 || toLowerAscii(words[0]!) !== 'format'))
+    throwJsonError(JSON_SYNTAX_ERROR);
   parseOptions(context, words);
   const document = documentForWrite(context, key!);
-  const patch = parseJson(utf8(text!));
+  const patch = parseJsonDocument(requireUtf8(text!));
   if (document === null) create(context, key!, path!, patch);
   else {
     const places = placesFor(document, path!, null);
     if (places.length === 0) return null;
     document.checkRoom(places, [patch]);
-    if (outermost(places).some(isPacked)) fail(BAD_OBJECT_TYPE);
+    if (outermostMatches(places).some(isInPackedArray)) throwJsonError(BAD_OBJECT_TYPE);
     for (const place of places) {
       const target = document.current(place);
       if (target !== undefined) document.put(place, merged(target, patch));

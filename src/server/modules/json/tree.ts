@@ -3,7 +3,7 @@
  * and its parent, so a change updates just its own size and those of its ancestors.
  */
 import type { ByteString } from '../../resp/byte-string.js';
-import { type FloatFormat, widened } from './floats.js';
+import { type FloatFormat, widenFormatFor } from './floats.js';
 
 export type Json = null | boolean | bigint | number | ByteString | JsonArray | JsonObject;
 
@@ -14,25 +14,25 @@ export const MAX_UNSIGNED = 2n ** 64n - 1n;
 const SCALAR_BYTES = 16;
 const CONTAINER_BYTES = 96;
 
-export abstract class Container {
+export abstract class JsonContainer {
   bytes = CONTAINER_BYTES;
   // biome-ignore lint/style/useReadonlyClassProperties: other instances assign it
-  #parent: Container | null = null;
+  #parent: JsonContainer | null = null;
 
   abstract get items(): readonly Json[];
 
   protected adopt(value: Json, extraBytes = 0): void {
-    if (value instanceof Container) value.#parent = this;
+    if (value instanceof JsonContainer) value.#parent = this;
     this.#grow(sizeOf(value) + extraBytes);
   }
 
   protected release(value: Json, extraBytes = 0): void {
-    if (value instanceof Container) value.#parent = null;
+    if (value instanceof JsonContainer) value.#parent = null;
     this.#grow(-sizeOf(value) - extraBytes);
   }
 
   #grow(bytes: number): void {
-    for (let at: Container | null = this; at !== null; at = at.#parent) at.bytes += bytes;
+    for (let at: JsonContainer | null = this; at !== null; at = at.#parent) at.bytes += bytes;
   }
 }
 
@@ -42,7 +42,7 @@ export abstract class Container {
  */
 type Packing = 'mixed' | 'integers' | FloatFormat;
 
-export class JsonArray extends Container {
+export class JsonArray extends JsonContainer {
   readonly items: Json[] = [];
   packing: Packing = 'mixed';
 
@@ -89,7 +89,7 @@ export class JsonArray extends Container {
     const { floatFormat } = this;
     const isEmpty = this.items.length === 0;
     if (typeof value === 'number' && (isEmpty || floatFormat !== null))
-      this.packing = widened(floatFormat, value);
+      this.packing = widenFormatFor(floatFormat, value);
     else
       this.packing =
         typeof value === 'bigint' && (isEmpty || this.packing === 'integers') ? 'integers' : 'mixed';
@@ -100,7 +100,7 @@ export class JsonArray extends Container {
 /** An object gets a lookup map when it reaches this many members. Until then it is searched linearly. */
 const INDEXED_FROM = 9;
 
-export class JsonObject extends Container {
+export class JsonObject extends JsonContainer {
   readonly names: ByteString[] = [];
   readonly items: Json[] = [];
   #positions: Map<ByteString, number> | null = null;
@@ -157,12 +157,12 @@ export const isNumber = (value: Json | undefined): value is bigint | number =>
 
 /** Estimated memory, in constant time. */
 export function sizeOf(value: Json): number {
-  if (value instanceof Container) return value.bytes;
+  if (value instanceof JsonContainer) return value.bytes;
   return SCALAR_BYTES + (isString(value) ? value.length : 0);
 }
 
 export function depthOf(value: Json): number {
-  if (!(value instanceof Container)) return 0;
+  if (!(value instanceof JsonContainer)) return 0;
   return 1 + value.items.reduce<number>((deepest, item) => Math.max(deepest, depthOf(item)), 0);
 }
 

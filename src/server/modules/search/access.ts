@@ -2,7 +2,7 @@
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { globMatches } from '../../structures/glob.js';
-import { fail } from './errors.js';
+import { throwSearchError } from './errors.js';
 import { Indexes } from './indexing/indexes.js';
 
 /** Throws unless the user may read the index's prefixes. A missing index passes. */
@@ -17,5 +17,5 @@ export function checkAccess({ node, session: { user } }: CommandContext, name: B
         ),
     );
   if (Indexes.of(node).find(name)?.schema.prefixes.every(mayRead) === false)
-    fail('NOPERM User does not have the required permissions to query the index');
+    throwSearchError('NOPERM User does not have the required permissions to query the index');
 }

@@ -4,7 +4,7 @@ import { parseDouble } from '../../resp/double.js';
 import { badArguments } from './errors.js';
 
 export const NO_ARGUMENT = 'Expected an argument, but none provided';
-export const WRONG_TYPE = 'Could not convert argument to expected type';
+export const WRONG_ARGUMENT_TYPE = 'Could not convert argument to expected type';
 export const OUT_OF_BOUNDS = 'Value is outside acceptable bounds';
 
 export function badValue(option: string, problem: string): never {
@@ -12,13 +12,13 @@ export function badValue(option: string, problem: string): never {
 }
 
 /** Parses an integer; null if invalid. An empty argument is 0, as most options treat it. */
-export function integerIn(text: ByteString | undefined): number | null {
+export function parseIntegerOption(text: ByteString | undefined): number | null {
   if (text === undefined) return null;
   const value = text === '' ? 0 : parseDouble(text);
   return Number.isInteger(value) ? value : null;
 }
 
-export class Arguments {
+export class ArgumentReader {
   readonly #argv: readonly ByteString[];
   position: number;
 
@@ -57,16 +57,16 @@ export class Arguments {
 
   /** Rejects an empty next argument, for options that do not treat it as 0. */
   notEmpty(option: string): this {
-    return this.#argv[this.position] === '' ? badValue(option, WRONG_TYPE) : this;
+    return this.#argv[this.position] === '' ? badValue(option, WRONG_ARGUMENT_TYPE) : this;
   }
 
   integer(option: string, min = 0): number {
-    const value = integerIn(this.text(option)) ?? badValue(option, WRONG_TYPE);
+    const value = parseIntegerOption(this.text(option)) ?? badValue(option, WRONG_ARGUMENT_TYPE);
     return value < min ? badValue(option, OUT_OF_BOUNDS) : value;
   }
 
   number(option: string): number {
-    return parseDouble(this.text(option)) ?? badValue(option, WRONG_TYPE);
+    return parseDouble(this.text(option)) ?? badValue(option, WRONG_ARGUMENT_TYPE);
   }
 
   /** Reads a count, then that many arguments. */

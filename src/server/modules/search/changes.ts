@@ -2,22 +2,22 @@
 
 import { ownValue } from '../../../base/own-values.js';
 import type { CommandContext, NodeContext } from '../../commands/context.js';
-import type { Definition } from '../../commands/modules-port.js';
+import type { DefinitionCommand } from '../../commands/modules-api.js';
 import type { ModuleDefinitions } from '../../commands/redis-module.js';
-import { isObeyed } from '../../commands/session.js';
+import { mustObeyClient } from '../../commands/session.js';
 import { type ByteString, toUpperAscii } from '../../resp/byte-string.js';
 import { wrongArity } from '../../resp/errors/index.js';
 import { parseExpression } from './aggregate/expression.js';
-import { Arguments } from './arguments.js';
-import { badArguments, fail, noSuchIndex, SearchError } from './errors.js';
+import { ArgumentReader } from './arguments.js';
+import { badArguments, noSuchIndex, SearchError, throwSearchError } from './errors.js';
 import { Indexes } from './indexing/indexes.js';
 import { checkNewFields, parseFields, parseSchema } from './indexing/parse-schema.js';
-import type { Schema } from './indexing/schema.js';
+import type { IndexSchema } from './indexing/schema.js';
 import { SearchIndex } from './indexing/search-index.js';
 
 type Argv = readonly ByteString[];
 
-export interface Change {
+export interface IndexCommand {
   /** The command that replicas receive. It does nothing if `isDone` is true. */
   readonly replicatedAs: string;
   isDone(indexes: Indexes, argv: Argv): boolean;
@@ -26,25 +26,25 @@ export interface Change {
 
 /** Redis finishes the arity check in the internal `_FT.` command, so the error names that one. */
 function checkCount(name: string, isRight: boolean): void {
-  if (!isRight) fail(wrongArity(`_FT.${name}`).text);
+  if (!isRight) throwSearchError(wrongArity(`_FT.${name}`).text);
 }
 
 /**
  * @param isStored the FT.CREATE command may come from an RDB file or AOF of redis-test-cluster 0.3.0, which accepted
  * more forms of fields and FILTER than clients may use now.
  */
-function schemaFor({ commands }: NodeContext, argv: Argv, isStored = true): Schema {
+function schemaFor({ commands }: NodeContext, argv: Argv, isStored = true): IndexSchema {
   const schema = parseSchema(argv.slice(2));
   if (!isStored) checkNewFields([...schema.fields.values()]);
   if (!isStored && schema.filter !== null) parseExpression(schema.filter.text);
   if (schema.isJson && !commands.modules.some(({ name }) => name === 'ReJSON'))
-    fail("ERR ON JSON needs the module 'json'. Start with modules: true, or add it to the list");
+    throwSearchError("ERR ON JSON needs the module 'json'. Start with modules: true, or add it to the list");
   return schema;
 }
 
 function createIndex(node: NodeContext, argv: Argv, isStored = true): SearchIndex {
   const { byName } = Indexes.of(node);
-  if (byName.has(argv[1]!)) fail('SEARCH_INDEX_EXISTS Index already exists');
+  if (byName.has(argv[1]!)) throwSearchError('SEARCH_INDEX_EXISTS Index already exists');
   const index = new SearchIndex(argv[1]!, schemaFor(node, argv, isStored), node.clock.nowMs());
   index.addDefinition(['FT.CREATE', ...argv.slice(1)]);
   byName.set(index.name, index);
@@ -53,7 +53,7 @@ function createIndex(node: NodeContext, argv: Argv, isStored = true): SearchInde
 
 /** @returns whether the keys have to be indexed again. */
 function addFields(index: SearchIndex, argv: Argv, isStored = true): boolean {
-  const args = new Arguments(argv, 2);
+  const args = new ArgumentReader(argv, 2);
   const skipsScan = args.accept('SKIPINITIALSCAN');
   if (!args.accept('SCHEMA')) badArguments('ALTER must be followed by SCHEMA');
   if (!args.accept('ADD')) badArguments('Unknown action passed to ALTER SCHEMA');
@@ -76,19 +76,19 @@ function aliasTarget({ node, session }: CommandContext, name: string, argv: Argv
   const index = indexes.byName.get(argv[2]!) ?? noSuchIndex(argv[2]!);
   checkCount(name, argv.length === 3);
   // An AOF of redis-test-cluster 0.3.0 can have an alias with the name of an index.
-  if (indexes.byName.has(argv[1]!) && !isObeyed(session))
-    fail('SEARCH_INDEX_EXISTS Alias is the name of an existing index');
+  if (indexes.byName.has(argv[1]!) && !mustObeyClient(session))
+    throwSearchError('SEARCH_INDEX_EXISTS Alias is the name of an existing index');
   return index;
 }
 
-export const CHANGES: Readonly<Record<string, Change>> = {
+export const INDEX_COMMANDS: Readonly<Record<string, IndexCommand>> = {
   CREATE: {
     replicatedAs: '_FT._CREATEIFNX',
     isDone: ({ byName }, argv) => byName.has(argv[1]!),
     run({ node, session, db }, argv) {
       checkCount('CREATE', argv.length >= 5);
-      if (db.index !== 0) fail('Cannot create index on db != 0');
-      const index = createIndex(node, argv, isObeyed(session));
+      if (db.index !== 0) throwSearchError('Cannot create index on db != 0');
+      const index = createIndex(node, argv, mustObeyClient(session));
       if (!index.schema.flags.has('SKIPINITIALSCAN')) Indexes.of(node).scan(index, session.kind === 'aof');
     },
   },
@@ -98,7 +98,7 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     run({ node, session }, argv) {
       const indexes = Indexes.of(node);
       const index = indexes.get(argv[1]!);
-      if (addFields(index, argv, isObeyed(session))) indexes.scan(index, session.kind === 'aof');
+      if (addFields(index, argv, mustObeyClient(session))) indexes.scan(index, session.kind === 'aof');
     },
   },
   DROPINDEX: {
@@ -109,7 +109,7 @@ export const CHANGES: Readonly<Record<string, Change>> = {
       const index = indexes.get(argv[1]!);
       checkCount('DROPINDEX', argv.length <= 3);
       if (argv.length === 3 && toUpperAscii(argv[2]!) !== 'DD')
-        fail('SEARCH_ARG_UNRECOGNIZED Unknown argument');
+        throwSearchError('SEARCH_ARG_UNRECOGNIZED Unknown argument');
       indexes.drop(index);
       context.propagateAs(['_FT._DROPINDEXIFX', index.name]);
       const { db } = context;
@@ -127,7 +127,7 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     run(context, argv) {
       const indexes = Indexes.of(context.node);
       const index = aliasTarget(context, 'ALIASADD', argv);
-      if (indexes.aliases.has(argv[1]!)) fail('SEARCH_INDEX_EXISTS Alias already exists');
+      if (indexes.aliases.has(argv[1]!)) throwSearchError('SEARCH_INDEX_EXISTS Alias already exists');
       indexes.aliases.set(argv[1]!, index);
     },
   },
@@ -143,15 +143,15 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     isDone: ({ aliases }, argv) => !aliases.has(argv[1]!),
     run({ node }, argv) {
       checkCount('ALIASDEL', argv.length === 2);
-      if (!Indexes.of(node).aliases.delete(argv[1]!)) fail('Alias does not exist');
+      if (!Indexes.of(node).aliases.delete(argv[1]!)) throwSearchError('Alias does not exist');
     },
   },
 };
 
-function restore(node: NodeContext, definition: Definition): void {
+function restore(node: NodeContext, definition: DefinitionCommand): void {
   const indexes = Indexes.of(node);
   const name = definition[0]!.slice('FT.'.length);
-  if (ownValue(CHANGES, name)?.isDone(indexes, definition)) return;
+  if (ownValue(INDEX_COMMANDS, name)?.isDone(indexes, definition)) return;
   if (name === 'CREATE') createIndex(node, definition);
   else if (name === 'ALIASADD') indexes.aliases.set(definition[1]!, indexes.get(definition[2]!));
   else messageOf(() => addFields(indexes.get(definition[1]!), definition));
@@ -168,7 +168,7 @@ function messageOf(attempt: () => unknown): string | null {
   }
 }
 
-export const DEFINITIONS: ModuleDefinitions = {
+export const INDEX_DEFINITIONS: ModuleDefinitions = {
   restoreCommand: '_FT._RESTOREIFNX',
   problemWith(node, definition) {
     const [command] = definition;

@@ -4,13 +4,13 @@
  */
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { CommandContext, NodeContext } from '../../commands/context.js';
-import { isObeyed } from '../../commands/session.js';
+import { mustObeyClient } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, NO_REPLY, OK, type Reply } from '../../resp/reply.js';
-import { askShards, shardOf, slotOwners } from '../ask-shards.js';
-import { fail, replying } from './errors.js';
+import { askShards, shardAddressOf, slotOwners } from '../ask-shards.js';
+import { catchSearchErrors, throwSearchError } from './errors.js';
 import type { ShardedRead } from './replies.js';
-import { decodePartial, type Partial } from './values.js';
+import { decodeShardResult, type ShardResult } from './values.js';
 
 const CANNOT_SEND = new ErrorReply('Could not send query to cluster');
 /** For this long after a master dies, a node's first query still succeeds, without that shard's results. */
@@ -31,15 +31,15 @@ const noticed = new WeakMap<ClusterNode, number>();
  * Whether the command must involve other shards. False for a standalone server, for a replicated or replayed command,
  * or if no other shard has slots.
  */
-export function hasShards({ node, session }: CommandContext): boolean {
-  if (node.cluster === null || isObeyed(session)) return false;
+export function needsOtherShards({ node, session }: CommandContext): boolean {
+  if (node.cluster === null || mustObeyClient(session)) return false;
   const { myself } = node.cluster.state;
   const owners = slotOwners(node);
   return owners.length > 1 || owners.some((owner) => owner !== myself && owner !== myself.replicaOf);
 }
 
 function checkMayBlock({ mayBlock, command }: CommandContext): void {
-  if (!mayBlock) fail(`Cannot perform \`${command.fullName}\`: Cannot block`);
+  if (!mayBlock) throwSearchError(`Cannot perform \`${command.fullName}\`: Cannot block`);
 }
 
 /** The masters to ask, and those that a failover has replaced and that have not come back. */
@@ -79,7 +79,7 @@ function refuse({ node, session, nowMs }: CommandContext, replaced: readonly Clu
  * Sends a change such as FT.CREATE to the masters. Each applies it for itself, so an error of one does not undo it on
  * the others.
  */
-export function changeShards(context: CommandContext, argv: readonly ByteString[]): Reply {
+export function broadcastIndexCommand(context: CommandContext, argv: readonly ByteString[]): Reply {
   checkMayBlock(context);
   const { node, command } = context;
   const { owners, replaced } = viewOf(node);
@@ -87,7 +87,7 @@ export function changeShards(context: CommandContext, argv: readonly ByteString[
   if (owners.some(({ isFailing }) => isFailing)) return CANNOT_SEND;
   context.preventPropagation();
   return askShards(context, {
-    shards: owners.map((owner) => shardOf(node, owner)),
+    shards: owners.map((owner) => shardAddressOf(node, owner)),
     commandFor: () => [`_${command.fullName}`, ...argv.slice(1)],
     protocol: 3,
     timeoutMs: 0,
@@ -105,7 +105,7 @@ export function changeShards(context: CommandContext, argv: readonly ByteString[
 export function readShards(
   context: CommandContext,
   argv: readonly ByteString[],
-  prepare: () => ShardedRead<Partial>,
+  prepare: () => ShardedRead<ShardResult>,
   skipsDead: boolean,
 ): Reply {
   checkMayBlock(context);
@@ -117,7 +117,7 @@ export function readShards(
     (owner) => !view.replaced.some(({ shardId }) => shardId === owner.shardId),
   );
   return askShards(context, {
-    shards: owners.map((owner) => shardOf(node, owner)),
+    shards: owners.map((owner) => shardAddressOf(node, owner)),
     commandFor: ({ id }) => {
       const { slots } = owners.find((owner) => owner.id === id)!;
       return [`_${command.fullName}`, ...argv.slice(1), slots.ranges.flat().join(' ')];
@@ -127,17 +127,17 @@ export function readShards(
     decide(answers, isTimeUp) {
       if (answers.some((answer, at) => answer === undefined && !owners[at]!.isFailing))
         return isTimeUp ? read.timeout?.reply() : undefined;
-      const parts: Partial[] = [];
+      const parts: ShardResult[] = [];
       for (const [at, answer] of answers.entries()) {
         if (answer !== undefined && 'reply' in answer) {
           if (answer.reply instanceof ErrorReply) return new ErrorReply(answer.reply.text);
-          parts.push(decodePartial(answer.reply));
+          parts.push(decodeShardResult(answer.reply));
         } else if (!skipsDead) {
           const isFirst = answer !== undefined && isUnnoticed(owners[at]!, node.clock.nowMs());
           if (!isFirst && answer?.lost !== 'closed') return CANNOT_SEND;
         }
       }
-      return replying(command, () => read.merge(parts, false));
+      return catchSearchErrors(command, () => read.merge(parts, false));
     },
   });
 }
@@ -154,5 +154,5 @@ export function checkSlots({ cluster }: NodeContext, ranges: ByteString): void {
   const own = myself.slots.ranges;
   for (let at = 0; at < bounds.length; at += 2)
     if (!own.some(([first, last]) => first <= bounds[at]! && bounds[at + 1]! <= last))
-      fail('SEARCH_SLOTS_UNAVAIL Query requires unavailable slots');
+      throwSearchError('SEARCH_SLOTS_UNAVAIL Query requires unavailable slots');
 }

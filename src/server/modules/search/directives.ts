@@ -3,11 +3,11 @@
 
 import type { Config } from '../../config/config.js';
 import { type Directive, directiveTable } from '../../config/directive.js';
-import { integer } from '../../config/number-directives.js';
+import { integerDirective } from '../../config/number-directives.js';
 
 const MAX_INT = 2 ** 31 - 1;
 
-const anyDialect = integer(1, 1, 4);
+const anyDialect = integerDirective(1, 1, 4);
 const dialect: Directive<number> = {
   ...anyDialect,
   parse: (args, ...rest) =>
@@ -18,10 +18,10 @@ const dialect: Directive<number> = {
 
 export const SEARCH_DIRECTIVES = directiveTable({
   'search-default-dialect': dialect,
-  'search-timeout': integer(500, 0, MAX_INT),
-  'search-min-prefix': integer(2, 1, MAX_INT),
-  'search-max-prefix-expansions': integer(200, 1, MAX_INT),
-  'search-max-search-results': integer(1_000_000, 0, MAX_INT),
+  'search-timeout': integerDirective(500, 0, MAX_INT),
+  'search-min-prefix': integerDirective(2, 1, MAX_INT),
+  'search-max-prefix-expansions': integerDirective(200, 1, MAX_INT),
+  'search-max-search-results': integerDirective(1_000_000, 0, MAX_INT),
 });
 
 export type SearchConfig = Readonly<Record<keyof typeof SEARCH_DIRECTIVES, number>>;

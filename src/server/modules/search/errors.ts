@@ -8,7 +8,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 export class SearchError extends Error {}
 
 export const MAX_QUERY_BYTES = 1024 * 1024;
-export const MAX_DEPTH = 256;
+export const MAX_QUERY_DEPTH = 256;
 export const MAX_EXPRESSION_TOKENS = 4096;
 export const MAX_STEPS = 1024;
 /** The maximum total length of the values that format() inserts. */
@@ -38,7 +38,7 @@ function worded(message: string, { version, fullName }: KnownCommand): string {
   return /DROP/i.test(fullName) ? 'Unknown Index name' : 'Unknown index name';
 }
 
-export function replying(command: KnownCommand, run: () => Reply): Reply {
+export function catchSearchErrors(command: KnownCommand, run: () => Reply): Reply {
   try {
     return run();
   } catch (error) {
@@ -47,22 +47,24 @@ export function replying(command: KnownCommand, run: () => Reply): Reply {
   }
 }
 
-export function fail(message: string): never {
+export function throwSearchError(message: string): never {
   throw new SearchError(message);
 }
 
 export function badArguments(message: string): never {
-  return fail(`SEARCH_PARSE_ARGS ${message}`);
+  return throwSearchError(`SEARCH_PARSE_ARGS ${message}`);
 }
 
-export function unsupported(what: string): never {
-  return fail(`ERR ${what} is not supported by redis-test-cluster; use a real server (the option engine)`);
+export function throwUnsupported(what: string): never {
+  return throwSearchError(
+    `ERR ${what} is not supported by redis-test-cluster; use a real server (the option engine)`,
+  );
 }
 
 export function overLimit(what: string, limit: number): never {
-  return fail(`ERR ${what} exceeds ${limit}, the limit of redis-test-cluster`);
+  return throwSearchError(`ERR ${what} exceeds ${limit}, the limit of redis-test-cluster`);
 }
 
 export function noSuchIndex(name: string): never {
-  return fail(INDEX_NOT_FOUND + name);
+  return throwSearchError(INDEX_NOT_FOUND + name);
 }

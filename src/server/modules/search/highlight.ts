@@ -1,18 +1,18 @@
 /** HIGHLIGHT of FT.SEARCH. https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/highlight/ */
 import type { ByteString } from '../../resp/byte-string.js';
-import { type Arguments, badValue, NO_ARGUMENT } from './arguments.js';
-import { fail, MAX_HIGHLIGHTED_BYTES, overLimit, unsupported } from './errors.js';
+import { type ArgumentReader, badValue, NO_ARGUMENT } from './arguments.js';
+import { MAX_HIGHLIGHTED_BYTES, overLimit, throwSearchError, throwUnsupported } from './errors.js';
 import type { Document } from './indexing/document.js';
-import type { Field, Schema } from './indexing/schema.js';
+import type { IndexSchema, SchemaField } from './indexing/schema.js';
 import { wordSpansOf } from './indexing/words.js';
 
 export class Highlight {
   /** The fields to highlight; empty for all indexed TEXT fields. */
   readonly names: ReadonlySet<ByteString>;
-  readonly #schema: Schema;
+  readonly #schema: IndexSchema;
   readonly #tags: readonly [open: ByteString, close: ByteString] = ['<b>', '</b>'];
 
-  constructor(args: Arguments, schema: Schema) {
+  constructor(args: ArgumentReader, schema: IndexSchema) {
     this.#schema = schema;
     this.names = new Set(args.accept('FIELDS') ? args.list('HIGHLIGHT') : []);
     while (args.accept('TAGS')) {
@@ -21,9 +21,12 @@ export class Highlight {
     }
     checkNotJson(schema);
     if (schema.flags.has('NOHL'))
-      fail('SEARCH_QUERY_BAD Cannot use HIGHLIGHT/SUMMARIZE because NOOFSETS was specified at index level');
+      throwSearchError(
+        'SEARCH_QUERY_BAD Cannot use HIGHLIGHT/SUMMARIZE because NOOFSETS was specified at index level',
+      );
     for (const name of this.names)
-      if (!schema.fields.has(name)) fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` is not in schema`);
+      if (!schema.fields.has(name))
+        throwSearchError(`SEARCH_PROP_NOT_FOUND Property \`${name}\` is not in schema`);
   }
 
   /**
@@ -33,7 +36,7 @@ export class Highlight {
   checkReturned(paths: Iterable<ByteString>): void {
     for (const path of paths)
       if (!this.#schema.fields.has(path))
-        unsupported(`HIGHLIGHT with RETURN of \`${path}\`, which is not in schema,`);
+        throwUnsupported(`HIGHLIGHT with RETURN of \`${path}\`, which is not in schema,`);
   }
 
   /**
@@ -56,7 +59,7 @@ export class Highlight {
     return marked + text.slice(copied);
   }
 
-  #fieldOf(name: ByteString): Field | undefined {
+  #fieldOf(name: ByteString): SchemaField | undefined {
     const { fields } = this.#schema;
     const field =
       fields.get(name) ?? [...fields.values()].find(({ path, type }) => path === name && type === 'TEXT');
@@ -64,6 +67,6 @@ export class Highlight {
   }
 }
 
-export function checkNotJson({ isJson }: Schema): void {
-  if (isJson) fail('SEARCH_QUERY_BAD HIGHLIGHT/SUMMARIZE is not supported with JSON indexes');
+export function checkNotJson({ isJson }: IndexSchema): void {
+  if (isJson) throwSearchError('SEARCH_QUERY_BAD HIGHLIGHT/SUMMARIZE is not supported with JSON indexes');
 }

@@ -1,24 +1,24 @@
 /** The commands of the search module. https://redis.io/docs/latest/develop/ai/search-and-query/ */
 import type { Command, CommandHandler } from '../../commands/command.js';
-import type { AclCategory, CommandFlag } from '../../commands/command-facts.js';
+import type { AclCategory, CommandFlag } from '../../commands/command-metadata.js';
 import type { CommandContext, NodeContext } from '../../commands/context.js';
 import { moduleCategory } from '../../commands/known-module.js';
-import { type ModuleCode, REFUSED_SUMMARY } from '../../commands/redis-module.js';
+import { type ModuleCode, UNSUPPORTED_COMMAND_SUMMARY } from '../../commands/redis-module.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { wrongArity } from '../../resp/errors/index.js';
 import { OK, type Reply, SetReply } from '../../resp/reply.js';
 import { checkAccess } from './access.js';
-import { Aggregate } from './aggregate/aggregate.js';
+import { AggregateCommand } from './aggregate/aggregate.js';
 import { deleteCursor, readCursor } from './aggregate/cursors.js';
-import { CHANGES, DEFINITIONS } from './changes.js';
-import { changeShards, checkSlots, hasShards, readShards } from './cluster.js';
-import { fail, replying, unsupported } from './errors.js';
+import { INDEX_COMMANDS, INDEX_DEFINITIONS } from './changes.js';
+import { broadcastIndexCommand, checkSlots, needsOtherShards, readShards } from './cluster.js';
+import { catchSearchErrors, throwSearchError, throwUnsupported } from './errors.js';
 import { hybrid } from './hybrid/hybrid.js';
 import { Indexes } from './indexing/indexes.js';
-import { Info, tagValues } from './info.js';
-import { type ShardedRead, simple } from './replies.js';
-import { Search } from './search.js';
-import { encodePartial, type Partial } from './values.js';
+import { InfoCommand, tagValues } from './info.js';
+import { type ShardedRead, simpleString } from './replies.js';
+import { SearchCommand } from './search.js';
+import { encodeShardResult, type ShardResult } from './values.js';
 
 type Argv = readonly ByteString[];
 type Facts = readonly [arity: number, flags: readonly CommandFlag[], categories: readonly AclCategory[]];
@@ -67,8 +67,8 @@ function declare(name: string, facts: Facts, summary: string, run: CommandHandle
   return {
     ...describe(name, facts, summary),
     run: (context, argv) =>
-      replying(context.command, () => {
-        if (indexAt !== 0 && summary !== REFUSED_SUMMARY) checkAccess(context, argv[indexAt]!);
+      catchSearchErrors(context.command, () => {
+        if (indexAt !== 0 && summary !== UNSUPPORTED_COMMAND_SUMMARY) checkAccess(context, argv[indexAt]!);
         return run(context, argv);
       }),
   };
@@ -80,7 +80,7 @@ function internal(name: string, facts: Facts, run: CommandHandler): Command {
 
 /** Declares a write command, with its internal variants for one shard and for replicas. */
 function change(name: string, facts: Facts, summary: string): Command[] {
-  const { replicatedAs, isDone, run } = CHANGES[name]!;
+  const { replicatedAs, isDone, run } = INDEX_COMMANDS[name]!;
   const runHere: CommandHandler = (context, argv) => {
     context.propagateAs([replicatedAs, ...argv.slice(1)]);
     run(context, argv);
@@ -89,7 +89,7 @@ function change(name: string, facts: Facts, summary: string): Command[] {
   };
   const commands = [
     declare(`FT.${name}`, facts, summary, (context, argv) =>
-      (hasShards(context) ? changeShards : runHere)(context, argv),
+      (needsOtherShards(context) ? broadcastIndexCommand : runHere)(context, argv),
     ),
     internal(`_FT.${name}`, facts, runHere),
     internal(replicatedAs, facts, (context, argv) =>
@@ -106,20 +106,20 @@ function read(
   name: string,
   facts: Facts,
   summary: string,
-  prepare: (context: CommandContext, argv: Argv) => ShardedRead<Partial>,
+  prepare: (context: CommandContext, argv: Argv) => ShardedRead<ShardResult>,
 ): Command[] {
   const [arity, ...access] = facts;
   const isInfo = name === 'INFO';
   return [
     declare(`FT.${name}`, facts, summary, (context, argv) => {
       if (isInfo && argv.length > 2) return wrongArity('FT.INFO');
-      if (hasShards(context)) return readShards(context, argv, () => prepare(context, argv), isInfo);
+      if (needsOtherShards(context)) return readShards(context, argv, () => prepare(context, argv), isInfo);
       const prepared = prepare(context, argv);
       return prepared.readAlone?.() ?? prepared.merge([prepared.readShard(true)], true);
     }),
     internal(`_FT.${name}`, [-Math.abs(arity) - 1, ...access], (context, argv) => {
       if (!isInfo) checkSlots(context.node, argv.at(-1)!);
-      return encodePartial(prepare(context, argv.slice(0, -1)).readShard(false));
+      return encodeShardResult(prepare(context, argv.slice(0, -1)).readShard(false));
     }),
   ];
 }
@@ -128,7 +128,7 @@ function cursorCommand(): Command {
   const facts: Facts = [-4, ['readonly'], ['read']];
   const container = describe('FT.CURSOR', [-2, [], []], 'A container for the cursors of FT.AGGREGATE.');
   const refused = ['GC', 'PROFILE'].map((name) =>
-    declare(name, facts, REFUSED_SUMMARY, () => unsupported(`FT.CURSOR ${name}`)),
+    declare(name, facts, UNSUPPORTED_COMMAND_SUMMARY, () => throwUnsupported(`FT.CURSOR ${name}`)),
   );
   const subcommands = [
     declare('READ', facts, 'Reads the next rows of a cursor.', readCursor),
@@ -140,13 +140,13 @@ function cursorCommand(): Command {
 function list({ node }: CommandContext, argv: Argv): Reply {
   return argv.length > 2
     ? wrongArity('FT._LIST')
-    : new SetReply([...Indexes.of(node).byName.keys()].map(simple));
+    : new SetReply([...Indexes.of(node).byName.keys()].map(simpleString));
 }
 
 function restore({ node }: CommandContext, [, ...definition]: Argv): Reply {
-  const problem = DEFINITIONS.problemWith(node, definition);
-  if (problem !== null) fail(problem);
-  DEFINITIONS.restore(node, definition);
+  const problem = INDEX_DEFINITIONS.problemWith(node, definition);
+  if (problem !== null) throwSearchError(problem);
+  INDEX_DEFINITIONS.restore(node, definition);
   node.keyspace.dirty++;
   return OK;
 }
@@ -171,19 +171,19 @@ export function loadSearch(): ModuleCode {
       'SEARCH',
       [-3, ['readonly'], ['read']],
       'Finds documents.',
-      (context, argv) => new Search(context, argv),
+      (context, argv) => new SearchCommand(context, argv),
     ),
     ...read(
       'AGGREGATE',
       [-3, ['readonly'], ['read']],
       'Groups, computes and sorts over the documents that a query finds.',
-      (context, argv) => new Aggregate(context, argv),
+      (context, argv) => new AggregateCommand(context, argv),
     ),
     ...read(
       'INFO',
       [-2, ['readonly'], []],
       'Describes an index.',
-      (context, argv) => new Info(context, argv),
+      (context, argv) => new InfoCommand(context, argv),
     ),
     ...read(
       'TAGVALS',
@@ -199,10 +199,12 @@ export function loadSearch(): ModuleCode {
     ),
     cursorCommand(),
     declare('FT._LIST', [-1, ['readonly'], ['admin', 'slow']], 'Lists the indexes.', list),
-    internal(DEFINITIONS.restoreCommand, [-4, ['write'], []], restore),
+    internal(INDEX_DEFINITIONS.restoreCommand, [-4, ['write'], []], restore),
     ...REFUSED.split(' ').map((name) =>
-      declare(`FT.${name}`, [-1, ['readonly'], []], REFUSED_SUMMARY, () => unsupported(`FT.${name}`)),
+      declare(`FT.${name}`, [-1, ['readonly'], []], UNSUPPORTED_COMMAND_SUMMARY, () =>
+        throwUnsupported(`FT.${name}`),
+      ),
     ),
   ];
-  return { commands, types: [], argumentDocs: ARGUMENTS, definitions: DEFINITIONS };
+  return { commands, types: [], argumentDocs: ARGUMENTS, definitions: INDEX_DEFINITIONS };
 }

@@ -3,19 +3,19 @@ import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { DoubleReply, MapReply, type Reply, SetReply } from '../../resp/reply.js';
 import { cursorsOf, MAX_CURSORS } from './aggregate/cursors.js';
-import { fail } from './errors.js';
+import { throwSearchError } from './errors.js';
 import { Indexes } from './indexing/indexes.js';
-import type { Field, Schema } from './indexing/schema.js';
-import type { Failures, SearchIndex } from './indexing/search-index.js';
+import type { IndexSchema, SchemaField } from './indexing/schema.js';
+import type { IndexingFailures, SearchIndex } from './indexing/search-index.js';
 import { DEFAULT_STOP_WORDS } from './indexing/words.js';
-import { record, type ShardedRead, simple } from './replies.js';
+import { type ShardedRead, simpleKeyMap, simpleString } from './replies.js';
 
 const COUNTS = ['documents', 'lastId', 'terms', 'records', 'indexing', 'uses'] as const;
 
 /**
  * One shard's counters and indexing failures. The failures are those of the index, then those of each field.
  */
-type Part = readonly [counts: readonly number[], failures: readonly Failures[]];
+type Part = readonly [counts: readonly number[], failures: readonly IndexingFailures[]];
 
 const FLAG_ORDER = 'CASESENSITIVE SORTABLE UNF NOSTEM NOINDEX WITHSUFFIXTRIE INDEXEMPTY INDEXMISSING'.split(
   ' ',
@@ -33,7 +33,7 @@ function zeros(names: string, zero: Reply = double(0)): Record<string, Reply> {
   return Object.fromEntries(names.split(' ').map((name) => [name, zero]));
 }
 
-export class Info implements ShardedRead<Part> {
+export class InfoCommand implements ShardedRead<Part> {
   readonly #index: SearchIndex;
   readonly #isResp3: boolean;
   readonly #cursorStats: Reply;
@@ -45,7 +45,7 @@ export class Info implements ShardedRead<Part> {
       (sum, index) => sum + cursorsOf(index, nowMs).size,
       0,
     );
-    this.#cursorStats = record({
+    this.#cursorStats = simpleKeyMap({
       global_idle: cursors,
       global_total: cursors,
       index_capacity: MAX_CURSORS,
@@ -79,14 +79,14 @@ export class Info implements ShardedRead<Part> {
       const [, lastError, lastKey] = all.find(([count]) => count > 0) ?? [];
       return {
         'indexing failures': all.reduce((total, [count]) => total + count, 0),
-        'last indexing error': simple(lastError ?? 'N/A'),
+        'last indexing error': simpleString(lastError ?? 'N/A'),
         'last indexing error key': lastKey ?? 'N/A',
       };
     };
     const fields = [...schema.fields.values()];
-    return record({
-      index_name: simple(name),
-      index_options: ['NOHL', 'MAXTEXTFIELDS'].filter((flag) => schema.flags.has(flag)).map(simple),
+    return simpleKeyMap({
+      index_name: simpleString(name),
+      index_options: ['NOHL', 'MAXTEXTFIELDS'].filter((flag) => schema.flags.has(flag)).map(simpleString),
       index_definition: describeSchema(schema),
       attributes: fields.map((field) => this.#describeField(field)),
       num_docs: sum('documents'),
@@ -104,50 +104,57 @@ export class Info implements ShardedRead<Part> {
       percent_indexed: double(1 - sum('indexing') / Math.max(1, parts.length)),
       number_of_uses: Math.max(0, ...each('uses')),
       cleaning: 0,
-      gc_stats: record(zeros(GC_STATS)),
+      gc_stats: simpleKeyMap(zeros(GC_STATS)),
       cursor_stats: this.#cursorStats,
       stopwords_list: schema.stopWords === DEFAULT_STOP_WORDS ? undefined : [...schema.stopWords].sort(),
-      dialect_stats: record(zeros('dialect_1 dialect_2 dialect_3 dialect_4', 0)),
-      'Index Errors': record({ ...errorsAt(0), 'background indexing status': simple('OK') }),
+      dialect_stats: simpleKeyMap(zeros('dialect_1 dialect_2 dialect_3 dialect_4', 0)),
+      'Index Errors': simpleKeyMap({ ...errorsAt(0), 'background indexing status': simpleString('OK') }),
       'field statistics': fields.map(({ path, name }, index) =>
-        record({
-          identifier: simple(path),
-          attribute: simple(name),
-          'Index Errors': record(errorsAt(index + 1)),
+        simpleKeyMap({
+          identifier: simpleString(path),
+          attribute: simpleString(name),
+          'Index Errors': simpleKeyMap(errorsAt(index + 1)),
         }),
       ),
     });
   }
 
-  #describeField({ path, name, type, weight, separator, vector, flags }: Field): Reply {
-    const set = FLAG_ORDER.filter((flag) => flags.has(flag)).map(simple);
-    const { flat } = record({
-      identifier: simple(path),
-      attribute: simple(name),
-      type: simple(type),
+  #describeField({ path, name, type, weight, separator, vector, flags }: SchemaField): Reply {
+    const set = FLAG_ORDER.filter((flag) => flags.has(flag)).map(simpleString);
+    const { flat } = simpleKeyMap({
+      identifier: simpleString(path),
+      attribute: simpleString(name),
+      type: simpleString(type),
       WEIGHT: type === 'TEXT' ? double(weight) : undefined,
-      SEPARATOR: type === 'TAG' ? simple(separator) : undefined,
+      SEPARATOR: type === 'TAG' ? simpleString(separator) : undefined,
       ...(vector !== null && {
-        algorithm: simple(vector.algorithm),
-        data_type: simple(vector.type),
+        algorithm: simpleString(vector.algorithm),
+        data_type: simpleString(vector.type),
         dim: vector.dimensions,
-        distance_metric: simple(vector.metric),
+        distance_metric: simpleString(vector.metric),
       }),
       ...(vector?.algorithm === 'HNSW' && { M: vector.m, ef_construction: vector.efConstruction }),
     });
-    return this.#isResp3 ? new MapReply([...flat, simple('flags'), set]) : [...flat, ...set];
+    return this.#isResp3 ? new MapReply([...flat, simpleString('flags'), set]) : [...flat, ...set];
   }
 }
 
-function describeSchema({ isJson, prefixes, filter, hasLanguage, defaultScore, scoreField }: Schema): Reply {
-  return record({
-    key_type: simple(isJson ? 'JSON' : 'HASH'),
-    prefixes: prefixes.map(simple),
-    filter: filter === null ? undefined : simple(filter.text),
-    default_language: hasLanguage ? simple('english') : undefined,
+function describeSchema({
+  isJson,
+  prefixes,
+  filter,
+  hasLanguage,
+  defaultScore,
+  scoreField,
+}: IndexSchema): Reply {
+  return simpleKeyMap({
+    key_type: simpleString(isJson ? 'JSON' : 'HASH'),
+    prefixes: prefixes.map(simpleString),
+    filter: filter === null ? undefined : simpleString(filter.text),
+    default_language: hasLanguage ? simpleString('english') : undefined,
     default_score: double(defaultScore),
-    score_field: scoreField === null ? undefined : simple(scoreField),
-    indexes_all: simple('false'),
+    score_field: scoreField === null ? undefined : simpleString(scoreField),
+    indexes_all: simpleString('false'),
   });
 }
 
@@ -156,8 +163,8 @@ export function tagValues(
   argv: readonly ByteString[],
 ): ShardedRead<readonly ByteString[]> {
   const index = Indexes.of(node).get(argv[1]!);
-  const field = index.schema.fields.get(argv[2]!) ?? fail('SEARCH_ATTR_BAD No such field');
-  if (field.type !== 'TAG') fail('SEARCH_ATTR_BAD Not a tag field');
+  const field = index.schema.fields.get(argv[2]!) ?? throwSearchError('SEARCH_ATTR_BAD No such field');
+  if (field.type !== 'TAG') throwSearchError('SEARCH_ATTR_BAD Not a tag field');
   return {
     readShard: () => [...index.tagsOf(field).startingWith('')],
     merge: (parts) => new SetReply([...new Set(parts.flat())].sort()),

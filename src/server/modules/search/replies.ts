@@ -1,21 +1,21 @@
 /** What the replies of FT.SEARCH and FT.AGGREGATE share. */
 import type { ByteString } from '../../resp/byte-string.js';
 import { MapReply, type Reply, SimpleString } from '../../resp/reply.js';
-import { type Value, valueReply } from './values.js';
+import { type SearchValue, valueReply } from './values.js';
 
-export const simple = (text: ByteString): SimpleString =>
+export const simpleString = (text: ByteString): SimpleString =>
   new SimpleString(text.replace(/\r/g, '\\r').replace(/\n/g, '\\n'));
 
 /** A map whose keys are simple strings. */
-export function record(entries: Readonly<Record<string, Reply | undefined>>): MapReply {
+export function simpleKeyMap(entries: Readonly<Record<string, Reply | undefined>>): MapReply {
   return new MapReply(
     Object.entries(entries).flatMap(([name, value]): Reply[] =>
-      value === undefined ? [] : [simple(name), value],
+      value === undefined ? [] : [simpleString(name), value],
     ),
   );
 }
 
-export function fieldsReply(fields: Iterable<readonly [ByteString, Value]>): MapReply {
+export function fieldsReply(fields: Iterable<readonly [ByteString, SearchValue]>): MapReply {
   const flat: Reply[] = [];
   for (const [name, value] of fields) flat.push(name, valueReply(value));
   return new MapReply(flat);
@@ -28,10 +28,10 @@ export function resultsReply(
   warnings: readonly string[],
   isMerged = false,
 ): Reply {
-  const [format, warning] = [simple('STRING'), [...new Set(warnings)].map(simple)];
+  const [format, warning] = [simpleString('STRING'), [...new Set(warnings)].map(simpleString)];
   return isMerged
-    ? record({ attributes: [], warning, total_results: total, format, results })
-    : record({ attributes: [], format, results, total_results: total, warning });
+    ? simpleKeyMap({ attributes: [], warning, total_results: total, format, results })
+    : simpleKeyMap({ attributes: [], format, results, total_results: total, warning });
 }
 
 /** A command that reads each shard, and merges their parts. A standalone server is one shard. */

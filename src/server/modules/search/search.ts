@@ -3,31 +3,38 @@ import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { formatGeneral } from '../../resp/number-format.js';
 import { DoubleReply, type Reply } from '../../resp/reply.js';
-import { Arguments } from './arguments.js';
-import { badArguments, fail, unsupported } from './errors.js';
+import { ArgumentReader } from './arguments.js';
+import { badArguments, throwSearchError, throwUnsupported } from './errors.js';
 import { checkNotJson, Highlight } from './highlight.js';
-import { checkListed, loadAll, sourceOf } from './indexing/source.js';
-import { type PendingFilter, takeFilter } from './query/filter-options.js';
-import { compareDistances, type Found, find, type Match } from './query/find.js';
-import { type Page, Request, takePage } from './query/request.js';
-import { fieldsReply, record, resultsReply, type ShardedRead } from './replies.js';
-import { asText, type Cell, compareSortKeys, firstSorted, shownOf, type Value } from './values.js';
+import { asIndexableValue, checkDialect3Field, loadAll } from './indexing/source.js';
+import { type PendingFilter, parseFilterOption } from './query/filter-options.js';
+import { compareDistances, type DocumentMatch, findDocuments, type QueryResult } from './query/find.js';
+import { type LimitClause, parseLimitClause, QueryRequest } from './query/request.js';
+import { fieldsReply, resultsReply, type ShardedRead, simpleKeyMap } from './replies.js';
+import {
+  asText,
+  compareSortKeys,
+  displayValueOf,
+  type SearchValue,
+  topSorted,
+  type ValueWithText,
+} from './values.js';
 
-type Fields = readonly (readonly [ByteString, Value])[];
+type Fields = readonly (readonly [ByteString, SearchValue])[];
 /** One result. `fields` is null if the reply does not show them, or if they need the key and it is gone. */
 type Hit = readonly [
   key: ByteString,
   score: number,
-  sortKey: Value | undefined,
+  sortKey: SearchValue | undefined,
   distance: number | undefined,
   fields: Fields | null,
 ];
 type Part = readonly [total: number, hits: readonly Hit[], warnings: readonly string[]];
 
-export class Search implements ShardedRead<Part> {
+export class SearchCommand implements ShardedRead<Part> {
   readonly #context: CommandContext;
-  readonly #request: Request;
-  #page: Page = { offset: 0, count: 10 };
+  readonly #request: QueryRequest;
+  #page: LimitClause = { offset: 0, count: 10 };
   #sort: { readonly name: ByteString; readonly isDescending: boolean } | null = null;
   /** The paths of RETURN, by their names in the reply; null to return all fields. */
   #returned: Map<ByteString, ByteString> | null = null;
@@ -39,7 +46,7 @@ export class Search implements ShardedRead<Part> {
 
   constructor(context: CommandContext, argv: readonly ByteString[]) {
     this.#context = context;
-    this.#request = new Request(context.node, argv, (args, request) => this.#takeOption(args, request));
+    this.#request = new QueryRequest(context.node, argv, (args, request) => this.#takeOption(args, request));
     for (const filter of this.#filters) this.#request.filters.push(filter(this.#request));
     const { index, query } = this.#request;
     const name = this.#sort?.name;
@@ -48,10 +55,10 @@ export class Search implements ShardedRead<Part> {
       !index.schema.fields.has(name) &&
       !query.targets.some((target) => target.distanceName === name)
     )
-      fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
+      throwSearchError(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
     const paths = this.#hasContent ? [...(this.#returned?.values() ?? [])] : [];
     this.#highlight?.checkReturned(paths);
-    if (this.#request.listsMatches) for (const path of paths) checkListed(index.schema, path);
+    if (this.#request.listsMatches) for (const path of paths) checkDialect3Field(index.schema, path);
   }
 
   get #hasContent(): boolean {
@@ -59,7 +66,7 @@ export class Search implements ShardedRead<Part> {
   }
 
   readShard(isAlone: boolean): Part {
-    const found = find(this.#context, this.#request);
+    const found = findDocuments(this.#context, this.#request);
     const { offset, count } = this.#page;
     const isDescending = this.#sort?.isDescending === true;
     const ranked = found.matches.map((match) => {
@@ -68,7 +75,7 @@ export class Search implements ShardedRead<Part> {
     });
     // With KNN a shard returns all its hits, because it cannot know which are the nearest overall.
     const needed = isAlone || this.#request.query.nearest === null ? offset + count : ranked.length;
-    const first = firstSorted(ranked, needed, (one, other) => {
+    const first = topSorted(ranked, needed, (one, other) => {
       const byId = one.match.document.id - other.match.document.id;
       return (
         this.#compare(one.match.score, one.sortKey, other.match.score, other.sortKey) ||
@@ -94,7 +101,7 @@ export class Search implements ShardedRead<Part> {
     let total = parts.reduce((sum, [found]) => sum + found, 0);
     let hits = parts.flatMap((part) => part[1]);
     if (!isAlone && nearest !== null) {
-      hits = firstSorted(hits, nearest.count, (one, other) => compareDistances(one[3], other[3]));
+      hits = topSorted(hits, nearest.count, (one, other) => compareDistances(one[3], other[3]));
       total = hits.length;
     }
     if (!isAlone) hits.sort((one, other) => this.#compare(one[1], one[2], other[1], other[2]));
@@ -104,7 +111,7 @@ export class Search implements ShardedRead<Part> {
         total,
         ...results.flatMap((result) => Object.values(result).filter((value) => value !== undefined)),
       ];
-    const maps = results.map((result) => record({ ...result, values: [] }));
+    const maps = results.map((result) => simpleKeyMap({ ...result, values: [] }));
     return resultsReply(
       total,
       maps,
@@ -117,7 +124,7 @@ export class Search implements ShardedRead<Part> {
    * The key for WITHSORTKEYS. If the whole hash is loaded, a NUMERIC field without SORTABLE gives its text,
    * not its number.
    */
-  #shownSortKey(sortKey: Value | undefined, fields: Fields | null): Value | undefined {
+  #shownSortKey(sortKey: SearchValue | undefined, fields: Fields | null): SearchValue | undefined {
     const { schema } = this.#request.index;
     const field = this.#sort === null ? undefined : schema.fields.get(this.#sort.name);
     if (schema.isJson || this.#returned !== null || field?.type !== 'NUMERIC' || field.flags.has('SORTABLE'))
@@ -153,23 +160,23 @@ export class Search implements ShardedRead<Part> {
 
   #compare(
     score: number,
-    sortKey: Value | undefined,
+    sortKey: SearchValue | undefined,
     otherScore: number,
-    otherKey: Value | undefined,
+    otherKey: SearchValue | undefined,
   ): number {
     return this.#sort === null
       ? otherScore - score
       : compareSortKeys(sortKey, otherKey, this.#sort.isDescending);
   }
 
-  #sortCellOf(found: Found, match: Match): Cell | undefined {
+  #sortCellOf(found: QueryResult, match: DocumentMatch): ValueWithText | undefined {
     if (this.#sort === null) return undefined;
     const { index, listsMatches } = this.#request;
     const { document } = match;
     const { name } = this.#sort;
     const field = index.schema.fields.get(name);
     if (field !== undefined && !field.flags.has('SORTABLE')) {
-      const source = sourceOf(this.#context.db.peek(document.key), index.schema.isJson);
+      const source = asIndexableValue(this.#context.db.peek(document.key), index.schema.isJson);
       return index.cellOf(document, source, name, listsMatches);
     }
     const value =
@@ -179,32 +186,33 @@ export class Search implements ShardedRead<Part> {
     return value === undefined ? undefined : [value];
   }
 
-  #load(found: Found, match: Match, sortCell: Cell | undefined): Fields | null {
+  #load(found: QueryResult, match: DocumentMatch, sortCell: ValueWithText | undefined): Fields | null {
     const { index, listsMatches } = this.#request;
     const { document } = match;
-    const source = sourceOf(this.#context.db.peek(document.key), index.schema.isJson);
+    const source = asIndexableValue(this.#context.db.peek(document.key), index.schema.isJson);
     const returned = this.#returned;
     const isInIndex = (path: ByteString): boolean => index.schema.fields.get(path)?.flags.has('UNF') === true;
     if (source === null && (returned === null || ![...returned.values()].every(isInIndex))) return null;
-    const distances = new Map<ByteString, Value>(found.distancesOf(match));
+    const distances = new Map<ByteString, SearchValue>(found.distancesOf(match));
     const fields = new Map(returned === null ? distances : []);
     if (returned === null && source !== null) {
-      if (this.#sort !== null && sortCell !== undefined) fields.set(this.#sort.name, shownOf(sortCell));
+      if (this.#sort !== null && sortCell !== undefined)
+        fields.set(this.#sort.name, displayValueOf(sortCell));
       for (const [name, value] of loadAll(source, listsMatches))
         if (!distances.has(name)) fields.set(name, value);
     }
     for (const [name, path] of returned ?? []) {
       // A distance can be returned only under its own name. With AS, Redis looks for it in the document.
-      const cell: Cell | undefined =
+      const cell: ValueWithText | undefined =
         name === path && distances.has(path)
           ? [distances.get(path)!]
           : index.cellOf(document, source, path, listsMatches);
-      if (cell !== undefined) fields.set(name, shownOf(cell));
+      if (cell !== undefined) fields.set(name, displayValueOf(cell));
     }
     return this.#highlighted(found, match, [...fields]);
   }
 
-  #highlighted(found: Found, match: Match, fields: Fields): Fields {
+  #highlighted(found: QueryResult, match: DocumentMatch, fields: Fields): Fields {
     const highlight = this.#highlight;
     if (highlight === null) return fields;
     const positions = new Set(found.positionsOf(match));
@@ -216,20 +224,23 @@ export class Search implements ShardedRead<Part> {
     ]);
   }
 
-  #takeOption(args: Arguments, request: Request): boolean {
+  #takeOption(args: ArgumentReader, request: QueryRequest): boolean {
     const { word } = args;
     if (word === 'ADDSCORES') badArguments('ADDSCORES is not supported on FT.SEARCH');
     if (word === 'GROUPBY')
-      fail('SEARCH_QUERY_BAD option `GROUPBY` is mutually exclusive with simple (i.e. search) options');
+      throwSearchError(
+        'SEARCH_QUERY_BAD option `GROUPBY` is mutually exclusive with simple (i.e. search) options',
+      );
     if (args.accept('NOCONTENT') || args.accept('WITHSCORES') || args.accept('WITHSORTKEYS'))
       this.#flags.add(word);
     else if (args.accept('LIMIT')) this.#takePage(args, request.config['search-max-search-results']);
-    else if (args.accept('RETURN')) this.#takeReturned(new Arguments(args.list(word)));
-    else if (args.accept('FILTER') || args.accept('GEOFILTER')) this.#filters.push(takeFilter(word, args));
+    else if (args.accept('RETURN')) this.#takeReturned(new ArgumentReader(args.list(word)));
+    else if (args.accept('FILTER') || args.accept('GEOFILTER'))
+      this.#filters.push(parseFilterOption(word, args));
     else if (args.accept('HIGHLIGHT')) this.#highlight = new Highlight(args, request.index.schema);
     else if (args.accept('SUMMARIZE')) {
       checkNotJson(request.index.schema);
-      unsupported(word);
+      throwUnsupported(word);
     } else if (args.accept('SORTBY')) {
       if (this.#sort !== null) badArguments('Multiple SORTBY steps are not allowed');
       const name = args.next() ?? badArguments('Bad SORTBY arguments');
@@ -240,12 +251,12 @@ export class Search implements ShardedRead<Part> {
   }
 
   /** A page that reaches past the maximum is cut short without an error. */
-  #takePage(args: Arguments, maxResults: number): void {
-    const { offset, count } = takePage(args, { offset: maxResults, count: maxResults });
+  #takePage(args: ArgumentReader, maxResults: number): void {
+    const { offset, count } = parseLimitClause(args, { offset: maxResults, count: maxResults });
     this.#page = { offset, count: Math.min(count, maxResults - offset) };
   }
 
-  #takeReturned(list: Arguments): void {
+  #takeReturned(list: ArgumentReader): void {
     this.#returned ??= new Map();
     while (list.remaining > 0) {
       const path = list.next()!;

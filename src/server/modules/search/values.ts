@@ -5,17 +5,17 @@ import { formatGeneral } from '../../resp/number-format.js';
 import { DoubleReply, OK, type Reply } from '../../resp/reply.js';
 
 /** A value in a row or an expression. A missing one is undefined, not null. */
-export type Value = ByteString | number | null | readonly Value[];
+export type SearchValue = ByteString | number | null | readonly SearchValue[];
 
 /**
  * A value, and optionally the text that replies show instead. That is `-nan`, the JSON array of all matches in dialect 3,
  * or the original text of a hash's NUMERIC field after `LOAD *`.
  */
-export type Cell = readonly [value: Value, printed?: ByteString];
+export type ValueWithText = readonly [value: SearchValue, printed?: ByteString];
 
 export const NEGATIVE_NAN = '-nan';
 
-export const shownOf = ([value, printed]: Cell): Value => printed ?? value;
+export const displayValueOf = ([value, printed]: ValueWithText): SearchValue => printed ?? value;
 
 export function formatNumber(value: number): ByteString {
   if (Number.isSafeInteger(value)) return String(value);
@@ -24,15 +24,15 @@ export function formatNumber(value: number): ByteString {
     : formatGeneral(value, 12);
 }
 
-export function asNumber(value: Value | undefined): number | null {
+export function asNumber(value: SearchValue | undefined): number | null {
   return typeof value === 'number' ? value : typeof value === 'string' ? parseDouble(value) : null;
 }
 
-export function asText(value: Value): ByteString {
+export function asText(value: SearchValue): ByteString {
   return typeof value === 'string' ? value : typeof value === 'number' ? formatNumber(value) : '';
 }
 
-export function valueReply(value: Value): Reply {
+export function valueReply(value: SearchValue): Reply {
   if (typeof value === 'number') return formatNumber(value);
   return value === null || typeof value === 'string' ? value : value.map(valueReply);
 }
@@ -42,7 +42,7 @@ function order<Key>(one: Key, other: Key): number {
 }
 
 /** Compares two values; null sorts first. A number and a numeric string compare as numbers. */
-export function compareValues(one: Value, other: Value): number {
+export function compareValues(one: SearchValue, other: SearchValue): number {
   if (one === null || other === null) return Number(other === null) - Number(one === null);
   if (typeof one === 'object') return compareValues(one[0] ?? null, other);
   if (typeof other === 'object') return compareValues(one, other[0] ?? null);
@@ -53,8 +53,8 @@ export function compareValues(one: Value, other: Value): number {
 
 /** Missing values come last in both directions. */
 export function compareSortKeys(
-  one: Value | undefined,
-  other: Value | undefined,
+  one: SearchValue | undefined,
+  other: SearchValue | undefined,
   isDescending: boolean,
 ): number {
   if (one === undefined || other === undefined)
@@ -63,13 +63,13 @@ export function compareSortKeys(
 }
 
 /** A key for grouping, which is the same for equal values. */
-export function identityOf(value: Value): string {
+export function groupKeyOf(value: SearchValue): string {
   if (value === null || typeof value === 'number') return String(value);
-  return typeof value === 'string' ? `${value.length}:${value}` : `[${value.map(identityOf)}]`;
+  return typeof value === 'string' ? `${value.length}:${value}` : `[${value.map(groupKeyOf)}]`;
 }
 
 /** The first `count` items in sorted order. It does not sort those that cannot be among them. */
-export function firstSorted<Item>(
+export function topSorted<Item>(
   items: Iterable<Item>,
   count: number,
   compare: (one: Item, other: Item) => number,
@@ -86,17 +86,17 @@ export function firstSorted<Item>(
 }
 
 /** The partial result of a shard. */
-export type Partial = Value | undefined | readonly Partial[];
+export type ShardResult = SearchValue | undefined | readonly ShardResult[];
 
 /** Encodes a shard's partial result for RESP3, without losing digits or types. */
-export function encodePartial(part: Partial): Reply {
+export function encodeShardResult(part: ShardResult): Reply {
   if (part === undefined) return OK;
   if (typeof part === 'number') return new DoubleReply(part, String(part));
-  return part === null || typeof part === 'string' ? part : part.map(encodePartial);
+  return part === null || typeof part === 'string' ? part : part.map(encodeShardResult);
 }
 
-export function decodePartial(reply: Reply): Partial {
+export function decodeShardResult(reply: Reply): ShardResult {
   if (reply instanceof DoubleReply) return reply.value;
-  if (Array.isArray(reply)) return reply.map(decodePartial);
+  if (Array.isArray(reply)) return reply.map(decodeShardResult);
   return reply === null || typeof reply === 'string' ? reply : undefined;
 }

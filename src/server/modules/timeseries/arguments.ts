@@ -21,19 +21,19 @@ class Refusal {
   }
 }
 
-export function refuseWith(text: ByteString | null): never {
+export function throwRawError(text: ByteString | null): never {
   throw new Refusal(text);
 }
 
-export function refuse(reason: string): never {
-  return refuseWith(`ERR TSDB: ${reason}`);
+export function throwTsdbError(reason: string): never {
+  return throwRawError(`ERR TSDB: ${reason}`);
 }
 
-export function refuseArity(): never {
-  return refuseWith(null);
+export function throwArityError(): never {
+  return throwRawError(null);
 }
 
-export function replyOf(name: string, run: () => Reply): Reply {
+export function catchTsdbErrors(name: string, run: () => Reply): Reply {
   try {
     return run();
   } catch (error) {
@@ -45,7 +45,7 @@ export function replyOf(name: string, run: () => Reply): Reply {
 /** Only this many bytes of an argument are lowercased; every keyword is shorter. */
 const MAX_WORD_LENGTH = 32;
 
-export class Words {
+export class TsArguments {
   readonly texts: readonly ByteString[];
   /** The arguments in lower case, for finding keywords. */
   readonly words: readonly string[];
@@ -66,32 +66,32 @@ export class Words {
   }
 }
 
-export function oneOf<Word extends string>(words: readonly Word[], text = ''): Word | undefined {
+export function matchKeyword<Word extends string>(words: readonly Word[], text = ''): Word | undefined {
   const lower = toLowerAscii(text);
   return words.find((word) => word === lower);
 }
 
-export function integer(text: ByteString | undefined, reason: string): bigint {
-  return parseBigInteger(text ?? '') ?? refuse(reason);
+export function integerArgumentOrThrow(text: ByteString | undefined, reason: string): bigint {
+  return parseBigInteger(text ?? '') ?? throwTsdbError(reason);
 }
 
-export function notNegative(text: ByteString | undefined, reason: string): bigint {
-  const value = integer(text, reason);
-  return value < 0n ? refuse(reason) : value;
+export function nonNegativeArgument(text: ByteString | undefined, reason: string): bigint {
+  const value = integerArgumentOrThrow(text, reason);
+  return value < 0n ? throwTsdbError(reason) : value;
 }
 
 /** A time range that includes both ends. */
-export interface Span {
+export interface TimeRange {
   readonly from: bigint;
   readonly to: bigint;
 }
 
-export function spanOf(from: ByteString | undefined, to: ByteString | undefined): Span {
+export function parseTimeRange(from: ByteString | undefined, to: ByteString | undefined): TimeRange {
   return {
-    from: from === '-' ? 0n : notNegative(from, 'wrong fromTimestamp'),
-    to: to === '+' ? MAX_TIME : notNegative(to, 'wrong toTimestamp'),
+    from: from === '-' ? 0n : nonNegativeArgument(from, 'wrong fromTimestamp'),
+    to: to === '+' ? MAX_TIME : nonNegativeArgument(to, 'wrong toTimestamp'),
   };
 }
 
-export const later = (a: bigint, b: bigint): bigint => (a > b ? a : b);
-export const earlier = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+export const maxTime = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+export const minTime = (a: bigint, b: bigint): bigint => (a < b ? a : b);

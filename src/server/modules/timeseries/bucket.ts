@@ -1,6 +1,6 @@
 /** The running totals of one bucket, from which every aggregator gets its result. */
 import type { ModuleReader, ModuleWriter } from '../../keyspace/values/module-value.js';
-import { later, type Span } from './arguments.js';
+import { maxTime, type TimeRange } from './arguments.js';
 import type { Sample } from './samples.js';
 
 export const AGGREGATORS = [
@@ -23,27 +23,27 @@ export const AGGREGATORS = [
 export type Aggregator = (typeof AGGREGATORS)[number];
 
 /** How time is cut into buckets. */
-export interface Grid {
+export interface BucketSpec {
   readonly duration: bigint;
   readonly alignment: bigint;
 }
 
 /** The start of the bucket that contains `time`. The first bucket's start can be negative. */
-export function bucketStart(time: bigint, { duration, alignment }: Grid): bigint {
+export function bucketStart(time: bigint, { duration, alignment }: BucketSpec): bigint {
   const offset = (time - alignment) % duration;
   return time - (offset < 0n ? offset + duration : offset);
 }
 
 /** The timestamp that is stored and shown for a bucket: its start, or 0 if that is negative. */
-export function shownStart(start: bigint): bigint {
-  return later(start, 0n);
+export function bucketTimestamp(start: bigint): bigint {
+  return maxTime(start, 0n);
 }
 
 const TOTALS = ['count', 'nanCount', 'sum', 'sumOfSquares', 'min', 'max', 'area'] as const;
 const SAMPLES = ['first', 'last', 'before', 'after'] as const;
 
 export const NO_SAMPLE: Sample = { time: 0n, value: Number.NaN };
-export const isNumber = ({ value }: Sample): boolean => !Number.isNaN(value);
+export const hasNumericValue = ({ value }: Sample): boolean => !Number.isNaN(value);
 
 export class Bucket {
   start: bigint;
@@ -130,13 +130,13 @@ export class Bucket {
    * The time-weighted average from `from` to `to`. On a side without a neighbouring sample, it reaches only to the
    * bucket's outermost sample.
    */
-  timeWeightedAverage({ from, to }: Span): number {
+  timeWeightedAverage({ from, to }: TimeRange): number {
     const { before, after } = this;
     if (this.count === 0) return (onLine(before, after, from).value + onLine(before, after, to).value) / 2;
     const [oldest, newest] =
       this.first.time <= this.last.time ? [this.first, this.last] : [this.last, this.first];
-    const left = isNumber(before) ? onLine(before, oldest, from) : oldest;
-    const right = isNumber(after) ? onLine(newest, after, to) : newest;
+    const left = hasNumericValue(before) ? onLine(before, oldest, from) : oldest;
+    const right = hasNumericValue(after) ? onLine(newest, after, to) : newest;
     if (left.time === right.time) return oldest.value;
     return (
       (areaBetween(left, oldest) + this.area + areaBetween(newest, right)) / Number(right.time - left.time)

@@ -2,10 +2,10 @@
  * Recomputes a compaction rule's bucket from a checkpoint shortly before the changed sample. The totals equal those of a
  * full recomputation, to the last digit.
  */
-import type { Span } from './arguments.js';
+import type { TimeRange } from './arguments.js';
 import { Bucket } from './bucket.js';
 import type { Sample } from './samples.js';
-import type { Rule, Series } from './series.js';
+import type { CompactionRule, Series } from './series.js';
 
 const SAMPLES_PER_CHECKPOINT = 64;
 
@@ -19,15 +19,22 @@ interface Checkpoint {
  * For each rule, the checkpoints of its last computed bucket. They become invalid when retention drops that bucket's first
  * sample.
  */
-const byRule = new WeakMap<Rule, { readonly first: Sample | undefined; readonly list: Checkpoint[] }>();
+const byRule = new WeakMap<
+  CompactionRule,
+  { readonly first: Sample | undefined; readonly list: Checkpoint[] }
+>();
 
 /** Drops the checkpoints after `time`. Call it when samples from then on may have changed. */
-export function forgetFrom(rule: Rule, time: bigint): void {
+export function dropCheckpointsAfter(rule: CompactionRule, time: bigint): void {
   const list = byRule.get(rule)?.list ?? [];
   while (list.length > 0 && list.at(-1)!.time > time) list.pop();
 }
 
-export function totalsOf(source: Pick<Series, 'within'>, rule: Rule, span: Span): Bucket {
+export function recomputeBucket(
+  source: Pick<Series, 'within'>,
+  rule: CompactionRule,
+  span: TimeRange,
+): Bucket {
   const [first] = source.within(span);
   const known = byRule.get(rule);
   const list = known !== undefined && known.first === first ? known.list : [];

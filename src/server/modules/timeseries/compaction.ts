@@ -1,16 +1,21 @@
 /** Updates the destination series of compaction rules when their source changes. */
 import type { CommandContext } from '../../commands/context.js';
-import type { Span } from './arguments.js';
-import { Bucket, bucketStart, shownStart } from './bucket.js';
-import { forgetFrom, totalsOf } from './checkpoints.js';
-import { destinationsOf, type Keyed, type Link, sourceOf } from './links.js';
-import { Neighbours } from './neighbours.js';
+import type { TimeRange } from './arguments.js';
+import { Bucket, bucketStart, bucketTimestamp } from './bucket.js';
+import { dropCheckpointsAfter, recomputeBucket } from './checkpoints.js';
+import {
+  type CompactionLink,
+  compactionDestinationsOf,
+  compactionSourceOf,
+  type KeyedSeries,
+} from './links.js';
+import { AdjacentSamples } from './neighbours.js';
 import type { Sample } from './samples.js';
-import type { Rule, Series } from './series.js';
+import type { CompactionRule, Series } from './series.js';
 
 /** Applies the compaction rules after a sample was stored that advances the series' `newest`. */
-export function compactAppended(context: CommandContext, source: Keyed, sample: Sample): void {
-  for (const { rule, key, series } of destinationsOf(context, source)) {
+export function compactAppended(context: CommandContext, source: KeyedSeries, sample: Sample): void {
+  for (const { rule, key, series } of compactionDestinationsOf(context, source)) {
     const start = bucketStart(sample.time, rule);
     if (rule.hasBegun && start > rule.open.start) {
       const closed = rule.open;
@@ -31,9 +36,9 @@ export function compactAppended(context: CommandContext, source: Keyed, sample: 
 }
 
 /** Applies the compaction rules after a late or repeated sample was stored. */
-export function compactChanged(context: CommandContext, source: Keyed, time: bigint): void {
-  for (const rule of source.series.rules) forgetFrom(rule, time);
-  for (const link of destinationsOf(context, source)) {
+export function compactChanged(context: CommandContext, source: KeyedSeries, time: bigint): void {
+  for (const rule of source.series.rules) dropCheckpointsAfter(rule, time);
+  for (const link of compactionDestinationsOf(context, source)) {
     const { rule } = link;
     const start = bucketStart(time, rule);
     if (start >= newestStart(source.series, rule)) rule.open = bucketAt(source.series, rule, start);
@@ -48,9 +53,9 @@ export function compactChanged(context: CommandContext, source: Keyed, time: big
  * Applies the compaction rules after samples were deleted. It recomputes the buckets at both ends of the range, and the
  * open bucket if the range reaches it.
  */
-export function compactDeleted(context: CommandContext, source: Keyed, { from, to }: Span): void {
-  for (const rule of source.series.rules) forgetFrom(rule, from);
-  for (const link of destinationsOf(context, source)) {
+export function compactDeleted(context: CommandContext, source: KeyedSeries, { from, to }: TimeRange): void {
+  for (const rule of source.series.rules) dropCheckpointsAfter(rule, from);
+  for (const link of compactionDestinationsOf(context, source)) {
     const { rule, series, key } = link;
     const [first, last, open] = [
       bucketStart(from, rule),
@@ -69,35 +74,35 @@ export function compactDeleted(context: CommandContext, source: Keyed, { from, t
 }
 
 /** What LATEST adds to a destination: the result of the bucket that is still open. Redis finds it only in database 0. */
-export function openSampleOf(context: CommandContext, destination: Keyed): Sample | undefined {
-  const link = context.db.index === 0 ? sourceOf(context, destination) : null;
+export function openBucketSampleOf(context: CommandContext, destination: KeyedSeries): Sample | undefined {
+  const link = context.db.index === 0 ? compactionSourceOf(context, destination) : null;
   return link?.rule.hasBegun ? resultOf(link.rule, link.rule.open) : undefined;
 }
 
-function newestStart(source: Series, rule: Rule): bigint {
+function newestStart(source: Series, rule: CompactionRule): bigint {
   return bucketStart(source.newest?.time ?? 0n, rule);
 }
 
-function bucketAt(source: Series, rule: Rule, start: bigint): Bucket {
+function bucketAt(source: Series, rule: CompactionRule, start: bigint): Bucket {
   const { duration, aggregator } = rule;
   const span = { from: start, to: start + duration - 1n };
-  const bucket = totalsOf(source, rule, span);
-  if (aggregator === 'twa') new Neighbours(source).addTo(bucket, span);
+  const bucket = recomputeBucket(source, rule, span);
+  if (aggregator === 'twa') new AdjacentSamples(source).addTo(bucket, span);
   return bucket;
 }
 
-function computeAgain(source: Series, { rule, series }: Link, start: bigint): void {
+function computeAgain(source: Series, { rule, series }: CompactionLink, start: bigint): void {
   const result = resultOf(rule, bucketAt(source, rule, start));
   if (result !== undefined) series.backfill(result);
-  else series.delete({ from: shownStart(start), to: shownStart(start) });
+  else series.delete({ from: bucketTimestamp(start), to: bucketTimestamp(start) });
 }
 
-function resultOf({ aggregator, duration }: Rule, bucket: Bucket): Sample | undefined {
+function resultOf({ aggregator, duration }: CompactionRule, bucket: Bucket): Sample | undefined {
   if (!bucket.feeds(aggregator)) return undefined;
   const { start } = bucket;
   const value =
     aggregator === 'twa'
-      ? bucket.timeWeightedAverage({ from: shownStart(start), to: start + duration })
+      ? bucket.timeWeightedAverage({ from: bucketTimestamp(start), to: start + duration })
       : bucket.result(aggregator);
-  return { time: shownStart(start), value };
+  return { time: bucketTimestamp(start), value };
 }

@@ -1,12 +1,12 @@
 /** What the commands of this module share: their declaration and the lookup of keys. */
 import type { Command } from '../../commands/command.js';
-import type { CommandFlag, KeySpec } from '../../commands/command-facts.js';
+import type { CommandFlag, KeySpec } from '../../commands/command-metadata.js';
 import type { CommandContext } from '../../commands/context.js';
 import { moduleCategory } from '../../commands/known-module.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { WRONG_TYPE } from '../../resp/errors/index.js';
 import type { Reply } from '../../resp/reply.js';
-import { refuse, refuseWith, replyOf } from './arguments.js';
+import { catchTsdbErrors, throwRawError, throwTsdbError } from './arguments.js';
 import { Series } from './series.js';
 
 interface Declaration {
@@ -22,7 +22,7 @@ interface Declaration {
   run(context: CommandContext, args: readonly ByteString[]): Reply;
 }
 
-export function command({ isFast, run, ...facts }: Declaration): Command {
+export function timeSeriesCommand({ isFast, run, ...facts }: Declaration): Command {
   const { name, flags } = facts;
   return {
     ...facts,
@@ -36,7 +36,7 @@ export function command({ isFast, run, ...facts }: Declaration): Command {
           moduleCategory('timeseries'),
         ]
       : [],
-    run: (context, argv) => replyOf(name, () => run(context, argv.slice(1))),
+    run: (context, argv) => catchTsdbErrors(name, () => run(context, argv.slice(1))),
   };
 }
 
@@ -49,9 +49,9 @@ export function peekSeries({ db, command }: CommandContext, key: ByteString): Se
 
 export function findSeries(context: CommandContext, key: ByteString): Series | null {
   const series = peekSeries(context, key);
-  return series === undefined ? refuseWith(`ERR ${WRONG_TYPE.text}`) : series;
+  return series === undefined ? throwRawError(`ERR ${WRONG_TYPE.text}`) : series;
 }
 
 export function getSeries(context: CommandContext, key: ByteString): Series {
-  return findSeries(context, key) ?? refuse('the key does not exist');
+  return findSeries(context, key) ?? throwTsdbError('the key does not exist');
 }

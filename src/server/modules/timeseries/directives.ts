@@ -2,8 +2,8 @@
 // https://redis.io/docs/latest/develop/data-types/timeseries/configuration/
 
 import { type Directive, directiveTable, type ValueOf } from '../../config/directive.js';
-import { integer, LONG_MAX } from '../../config/number-directives.js';
-import { choice, text } from '../../config/scalar-directives.js';
+import { integerDirective, LONG_MAX } from '../../config/number-directives.js';
+import { enumDirective, stringDirective } from '../../config/scalar-directives.js';
 import { parseDouble } from '../../resp/double.js';
 
 export const DUPLICATE_POLICIES = ['block', 'first', 'last', 'min', 'max', 'sum'] as const;
@@ -25,20 +25,20 @@ const valueDifference: Directive<number> = {
 };
 
 export const TIME_SERIES_DIRECTIVES = directiveTable({
-  'ts-retention-policy': integer(0, 0, Number.MAX_SAFE_INTEGER),
-  'ts-duplicate-policy': choice(DUPLICATE_POLICIES, 'block'),
-  'ts-chunk-size-bytes': integer(4096, 0, LONG_MAX, {
+  'ts-retention-policy': integerDirective(0, 0, Number.MAX_SAFE_INTEGER),
+  'ts-duplicate-policy': enumDirective(DUPLICATE_POLICIES, 'block'),
+  'ts-chunk-size-bytes': integerDirective(4096, 0, LONG_MAX, {
     refuses: (bytes) => (isChunkSize(bytes) ? null : `argument ${CHUNK_SIZE_RULE}`),
   }),
-  'ts-ignore-max-time-diff': integer(0, 0, Number.MAX_SAFE_INTEGER),
+  'ts-ignore-max-time-diff': integerDirective(0, 0, Number.MAX_SAFE_INTEGER),
   'ts-ignore-max-val-diff': valueDifference,
   // This has no effect here. Redis applies it only to the series that ts-compaction-policy creates.
-  'ts-encoding': choice(['compressed', 'uncompressed'], 'compressed'),
-  'ts-compaction-policy': text('', {
+  'ts-encoding': enumDirective(['compressed', 'uncompressed'], 'compressed'),
+  'ts-compaction-policy': stringDirective('', {
     validate: (policy) =>
       policy === '' ? null : 'built-in nodes do not support default compaction rules; use TS.CREATERULE',
   }),
-  'ts-num-threads': integer(3, 1, 16, { immutable: true }),
+  'ts-num-threads': integerDirective(3, 1, 16, { immutable: true }),
 });
 
 export type TimeSeriesConfig = {

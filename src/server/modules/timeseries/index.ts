@@ -2,14 +2,14 @@
 import type { ModuleCode } from '../../commands/redis-module.js';
 import { TIME_SERIES_ARGUMENTS } from './argument-docs.js';
 import { labelCommands } from './label-commands.js';
-import { readCommands } from './read-commands.js';
+import { seriesReadCommands } from './read-commands.js';
 import { ruleCommands } from './rule-commands.js';
 import { seriesType } from './series.js';
-import { writeCommands } from './write-commands.js';
+import { seriesWriteCommands } from './write-commands.js';
 
 export function loadTimeSeries(): ModuleCode {
   return {
-    commands: [...writeCommands, ...ruleCommands, ...readCommands, ...labelCommands],
+    commands: [...seriesWriteCommands, ...ruleCommands, ...seriesReadCommands, ...labelCommands],
     types: [seriesType],
     argumentDocs: TIME_SERIES_ARGUMENTS,
   };

@@ -1,11 +1,11 @@
 /** The masters that a node asks in a query by label. As in Redis, timeseries.REFRESHCLUSTER sets them, and a restart forgets them. */
 import type { NodeContext } from '../../commands/context.js';
-import type { ModulePart } from '../../commands/modules-port.js';
-import { type Shard, shardOf, slotOwners } from '../ask-shards.js';
+import type { ModuleState } from '../../commands/modules-api.js';
+import { type ShardAddress, shardAddressOf, slotOwners } from '../ask-shards.js';
 
-export class KnownShards implements ModulePart {
+export class KnownShards implements ModuleState {
   /** Null until timeseries.REFRESHCLUSTER. Until then, queries by label see only this node's keys. */
-  list: readonly Shard[] | null = null;
+  list: readonly ShardAddress[] | null = null;
   readonly #node: NodeContext;
 
   constructor(node: NodeContext) {
@@ -19,7 +19,7 @@ export class KnownShards implements ModulePart {
   }
 
   refresh(): void {
-    this.list = slotOwners(this.#node).map((owner) => shardOf(this.#node, owner));
+    this.list = slotOwners(this.#node).map((owner) => shardAddressOf(this.#node, owner));
   }
 
   stop(): void {

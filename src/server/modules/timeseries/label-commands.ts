@@ -4,30 +4,30 @@ import type { Command } from '../../commands/command.js';
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
-import { command } from './declare.js';
+import { timeSeriesCommand } from './declare.js';
 import { KnownShards } from './known-shards.js';
 import { parseLabelQuery } from './label-query.js';
-import { type Found, findOnNode, labelReply } from './label-results.js';
-import { NOT_REFRESHED, packed, queryShards, SHARD_QUERY } from './shard-query.js';
+import { findLocalSeries, labelReply, type MatchedSeries } from './label-results.js';
+import { encodeMatchedSeries, NOT_REFRESHED, queryShards, SHARD_QUERY } from './shard-query.js';
 
 const NO_PERMISSION = new ErrorReply(
   "ERR TSDB: current user doesn't have read permission to one or more keys that match the specified filter",
 );
 
-const mayRead = ({ session }: CommandContext, found: readonly Found[]): boolean =>
+const mayRead = ({ session }: CommandContext, found: readonly MatchedSeries[]): boolean =>
   found.every(({ key }) => mayReadKey(session, key));
 
 function byLabel(name: string, arity: number, summary: string): Command {
   const run = (context: CommandContext, args: readonly ByteString[]): Reply => {
     const { node } = context;
     const query = parseLabelQuery(name, args);
-    const merge = (found: readonly Found[]): Reply =>
+    const merge = (found: readonly MatchedSeries[]): Reply =>
       query.reads === 'key' || mayRead(context, found) ? labelReply(context, query, found) : NO_PERMISSION;
     const shards = node.cluster === null ? null : node.modules.part(KnownShards).list;
-    if (shards === null || shards.length === 0) return merge(findOnNode(context, query));
+    if (shards === null || shards.length === 0) return merge(findLocalSeries(context, query));
     return queryShards(context, shards, [name, ...args], merge);
   };
-  return command({ name, summary, arity, flags: ['readonly'], keySpecs: [], run });
+  return timeSeriesCommand({ name, summary, arity, flags: ['readonly'], keySpecs: [], run });
 }
 
 export const labelCommands: readonly Command[] = [
@@ -35,7 +35,7 @@ export const labelCommands: readonly Command[] = [
   byLabel('ts.mget', -3, 'Returns the newest sample of each series whose labels match.'),
   byLabel('ts.mrange', -4, 'Returns a range of each series whose labels match, oldest first.'),
   byLabel('ts.mrevrange', -4, 'Returns a range of each series whose labels match, newest first.'),
-  command({
+  timeSeriesCommand({
     name: 'timeseries.refreshcluster',
     summary: 'Makes queries by label on this node ask the masters that the cluster has now.',
     arity: -1,
@@ -46,7 +46,7 @@ export const labelCommands: readonly Command[] = [
       return OK;
     },
   }),
-  command({
+  timeSeriesCommand({
     name: SHARD_QUERY,
     isSystemCommand: true,
     summary: 'Internal to built-in nodes: the part of one shard in a query by label.',
@@ -56,8 +56,8 @@ export const labelCommands: readonly Command[] = [
     run(context, [name = '', ...args]) {
       if (context.node.modules.part(KnownShards).list === null) return NOT_REFRESHED;
       const query = parseLabelQuery(name, args);
-      const found = findOnNode(context, query);
-      return query.reads === 'key' || mayRead(context, found) ? packed(found) : NO_PERMISSION;
+      const found = findLocalSeries(context, query);
+      return query.reads === 'key' || mayRead(context, found) ? encodeMatchedSeries(found) : NO_PERMISSION;
     },
   }),
 ];

@@ -1,8 +1,8 @@
 /** The arguments of the commands that find series by their labels. */
 import type { ByteString } from '../../resp/byte-string.js';
-import { oneOf, refuse, refuseArity, Words } from './arguments.js';
+import { matchKeyword, TsArguments, throwArityError, throwTsdbError } from './arguments.js';
 import { AGGREGATORS, type Aggregator } from './bucket.js';
-import { parseRange, type RangeQuery } from './range-query.js';
+import { parseRangeQuery, type RangeQuery } from './range-query.js';
 import type { Series } from './series.js';
 
 export type Reducer = Exclude<Aggregator, 'first' | 'last' | 'twa'>;
@@ -45,9 +45,9 @@ const ENDS_LABELS = [
 export function parseLabelQuery(name: string, texts: readonly ByteString[]): LabelQuery {
   if (name === 'ts.queryindex')
     return { filters: filtersOf(texts), reads: 'key', shownLabels: [], grouping: null };
-  const args = new Words(texts);
+  const args = new TsArguments(texts);
   if (name === 'ts.mget') {
-    const filters = args.after('filter') ?? refuseArity();
+    const filters = args.after('filter') ?? throwArityError();
     const shownLabels = shownLabelsIn(args);
     return {
       filters: filtersOf(filters),
@@ -56,13 +56,13 @@ export function parseLabelQuery(name: string, texts: readonly ByteString[]): Lab
       grouping: null,
     };
   }
-  const reads = parseRange(args, name === 'ts.mrevrange');
+  const reads = parseRangeQuery(args, name === 'ts.mrevrange');
   const [filterAt, groupAt] = [args.words.indexOf('filter'), args.words.indexOf('groupby')];
-  if (filterAt < 0) refuse('missing FILTER argument');
+  if (filterAt < 0) throwTsdbError('missing FILTER argument');
   const shownLabels = shownLabelsIn(args);
-  if (groupAt >= 0 && groupAt < filterAt) refuse('GROUPBY should always come after filter');
+  if (groupAt >= 0 && groupAt < filterAt) throwTsdbError('GROUPBY should always come after filter');
   const given = texts.slice(filterAt + 1, groupAt < 0 ? undefined : groupAt);
-  if (given.length === 0) refuse('missing labels for filter argument');
+  if (given.length === 0) throwTsdbError('missing labels for filter argument');
   const filters = filtersOf(given);
   return {
     filters,
@@ -72,7 +72,7 @@ export function parseLabelQuery(name: string, texts: readonly ByteString[]): Lab
   };
 }
 
-export function matches({ settings }: Series, filters: readonly Filter[]): boolean {
+export function matchesLabelFilters({ settings }: Series, filters: readonly Filter[]): boolean {
   return filters.every(
     ({ label, values, isWanted }) =>
       settings.labels.some(([name, value]) => name === label && (values?.has(value) ?? true)) === isWanted,
@@ -80,9 +80,9 @@ export function matches({ settings }: Series, filters: readonly Filter[]): boole
 }
 
 function filtersOf(texts: readonly ByteString[]): Filter[] {
-  const filters = texts.map((text) => filterOf(text) ?? refuse('failed parsing labels'));
+  const filters = texts.map((text) => filterOf(text) ?? throwTsdbError('failed parsing labels'));
   const hasMatcher = filters.some(({ values, isWanted }) => isWanted && values !== null);
-  return hasMatcher ? filters : refuse('please provide at least one matcher');
+  return hasMatcher ? filters : throwTsdbError('please provide at least one matcher');
 }
 
 function filterOf(text: ByteString): Filter | null {
@@ -99,20 +99,20 @@ function filterOf(text: ByteString): Filter | null {
     : null;
 }
 
-function shownLabelsIn(args: Words): LabelQuery['shownLabels'] {
+function shownLabelsIn(args: TsArguments): LabelQuery['shownLabels'] {
   const at = args.words.indexOf('selected_labels');
   if (at < 0) return args.has('withlabels') ? 'all' : [];
-  if (args.has('withlabels')) refuse('cannot accept WITHLABELS and SELECT_LABELS together');
+  if (args.has('withlabels')) throwTsdbError('cannot accept WITHLABELS and SELECT_LABELS together');
   const end = args.words.findIndex((word, index) => index > at && ENDS_LABELS.includes(word));
   const names = args.texts.slice(at + 1, end < 0 ? undefined : end);
-  return names.length > 0 ? names : refuse('SELECT_LABELS should have at least 1 parameter');
+  return names.length > 0 ? names : throwTsdbError('SELECT_LABELS should have at least 1 parameter');
 }
 
 function groupingOf(texts: readonly ByteString[], { aggregation }: RangeQuery): Grouping {
   const [label = '', keyword, name] = texts;
-  if (texts.length !== 3 || !oneOf(['reduce'], keyword)) refuseArity();
-  const reducer = oneOf(REDUCERS, name) ?? refuse('Invalid reducer type');
+  if (texts.length !== 3 || !matchKeyword(['reduce'], keyword)) throwArityError();
+  const reducer = matchKeyword(REDUCERS, name) ?? throwTsdbError('Invalid reducer type');
   if ((aggregation?.aggregators.length ?? 0) > 1)
-    refuse('GROUPBY is not allowed when multiple aggregators are specified');
+    throwTsdbError('GROUPBY is not allowed when multiple aggregators are specified');
   return { label, reducer };
 }

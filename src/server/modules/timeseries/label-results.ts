@@ -4,40 +4,43 @@ import type { Database } from '../../keyspace/database.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { MapReply, type Reply, SetReply } from '../../resp/reply.js';
 import { Bucket } from './bucket.js';
-import { type Grouping, type LabelQuery, matches } from './label-query.js';
-import type { Keyed } from './links.js';
-import { EmptyBudget, type Row } from './range.js';
+import { type Grouping, type LabelQuery, matchesLabelFilters } from './label-query.js';
+import type { KeyedSeries } from './links.js';
+import { EmptyBucketLimit, type RangeRow } from './range.js';
 import type { RangeQuery } from './range-query.js';
 import { newestRows, rangeRows } from './read-commands.js';
 import { isResp3, labelsReply, rowReply } from './replies.js';
 import { type Label, Series } from './series.js';
 
-export interface Found {
+export interface MatchedSeries {
   readonly key: ByteString;
   readonly labels: readonly Label[];
-  readonly rows: readonly Row[];
+  readonly rows: readonly RangeRow[];
 }
 
-const byKey = (a: Found, b: Found): number => (a.key < b.key ? -1 : Number(a.key > b.key));
+const byKey = (a: MatchedSeries, b: MatchedSeries): number => (a.key < b.key ? -1 : Number(a.key > b.key));
 
-export function findOnNode(context: CommandContext, { filters, reads, grouping }: LabelQuery): Found[] {
-  const budget = new EmptyBudget();
+export function findLocalSeries(
+  context: CommandContext,
+  { filters, reads, grouping }: LabelQuery,
+): MatchedSeries[] {
+  const budget = new EmptyBucketLimit();
   // With GROUPBY, each series is read oldest first even in reverse, which affects the aggregators `first` and
   // `last`.
   const inOrder = (range: RangeQuery): RangeQuery =>
     grouping !== null && range.isReversed
       ? { ...range, isReversed: false, count: Number.POSITIVE_INFINITY }
       : range;
-  const rowsOf = (target: Keyed): Row[] => {
+  const rowsOf = (target: KeyedSeries): RangeRow[] => {
     if (typeof reads !== 'string') return rangeRows(context, target, inOrder(reads), budget);
     return reads === 'key' ? [] : newestRows(context, target, reads === 'latest');
   };
   // As in Redis, TS.QUERYINDEX sees the keys of every database.
   const databases: readonly Database[] = reads === 'key' ? context.node.keyspace.databases : [context.db];
-  const found: Found[] = [];
+  const found: MatchedSeries[] = [];
   for (const db of databases) {
     for (const [key, series] of db.entries()) {
-      if (!(series instanceof Series) || !matches(series, filters)) continue;
+      if (!(series instanceof Series) || !matchesLabelFilters(series, filters)) continue;
       if (db.isExpired(key) || context.node.keyspace.hidden.hides(key)) continue;
       found.push({ key, labels: series.settings.labels, rows: rowsOf({ key, series }) });
     }
@@ -45,7 +48,7 @@ export function findOnNode(context: CommandContext, { filters, reads, grouping }
   return found;
 }
 
-export function labelReply(context: CommandContext, query: LabelQuery, all: readonly Found[]): Reply {
+export function labelReply(context: CommandContext, query: LabelQuery, all: readonly MatchedSeries[]): Reply {
   const { reads, grouping } = query;
   // Removes duplicates, because two shards can have a key while its slot migrates.
   const found = [...new Map(all.map((one) => [one.key, one])).values()].sort(byKey);
@@ -65,7 +68,11 @@ function shownLabels(context: CommandContext, query: LabelQuery, labels: readonl
   );
 }
 
-function seriesEntry(context: CommandContext, query: LabelQuery, { key, labels, rows }: Found): Reply[] {
+function seriesEntry(
+  context: CommandContext,
+  query: LabelQuery,
+  { key, labels, rows }: MatchedSeries,
+): Reply[] {
   const { reads } = query;
   const head = [key, shownLabels(context, query, labels)];
   const samples = rows.map((row) => rowReply(context, row));
@@ -79,9 +86,9 @@ function groupEntries(
   query: LabelQuery,
   range: RangeQuery,
   { label, reducer }: Grouping,
-  found: readonly Found[],
+  found: readonly MatchedSeries[],
 ): Reply[][] {
-  const groups = new Map<ByteString, Found[]>();
+  const groups = new Map<ByteString, MatchedSeries[]>();
   for (const one of found) {
     const value = one.labels.find(([name]) => name === label)?.[1];
     if (value !== undefined && groups.get(value)?.push(one) === undefined) groups.set(value, [one]);
@@ -109,10 +116,10 @@ function groupEntries(
 }
 
 function reduced(
-  members: readonly Found[],
+  members: readonly MatchedSeries[],
   reducer: Grouping['reducer'],
   { isReversed, count }: RangeQuery,
-): Row[] {
+): RangeRow[] {
   const buckets = new Map<bigint, Bucket>();
   for (const { rows } of members) {
     for (const { time, values } of rows) {

@@ -1,16 +1,16 @@
 /** Finds the series at the other end of compaction rules. A rule counts only while both keys exist and name each other. */
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { type Rule, Series } from './series.js';
+import { type CompactionRule, Series } from './series.js';
 
-export interface Keyed {
+export interface KeyedSeries {
   readonly key: ByteString;
   readonly series: Series;
 }
 
 /** A rule, and the series at its other end. */
-export interface Link extends Keyed {
-  readonly rule: Rule;
+export interface CompactionLink extends KeyedSeries {
+  readonly rule: CompactionRule;
 }
 
 function otherEnd({ db, command }: CommandContext, key: ByteString): Series | null {
@@ -19,14 +19,14 @@ function otherEnd({ db, command }: CommandContext, key: ByteString): Series | nu
   return value instanceof Series ? value : null;
 }
 
-export function destinationsOf(context: CommandContext, source: Keyed): Link[] {
+export function compactionDestinationsOf(context: CommandContext, source: KeyedSeries): CompactionLink[] {
   return source.series.rules.flatMap((rule) => {
     const series = otherEnd(context, rule.destination);
     return series?.source === source.key ? [{ rule, key: rule.destination, series }] : [];
   });
 }
 
-export function sourceOf(context: CommandContext, destination: Keyed): Link | null {
+export function compactionSourceOf(context: CommandContext, destination: KeyedSeries): CompactionLink | null {
   const key = destination.series.source;
   const series = key === null ? null : otherEnd(context, key);
   const rule = series?.rules.find((one) => one.destination === destination.key);

@@ -1,6 +1,6 @@
 /** Finds the nearest samples that are not NaN on both sides of a bucket, for twa. */
-import { MAX_TIME, type Span } from './arguments.js';
-import { type Bucket, isNumber, NO_SAMPLE } from './bucket.js';
+import { MAX_TIME, type TimeRange } from './arguments.js';
+import { type Bucket, hasNumericValue, NO_SAMPLE } from './bucket.js';
 import type { Sample } from './samples.js';
 import type { Series } from './series.js';
 
@@ -23,7 +23,7 @@ class Side {
   nearest(time: bigint): Sample {
     const isBeyond = (a: bigint, b: bigint): boolean => (this.#isBefore ? a < b : a > b);
     const last = this.#searchedFrom;
-    if (last === null || (isNumber(this.#found) && isBeyond(time, this.#found.time)))
+    if (last === null || (hasNumericValue(this.#found) && isBeyond(time, this.#found.time)))
       this.#found = this.#search(time, this.#isBefore ? 0n : MAX_TIME) ?? NO_SAMPLE;
     else if (isBeyond(last, time)) this.#found = this.#search(time, last) ?? this.#found;
     this.#searchedFrom = time;
@@ -32,12 +32,13 @@ class Side {
 
   #search(near: bigint, far: bigint): Sample | undefined {
     const span = this.#isBefore ? { from: far, to: near } : { from: near, to: far };
-    for (const sample of this.#series.within(span, this.#isBefore)) if (isNumber(sample)) return sample;
+    for (const sample of this.#series.within(span, this.#isBefore))
+      if (hasNumericValue(sample)) return sample;
     return undefined;
   }
 }
 
-export class Neighbours {
+export class AdjacentSamples {
   readonly #before: Side;
   readonly #after: Side;
 
@@ -47,7 +48,7 @@ export class Neighbours {
   }
 
   /** @param span the part of the bucket that is read. */
-  addTo(bucket: Bucket, { from, to }: Span): void {
+  addTo(bucket: Bucket, { from, to }: TimeRange): void {
     bucket.before = this.#before.nearest(from - 1n);
     bucket.after = this.#after.nearest(to + 1n);
   }

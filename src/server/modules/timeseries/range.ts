@@ -1,13 +1,13 @@
 /** Reads a range of one series: the span, FILTER_BY_TS, FILTER_BY_VALUE, aggregation and COUNT, in this order. */
-import { earlier, later, refuse } from './arguments.js';
-import { Bucket, bucketStart, type Grid, shownStart } from './bucket.js';
-import { Neighbours } from './neighbours.js';
+import { maxTime, minTime, throwTsdbError } from './arguments.js';
+import { Bucket, type BucketSpec, bucketStart, bucketTimestamp } from './bucket.js';
+import { AdjacentSamples } from './neighbours.js';
 import type { Aggregation, RangeQuery } from './range-query.js';
 import type { Sample } from './samples.js';
 import type { Series } from './series.js';
 
 /** A row of a range reply: a sample's value, or one value for each aggregator. */
-export interface Row {
+export interface RangeRow {
   readonly time: bigint;
   readonly values: readonly number[];
 }
@@ -15,32 +15,32 @@ export interface Row {
 const MAX_EMPTY_BUCKETS = 1_000_000;
 
 /** Limits how many values EMPTY generates for one command, because the stored data does not bound them. */
-export class EmptyBudget {
+export class EmptyBucketLimit {
   #left = MAX_EMPTY_BUCKETS;
 
   spend(values: number): void {
     this.#left -= values;
     if (this.#left < 0)
-      refuse(
+      throwTsdbError(
         `built-in nodes fill at most ${MAX_EMPTY_BUCKETS} EMPTY buckets in one reply; use longer buckets, a shorter range or COUNT`,
       );
   }
 }
 
-export const rowOf = ({ time, value }: Sample): Row => ({ time, values: [value] });
+export const rowOf = ({ time, value }: Sample): RangeRow => ({ time, values: [value] });
 
 /** @param open with LATEST, the sample for a compaction destination's unfinished bucket. */
 export function readRange(
   series: Series,
   open: Sample | undefined,
   query: RangeQuery,
-  budget: EmptyBudget,
-): Row[] {
+  budget: EmptyBucketLimit,
+): RangeRow[] {
   const passesNewest = series.newest === undefined || query.to > series.newest.time;
   if (passesNewest && losesReverseBuckets(series, open, query)) return [];
   const samples = filtered(series, passesNewest ? open : undefined, query);
   if (query.aggregation !== null) return aggregate(series, samples, query, query.aggregation, budget);
-  const rows: Row[] = [];
+  const rows: RangeRow[] = [];
   for (const sample of samples) if (rows.push(rowOf(sample)) >= query.count) break;
   return rows;
 }
@@ -73,7 +73,10 @@ function* filtered(series: Series, open: Sample | undefined, query: RangeQuery):
 }
 
 /** Yields each bucket together with the first sample beyond it, if any. */
-function* bucketsOf(samples: Iterable<Sample>, grid: Grid): Generator<[Bucket, Sample | undefined], void> {
+function* bucketsOf(
+  samples: Iterable<Sample>,
+  grid: BucketSpec,
+): Generator<[Bucket, Sample | undefined], void> {
   let bucket: Bucket | null = null;
   let end = 0n;
   for (const sample of samples) {
@@ -92,23 +95,23 @@ function aggregate(
   samples: Iterable<Sample>,
   query: RangeQuery,
   aggregation: Aggregation,
-  budget: EmptyBudget,
-): Row[] {
+  budget: EmptyBucketLimit,
+): RangeRow[] {
   const { aggregators, duration, fillsEmpty, shift } = aggregation;
   const step = query.isReversed ? -duration : duration;
   const [behind, ahead] = query.isReversed ? (['after', 'before'] as const) : (['before', 'after'] as const);
-  const rows: Row[] = [];
-  const neighbours = new Neighbours(series);
+  const rows: RangeRow[] = [];
+  const neighbours = new AdjacentSamples(series);
   let last = Number.NaN;
   let previous: Bucket | undefined;
 
   /** Computes twa. Within the range, a bucket's neighbouring samples are those that passed the filters. */
   const timeWeighted = (bucket: Bucket, following?: Sample): number => {
-    const [from, end] = [later(bucket.start, query.from), bucket.start + duration];
-    neighbours.addTo(bucket, { from, to: earlier(end - 1n, query.to) });
+    const [from, end] = [maxTime(bucket.start, query.from), bucket.start + duration];
+    neighbours.addTo(bucket, { from, to: minTime(end - 1n, query.to) });
     if (bucket.count > 0 && previous !== undefined) bucket[behind] = previous.last;
     if (bucket.count > 0 && following !== undefined) bucket[ahead] = following;
-    return bucket.timeWeightedAverage({ from, to: earlier(end, query.to) });
+    return bucket.timeWeightedAverage({ from, to: minTime(end, query.to) });
   };
   const add = (bucket: Bucket, following?: Sample): void => {
     if (bucket.count > 0) last = bucket.last.value;
@@ -119,7 +122,7 @@ function aggregate(
           ? last
           : bucket.result(aggregator),
     );
-    rows.push({ time: shownStart(bucket.start) + shift, values });
+    rows.push({ time: bucketTimestamp(bucket.start) + shift, values });
   };
 
   for (const [bucket, following] of bucketsOf(samples, aggregation)) {

@@ -4,37 +4,37 @@ import type { CommandContext } from '../../commands/context.js';
 import { oneKey } from '../../commands/key-specs.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { DoubleReply, MapReply, type Reply, SimpleString } from '../../resp/reply.js';
-import { MAX_TIME, oneOf, refuse, refuseArity, Words } from './arguments.js';
-import { openSampleOf } from './compaction.js';
-import { command, getSeries } from './declare.js';
-import { destinationsOf, type Keyed, sourceOf } from './links.js';
-import { EmptyBudget, type Row, readRange, rowOf } from './range.js';
-import { parseRange, type RangeQuery } from './range-query.js';
+import { MAX_TIME, matchKeyword, TsArguments, throwArityError, throwTsdbError } from './arguments.js';
+import { openBucketSampleOf } from './compaction.js';
+import { getSeries, timeSeriesCommand } from './declare.js';
+import { compactionDestinationsOf, compactionSourceOf, type KeyedSeries } from './links.js';
+import { EmptyBucketLimit, type RangeRow, readRange, rowOf } from './range.js';
+import { parseRangeQuery, type RangeQuery } from './range-query.js';
 import { isResp3, labelsReply, rowReply, timeReply } from './replies.js';
 import type { Series } from './series.js';
 
 const ALL_TIME = { from: 0n, to: MAX_TIME };
 
 /** The newest sample as one row, or no row. With LATEST, a compaction's open bucket counts as the newest sample. */
-export function newestRows(context: CommandContext, target: Keyed, isLatest: boolean): Row[] {
-  const sample = (isLatest ? openSampleOf(context, target) : undefined) ?? target.series.newest;
+export function newestRows(context: CommandContext, target: KeyedSeries, isLatest: boolean): RangeRow[] {
+  const sample = (isLatest ? openBucketSampleOf(context, target) : undefined) ?? target.series.newest;
   return sample === undefined ? [] : [rowOf(sample)];
 }
 
 export function rangeRows(
   context: CommandContext,
-  target: Keyed,
+  target: KeyedSeries,
   query: RangeQuery,
-  budget: EmptyBudget,
-): Row[] {
-  const open = query.isLatest ? openSampleOf(context, target) : undefined;
+  budget: EmptyBucketLimit,
+): RangeRow[] {
+  const open = query.isLatest ? openBucketSampleOf(context, target) : undefined;
   return readRange(target.series, open, query, budget);
 }
 
 function runGet(context: CommandContext, [key = '', option, ...rest]: readonly ByteString[]): Reply {
-  if (rest.length > 0) refuseArity();
+  if (rest.length > 0) throwArityError();
   const series = getSeries(context, key);
-  if (option !== undefined && !oneOf(['latest'], option)) refuse('wrong 3rd argument');
+  if (option !== undefined && !matchKeyword(['latest'], option)) throwTsdbError('wrong 3rd argument');
   const [row] = newestRows(context, { key, series }, option !== undefined);
   return row === undefined ? [] : rowReply(context, row);
 }
@@ -42,10 +42,12 @@ function runGet(context: CommandContext, [key = '', option, ...rest]: readonly B
 function range(name: string, summary: string, isReversed: boolean): Command {
   const run = (context: CommandContext, [key = '', ...args]: readonly ByteString[]): Reply => {
     const series = getSeries(context, key);
-    const query = parseRange(new Words(args), isReversed);
-    return rangeRows(context, { key, series }, query, new EmptyBudget()).map((row) => rowReply(context, row));
+    const query = parseRangeQuery(new TsArguments(args), isReversed);
+    return rangeRows(context, { key, series }, query, new EmptyBucketLimit()).map((row) =>
+      rowReply(context, row),
+    );
   };
-  return command({ ...READS_KEY, name, summary, arity: -4, run });
+  return timeSeriesCommand({ ...READS_KEY, name, summary, arity: -4, run });
 }
 
 function fieldsReply(fields: Readonly<Record<string, Reply>>): Reply {
@@ -55,11 +57,11 @@ function fieldsReply(fields: Readonly<Record<string, Reply>>): Reply {
 }
 
 function runInfo(context: CommandContext, [key = '', option, ...rest]: readonly ByteString[]): Reply {
-  if (rest.length > 0) refuseArity();
+  if (rest.length > 0) throwArityError();
   const series = getSeries(context, key);
   const { samples, settings } = series;
   const [oldest] = series.within(ALL_TIME);
-  const rules = destinationsOf(context, { key, series }).map(({ rule }): [ByteString, Reply[]] => [
+  const rules = compactionDestinationsOf(context, { key, series }).map(({ rule }): [ByteString, Reply[]] => [
     rule.destination,
     [timeReply(rule.duration), new SimpleString(rule.aggregator.toUpperCase()), timeReply(rule.alignment)],
   ]);
@@ -74,11 +76,11 @@ function runInfo(context: CommandContext, [key = '', option, ...rest]: readonly 
     chunkType: new SimpleString(settings.isCompressed ? 'compressed' : 'uncompressed'),
     duplicatePolicy: new SimpleString(settings.duplicatePolicy),
     labels: labelsReply(context, settings.labels),
-    sourceKey: sourceOf(context, { key, series })?.key ?? null,
+    sourceKey: compactionSourceOf(context, { key, series })?.key ?? null,
     rules: isResp3(context) ? new MapReply(rules.flat()) : rules.map((rule) => rule.flat()),
     ignoreMaxTimeDiff: timeReply(settings.ignoredTime),
     ignoreMaxValDiff: new DoubleReply(settings.ignoredValue),
-    ...(oneOf(['debug'], option) && { keySelfName: key, Chunks: chunksReply(series) }),
+    ...(matchKeyword(['debug'], option) && { keySelfName: key, Chunks: chunksReply(series) }),
   });
 }
 
@@ -99,8 +101,8 @@ function chunksReply({ samples, settings, chunkCount, samplesPerChunk }: Series)
 
 const READS_KEY = { flags: ['readonly'], keySpecs: [oneKey(1, 'RO')] } as const;
 
-export const readCommands: readonly Command[] = [
-  command({
+export const seriesReadCommands: readonly Command[] = [
+  timeSeriesCommand({
     ...READS_KEY,
     name: 'ts.get',
     summary: 'Returns the newest sample of a series.',
@@ -108,7 +110,7 @@ export const readCommands: readonly Command[] = [
     isFast: true,
     run: runGet,
   }),
-  command({
+  timeSeriesCommand({
     ...READS_KEY,
     name: 'ts.info',
     summary: 'Returns the settings, size and rules of a series.',

@@ -2,7 +2,7 @@
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { DoubleReply, MapReply, type Reply, SimpleString } from '../../resp/reply.js';
-import type { Row } from './range.js';
+import type { RangeRow } from './range.js';
 
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER);
 
@@ -13,7 +13,7 @@ export function timeReply(time: bigint): Reply {
   return time <= MAX_SAFE ? Number(time) : BigInt.asIntN(64, time);
 }
 
-export function rowReply(context: CommandContext, { time, values }: Row): Reply {
+export function rowReply(context: CommandContext, { time, values }: RangeRow): Reply {
   const valueReply = (value: number) =>
     isResp3(context) ? new DoubleReply(value) : new SimpleString(printed(value));
   return [timeReply(time), ...values.map(valueReply)];

@@ -1,5 +1,5 @@
 /** Samples sorted by time. They are kept in blocks, so that changes and short reads stay cheap in a large series. */
-import type { Span } from './arguments.js';
+import type { TimeRange } from './arguments.js';
 
 export interface Sample {
   readonly time: bigint;
@@ -71,7 +71,7 @@ export class Samples {
     if (block.length > MAX_BLOCK_SAMPLES) this.#blocks.splice(at + 1, 0, block.splice(MAX_BLOCK_SAMPLES / 2));
   }
 
-  delete({ from, to }: Span): number {
+  delete({ from, to }: TimeRange): number {
     if (from > to) return 0;
     const [[first], [last]] = [this.#place(from), this.#place(to)];
     const touched = this.#blocks.slice(first, last + 1);
@@ -82,7 +82,7 @@ export class Samples {
     return count;
   }
 
-  *within({ from, to }: Span, isReversed = false): Generator<Sample, void> {
+  *within({ from, to }: TimeRange, isReversed = false): Generator<Sample, void> {
     const blocks = this.#blocks;
     const step = isReversed ? -1 : 1;
     let [at, index] = this.#place(isReversed ? to + 1n : from);

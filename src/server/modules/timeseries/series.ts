@@ -7,14 +7,14 @@ import {
 } from '../../keyspace/values/module-value.js';
 import { RdbFormatError, UnsupportedValueError } from '../../rdb/rdb-format-error.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { later, MAX_TIME, type Span } from './arguments.js';
-import { AGGREGATORS, type Aggregator, Bucket, type Grid } from './bucket.js';
+import { MAX_TIME, maxTime, type TimeRange } from './arguments.js';
+import { AGGREGATORS, type Aggregator, Bucket, type BucketSpec } from './bucket.js';
 import { DUPLICATE_POLICIES, type DuplicatePolicy, isChunkSize } from './directives.js';
 import { type Sample, Samples } from './samples.js';
 
 export type Label = readonly [name: ByteString, value: ByteString];
 
-export interface Settings {
+export interface SeriesSettings {
   /** The retention in milliseconds; 0 keeps samples forever. */
   readonly retention: bigint;
   readonly chunkSize: number;
@@ -25,7 +25,7 @@ export interface Settings {
   readonly labels: readonly Label[];
 }
 
-export interface Rule extends Grid {
+export interface CompactionRule extends BucketSpec {
   destination: ByteString;
   readonly aggregator: Aggregator;
   /** The bucket of the newest sample. */
@@ -69,21 +69,21 @@ export const seriesType: ModuleType = {
 export class Series extends ModuleValue {
   readonly moduleType = seriesType;
   readonly samples: Samples;
-  rules: Rule[] = [];
+  rules: CompactionRule[] = [];
   source: ByteString | null = null;
   /** The sample that TS.GET and retention use. After a compaction's backfill(), it can differ from the last. */
   newest: Sample | undefined;
-  #settings: Settings;
+  #settings: SeriesSettings;
   #labelBytes = 0;
 
-  constructor(settings: Settings, samples = new Samples()) {
+  constructor(settings: SeriesSettings, samples = new Samples()) {
     super();
     this.samples = samples;
     this.#settings = settings;
     this.alter({});
   }
 
-  get settings(): Settings {
+  get settings(): SeriesSettings {
     return this.#settings;
   }
 
@@ -103,10 +103,10 @@ export class Series extends ModuleValue {
   /** The oldest timestamp within the retention period. */
   get retainedFrom(): bigint {
     const { retention } = this.#settings;
-    return retention === 0n ? 0n : later((this.newest?.time ?? 0n) - retention, 0n);
+    return retention === 0n ? 0n : maxTime((this.newest?.time ?? 0n) - retention, 0n);
   }
 
-  alter(changes: Partial<Settings>): void {
+  alter(changes: Partial<SeriesSettings>): void {
     this.#settings = { ...this.#settings, ...changes };
     this.#labelBytes = this.#settings.labels.reduce(
       (sum, [name, value]) => sum + name.length + value.length + 32,
@@ -119,8 +119,8 @@ export class Series extends ModuleValue {
   }
 
   /** The samples that have not expired. */
-  within({ from, to }: Span, isReversed = false): Generator<Sample, void> {
-    return this.samples.within({ from: later(from, this.retainedFrom), to }, isReversed);
+  within({ from, to }: TimeRange, isReversed = false): Generator<Sample, void> {
+    return this.samples.within({ from: maxTime(from, this.retainedFrom), to }, isReversed);
   }
 
   store(sample: Sample): void {
@@ -138,7 +138,7 @@ export class Series extends ModuleValue {
   }
 
   /** @returns the number of deleted samples. */
-  delete(span: Span): number {
+  delete(span: TimeRange): number {
     const count = this.samples.delete(span);
     if (this.newest !== undefined && this.samples.get(this.newest.time) === undefined)
       this.newest = this.samples.newest;
@@ -211,7 +211,7 @@ function readTime(fields: ModuleReader): bigint {
   return time;
 }
 
-function writeSettings(fields: ModuleWriter, settings: Settings): void {
+function writeSettings(fields: ModuleWriter, settings: SeriesSettings): void {
   fields.signed(settings.retention);
   fields.number(settings.chunkSize);
   fields.number(settings.isCompressed ? 1 : 0);
@@ -222,7 +222,7 @@ function writeSettings(fields: ModuleWriter, settings: Settings): void {
   for (const text of settings.labels.flat()) fields.string(text);
 }
 
-function writeRule(fields: ModuleWriter, rule: Rule): void {
+function writeRule(fields: ModuleWriter, rule: CompactionRule): void {
   fields.string(rule.destination);
   fields.string(rule.aggregator);
   fields.signed(rule.duration);

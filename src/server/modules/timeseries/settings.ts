@@ -3,7 +3,14 @@ import type { CommandContext } from '../../commands/context.js';
 import type { ConfigValues } from '../../config/config.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { parseDouble } from '../../resp/double.js';
-import { integer, notNegative, oneOf, refuse, refuseArity, type Words } from './arguments.js';
+import {
+  integerArgumentOrThrow,
+  matchKeyword,
+  nonNegativeArgument,
+  type TsArguments,
+  throwArityError,
+  throwTsdbError,
+} from './arguments.js';
 import {
   CHUNK_SIZE_RULE,
   DUPLICATE_POLICIES,
@@ -11,10 +18,10 @@ import {
   isChunkSize,
   type TimeSeriesConfig,
 } from './directives.js';
-import { type Label, Series, type Settings } from './series.js';
+import { type Label, Series, type SeriesSettings } from './series.js';
 
 /** Returns only the settings that the arguments give. */
-export function settingsIn(args: Words): Partial<Settings> {
+export function parseSeriesSettings(args: TsArguments): Partial<SeriesSettings> {
   const [labels, retention, chunkSize] = [
     args.after('labels'),
     args.after('retention'),
@@ -27,17 +34,17 @@ export function settingsIn(args: Words): Partial<Settings> {
   ];
   return {
     ...(labels && { labels: labelsOf(labels) }),
-    ...(retention && { retention: notNegative(retention[0], "Couldn't parse RETENTION") }),
+    ...(retention && { retention: nonNegativeArgument(retention[0], "Couldn't parse RETENTION") }),
     ...(chunkSize && { chunkSize: chunkSizeOf(chunkSize[0]) }),
     // UNCOMPRESSED alone is the older form of ENCODING UNCOMPRESSED.
     ...(args.has('uncompressed') && { isCompressed: false }),
     ...(encoding && { isCompressed: isCompressed(encoding[0]) }),
-    ...(policy && { duplicatePolicy: policyOf(policy[0]) }),
+    ...(policy && { duplicatePolicy: parseDuplicatePolicy(policy[0]) }),
     ...(ignore && ignoredOf(ignore)),
   };
 }
 
-export function newSeries({ node }: CommandContext, args: Words): Series {
+export function newSeries({ node }: CommandContext, args: TsArguments): Series {
   const config = node.config.values as ConfigValues & TimeSeriesConfig;
   return new Series({
     retention: BigInt(config['ts-retention-policy']),
@@ -47,13 +54,13 @@ export function newSeries({ node }: CommandContext, args: Words): Series {
     ignoredTime: BigInt(config['ts-ignore-max-time-diff']),
     ignoredValue: config['ts-ignore-max-val-diff'],
     labels: [],
-    ...settingsIn(args),
+    ...parseSeriesSettings(args),
   });
 }
 
-export function policyOf(text: ByteString | undefined): DuplicatePolicy {
-  if (text === undefined) return refuse("Couldn't parse DUPLICATE_POLICY");
-  return oneOf(DUPLICATE_POLICIES, text) ?? refuse('Unknown DUPLICATE_POLICY');
+export function parseDuplicatePolicy(text: ByteString | undefined): DuplicatePolicy {
+  if (text === undefined) return throwTsdbError("Couldn't parse DUPLICATE_POLICY");
+  return matchKeyword(DUPLICATE_POLICIES, text) ?? throwTsdbError('Unknown DUPLICATE_POLICY');
 }
 
 /** Parses label-value pairs. A final name without a value is dropped. */
@@ -61,28 +68,28 @@ function labelsOf(texts: readonly ByteString[]): Label[] {
   return Array.from({ length: Math.floor(texts.length / 2) }, (_, index) => {
     const [name = '', value = ''] = texts.slice(2 * index, 2 * index + 2);
     return name === '' || value === '' || /[(),]/.test(value)
-      ? refuse("Couldn't parse LABELS")
+      ? throwTsdbError("Couldn't parse LABELS")
       : [name, value];
   });
 }
 
 function chunkSizeOf(text: ByteString | undefined): number {
-  const bytes = Number(integer(text, "Couldn't parse CHUNK_SIZE"));
-  return isChunkSize(bytes) ? bytes : refuse(`CHUNK_SIZE value ${CHUNK_SIZE_RULE}`);
+  const bytes = Number(integerArgumentOrThrow(text, "Couldn't parse CHUNK_SIZE"));
+  return isChunkSize(bytes) ? bytes : throwTsdbError(`CHUNK_SIZE value ${CHUNK_SIZE_RULE}`);
 }
 
 function isCompressed(text: ByteString | undefined): boolean {
-  const encoding = oneOf(['compressed', 'uncompressed'], text ?? refuseArity());
-  return (encoding ?? refuse('unknown ENCODING parameter')) === 'compressed';
+  const encoding = matchKeyword(['compressed', 'uncompressed'], text ?? throwArityError());
+  return (encoding ?? throwTsdbError('unknown ENCODING parameter')) === 'compressed';
 }
 
 function ignoredOf([time, value = '']: readonly ByteString[]): Pick<
-  Settings,
+  SeriesSettings,
   'ignoredTime' | 'ignoredValue'
 > {
-  const ignoredTime = integer(time, "Couldn't parse IGNORE");
-  const ignoredValue = parseDouble(value) ?? refuse("Couldn't parse IGNORE");
+  const ignoredTime = integerArgumentOrThrow(time, "Couldn't parse IGNORE");
+  const ignoredValue = parseDouble(value) ?? throwTsdbError("Couldn't parse IGNORE");
   return ignoredTime < 0n || ignoredValue < 0
-    ? refuse('IGNORE arguments cannot be negative')
+    ? throwTsdbError('IGNORE arguments cannot be negative')
     : { ignoredTime, ignoredValue };
 }

@@ -3,8 +3,8 @@ import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { CLUSTER_DOWN } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
-import { askShards, type Shard } from '../ask-shards.js';
-import type { Found } from './label-results.js';
+import { askShards, type ShardAddress } from '../ask-shards.js';
+import type { MatchedSeries } from './label-results.js';
 
 export const SHARD_QUERY = 'timeseries.shardquery';
 /** The reply of a shard that has not run REFRESHCLUSTER. The asking node treats it as no reply. */
@@ -21,7 +21,7 @@ const CANNOT_BLOCK = new ErrorReply(
 /** A series as one shard sends it. Times and values are text, which loses no precision. */
 type Packed = [key: ByteString, labels: [ByteString, ByteString][], rows: string[][]];
 
-export function packed(found: readonly Found[]): Packed[] {
+export function encodeMatchedSeries(found: readonly MatchedSeries[]): Packed[] {
   const text = (value: number): string => (Object.is(value, -0) ? '-0' : String(value));
   return found.map(({ key, labels, rows }) => [
     key,
@@ -30,7 +30,7 @@ export function packed(found: readonly Found[]): Packed[] {
   ]);
 }
 
-function unpacked([key, labels, rows]: Packed): Found {
+function unpacked([key, labels, rows]: Packed): MatchedSeries {
   return {
     key,
     labels,
@@ -41,9 +41,9 @@ function unpacked([key, labels, rows]: Packed): Found {
 /** @param argv the client's command. @param merge makes its reply. */
 export function queryShards(
   context: CommandContext,
-  shards: readonly Shard[],
+  shards: readonly ShardAddress[],
   argv: readonly ByteString[],
-  merge: (found: Found[]) => Reply,
+  merge: (found: MatchedSeries[]) => Reply,
 ): Reply {
   if (!context.mayBlock) return CANNOT_BLOCK;
   return askShards(context, {

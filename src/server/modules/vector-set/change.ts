@@ -2,7 +2,7 @@
 
 import type { Command } from '../../commands/command.js';
 import type { CommandContext } from '../../commands/context.js';
-import { wordAt } from '../../commands/word-at.js';
+import { keywordAt } from '../../commands/keywords.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { wrongArity } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -56,7 +56,7 @@ function runVadd(context: CommandContext, argv: readonly ByteString[]): Reply {
 function parseAdd(argv: readonly ByteString[]): AddArguments | ErrorReply {
   let reducedTo: number | null = null;
   let position = 2;
-  if (wordAt(argv, position) === 'reduce') {
+  if (keywordAt(argv, position) === 'reduce') {
     reducedTo = Number(parseInteger(argv[position + 1]!) ?? 0);
     position += 2;
     if (reducedTo <= 0) return errors.INVALID_VECTOR;
@@ -74,7 +74,7 @@ function parseAdd(argv: readonly ByteString[]): AddArguments | ErrorReply {
     attributes: null,
   };
   for (position = vector.end + 1; position < argv.length; position++) {
-    const option = wordAt(argv, position);
+    const option = keywordAt(argv, position);
     const next = argv[position + 1];
     if (option === 'q8') {
       given.quantization = 'int8';
@@ -114,7 +114,7 @@ function mismatchOf({ shape }: VectorSetValue, given: AddArguments): ErrorReply 
     return errors.dimensionMismatch(length, shape.dimensions);
   }
   if (shape.quantization !== given.quantization) return errors.QUANTIZATION_DIFFERS;
-  return shape.links === given.links ? null : errors.LINKS_DIFFER;
+  return shape.links === given.links ? null : errors.M_VALUE_MISMATCH;
 }
 
 function runVrem(context: CommandContext, argv: readonly ByteString[]): Reply {

@@ -10,7 +10,7 @@ export const ELEMENT_MISSING = new ErrorReply('ERR element not found in set');
 export const QUANTIZATION_DIFFERS = new ErrorReply(
   'ERR asked quantization mismatch with existing vector set',
 );
-export const LINKS_DIFFER = new ErrorReply('ERR asked M value mismatch with existing vector set');
+export const M_VALUE_MISMATCH = new ErrorReply('ERR asked M value mismatch with existing vector set');
 export const PROJECTION_MISSING = new ErrorReply(
   'ERR cannot add projection to existing set without projection',
 );

@@ -5,8 +5,8 @@
 
 import type { Command } from '../../commands/command.js';
 import type { CommandContext } from '../../commands/context.js';
+import { keywordAt } from '../../commands/keywords.js';
 import { distinctIndexes } from '../../commands/random-choice.js';
-import { wordAt } from '../../commands/word-at.js';
 import { type ByteString, bytesToByteString } from '../../resp/byte-string.js';
 import { wrongArity } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -21,7 +21,7 @@ import {
   TRUE,
 } from '../../resp/reply.js';
 import * as errors from './errors.js';
-import { bytesOfVector, originalOf, type Quantization, type StoredVector } from './vector.js';
+import { bytesOfVector, dequantize, type Quantization, type StoredVector } from './vector.js';
 import { VECTOR_SET_COMMAND, vectorSetForRead } from './vector-set-lookup.js';
 import type { VectorSetValue } from './vector-set-value.js';
 
@@ -38,14 +38,14 @@ function readSet(
 }
 
 function runVemb(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const isRaw = argv.length === 4 && wordAt(argv, 3) === 'raw';
+  const isRaw = argv.length === 4 && keywordAt(argv, 3) === 'raw';
   if (argv.length > 3 && !isRaw) return errors.INVALID_VECTOR_OPTION;
   return readSet(context, argv, null, (set) => {
     const element = set.get(argv[2]!);
     if (element === undefined) return null;
     const { quantization } = set.shape;
     if (isRaw) return rawReply(element.vector, quantization);
-    return Array.from(originalOf(element.vector, quantization), (value) => new DoubleReply(value));
+    return Array.from(dequantize(element.vector, quantization), (value) => new DoubleReply(value));
   });
 }
 
@@ -79,7 +79,7 @@ function runVinfo(context: CommandContext, argv: readonly ByteString[]): Reply {
 
 /** Simulates Redis's graph as a single level, in which each element links to its nearest neighbours. */
 function runVlinks(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const withScores = argv.length === 4 && wordAt(argv, 3) === 'withscores';
+  const withScores = argv.length === 4 && keywordAt(argv, 3) === 'withscores';
   if (argv.length > 3 && !withScores) return wrongArity('VLINKS');
   return readSet(context, argv, null, (set) => {
     const element = set.get(argv[2]!);

@@ -2,13 +2,13 @@
 
 import type { Command } from '../../commands/command.js';
 import type { CommandContext } from '../../commands/context.js';
-import { wordAt } from '../../commands/word-at.js';
+import { keywordAt } from '../../commands/keywords.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { parseDouble } from '../../resp/double.js';
 import { parseInteger } from '../../resp/integer.js';
 import { DoubleReply, ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import * as errors from './errors.js';
-import { originalOf, type StoredVector, storedVectorOf } from './vector.js';
+import { dequantize, type StoredVector, storedVectorOf } from './vector.js';
 import { parseVector } from './vector-arguments.js';
 import { compileFilter, FilterSyntaxError, type VectorFilter } from './vector-filter.js';
 import { VECTOR_SET_COMMAND, vectorSetForRead } from './vector-set-lookup.js';
@@ -51,10 +51,10 @@ interface AskedVector {
 /** Parses the query vector, given as `ELE element`, FP32 or VALUES. */
 function askedVector(set: VectorSetValue, argv: readonly ByteString[]): AskedVector | ErrorReply {
   const { dimensions, inputDimensions, quantization } = set.shape;
-  if (wordAt(argv, 2) === 'ele') {
+  if (keywordAt(argv, 2) === 'ele') {
     const element = set.get(argv[3]!);
     if (element === undefined) return errors.ELEMENT_MISSING;
-    return { vector: storedVectorOf(originalOf(element.vector, quantization), quantization), end: 4 };
+    return { vector: storedVectorOf(dequantize(element.vector, quantization), quantization), end: 4 };
   }
   const given = parseVector(argv, 2);
   if (given === null) return errors.INVALID_VECTOR;
@@ -74,7 +74,7 @@ function parseOptions(argv: readonly ByteString[], start: number): SearchOptions
     withAttributes: false,
   };
   for (let position = start; position < argv.length; position++) {
-    const option = wordAt(argv, position);
+    const option = keywordAt(argv, position);
     if (option === 'withscores') {
       options.withScores = true;
     } else if (option === 'withattribs') {

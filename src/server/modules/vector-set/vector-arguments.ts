@@ -1,10 +1,10 @@
 /** Vectors as clients write them: `FP32 blob` or `VALUES num value ...`. */
-import { wordAt } from '../../commands/word-at.js';
+import { keywordAt } from '../../commands/keywords.js';
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { parseDouble } from '../../resp/double.js';
 import { parseInteger } from '../../resp/integer.js';
 
-export interface GivenVector {
+export interface ParsedVector {
   readonly values: Float32Array;
   /** The position of the next argument. */
   readonly end: number;
@@ -14,8 +14,8 @@ const FLOAT_BYTES = 4;
 const MAX_DIMENSIONS = 65_536;
 
 /** Parses the vector at argv[start]; null if it is missing or invalid. */
-export function parseVector(argv: readonly ByteString[], start: number): GivenVector | null {
-  const format = wordAt(argv, start);
+export function parseVector(argv: readonly ByteString[], start: number): ParsedVector | null {
+  const format = keywordAt(argv, start);
   const first = argv[start + 1];
   if (first === undefined) return null;
   if (format === 'fp32') {

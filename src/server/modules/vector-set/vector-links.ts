@@ -6,14 +6,14 @@
 import { distanceOf } from './vector.js';
 import type { VectorElement, VectorSet } from './vector-set.js';
 
-export type Links = Map<VectorElement, (readonly [other: VectorElement, distance: number])[]>;
+export type NeighbourGraph = Map<VectorElement, (readonly [other: VectorElement, distance: number])[]>;
 
 /** How many earlier elements are searched for neighbours. All pairs of a large set would take too long. */
 const CANDIDATES = 300;
 
-export function linksBetween(set: VectorSet): Links {
+export function buildNeighbourGraph(set: VectorSet): NeighbourGraph {
   const { quantization, links: perElement } = set.shape;
-  const graph: Links = new Map();
+  const graph: NeighbourGraph = new Map();
   /** The elements that still have room for links, in insertion order. */
   let open: VectorElement[] = [];
   for (const [, element] of set.entries()) {

@@ -12,8 +12,8 @@ import {
   type Quantization,
   vectorOfBytes,
 } from './vector.js';
-import { linksBetween } from './vector-links.js';
-import type { VectorElement, VectorSet, VectorSetShape } from './vector-set.js';
+import { buildNeighbourGraph } from './vector-links.js';
+import type { VectorElement, VectorSet, VectorSetOptions } from './vector-set.js';
 
 const QUANTIZATIONS: readonly Quantization[] = ['f32', 'int8', 'bin'];
 const HAS_PROJECTION = 1;
@@ -28,7 +28,7 @@ const FACTS_OF_NODE = 6;
 /** @param create makes the empty set. */
 export function readVectorSet<Value extends VectorSet>(
   parts: ModuleReader,
-  create: (shape: VectorSetShape) => Value,
+  create: (shape: VectorSetOptions) => Value,
 ): Value | null {
   const dimensions = parts.number();
   const count = parts.count();
@@ -64,7 +64,7 @@ export function writeVectorSet(set: VectorSet, parts: ModuleWriter): void {
     parts.number(inputDimensions);
     parts.bytes(projectionMatrix(dimensions, inputDimensions));
   }
-  const graph = linksBetween(set);
+  const graph = buildNeighbourGraph(set);
   // The newest element is written first.
   for (const [name, element] of [...set.entries()].reverse()) {
     parts.string(name);

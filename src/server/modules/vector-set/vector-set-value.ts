@@ -1,8 +1,8 @@
 /** A vector set: elements by name, each with a vector and maybe attributes. https://redis.io/docs/latest/develop/data-types/vector-sets/ */
 import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/values/module-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { bytesOfVector, distanceOf, projected, type StoredVector, storedVectorOf } from './vector.js';
-import type { VectorElement, VectorSetShape } from './vector-set.js';
+import { bytesOfVector, distanceOf, projectVector, type StoredVector, storedVectorOf } from './vector.js';
+import type { VectorElement, VectorSetOptions } from './vector-set.js';
 import { readVectorSet, writeVectorSet } from './vector-set-codec.js';
 
 export type FoundElement = readonly [name: ByteString, element: VectorElement, distance: number];
@@ -21,14 +21,14 @@ export const vectorSetType: ModuleType = {
 
 export class VectorSetValue extends ModuleValue {
   readonly moduleType = vectorSetType;
-  readonly shape: VectorSetShape;
+  readonly shape: VectorSetOptions;
   readonly #elements = new Map<ByteString, VectorElement>();
   #lastId = 0;
   #attributeCount = 0;
   /** Total length of all names and attributes. */
   #textLength = 0;
 
-  constructor(shape: VectorSetShape) {
+  constructor(shape: VectorSetOptions) {
     super();
     this.shape = shape;
   }
@@ -61,7 +61,7 @@ export class VectorSetValue extends ModuleValue {
    */
   vectorOf(given: Float32Array): StoredVector {
     const { dimensions, quantization, inputDimensions } = this.shape;
-    return storedVectorOf(inputDimensions === 0 ? given : projected(given, dimensions), quantization);
+    return storedVectorOf(inputDimensions === 0 ? given : projectVector(given, dimensions), quantization);
   }
 
   /** @returns true if the element is new. An existing one keeps its attributes. */

@@ -2,7 +2,7 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Quantization, StoredVector } from './vector.js';
 
-export interface VectorSetShape {
+export interface VectorSetOptions {
   readonly dimensions: number;
   readonly quantization: Quantization;
   /** The M parameter of a real server's graph. VSIM does not use it here. */
@@ -20,7 +20,7 @@ export interface VectorElement {
 }
 
 export interface VectorSet {
-  readonly shape: VectorSetShape;
+  readonly shape: VectorSetOptions;
   readonly size: number;
   readonly attributeCount: number;
   set(name: ByteString, vector: StoredVector): boolean;

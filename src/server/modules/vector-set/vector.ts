@@ -32,7 +32,7 @@ export function storedVectorOf(given: Float32Array, quantization: Quantization):
 }
 
 /** Reconstructs the vector as closely as the quantization allows. */
-export function originalOf(
+export function dequantize(
   { values, range, length }: StoredVector,
   quantization: Quantization,
 ): Float32Array {
@@ -73,7 +73,7 @@ export function distanceOf(one: StoredVector, other: StoredVector, quantization:
  * Projects a vector to fewer dimensions (REDUCE). Each new value is a scaled sum of the inputs, with its own pattern of
  * signs.
  */
-export function projected(given: Float32Array, dimensions: number): Float32Array {
+export function projectVector(given: Float32Array, dimensions: number): Float32Array {
   const factor = projectionFactor(given.length);
   const result = new Float32Array(dimensions);
   for (let row = 0; row < dimensions; row++) {

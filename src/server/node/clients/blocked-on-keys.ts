@@ -6,7 +6,7 @@
  * all checks (since 7.2), or for the ready key only (before 7.2). A command that runs and finds nothing blocks again
  * at the end of the queue.
  */
-import type { AwaitedType, KeyWait, KeyWaiters } from '../../commands/context.js';
+import type { BlockingValueType, BlockOnKeysRequest, KeyWaiters } from '../../commands/context.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Session } from '../../commands/session.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -14,17 +14,17 @@ import { typeOfValue } from '../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { NULL_ARRAY } from '../../resp/reply.js';
 
-export interface Waiter {
+export interface BlockedSession {
   readonly session: Session;
   readonly command: KnownCommand;
   readonly dbIndex: number;
-  readonly wait: KeyWait;
+  readonly wait: BlockOnKeysRequest;
 }
 
 export interface BlockedOnKeysHost {
   readonly keyspace: Keyspace;
   /** Ends the block and runs the command of the waiter for a key that is ready. */
-  serve(waiter: Waiter, key: ByteString): void;
+  serve(waiter: BlockedSession, key: ByteString): void;
 }
 
 interface ReadyKey {
@@ -33,13 +33,13 @@ interface ReadyKey {
 }
 
 /** The waiters of one key, in the order in which they blocked. */
-type Queue = Set<Waiter>;
+type Queue = Set<BlockedSession>;
 
 export class BlockedOnKeys implements KeyWaiters {
   readonly #host: BlockedOnKeysHost;
   /** The queues by database index, then by key. */
   readonly #queues = new Map<number, Map<ByteString, Queue>>();
-  readonly #counts: Record<AwaitedType, number> = { list: 0, zset: 0, stream: 0 };
+  readonly #counts: Record<BlockingValueType, number> = { list: 0, zset: 0, stream: 0 };
   #waiters = 0;
   /** How many waiters are woken if their key is deleted. */
   #deletionWaiters = 0;
@@ -77,15 +77,15 @@ export class BlockedOnKeys implements KeyWaiters {
   }
 
   /** All waiters, without duplicates. */
-  get waiters(): Waiter[] {
-    const waiters = new Set<Waiter>();
+  get waiters(): BlockedSession[] {
+    const waiters = new Set<BlockedSession>();
     for (const queues of this.#queues.values()) {
       for (const queue of queues.values()) for (const waiter of queue) waiters.add(waiter);
     }
     return [...waiters];
   }
 
-  block(waiter: Waiter): void {
+  block(waiter: BlockedSession): void {
     const { session, command, dbIndex, wait } = waiter;
     let queues = this.#queues.get(dbIndex);
     if (queues === undefined) {
@@ -140,7 +140,7 @@ export class BlockedOnKeys implements KeyWaiters {
     }
   }
 
-  #retry(waiter: Waiter): void {
+  #retry(waiter: BlockedSession): void {
     this.#host.serve(waiter, waiter.wait.keys[0] as ByteString);
   }
 
@@ -165,10 +165,10 @@ export class BlockedOnKeys implements KeyWaiters {
   }
 
   #isAwaited(type: string): boolean {
-    return type in this.#counts && this.#counts[type as AwaitedType] > 0;
+    return type in this.#counts && this.#counts[type as BlockingValueType] > 0;
   }
 
-  #forget(waiter: Waiter): void {
+  #forget(waiter: BlockedSession): void {
     const queues = this.#queues.get(waiter.dbIndex);
     if (queues === undefined) return;
     for (const key of waiter.wait.keys) {
@@ -179,13 +179,13 @@ export class BlockedOnKeys implements KeyWaiters {
     this.#count(waiter, -1);
   }
 
-  #count(waiter: Waiter, change: 1 | -1): void {
+  #count(waiter: BlockedSession, change: 1 | -1): void {
     this.#waiters += change;
     this.#counts[waiter.wait.type] += change;
     if (awaitsDeletion(waiter)) this.#deletionWaiters += change;
   }
 }
 
-function awaitsDeletion({ wait }: Waiter): boolean {
+function awaitsDeletion({ wait }: BlockedSession): boolean {
   return wait.withoutKey !== undefined;
 }

@@ -3,7 +3,7 @@
  * and clientsCronResizeOutputBuffer in server.c).
  */
 
-import { queryRoomFor, roomOf } from '../../commands/client-memory.js';
+import { initialClientSizes, queryBufferSizeFor } from '../../commands/client-memory.js';
 import type { RedisVersion } from '../../releases/releases.js';
 
 const IDLE_S = 2;
@@ -20,7 +20,7 @@ export interface BufferPolicy {
 }
 
 /** How the reply buffer was resized, if at all. */
-export type Resized = 'shrunk' | 'expanded' | null;
+export type BufferResize = 'shrunk' | 'expanded' | null;
 
 export class ClientBuffers {
   replyRoom: number;
@@ -35,13 +35,13 @@ export class ClientBuffers {
 
   constructor(version: RedisVersion) {
     this.#version = version;
-    this.replyRoom = roomOf(version).reply;
+    this.replyRoom = initialClientSizes(version).reply;
     this.replyPeak = this.replyRoom;
   }
 
   /** For reset(): restores a new connection's buffer sizes. @param queryBytes unprocessed input. */
   restart(queryBytes: number): void {
-    this.replyRoom = roomOf(this.#version).reply;
+    this.replyRoom = initialClientSizes(this.#version).reply;
     this.replyPeak = this.replyRoom;
     this.queryRoom = 0;
     this.#queryPeak = 0;
@@ -53,7 +53,7 @@ export class ClientBuffers {
   onInput(bytes: number): void {
     this.areSettled = false;
     if (bytes > this.#queryPeak) this.#queryPeak = bytes;
-    const needed = queryRoomFor(bytes, this.#version);
+    const needed = queryBufferSizeFor(bytes, this.#version);
     if (needed > this.queryRoom) this.queryRoom = needed;
   }
 
@@ -65,7 +65,7 @@ export class ClientBuffers {
   }
 
   /** @param idleS seconds since the last request. @param queryBytes unprocessed input. */
-  cron(nowMs: number, idleS: number, queryBytes: number, policy: BufferPolicy): Resized {
+  cron(nowMs: number, idleS: number, queryBytes: number, policy: BufferPolicy): BufferResize {
     if (this.queryRoom - queryBytes > WORTH_SHRINKING) {
       if (idleS > IDLE_S) this.queryRoom = queryBytes;
       else if (this.queryRoom > RESIZE_THRESHOLD && this.queryRoom / 2 > this.#queryPeak) {
@@ -76,10 +76,10 @@ export class ClientBuffers {
     return policy.resizesReplies ? this.#resizeReplies(nowMs, policy) : null;
   }
 
-  #resizeReplies(nowMs: number, policy: BufferPolicy): Resized {
-    const { reply, smallestReply } = roomOf(this.#version);
+  #resizeReplies(nowMs: number, policy: BufferPolicy): BufferResize {
+    const { reply, smallestReply } = initialClientSizes(this.#version);
     const room = this.replyRoom;
-    let resized: Resized = null;
+    let resized: BufferResize = null;
     if (Math.floor(room / 2) >= smallestReply - ROUNDING && this.replyPeak < Math.floor(room / 2)) {
       this.replyRoom = Math.max(smallestReply, this.replyPeak + 1);
       resized = 'shrunk';

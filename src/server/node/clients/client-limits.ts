@@ -6,12 +6,12 @@
 
 import { clientMemoryOf, type OutputBytes, outputBytesOf } from '../../commands/client-memory.js';
 import { type ClientType, clientTypeOf, isSubscriber } from '../../commands/connection/client-type.js';
-import { hidesUserData, loggedClient } from '../../commands/connection/logged-client.js';
+import { clientInfoForLog, hidesUserData } from '../../commands/connection/logged-client.js';
 import type { Config } from '../../config/config.js';
 import { quoteArgument } from '../../config/quote-argument.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { LONGEST_STRING } from '../../resp/longest-string.js';
-import type { LogLevel } from '../ports.js';
+import type { LogLevel } from '../node-host.js';
 import type { ServerStats } from '../statistics/stats.js';
 import type { ClientSession } from './client-session.js';
 
@@ -225,7 +225,7 @@ export class ClientLimits {
   }
 
   #describe(session: ClientSession): string {
-    return loggedClient(session, this.#host.config, this.#host.nowMs());
+    return clientInfoForLog(session, this.#host.config, this.#host.nowMs());
   }
 }
 

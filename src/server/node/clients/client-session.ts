@@ -1,6 +1,6 @@
 /** One client of a node: decodes its requests, queues its replies, and holds its input while it is blocked (client of server.h). */
 
-import type { MigrationInput } from '../../cluster/slot-migration/ports.js';
+import type { MigrationCommandReceiver } from '../../cluster/slot-migration/migration-host.js';
 import type { User } from '../../commands/acl/user.js';
 import type { ClientType } from '../../commands/connection/client-type.js';
 import type {
@@ -15,17 +15,17 @@ import type {
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { inValkeyWords } from '../../resp/errors/family-words.js';
+import { withValkeyWording } from '../../resp/errors/valkey-wording.js';
 import { ErrorReply, NO_REPLY, PushSequence, type Reply } from '../../resp/reply.js';
 import { RequestDecoder } from '../../resp/request-decoder.js';
 import type { Timer } from '../../time/clock.js';
-import type { ClientConnection } from '../ports.js';
+import type { ClientConnection } from '../node-host.js';
 import type { RequestLimits } from '../settings/config-changes.js';
 import { ClientBuffers } from './client-buffers.js';
-import type { Ending, ReplyAction } from './command-interceptor.js';
+import type { DisconnectMode, ReplyAction } from './command-interceptor.js';
 import { OutputQueue } from './output-queue.js';
-import { isScriptOfIoredis, SentScripts } from './sent-scripts.js';
-import type { UnreadClients } from './unread-clients.js';
+import { IoredisScriptTracker, isScriptOfIoredis } from './sent-scripts.js';
+import type { DeferredClientReads } from './unread-clients.js';
 
 export interface SessionOwner {
   readonly version: RedisVersion;
@@ -37,7 +37,7 @@ export interface SessionOwner {
   schedule(dueAtMs: number, run: () => void): Timer;
   /** The node is blocked, as by DEBUG SLEEP, or is exiting, so input waits. */
   readonly halted: boolean;
-  readonly unread?: UnreadClients<ClientSession>;
+  readonly unread?: DeferredClientReads<ClientSession>;
   /** Runs one command; the session's reply() is called with the answer. */
   dispatch(session: ClientSession, argv: readonly ByteString[]): void;
   /** The error for a blocked session whose slot has moved or is down; null if it may keep waiting. */
@@ -116,7 +116,7 @@ export class ClientSession implements Session {
   tracking: ClientTracking | null = null;
   closeAfterReply = false;
   isClosedByClient = false;
-  migration: MigrationInput | null = null;
+  migration: MigrationCommandReceiver | null = null;
   lastWriteOffset = 0;
   lastCommand = 'NULL';
   waitsWith: QueuedCommand | null = null;
@@ -135,7 +135,7 @@ export class ClientSession implements Session {
   /** Called when the client stops sending. Returns true to keep the connection open for outstanding replies. */
   onHalfClose: (() => boolean) | null = null;
   /** The scripts that an ioredis client has sent, which reset() needs; null until the first one. */
-  sentScripts: SentScripts | null = null;
+  sentScripts: IoredisScriptTracker | null = null;
   readonly decoder: RequestDecoder;
   readonly buffers: ClientBuffers;
   /** When the output first exceeded the soft limit, in Unix ms; null if it is within it. */
@@ -160,7 +160,7 @@ export class ClientSession implements Session {
   /** What an injected fault does to the reply of the current or blocked command. */
   #fate: ReplyAction | null = null;
   /** How the connection ends after the queued output. */
-  #ending: Ending | null = null;
+  #ending: DisconnectMode | null = null;
   /** The output position of the reply that a fault has cut short. */
   #cutAt = Number.POSITIVE_INFINITY;
   /** The unsent rest of a reply, withheld while a fault stalls the connection. */
@@ -331,7 +331,7 @@ export class ClientSession implements Session {
   #nextRequest(): readonly ByteString[] | null {
     const argv = this.decoder.next();
     if (argv === null || !isScriptOfIoredis(argv, this.libName) || !this.isIntercepted) return argv;
-    this.sentScripts ??= new SentScripts();
+    this.sentScripts ??= new IoredisScriptTracker();
     return this.sentScripts.translate(argv);
   }
 
@@ -358,7 +358,7 @@ export class ClientSession implements Session {
       return;
     }
     if (this.queuedBytes === 0) this.#owner.onOutput(this);
-    const worded = reply instanceof ErrorReply && this.#owner.saysValkey ? inValkeyWords(reply) : reply;
+    const worded = reply instanceof ErrorReply && this.#owner.saysValkey ? withValkeyWording(reply) : reply;
     this.#output.addReply(worded, this.protocol, this.#owner.version);
     if (this.queuedBytes > this.buffers.replyRoom) this.#owner.onOutputGrew(this);
   }
@@ -422,7 +422,7 @@ export class ClientSession implements Session {
   }
 
   /** Stops running requests, and ends or stalls the connection after the queued replies. */
-  endWith(how: Ending): void {
+  endWith(how: DisconnectMode): void {
     if (how === 'close') this.closeAfterReply = true;
     else this.#ending = how;
     this.#owner.onOutput(this);

@@ -10,15 +10,15 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 
 /** `close` is an orderly close, `reset` a TCP reset, and `stall` leaves the connection open and silent. */
-export type Ending = 'close' | 'reset' | 'stall';
+export type DisconnectMode = 'close' | 'reset' | 'stall';
 
 export type ReplyAction =
   /** Send the reply with a mark that fault rules can match. */
   | { readonly kind: 'mark'; readonly mark: object }
   /** Send the reply's first bytes, then end the connection. */
-  | { readonly kind: 'cut'; readonly bytes: number; readonly ending: Ending }
+  | { readonly kind: 'cut'; readonly bytes: number; readonly ending: DisconnectMode }
   /** Send the reply, then end the connection. */
-  | { readonly kind: 'last'; readonly ending: Ending };
+  | { readonly kind: 'last'; readonly ending: DisconnectMode };
 
 export type CommandAction =
   /** Send this reply instead of running the command. */
@@ -26,7 +26,7 @@ export type CommandAction =
   /** Postpone the command until `resume` is called, inside the node's handle(). */
   | { readonly kind: 'wait'; start(resume: () => void): void }
   /** End the connection without running or answering the command. */
-  | { readonly kind: 'end'; readonly how: Ending }
+  | { readonly kind: 'end'; readonly how: DisconnectMode }
   | { readonly kind: 'run'; readonly reply: ReplyAction };
 
 /** A command that a client's script is about to run. */
@@ -77,7 +77,7 @@ export interface CommandInterceptor {
   onDataset?(change: DatasetChange): void;
 }
 
-export interface ActionHost {
+export interface CommandActionHost {
   run(session: InterceptedSession, argv: readonly ByteString[]): void;
   refuse(session: InterceptedSession, argv: readonly ByteString[], error: ErrorReply): void;
 }
@@ -90,12 +90,12 @@ export interface InterceptedSession extends Session {
   reply(reply: Reply): void;
   endCommand(wasAsking: boolean): void;
   resume(): void;
-  endWith(how: Ending): void;
+  endWith(how: DisconnectMode): void;
   runUnder(fate: ReplyAction, run: () => void): void;
 }
 
-export function carryOut(
-  host: ActionHost,
+export function applyCommandAction(
+  host: CommandActionHost,
   session: InterceptedSession,
   argv: readonly ByteString[],
   fate: CommandAction,

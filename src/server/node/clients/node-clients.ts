@@ -7,12 +7,12 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { maxClientsReached } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import type { Timer } from '../../time/clock.js';
-import type { Dispatcher } from '../execution/dispatch.js';
+import type { CommandDispatcher } from '../execution/dispatch.js';
 import type { Executor } from '../execution/execution.js';
+import type { ClientConnection, NodeHost } from '../node-host.js';
 import type { Monitors } from '../notifications/monitors.js';
 import type { PubSub } from '../notifications/pub-sub.js';
 import type { Tracking } from '../notifications/tracking.js';
-import type { ClientConnection, NodeHost } from '../ports.js';
 import type { Scripts } from '../scripts/scripts.js';
 import { requestLimitsOf } from '../settings/config-changes.js';
 import { countError } from '../statistics/error-counts.js';
@@ -20,8 +20,8 @@ import type { ServerStats } from '../statistics/stats.js';
 import type { BlockedOnKeys } from './blocked-on-keys.js';
 import type { ClientLimits } from './client-limits.js';
 import { ClientSession, type SessionOwner } from './client-session.js';
-import { type ActionHost, type CommandAction, carryOut } from './command-interceptor.js';
-import type { UnreadClients } from './unread-clients.js';
+import { applyCommandAction, type CommandAction, type CommandActionHost } from './command-interceptor.js';
+import type { DeferredClientReads } from './unread-clients.js';
 import type { WaitingClients } from './waiting-clients.js';
 
 interface ClientsNode extends NodeContext {
@@ -29,7 +29,7 @@ interface ClientsNode extends NodeContext {
   readonly halted: boolean;
   readonly isInScript: boolean;
   readonly sessions: Map<number, ClientSession>;
-  readonly unread: UnreadClients<ClientSession>;
+  readonly unread: DeferredClientReads<ClientSession>;
   readonly stats: ServerStats;
   readonly limits: ClientLimits;
   readonly waiting: WaitingClients;
@@ -48,14 +48,14 @@ interface ClientsNode extends NodeContext {
 
 export class NodeClients implements SessionOwner {
   readonly version: RedisVersion;
-  readonly unread: UnreadClients<ClientSession>;
+  readonly unread: DeferredClientReads<ClientSession>;
   readonly #node: ClientsNode;
   readonly #host: NodeHost;
-  readonly #dispatcher: Dispatcher;
-  readonly #actions: ActionHost;
+  readonly #dispatcher: CommandDispatcher;
+  readonly #actions: CommandActionHost;
   #nextId = 1;
 
-  constructor(node: ClientsNode, host: NodeHost, dispatcher: Dispatcher) {
+  constructor(node: ClientsNode, host: NodeHost, dispatcher: CommandDispatcher) {
     this.version = node.version;
     this.unread = node.unread;
     this.#node = node;
@@ -145,7 +145,7 @@ export class NodeClients implements SessionOwner {
     try {
       const action = session.isIntercepted ? this.#actionOf(session, argv) : null;
       if (action === null) this.#dispatcher.dispatch(session, argv);
-      else carryOut(this.#actions, session, argv, action);
+      else applyCommandAction(this.#actions, session, argv, action);
     } catch (error) {
       this.#onDispatchError(session, argv, error);
     }

@@ -5,7 +5,7 @@ import { LongBytes } from '../../resp/long-bytes.js';
 import { LONGEST_STRING } from '../../resp/longest-string.js';
 import { addPiece, lengthOfPieces } from '../../resp/pieces.js';
 import type { Reply } from '../../resp/reply.js';
-import { encodeReply, type Protocol, replyPieces } from '../../resp/reply-encoder.js';
+import { encodeReply, type RespVersion, replyPieces } from '../../resp/reply-encoder.js';
 
 /** From this size on, a separate write is cheaper than a copy. */
 export const LONG_VALUE = 512 * 1024;
@@ -45,7 +45,7 @@ export class OutputQueue {
     this.#chunkBytes += bytes.length;
   }
 
-  addReply(reply: Reply, protocol: Protocol, version: RedisVersion): void {
+  addReply(reply: Reply, protocol: RespVersion, version: RedisVersion): void {
     const whole = inOnePiece(reply, protocol, version);
     if (whole !== null) this.add(whole);
     else for (const piece of replyPieces(reply, protocol, version)) this.add(piece);
@@ -89,7 +89,7 @@ export class OutputQueue {
 }
 
 /** Encodes a reply as one string; null if it is too long for that, or a bulk of LONG_VALUE bytes or more. */
-function inOnePiece(reply: Reply, protocol: Protocol, version: RedisVersion): ByteString | null {
+function inOnePiece(reply: Reply, protocol: RespVersion, version: RedisVersion): ByteString | null {
   if (typeof reply === 'string' && reply.length >= LONG_VALUE) return null;
   try {
     return encodeReply(reply, protocol, version);

@@ -15,7 +15,7 @@ export function isScriptOfIoredis([name]: readonly ByteString[], libName: string
   return (name === 'eval' || name === 'evalsha') && /^(?:ioredis|iovalkey|$)/.test(libName);
 }
 
-export class SentScripts {
+export class IoredisScriptTracker {
   /** Maps each sent script's source to its SHA1, which is null until needed. */
   readonly #sent = new Map<ByteString, string | null>();
   /** The scripts that the server has lost and the client has not used since, by SHA1. */

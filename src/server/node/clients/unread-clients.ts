@@ -2,9 +2,9 @@
  * During a diskless load, a replica serves its clients only after each loading-process-events-interval-bytes
  * (rdbLoadProgressCallback in rdb.c).
  */
-import type { ClientReading } from '../../replication/ports.js';
+import type { ClientReadMode } from '../../replication/replication-host.js';
 
-export class UnreadClients<Client> {
+export class DeferredClientReads<Client> {
   /** While true, no external client's input is read. See holdClients() in lifecycle/client-handover.ts. */
   areHeld = false;
   readonly #goOn: (client: Client) => void;
@@ -24,7 +24,7 @@ export class UnreadClients<Client> {
     return true;
   }
 
-  read(when: ClientReading): void {
+  read(when: ClientReadMode): void {
     this.#isReading = when === 'always';
     if (when !== 'once') this.#due.clear();
     if (when === 'not') return;

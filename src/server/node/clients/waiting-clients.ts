@@ -3,19 +3,19 @@
 import type { AdvertisedAddresses } from '../../cluster/describe/endpoint.js';
 import { redirectForBlockedClient } from '../../cluster/slots/routing.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
-import type { KeyWait } from '../../commands/context.js';
+import type { BlockOnKeysRequest } from '../../commands/context.js';
 import type { Config } from '../../config/config.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { typeOfValue } from '../../keyspace/values/stored-value.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { since, until } from '../../releases/since.js';
-import type { MasterAddress } from '../../replication/ports.js';
+import type { MasterAddress } from '../../replication/replication-host.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { FORCED_UNBLOCK, redirectToMaster } from '../../resp/errors/index.js';
 import type { ErrorReply } from '../../resp/reply.js';
-import type { Dispatcher } from '../execution/dispatch.js';
+import type { CommandDispatcher } from '../execution/dispatch.js';
 import type { Executor } from '../execution/execution.js';
-import type { Waiter } from './blocked-on-keys.js';
+import type { BlockedSession } from './blocked-on-keys.js';
 import type { ClientSession } from './client-session.js';
 
 /**
@@ -45,13 +45,13 @@ const sendsBlockedOn = since({ valkey: '9.0.0' });
 
 export class WaitingClients {
   readonly #node: WaitingOwner;
-  readonly #dispatcher: Dispatcher;
+  readonly #dispatcher: CommandDispatcher;
   /** Sessions whose command is postponed, as by a pause. */
   readonly #postponed = new Set<ClientSession>();
   /** Sessions whose wait has ended. They resume after the current input. */
   readonly #unblocked = new Set<ClientSession>();
 
-  constructor(node: WaitingOwner, dispatcher: Dispatcher) {
+  constructor(node: WaitingOwner, dispatcher: CommandDispatcher) {
     this.#node = node;
     this.#dispatcher = dispatcher;
   }
@@ -77,7 +77,7 @@ export class WaitingClients {
   }
 
   /** Serves a waiter. Since 7.2 its whole command runs again with all checks; before, only for the ready key. */
-  serve({ session: waiting, command, wait }: Waiter, key: ByteString): void {
+  serve({ session: waiting, command, wait }: BlockedSession, key: ByteString): void {
     const node = this.#node;
     const session = node.sessions.get(waiting.id);
     if (session === undefined) return;
@@ -92,7 +92,7 @@ export class WaitingClients {
   }
 
   /** Blocks a client that was blocked on the node which this one replaces. The deadline stays the same. */
-  blockAgain({ session: waiting, command, wait }: Waiter): void {
+  blockAgain({ session: waiting, command, wait }: BlockedSession): void {
     const session = this.#node.sessions.get(waiting.id);
     this.#node.executor.isRetry = true;
     session?.retry(() => this.#dispatcher.runUnchecked(session, command, wait.sentArgv ?? wait.argv));
@@ -165,7 +165,7 @@ export class WaitingClients {
     this.#unblocked.delete(session);
   }
 
-  #holds(session: ClientSession, { type }: KeyWait, key: ByteString): boolean {
+  #holds(session: ClientSession, { type }: BlockOnKeysRequest, key: ByteString): boolean {
     const value = this.#node.keyspace.database(session.dbIndex).peek(key);
     return value !== undefined && typeOfValue(value) === (type as string);
   }

@@ -2,13 +2,13 @@
  * Estimates the node's memory usage, and evicts keys when it exceeds maxmemory (evict.c).
  * https://redis.io/docs/latest/develop/reference/eviction/
  */
-import type { MemoryPort } from '../../commands/context.js';
+import type { MemoryApi } from '../../commands/context.js';
 import type { Config } from '../../config/config.js';
 import { Eviction } from '../../keyspace/eviction.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ClientLimits } from '../clients/client-limits.js';
 import type { PauseState } from '../clients/pause.js';
-import type { LogLevel } from '../ports.js';
+import type { LogLevel } from '../node-host.js';
 
 export interface MemoryHost {
   readonly config: Config;
@@ -29,7 +29,7 @@ export interface MemoryHost {
 /** The memory usage of a server without keys. */
 const STARTUP_BYTES = 956_936;
 
-export class Memory implements MemoryPort {
+export class Memory implements MemoryApi {
   readonly startupBytes = STARTUP_BYTES;
   isOutOfMemory = false;
   readonly #host: MemoryHost;
@@ -71,7 +71,7 @@ export class Memory implements MemoryPort {
     return Math.max(0, this.replicationBytes - this.#host.config.values['repl-backlog-size']);
   }
 
-  get clientBytes(): MemoryPort['clientBytes'] {
+  get clientBytes(): MemoryApi['clientBytes'] {
     const { limits } = this.#host;
     return {
       normal: limits.bytesOf('normal') + limits.bytesOf('pubsub'),
@@ -79,11 +79,11 @@ export class Memory implements MemoryPort {
     };
   }
 
-  get recentClientBuffers(): MemoryPort['recentClientBuffers'] {
+  get recentClientBuffers(): MemoryApi['recentClientBuffers'] {
     return this.#host.limits.recentBuffers;
   }
 
-  get clientBuckets(): MemoryPort['clientBuckets'] {
+  get clientBuckets(): MemoryApi['clientBuckets'] {
     return this.#host.limits.isEvicting ? this.#host.limits.buckets() : null;
   }
 

@@ -5,7 +5,7 @@ import type {
   MigrationLink,
   MigrationLinks,
   MigrationTarget,
-  TargetWait,
+  TargetWaitResult,
 } from '../../commands/generic/migration-link.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Random } from '../../time/random.js';
@@ -23,7 +23,7 @@ export interface MigrationLinksHost {
     timeoutMs: number,
     spend: (durationMs: number) => void,
   ): BlockingConnection | ConnectFailure;
-  awaitTarget(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean;
+  awaitTarget(target: MigrationTarget, onEnd: (wait: TargetWaitResult) => void): boolean;
   /** Blocks the node for this long, on behalf of the running command. */
   freeze(durationMs: number): void;
   /** Counts time for which the running command has already blocked the node. */
@@ -34,12 +34,12 @@ interface KeptLink extends MigrationLink {
   lastUseSeconds: number;
 }
 
-export class KeptMigrationLinks implements MigrationLinks {
+export class MigrationLinkCache implements MigrationLinks {
   readonly #host: MigrationLinksHost;
   /** The connections by `host:port`, as given to MIGRATE. */
   readonly #links = new Map<string, KeptLink>();
   /** How long the next MIGRATE has already waited for its target to answer, and whether it timed out. */
-  #wait: TargetWait | null = null;
+  #wait: TargetWaitResult | null = null;
   /** How much of the running MIGRATE's timeouts has already passed while waiting for its target. */
   #creditMs = 0;
 
@@ -60,7 +60,7 @@ export class KeptMigrationLinks implements MigrationLinks {
       const kept = this.#links.get(nameOf(target.host, String(target.port)))?.connection;
       const awaited = kept === undefined ? target : { ...target, ...kept.peer, connectTimeoutMs: null };
       let goOn = (): void => undefined;
-      const onEnd = (wait: TargetWait): void => {
+      const onEnd = (wait: TargetWaitResult): void => {
         this.#wait = wait;
         goOn();
       };

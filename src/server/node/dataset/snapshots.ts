@@ -1,28 +1,33 @@
 /** Writes the dataset in RDB format and loads it, for replication and persistence. */
 
-import { openSlotsText, takeOpenSlots } from '../../cluster/index.js';
+import { applyOpenSlots, encodeOpenSlots } from '../../cluster/index.js';
 import type { ValkeyMigrations } from '../../cluster/slot-migration/valkey-migrations.js';
 import type { NodeContext } from '../../commands/context.js';
-import type { Definition } from '../../commands/modules-port.js';
+import type { DefinitionCommand } from '../../commands/modules-api.js';
 import { valueLimitsOf } from '../../commands/value-limits.js';
-import type { ExpiredKey, LoadedRdb, LoadRdbOptions, RdbToWrite } from '../../persistence/ports.js';
+import type {
+  ExpiredKey,
+  LoadedRdb,
+  LoadRdbOptions,
+  RdbWriteRequest,
+} from '../../persistence/persistence-host.js';
 import { AUX_OPEN_SLOTS, type ReplicationPoint } from '../../rdb/rdb-file.js';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { type RdbInfo, type RdbSink, readRdb } from '../../rdb/read-rdb.js';
 import { writeRdb } from '../../rdb/write-rdb.js';
-import { newestFilesOf, releaseOf } from '../../releases/releases.js';
+import { newestLoadableRelease, releaseOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
-import type { SnapshotRequest } from '../../replication/ports.js';
+import type { SnapshotRequest } from '../../replication/replication-host.js';
 import type { CommandInterceptor } from '../clients/command-interceptor.js';
 import type { NodeModules } from '../modules/node-modules.js';
-import type { Functions } from '../scripts/functions.js';
+import type { NodeFunctions } from '../scripts/functions.js';
 
 const dropsExpiredFields = since({ valkey: '9.1.0' });
 
 export interface SnapshotContext extends NodeContext {
   /** Whether the node is a replica. In a cluster, this may be true before replication starts. */
   readonly isReplica: boolean;
-  readonly functions: Functions | null;
+  readonly functions: NodeFunctions | null;
   readonly modules: NodeModules;
   readonly interceptor?: CommandInterceptor | null;
 }
@@ -37,7 +42,7 @@ export class Snapshots {
   /** Creates the RDB data for a full sync. */
   create(request: SnapshotRequest): Uint8Array {
     const { cluster } = this.#context;
-    const openSlots = cluster === null ? null : openSlotsText(cluster.state);
+    const openSlots = cluster === null ? null : encodeOpenSlots(cluster.state);
     return this.#write({ ...request, replication: request, isAofBase: false, openSlots });
   }
 
@@ -45,7 +50,7 @@ export class Snapshots {
    * Creates a file for the disk. An RDB file records the replication offset, if there is one; the base of an
    * AOF does not.
    */
-  createFile({ isAofBase }: RdbToWrite): Uint8Array {
+  createFile({ isAofBase }: RdbWriteRequest): Uint8Array {
     const replication = isAofBase ? undefined : (this.#context.replication.point ?? undefined);
     return this.#write({ replication, excludeData: false, excludeFunctions: false, isAofBase });
   }
@@ -83,7 +88,7 @@ export class Snapshots {
         onDefinition: (definition) => this.#restore(definition),
       });
       const openSlots = info.aux.get(AUX_OPEN_SLOTS);
-      if (cluster !== null && openSlots !== undefined) takeOpenSlots(cluster.state, openSlots);
+      if (cluster !== null && openSlots !== undefined) applyOpenSlots(cluster.state, openSlots);
       this.#migrations?.onLoaded(info.slotImports);
       return info;
     } catch (error) {
@@ -126,13 +131,13 @@ export class Snapshots {
         onFunction: (code) => functions?.loadFromRdb(code, mayReplace),
         onDefinition: (definition) => this.#restore(definition),
       },
-      newestFilesOf(this.#context.version),
+      newestLoadableRelease(this.#context.version),
     );
     this.#migrations?.onLoaded(info.slotImports);
     return { ...info, keys: info.keys - expired.length, expired, expiredFields };
   }
 
-  #restore(definition: Definition): void {
+  #restore(definition: DefinitionCommand): void {
     const { modules } = this.#context;
     const problem = modules.problemWith(definition);
     if (problem !== null)

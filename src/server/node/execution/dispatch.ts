@@ -5,16 +5,16 @@
 
 import { type RoutingResult, routeRequest, servesLocally } from '../../cluster/slots/routing.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
-import { refusalOf } from '../../commands/acl/refusals.js';
+import { aclErrorFor } from '../../commands/acl/refusals.js';
 import { argumentBytes } from '../../commands/client-memory.js';
 import type { NodeContext } from '../../commands/context.js';
 import { slotOfFixedKeys } from '../../commands/fixed-keys.js';
-import type { CommandTraits, KnownCommand } from '../../commands/known-command.js';
+import { keywordAt } from '../../commands/keywords.js';
+import type { EffectiveCommandFlags, KnownCommand } from '../../commands/known-command.js';
 import { hasTooLongArgument } from '../../commands/long-arguments.js';
 import type { SlowLog } from '../../commands/server/slow-log.js';
-import { isObeyed, type QueuedCommand, type Transaction } from '../../commands/session.js';
+import { mustObeyClient, type QueuedCommand, type Transaction } from '../../commands/session.js';
 import { declarationOf } from '../../commands/table.js';
-import { wordAt } from '../../commands/word-at.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { inValkey, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -23,31 +23,31 @@ import { parseInteger } from '../../resp/integer.js';
 import { type ErrorReply, NO_REPLY, QUEUED, type Reply } from '../../resp/reply.js';
 import type { ClientLimits } from '../clients/client-limits.js';
 import type { ClientSession } from '../clients/client-session.js';
-import type { OwnOutput } from '../clients/own-output.js';
 import type { PauseState } from '../clients/pause.js';
+import type { PendingPushes } from '../clients/pending-pushes.js';
 import type { Memory } from '../dataset/memory.js';
-import type { KeptMigrationLinks } from '../dataset/migration-links.js';
+import type { MigrationLinkCache } from '../dataset/migration-links.js';
 import type { Monitors } from '../notifications/monitors.js';
 import type { Tracking } from '../notifications/tracking.js';
 import type { Scripts } from '../scripts/scripts.js';
 import { countKeyUse, countQueued } from '../statistics/key-use.js';
 import { logLargeCommand } from '../statistics/slow-commands.js';
 import type { Executor } from './execution.js';
+import { ReplicaDiskErrors } from './replica-disk-errors.js';
 import { routedKeysOf } from './routed-keys.js';
-import { UnstoredWrites } from './unstored-writes.js';
 
 export interface DispatchHost {
   readonly scripting: Scripts | null;
   readonly context: NodeContext;
   readonly commandLogs: Readonly<Record<'large-request' | 'large-reply', SlowLog>>;
   readonly executor: Executor;
-  readonly ownOutput: OwnOutput;
+  readonly pendingPushes: PendingPushes;
   readonly tracking: Tracking;
   readonly monitors: Monitors;
   readonly pause: PauseState;
   readonly memory: Memory;
   readonly limits: ClientLimits;
-  readonly migrationLinks: KeptMigrationLinks;
+  readonly migrationLinks: MigrationLinkCache;
   halted: boolean;
   readonly loading: boolean;
   onUnknownCommand(argv: readonly ByteString[]): void;
@@ -95,16 +95,16 @@ const flushesApart = since({ redis: '7.4.0' });
 /** Whether the command is a flush that blocks its client until a background thread has finished. */
 function answersLater(version: RedisVersion, command: KnownCommand, argv: readonly ByteString[]): boolean {
   const isFlush = command.fullName === 'flushall' || command.fullName === 'flushdb';
-  return isFlush && flushesApart(version) && wordAt(argv, 1) !== 'async';
+  return isFlush && flushesApart(version) && keywordAt(argv, 1) !== 'async';
 }
 
-export class Dispatcher {
+export class CommandDispatcher {
   readonly #host: DispatchHost;
-  readonly #unstored: UnstoredWrites;
+  readonly #diskErrors: ReplicaDiskErrors;
 
   constructor(host: DispatchHost) {
     this.#host = host;
-    this.#unstored = new UnstoredWrites(host.context);
+    this.#diskErrors = new ReplicaDiskErrors(host.context);
   }
 
   dispatch(session: ClientSession, argv: readonly ByteString[]): void {
@@ -223,7 +223,7 @@ export class Dispatcher {
     session: ClientSession,
     command: KnownCommand,
     argv: readonly ByteString[],
-    traits: CommandTraits,
+    traits: EffectiveCommandFlags,
   ): void {
     const { transaction } = session;
     if (transaction !== null && !NOT_QUEUED.has(command.fullName)) {
@@ -236,13 +236,13 @@ export class Dispatcher {
       session.reply(QUEUED);
       countQueued(this.#host.context, session, command, argv);
     } else {
-      const { executor, ownOutput, tracking } = this.#host;
+      const { executor, pendingPushes, tracking } = this.#host;
       const queuedBefore = session.queuedBytes;
       const reply = executor.execute(session, command, argv);
       if (tracking.isPending && answersLater(this.#host.context.version, command, argv))
         tracking.sendPending(session);
       // A blocked command gets its reply later, through session.unblock().
-      if (ownOutput.isPending) ownOutput.reply(session, reply);
+      if (pendingPushes.isPending) pendingPushes.reply(session, reply);
       else if (reply !== NO_REPLY) session.reply(reply);
       const replyBytes = Math.max(0, session.queuedBytes - queuedBefore);
       logLargeCommand(this.#host.commandLogs, this.#host.context, session, command, argv, replyBytes);
@@ -315,9 +315,9 @@ export class Dispatcher {
     if (!command.needsNoAuth && this.#host.authRequired(session)) return errors.NO_AUTH;
     if (session.transaction !== null && command.flags.has('no_multi'))
       return errors.notAllowedInTransaction(context.version, command.fullName);
-    if (hasTooLongArgument(command, argv)) return errors.TOO_LONG_HERE;
+    if (hasTooLongArgument(command, argv)) return errors.ARGUMENT_TOO_LONG;
     const { user } = session;
-    return user === null || user.isUnrestricted ? null : refusalOf(context, session, command, argv);
+    return user === null || user.isUnrestricted ? null : aclErrorFor(context, session, command, argv);
   }
 
   /** Routes the command in a cluster. @returns null if it runs on this node. */
@@ -326,7 +326,7 @@ export class Dispatcher {
     cluster: ClusterStateMachine,
     command: KnownCommand,
     argv: readonly ByteString[],
-    traits: CommandTraits,
+    traits: EffectiveCommandFlags,
   ): Exclude<RoutingResult, { kind: 'local' }> | null {
     const slot = slotOfFixedKeys(command, argv);
     if (slot !== null && servesLocally(cluster.state, slot)) return null;
@@ -371,11 +371,11 @@ export class Dispatcher {
     session: ClientSession,
     command: KnownCommand,
     argv: readonly ByteString[],
-    traits: CommandTraits,
+    traits: EffectiveCommandFlags,
   ): boolean {
     const { replication } = this.#host.context;
     const master = replication.masterAddress();
-    if (master === null || isObeyed(session)) return false;
+    if (master === null || mustObeyClient(session)) return false;
     const all = command.fullName === 'exec' ? (session.transaction?.queue ?? []).map(traitsOf) : [traits];
     if (!all.some(({ isWrite, isReadonly }) => isWrite || (isReadonly && !session.readonlyMode)))
       return false;
@@ -396,7 +396,7 @@ export class Dispatcher {
   #refusalAfterRouting(
     session: ClientSession,
     command: KnownCommand,
-    traits: CommandTraits,
+    traits: EffectiveCommandFlags,
   ): ErrorReply | null {
     const { context, loading, asyncLoading, tracking } = this.#host;
     const { replication, config } = context;
@@ -406,11 +406,11 @@ export class Dispatcher {
       return errors.OUT_OF_MEMORY;
     if (tracking.isActive) tracking.limit();
     const isWrite = traits.isWrite || queue.some(isQueuedWrite);
-    const obeys = isObeyed(session);
+    const obeys = mustObeyClient(session);
     const isPing = command.fullName === 'ping';
     if (isWrite || isPing) {
       const misconf = context.persistence.writeRefusal;
-      if (misconf !== null && !(obeys && this.#unstored.accept(isPing))) return misconf;
+      if (misconf !== null && !(obeys && this.#diskErrors.accept(isPing))) return misconf;
     }
     if (isWrite && !obeys) {
       if (!replication.hasEnoughGoodReplicas()) return errors.NO_REPLICAS;
@@ -452,7 +452,7 @@ export class Dispatcher {
   #lacksMemory(
     session: ClientSession,
     command: KnownCommand,
-    traits: CommandTraits,
+    traits: EffectiveCommandFlags,
     queue: readonly QueuedCommand[],
   ): boolean {
     const { memory, tracking } = this.#host;
@@ -476,12 +476,12 @@ export class Dispatcher {
     return this.#isHeldBack(session, command, traits);
   }
 
-  #isPaused(session: ClientSession, command: KnownCommand, traits: CommandTraits): boolean {
+  #isPaused(session: ClientSession, command: KnownCommand, traits: EffectiveCommandFlags): boolean {
     if (session.isReplica || session.isMonitor || session.kind !== 'normal') return false;
     return this.#isHeldBack(session, command, traits);
   }
 
-  #isHeldBack(session: ClientSession, command: KnownCommand, traits: CommandTraits): boolean {
+  #isHeldBack(session: ClientSession, command: KnownCommand, traits: EffectiveCommandFlags): boolean {
     const mode = this.#host.pause.active;
     if (mode === null) return false;
     return mode === 'all' || traits.mayReplicate || this.#queueMayReplicate(session, command);
@@ -521,7 +521,7 @@ export class Dispatcher {
   }
 }
 
-function traitsOf({ command, traits }: QueuedCommand): CommandTraits {
+function traitsOf({ command, traits }: QueuedCommand): EffectiveCommandFlags {
   return traits ?? command;
 }
 

@@ -1,8 +1,8 @@
 /** The keys that decide the routing of a command or a transaction. */
 
 import type { RoutingRequest } from '../../cluster/slots/routing.js';
+import { keywordAt } from '../../commands/keywords.js';
 import type { QueuedCommand } from '../../commands/session.js';
-import { wordAt } from '../../commands/word-at.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { parseSafeInteger } from '../../resp/integer.js';
 
@@ -34,5 +34,5 @@ export function routedKeysOf(
 }
 
 function copiesOutOf(dbIndex: number, [, , , ...options]: readonly ByteString[]): boolean {
-  return options.some((value, at) => wordAt(options, at - 1) === 'db' && value !== String(dbIndex));
+  return options.some((value, at) => keywordAt(options, at - 1) === 'db' && value !== String(dbIndex));
 }

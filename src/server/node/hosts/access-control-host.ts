@@ -7,7 +7,7 @@ import type { CommandTable } from '../../commands/table.js';
 import type { Config } from '../../config/config.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ClientSession } from '../clients/client-session.js';
-import type { LogLevel, NodeHost } from '../ports.js';
+import type { LogLevel, NodeHost } from '../node-host.js';
 
 interface AccessControlOwner {
   readonly config: Config;

@@ -1,25 +1,25 @@
-/** Gives the cluster state machine what it needs from its node (cluster/ports.ts). */
+/** Gives the cluster state machine what it needs from its node (cluster/cluster-host.ts). */
 
 import type { BusLink } from '../../cluster/bus/bus-link.js';
+import type { ClientsApi, ClusterHost, SlotMigrationsApi } from '../../cluster/cluster-host.js';
 import { ClusterStateMachine } from '../../cluster/index.js';
-import type { ClientsPort, ClusterHost, SlotMigrationsPort } from '../../cluster/ports.js';
 import type { Config } from '../../config/config.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { KeyspaceSlotKeys } from '../../keyspace/slot-keys.js';
-import { logAs } from '../../releases/log-words.js';
+import { logAsRelease } from '../../releases/log-terms.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { Replication } from '../../replication/replication.js';
 import type { PauseState } from '../clients/pause.js';
+import type { NodeHost } from '../node-host.js';
 import type { PubSub } from '../notifications/pub-sub.js';
-import type { NodeHost } from '../ports.js';
 
 interface StateMachineOwner {
   readonly version: RedisVersion;
   readonly config: Config;
   readonly keyspace: Keyspace;
   readonly replication: Replication;
-  readonly slotMigrations: SlotMigrationsPort | null;
+  readonly slotMigrations: SlotMigrationsApi | null;
   readonly pause: PauseState;
   readonly pubSub: PubSub;
   readonly waiting: { disconnectBlocked(): void };
@@ -31,8 +31,8 @@ interface ClusterHostParts {
   readonly config: Config;
   readonly keyspace: Keyspace;
   readonly replication: Replication;
-  readonly clients: ClientsPort;
-  readonly slotMigrations: SlotMigrationsPort | null;
+  readonly clients: ClientsApi;
+  readonly slotMigrations: SlotMigrationsApi | null;
 }
 
 const deletesOnReplicas = since('7.2');
@@ -60,7 +60,7 @@ function createClusterHost(parts: ClusterHostParts): ClusterHost {
         storage.overwrite(file, Buffer.from(write(), 'latin1'), fsync);
       else storage.write(file, Buffer.from(write(), 'latin1'), fsync);
     },
-    log: (level, text) => logAs(parts.version, host, { level, text }),
+    log: (level, text) => logAsRelease(parts.version, host, { level, text }),
     emit: (event) => host.emit(event),
     onSlotsLost: (slots, ownerId) => host.interceptor?.onDataset?.({ kind: 'slots-lost', slots, ownerId }),
     onSlotSet: (slot) => host.interceptor?.onDataset?.({ kind: 'slot-set', slot }),

@@ -9,8 +9,8 @@ import type { ByteString } from '../../resp/byte-string.js';
 import type { BlockedOnKeys } from '../clients/blocked-on-keys.js';
 import type { PauseState } from '../clients/pause.js';
 import type { Propagation } from '../execution/propagation.js';
+import type { NodeHost } from '../node-host.js';
 import type { Tracking } from '../notifications/tracking.js';
-import type { NodeHost } from '../ports.js';
 import type { LatencyMonitor } from '../statistics/latency-monitor.js';
 
 interface KeyspaceOwner {

@@ -2,7 +2,7 @@
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import type { Replication } from '../../replication/replication.js';
 import type { MemoryHost } from '../dataset/memory.js';
-import type { NodeHost } from '../ports.js';
+import type { NodeHost } from '../node-host.js';
 
 interface MemoryOwner extends Pick<MemoryHost, 'config' | 'keyspace' | 'limits' | 'pause'> {
   readonly loading: boolean;

@@ -1,23 +1,23 @@
-/** Gives persistence what it needs from its node (persistence/ports.ts). */
+/** Gives persistence what it needs from its node (persistence/persistence-host.ts). */
 
 import { hasTooLongArgument } from '../../commands/long-arguments.js';
 import type { CommandTable, ResolvedCommand } from '../../commands/table.js';
 import type { Config } from '../../config/config.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { commandTableOf } from '../../modules/command-table.js';
-import type { LoadedRdb, PersistenceHost } from '../../persistence/ports.js';
+import type { LoadedRdb, PersistenceHost } from '../../persistence/persistence-host.js';
 import type { ReplicationPoint } from '../../rdb/rdb-file.js';
-import { logAs } from '../../releases/log-words.js';
-import { newestFilesOf, type RedisVersion } from '../../releases/releases.js';
+import { logAsRelease } from '../../releases/log-terms.js';
+import { newestLoadableRelease, type RedisVersion } from '../../releases/releases.js';
 import type { Replication } from '../../replication/replication.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { TOO_LONG_HERE } from '../../resp/errors/index.js';
+import { ARGUMENT_TOO_LONG } from '../../resp/errors/index.js';
 import { ClientSession, type SessionOwner } from '../clients/client-session.js';
 import type { Snapshots } from '../dataset/snapshots.js';
 import type { Executor } from '../execution/execution.js';
 import type { NodeModules } from '../modules/node-modules.js';
-import type { NodeHost } from '../ports.js';
-import type { Functions } from '../scripts/functions.js';
+import type { NodeHost } from '../node-host.js';
+import type { NodeFunctions } from '../scripts/functions.js';
 
 interface PersistenceOwner {
   readonly clients: SessionOwner;
@@ -27,7 +27,7 @@ interface PersistenceOwner {
   readonly keyspace: Keyspace;
   readonly replication: Replication;
   readonly executor: Executor;
-  readonly functions: Functions | null;
+  readonly functions: NodeFunctions | null;
   readonly modules: NodeModules;
   readonly isReplica: boolean;
   replaying: boolean;
@@ -69,7 +69,7 @@ export function createPersistenceHost(
       const command = replayedCommand(node.commands, argv);
       if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) return false;
       if (hasTooLongArgument(command, argv)) {
-        host.log('warning', TOO_LONG_HERE.text);
+        host.log('warning', ARGUMENT_TOO_LONG.text);
         return false;
       }
       replaySession ??= new ClientSession(node.clients, 0, 'aof', null);
@@ -93,7 +93,7 @@ export function createPersistenceHost(
     },
     spawnChild: (onKilled) => host.spawnChild?.(onKilled) ?? null,
     exit: (code) => node.exit('', code),
-    log: (level, text) => logAs(node.version, host, { level, text }),
+    log: (level, text) => logAsRelease(node.version, host, { level, text }),
   };
 }
 
@@ -104,5 +104,5 @@ export function createPersistenceHost(
 function replayedCommand(commands: CommandTable, argv: readonly ByteString[]): ResolvedCommand | undefined {
   const own = commands.resolve(argv);
   if ((own ?? commands.original.resolve(argv))?.acceptsArgumentCount(argv.length)) return own;
-  return commandTableOf(newestFilesOf(commands.version)).resolve(argv);
+  return commandTableOf(newestLoadableRelease(commands.version)).resolve(argv);
 }

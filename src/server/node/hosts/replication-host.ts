@@ -1,22 +1,22 @@
-/** Gives replication what it needs from its node (replication/ports.ts). */
+/** Gives replication what it needs from its node (replication/replication-host.ts). */
 
 import type { Config } from '../../config/config.js';
 import { keyDelayMs } from '../../persistence/child.js';
 import type { Persistence } from '../../persistence/persistence.js';
-import { logAs } from '../../releases/log-words.js';
+import { logAsRelease } from '../../releases/log-terms.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
-import type { ClientReading, MasterAddress, ReplicationHost } from '../../replication/ports.js';
+import type { ClientReadMode, MasterAddress, ReplicationHost } from '../../replication/replication-host.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ClientSession } from '../clients/client-session.js';
 import type { PauseState } from '../clients/pause.js';
 import type { Snapshots } from '../dataset/snapshots.js';
-import type { NodeHost } from '../ports.js';
+import type { NodeHost } from '../node-host.js';
 import type { ServerStats } from '../statistics/stats.js';
 
 const reportsFsyncedOffset = since('7.2');
 
-export interface ReplicationHostParts {
+export interface ReplicationHostOptions {
   readonly host: NodeHost;
   readonly version: RedisVersion;
   readonly config: Config;
@@ -36,10 +36,10 @@ export interface ReplicationHostParts {
   disconnectBlockedClients(master: MasterAddress): void;
   /** Sets how a snapshot is being loaded: `async` serves the old data meanwhile, and `blocking` does not. */
   setLoading(mode: 'blocking' | 'async' | null): void;
-  readClients(when: ClientReading): void;
+  readClients(when: ClientReadMode): void;
 }
 
-export function createReplicationHost(parts: ReplicationHostParts): ReplicationHost {
+export function createReplicationHost(parts: ReplicationHostOptions): ReplicationHost {
   const { host, config, stats, snapshots, pause } = parts;
   return {
     version: parts.version,
@@ -117,7 +117,7 @@ export function createReplicationHost(parts: ReplicationHostParts): ReplicationH
     pauseWritesForFailover: (untilMs) => pause.pause('failover', 'write', untilMs),
     endFailoverPause: () => pause.unpause('failover'),
     disconnectBlockedClients: (master) => parts.disconnectBlockedClients(master),
-    log: (level, text) => logAs(parts.version, host, { level, text }),
+    log: (level, text) => logAsRelease(parts.version, host, { level, text }),
     emit(event) {
       if (event.kind === 'in-sync') parts.onMasterLinkUp();
       host.emit(event);

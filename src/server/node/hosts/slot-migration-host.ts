@@ -1,7 +1,7 @@
-/** Gives atomic slot migrations what they need from their node (cluster/slot-migration/ports.ts). */
+/** Gives atomic slot migrations what they need from their node (cluster/slot-migration/migration-host.ts). */
 
-import type { Importer, MigrationHost } from '../../cluster/slot-migration/ports.js';
-import { type SlotRange, slotsOf } from '../../cluster/slot-migration/slot-ranges.js';
+import type { ImportCommandRunner, MigrationHost } from '../../cluster/slot-migration/migration-host.js';
+import { type SlotRange, slotsInRanges } from '../../cluster/slot-migration/slot-ranges.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import { hasTooLongArgument } from '../../commands/long-arguments.js';
 import type { CommandTable } from '../../commands/table.js';
@@ -16,14 +16,14 @@ import type { WritableDatabase } from '../../rdb/write-rdb.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { inValkey } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { TOO_LONG_HERE } from '../../resp/errors/index.js';
+import { ARGUMENT_TOO_LONG } from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
 import { ClientSession, type SessionOwner } from '../clients/client-session.js';
 import type { PauseState } from '../clients/pause.js';
 import type { Executor } from '../execution/execution.js';
 import type { Propagation } from '../execution/propagation.js';
 import type { NodeModules } from '../modules/node-modules.js';
-import type { LogLevel, NodeHost } from '../ports.js';
+import type { LogLevel, NodeHost } from '../node-host.js';
 
 interface MigratingNode {
   readonly clients: SessionOwner;
@@ -69,18 +69,18 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
       yield* migrationCommands(databases, node.version);
     },
     trim(ranges) {
-      node.keyspace.trimSlots(slotsOf(ranges));
+      node.keyspace.trimSlots(slotsInRanges(ranges));
       node.propagation.add(-1, ['TRIMSLOTS', 'RANGES', String(ranges.length), ...ranges.flat().map(String)]);
     },
     countKeys(ranges) {
       let count = 0;
-      for (const slot of slotsOf(ranges)) {
+      for (const slot of slotsInRanges(ranges)) {
         for (const database of node.keyspace.databases) count += database.countInSlot(slot);
       }
       return count;
     },
     createImporter: (keepsMaxmemory) => createImporter(node, keepsMaxmemory),
-    hide: (ranges) => node.keyspace.hide(new Set(slotsOf(ranges))),
+    hide: (ranges) => node.keyspace.hide(new Set(slotsInRanges(ranges))),
     get isDatasetHeld() {
       return node.pause.active !== null || node.isInScript;
     },
@@ -98,7 +98,7 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
 }
 
 /** Runs imported commands without checking routing or permissions, which the source has done. */
-function createImporter(node: MigratingNode, keepsMaxmemory: boolean): Importer {
+function createImporter(node: MigratingNode, keepsMaxmemory: boolean): ImportCommandRunner {
   const session = new ClientSession(node.clients, 0, 'import', null);
   return (argv) => {
     const command = node.commands.resolve(argv);
@@ -109,7 +109,7 @@ function createImporter(node: MigratingNode, keepsMaxmemory: boolean): Importer 
     const isFull = keepsMaxmemory && node.config.values.maxmemory !== 0 && !node.memory.makeRoom();
     if (isFull && command.flags.has('denyoom')) return 'out-of-memory';
     const reply = hasTooLongArgument(command, argv)
-      ? TOO_LONG_HERE
+      ? ARGUMENT_TOO_LONG
       : node.executor.execute(session, command, argv);
     if (!(reply instanceof ErrorReply)) return 'done';
     node.log(
@@ -123,7 +123,9 @@ function createImporter(node: MigratingNode, keepsMaxmemory: boolean): Importer 
 /** A view of the databases with only the keys of these slots. */
 function* slotsAlone(node: MigratingNode, ranges: readonly SlotRange[]): Generator<WritableDatabase> {
   for (const database of node.keyspace.databases) {
-    const keys = [...slotsOf(ranges)].flatMap((slot) => database.keysInSlot(slot, Number.POSITIVE_INFINITY));
+    const keys = [...slotsInRanges(ranges)].flatMap((slot) =>
+      database.keysInSlot(slot, Number.POSITIVE_INFINITY),
+    );
     yield {
       index: database.index,
       size: keys.length,

@@ -6,7 +6,7 @@ import type { CommandStats } from '../../commands/context.js';
 import { LatencyHistogram } from '../../structures/latency-histogram.js';
 import type { Node } from '../node.js';
 import { NodeRates } from '../statistics/rates.js';
-import { renewSession } from './client-handover.js';
+import { resetSessionUsage } from './client-handover.js';
 
 /** A node can be rewound after commands of these groups, with the exceptions in isDataCommand(). */
 const DATA_GROUPS = new Set(
@@ -49,7 +49,7 @@ type Unaffected =
       | 'migrationLinks'
       | 'pause'
     )
-  | ('hotKeys' | 'scripting' | 'functions' | 'debugSwitches' | 'propagation' | 'executor' | 'ownOutput')
+  | ('hotKeys' | 'scripting' | 'functions' | 'debugSwitches' | 'propagation' | 'executor' | 'pendingPushes')
   | (
       | 'loading'
       | 'asyncLoading'
@@ -103,7 +103,7 @@ const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node
   replication: ({ replication }) => !replication.isReplica || replication.isMasterLinkUp(),
 };
 
-export class Checkpoint {
+export class ResetCheckpoint {
   readonly #node: Node;
   readonly #wasEmpty: boolean;
   readonly #nextSessionId: number;
@@ -142,7 +142,7 @@ export class Checkpoint {
     stats.errors.clear();
     for (const [code, count] of this.#errors) stats.errors.set(code, count);
     node.rates = new NodeRates();
-    for (const session of node.sessions.values()) renewSession(node, session);
+    for (const session of node.sessions.values()) resetSessionUsage(node, session);
     node.replication.emptyBacklog();
     node.memory.reset();
     node.cluster?.state.slots.usage.reset();

@@ -4,14 +4,14 @@
  */
 import type { WatchedKey } from '../../commands/session.js';
 import { NULL_ARRAY } from '../../resp/reply.js';
-import type { Waiter } from '../clients/blocked-on-keys.js';
+import type { BlockedSession } from '../clients/blocked-on-keys.js';
 import type { ClientSession } from '../clients/client-session.js';
 import type { Node } from '../node.js';
 import { requestLimitsOf } from '../settings/config-changes.js';
 
 export interface DetachedClients {
   readonly sessions: readonly ClientSession[];
-  readonly waiters: readonly Waiter[];
+  readonly waiters: readonly BlockedSession[];
   readonly providedUsers: Node['acl']['providedUsers'];
 }
 
@@ -50,7 +50,7 @@ export function attachClients(node: Node, { sessions, waiters, providedUsers }: 
  * blocked ones are not woken.
  * @returns the blocked clients.
  */
-export function holdClients(node: Node): readonly Waiter[] {
+export function suspendClients(node: Node): readonly BlockedSession[] {
   // A halted node, or one in a script, is replaced and loses its clients.
   if (node.halted || node.isInScript) return [];
   endWaits(node);
@@ -64,8 +64,8 @@ export function holdClients(node: Node): readonly Waiter[] {
   return waiters;
 }
 
-/** Undoes holdClients(). Call it inside Node.handle() of the same node or its replacement. */
-export function releaseClients(node: Node, waiters: readonly Waiter[]): void {
+/** Undoes suspendClients(). Call it inside Node.handle() of the same node or its replacement. */
+export function resumeClients(node: Node, waiters: readonly BlockedSession[]): void {
   node.unread.areHeld = false;
   for (const session of [...node.sessions.values()].filter(({ isIntercepted }) => isIntercepted)) {
     node.waiting.onUnblocked(session);
@@ -78,7 +78,7 @@ export function releaseClients(node: Node, waiters: readonly Waiter[]): void {
  * Resets a client's idle time and buffers, so that its use in the last test does not count towards `timeout`
  * and `maxmemory`.
  */
-export function renewSession(node: Node, session: ClientSession): void {
+export function resetSessionUsage(node: Node, session: ClientSession): void {
   session.lastInteractionMs = node.clock.nowMs();
   session.buffers.restart(session.queryBytes);
   node.limits.account(session);
@@ -92,7 +92,7 @@ function attach(node: Node, session: ClientSession): void {
   session.setRequestLimits(requestLimitsOf(node));
   node.sessions.set(session.id, session);
   session.sentScripts?.markLost();
-  renewSession(node, session);
+  resetSessionUsage(node, session);
   for (const { dbIndex, key } of watched) node.keyspace.watch(session, dbIndex, key);
   const { subscriptions, tracking } = session;
   for (const name of subscriptions?.channels ?? []) node.pubSub.subscribe(session, 'channel', name);

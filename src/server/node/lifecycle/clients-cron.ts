@@ -8,7 +8,7 @@ import { secondsSince } from '../../time/seconds.js';
 import type { BufferPolicy } from '../clients/client-buffers.js';
 import type { ClientLimits } from '../clients/client-limits.js';
 import type { ClientSession } from '../clients/client-session.js';
-import type { NodeHost } from '../ports.js';
+import type { NodeHost } from '../node-host.js';
 import type { ServerStats } from '../statistics/stats.js';
 
 export interface ClientsCronOwner {

@@ -1,7 +1,7 @@
 /**
  * The node's side of skipping idle time, in which nodes only exchange heartbeats. See kit/testkit/time/idle-time.ts.
  */
-import { skipHeartbeats } from '../../cluster/index.js';
+import { skipBusHeartbeats } from '../../cluster/index.js';
 import type { SkippedPings } from '../../replication/primary-side.js';
 import type { Node } from '../node.js';
 
@@ -22,7 +22,7 @@ export function nextDeadlineMs({ cron, replication }: Node, countsExpiry: boolea
 }
 
 /** Whether the moment at which a key expires may matter to a client, to a file or to the replication stream. */
-export function noticesExpiry({ config: { values }, sessions, keyspace }: Node): boolean {
+export function isExpiryObservable({ config: { values }, sessions, keyspace }: Node): boolean {
   if (values['notify-keyspace-events'] !== '' || values.save.length > 0) return true;
   for (const { blocked, tracking } of sessions.values())
     if (blocked !== null || tracking !== null) return true;
@@ -30,7 +30,7 @@ export function noticesExpiry({ config: { values }, sessions, keyspace }: Node):
 }
 
 /** Updates the nodes as if they had exchanged heartbeats during the time that the clock just skipped. */
-export function passIdly(nodes: readonly Node[], durationMs: number): void {
+export function applySkippedIdleTime(nodes: readonly Node[], durationMs: number): void {
   for (const { sentinel } of nodes) sentinel?.passHeartbeats(nodes, durationMs);
   // Masters and replicas of one stream have the same replication id.
   const pings = new Map<string, SkippedPings>();
@@ -39,7 +39,7 @@ export function passIdly(nodes: readonly Node[], durationMs: number): void {
     if (sent !== null) pings.set(replication.replicationId, sent);
   }
   for (const { cluster, replication, cron, masterClient, sessions } of nodes) {
-    if (cluster !== null) skipHeartbeats(cluster.state, durationMs);
+    if (cluster !== null) skipBusHeartbeats(cluster.state, durationMs);
     replication.skipHeartbeats(durationMs, pings.get(replication.replicationId));
     if (masterClient !== null) masterClient.lastInteractionMs = replication.lastMasterInteractionMs();
     for (const { session, state } of replication.replicas) {

@@ -7,7 +7,7 @@ import { lifecycleLogLevel } from '../../releases/lifecycle-log-level.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { Replication } from '../../replication/replication.js';
-import type { LogLevel } from '../ports.js';
+import type { LogLevel } from '../node-host.js';
 
 const reportsListeners = since('7.2');
 

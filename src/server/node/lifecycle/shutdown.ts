@@ -4,18 +4,18 @@
  */
 
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
-import type { ShutdownPort } from '../../commands/context.js';
+import type { ShutdownApi } from '../../commands/context.js';
 import type { Session } from '../../commands/session.js';
 import type { Config } from '../../config/config.js';
 import type { Persistence } from '../../persistence/persistence.js';
 import { lifecycleLogLevel } from '../../releases/lifecycle-log-level.js';
-import { type RedisVersion, wordsOf } from '../../releases/releases.js';
+import { type RedisVersion, termsFor } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { Replication } from '../../replication/replication.js';
 import * as errors from '../../resp/errors/index.js';
 import { NO_REPLY, OK, type Reply } from '../../resp/reply.js';
 import type { PauseState } from '../clients/pause.js';
-import type { LogLevel, NodeStorage } from '../ports.js';
+import type { LogLevel, NodeStorage } from '../node-host.js';
 import { handOverToReplica } from './shutdown-failover.js';
 
 const savesClusterLast = since({ valkey: '8.0.0' });
@@ -60,7 +60,7 @@ function shutdownMode(words: readonly string[]): ShutdownMode {
   };
 }
 
-export class Shutdown implements ShutdownPort {
+export class Shutdown implements ShutdownApi {
   readonly #node: EndingNode;
   readonly #waiting = new Set<Session>();
   /** A shutdown that a signal has requested. The cron carries it out. */
@@ -150,7 +150,7 @@ export class Shutdown implements ShutdownPort {
     node.onShutdown();
     node.log(
       'warning',
-      `${node.sentinel === null ? wordsOf(node.version).title : 'Sentinel'} is now ready to exit, bye bye...`,
+      `${node.sentinel === null ? termsFor(node.version).title : 'Sentinel'} is now ready to exit, bye bye...`,
     );
     node.exit('', 0);
   }

@@ -3,7 +3,7 @@ import { restartClusterTiming, shiftClusterTime } from '../../cluster/index.js';
 import type { Node } from '../node.js';
 
 /** Shifts a node's timestamps to another date, so that the jump causes no timeouts. Keys keep their absolute expiry times, as in Redis. */
-export function shiftTime(node: Node, byMs: number): void {
+export function shiftNodeTime(node: Node, byMs: number): void {
   const { cluster, persistence, masterClient } = node;
   if (cluster !== null) {
     cluster.state.host.secondPhaseMs = node.clock.secondPhaseMs;
@@ -21,7 +21,7 @@ export function shiftTime(node: Node, byMs: number): void {
 }
 
 /** Resets idle times, as if the node had just heard from its clients, replicas and master. */
-export function renewContacts(node: Node): void {
+export function resetIdleTimes(node: Node): void {
   const { replication, masterClient, clock } = node;
   for (const session of node.sessions.values()) session.lastInteractionMs = clock.nowMs();
   if (masterClient) masterClient.lastInteractionMs = clock.nowMs();

@@ -3,18 +3,18 @@
  */
 import type { NodeContext } from '../../commands/context.js';
 import { hasCommand } from '../../commands/known-module.js';
-import type { Definition, ModulePart, ModulesPort } from '../../commands/modules-port.js';
+import type { DefinitionCommand, ModuleState, ModulesApi } from '../../commands/modules-api.js';
 import type { ModuleDefinitions, RedisModule } from '../../commands/redis-module.js';
 import type { CommandTable } from '../../commands/table.js';
-import type { ByteStream, ByteStreamHandlers } from '../../replication/ports.js';
-import type { NodeHost } from '../ports.js';
+import type { ByteStream, ByteStreamHandlers } from '../../replication/replication-host.js';
+import type { NodeHost } from '../node-host.js';
 
 type Owner = Omit<NodeContext, 'commands'> & { readonly commands: CommandTable };
 
-export class NodeModules implements ModulesPort<NodeContext> {
+export class NodeModules implements ModulesApi<NodeContext> {
   readonly #node: Owner;
   readonly #host: NodeHost;
-  readonly #parts = new Map<object, ModulePart>();
+  readonly #parts = new Map<object, ModuleState>();
 
   constructor(node: Owner, host: NodeHost) {
     this.#node = node;
@@ -25,7 +25,7 @@ export class NodeModules implements ModulesPort<NodeContext> {
     return this.#parts.size > 0;
   }
 
-  part<Part extends ModulePart>(kind: new (node: NodeContext) => Part): Part {
+  part<Part extends ModuleState>(kind: new (node: NodeContext) => Part): Part {
     if (!this.#parts.has(kind)) this.#parts.set(kind, new kind(this.#node));
     return this.#parts.get(kind) as Part;
   }
@@ -34,7 +34,7 @@ export class NodeModules implements ModulesPort<NodeContext> {
     return this.#host.connectStream(ip, port, handlers);
   }
 
-  get definitions(): Definition[] {
+  get definitions(): DefinitionCommand[] {
     return [...this.#parts.values()].flatMap((part) => part.definitions?.() ?? []);
   }
 
@@ -42,14 +42,14 @@ export class NodeModules implements ModulesPort<NodeContext> {
    * Commands that recreate the modules' state outside of keys, such as the search indexes of FT.CREATE, for
    * an AOF, a replica or the target of a slot migration.
    */
-  restoreCommands(definitions: readonly Definition[] = this.definitions): Definition[] {
+  restoreCommands(definitions: readonly DefinitionCommand[] = this.definitions): DefinitionCommand[] {
     return definitions.map((definition) => [this.#readerOf(definition)?.restoreCommand ?? '', ...definition]);
   }
 
   /**
    * Why this node cannot apply a module's definition, such as a search index of FT.CREATE; null if it can.
    */
-  problemWith(definition: Definition): string | null {
+  problemWith(definition: DefinitionCommand): string | null {
     const reader = this.#readerOf(definition);
     return reader === undefined
       ? `${definition[0]} needs a module that is not loaded; set the option modules`
@@ -57,7 +57,7 @@ export class NodeModules implements ModulesPort<NodeContext> {
   }
 
   /** Recreates what a module keeps outside of keys, such as a search index. Call `problemWith` first. */
-  restore(definition: Definition): void {
+  restore(definition: DefinitionCommand): void {
     this.#readerOf(definition)?.restore(this.#node, definition);
   }
 
@@ -65,7 +65,7 @@ export class NodeModules implements ModulesPort<NodeContext> {
     for (const part of this.#parts.values()) part.stop?.();
   }
 
-  #readerOf([name = '']: Definition): ModuleDefinitions | undefined {
+  #readerOf([name = '']: DefinitionCommand): ModuleDefinitions | undefined {
     const modules: readonly RedisModule[] = this.#node.commands.modules;
     return modules.find((module) => hasCommand(module, name))?.load().definitions;
   }

@@ -1,7 +1,7 @@
 /** The clients that sent MONITOR, and the lines they get (replicationFeedMonitors of replication.c). https://redis.io/docs/latest/commands/monitor/ */
 
 import type { KnownCommand } from '../../commands/known-command.js';
-import type { MonitorPort } from '../../commands/push-ports.js';
+import type { MonitorApi } from '../../commands/push-apis.js';
 import type { Session } from '../../commands/session.js';
 import { quoteArgument } from '../../config/quote-argument.js';
 import type { RedisVersion } from '../../releases/releases.js';
@@ -17,7 +17,7 @@ export interface MonitorHost {
   print(session: Session, line: ByteString): void;
 }
 
-export class Monitors implements MonitorPort {
+export class Monitors implements MonitorApi {
   readonly #host: MonitorHost;
   readonly #sessions = new Set<Session>();
 

@@ -4,7 +4,7 @@
  */
 import { isSubscriber } from '../../commands/connection/client-type.js';
 import type { KnownCommand } from '../../commands/known-command.js';
-import type { TrackingPort } from '../../commands/push-ports.js';
+import type { TrackingApi } from '../../commands/push-apis.js';
 import type { ClientTracking, Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { encodeArrayHeader, encodeBulk, encodeInteger } from '../../resp/reply-encoder.js';
@@ -26,7 +26,7 @@ const REDIRECTION_CHANNEL = '__redis__:invalidate';
  */
 const EVICTION_EFFORT = 100;
 
-export class Tracking implements TrackingPort {
+export class Tracking implements TrackingApi {
   readonly #host: TrackingHost;
   readonly #clients = new Set<Session>();
   /** The ids of the sessions that read each key. Closed sessions stay until the key is invalidated. */

@@ -1,8 +1,8 @@
 /** The function libraries of one node, and the Lua state they live in (functions.c). */
 
 import type { CommandContext } from '../../commands/context.js';
-import type { FunctionsPort, RestorePolicy } from '../../commands/functions-port.js';
-import type { CommandTraits, KnownCommand } from '../../commands/known-command.js';
+import type { FunctionsApi, RestorePolicy } from '../../commands/functions-api.js';
+import type { EffectiveCommandFlags, KnownCommand } from '../../commands/known-command.js';
 import { verifyDumpPayload } from '../../rdb/dump-payload.js';
 import { createFunctionPayload, readFunctionPayload } from '../../rdb/function-payload.js';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
@@ -30,9 +30,9 @@ import { LibraryError } from '../../scripting/library-error.js';
 import { readLibraryHeader } from '../../scripting/library-header.js';
 import { Random48 } from '../../scripting/random48.js';
 import { LOG_LEVELS, type LogLevel } from '../../scripting/script-run.js';
+import type { ScriptingHost } from '../node-host.js';
 import type { Monitors } from '../notifications/monitors.js';
-import type { ScriptingHost } from '../ports.js';
-import { traitsWith } from './script-cache.js';
+import { applyScriptFlags } from './script-cache.js';
 import type { ScriptRunner, ScriptRunnerHost } from './script-runner.js';
 
 /**
@@ -51,7 +51,7 @@ export interface FunctionsHost extends ScriptRunnerHost {
   readonly monitors: Monitors;
 }
 
-export class Functions implements FunctionsPort<CommandContext> {
+export class NodeFunctions implements FunctionsApi<CommandContext> {
   readonly libraries = new FunctionLibraries();
   readonly #host: FunctionsHost;
   readonly #lua: ScriptingHost;
@@ -121,9 +121,9 @@ export class Functions implements FunctionsPort<CommandContext> {
     });
   }
 
-  traitsOf(command: KnownCommand, argv: readonly ByteString[]): CommandTraits | null {
+  traitsOf(command: KnownCommand, argv: readonly ByteString[]): EffectiveCommandFlags | null {
     const called = this.libraries.function(argv[1] ?? '');
-    return called === undefined ? null : traitsWith(command, called.flags);
+    return called === undefined ? null : applyScriptFlags(command, called.flags);
   }
 
   load(code: ByteString, replaces: boolean, isObeyed: boolean): ByteString | ErrorReply {

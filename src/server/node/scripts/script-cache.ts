@@ -1,6 +1,6 @@
 /** The scripts that a node knows, by their SHA1 (luaScript of eval.c). They are gone when the node restarts. */
 
-import type { CommandTraits, KnownCommand } from '../../commands/known-command.js';
+import type { EffectiveCommandFlags, KnownCommand } from '../../commands/known-command.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { ErrorReply } from '../../resp/reply.js';
@@ -101,7 +101,10 @@ export function readScript(text: ByteString, version: RedisVersion): CachedScrip
 }
 
 /** The command's traits, with the script's flags replacing its own (scriptFlagsToCmdFlags in script.c). */
-export function traitsWith(command: KnownCommand, script: ReadonlySet<ScriptFlag>): CommandTraits {
+export function applyScriptFlags(
+  command: KnownCommand,
+  script: ReadonlySet<ScriptFlag>,
+): EffectiveCommandFlags {
   const flags = new Set(command.flags);
   for (const replaced of ['stale', 'denyoom', 'write', 'may_replicate'] as const) flags.delete(replaced);
   const isWrite = !script.has('no-writes');

@@ -2,24 +2,24 @@
 
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import { routeRequest, servesLocally } from '../../cluster/slots/routing.js';
-import { refusalInScript } from '../../commands/acl/denial-texts.js';
+import { noPermissionTextInScript } from '../../commands/acl/denial-texts.js';
 import { denialOf } from '../../commands/acl/permission.js';
 import { logDenial } from '../../commands/acl/refusals.js';
 import type { CommandContext, NodeContext } from '../../commands/context.js';
 import { slotOfFixedKeys } from '../../commands/fixed-keys.js';
 import type { KnownCommand } from '../../commands/known-command.js';
-import { isObeyed, type QueuedCommand, type Transaction } from '../../commands/session.js';
+import { mustObeyClient, type QueuedCommand, type Transaction } from '../../commands/session.js';
 import { declarationOf } from '../../commands/table.js';
 import { allOf, inValkey, perRelease, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
-import { inValkeyWords } from '../../resp/errors/family-words.js';
 import {
+  ARGUMENT_TOO_LONG,
   NO_REPLICAS,
   OUT_OF_MEMORY,
   READONLY_REPLICA,
-  TOO_LONG_HERE,
   unknownSubcommand,
 } from '../../resp/errors/index.js';
+import { withValkeyWording } from '../../resp/errors/valkey-wording.js';
 import { LongBytes } from '../../resp/long-bytes.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import {
@@ -35,7 +35,7 @@ import type { Executor } from '../execution/execution.js';
 import type { PropagationTarget } from '../execution/propagation.js';
 import { routedKeysOf } from '../execution/routed-keys.js';
 import { slotOfQueue } from '../execution/slot-of-command.js';
-import type { ScriptingHost } from '../ports.js';
+import type { ScriptingHost } from '../node-host.js';
 
 const reportsReasons = allOf(since({ redis: '7.4.0', valkey: '8.0.0' }), until({ valkey: '9.1.0' }));
 
@@ -53,7 +53,7 @@ export interface ScriptCallHost {
 }
 
 /** What a script may do, decided before it begins. */
-export interface ScriptRights {
+export interface ScriptPermissions {
   readonly readOnly: boolean;
   readonly crossSlot: boolean;
   /** Whether the script lacks the flag no-cluster. */
@@ -127,7 +127,7 @@ export class RunningScript implements ScriptRun {
   readonly #host: ScriptCallHost;
   readonly #lua: ScriptingHost;
   readonly #startedAtMs: number;
-  readonly #rights: ScriptRights;
+  readonly #rights: ScriptPermissions;
   /** The command that runs the script. */
   readonly called: QueuedCommand;
   /** The client's command: the script call, or EXEC in a transaction. */
@@ -143,7 +143,7 @@ export class RunningScript implements ScriptRun {
     kind: 'eval' | 'function',
     caller: CommandContext,
     session: ClientSession,
-    rights: ScriptRights,
+    rights: ScriptPermissions,
     firstKey: ByteString | undefined,
   ) {
     this.#host = host;
@@ -171,7 +171,7 @@ export class RunningScript implements ScriptRun {
   }
 
   get obeys(): boolean {
-    return isObeyed(this.caller.session);
+    return mustObeyClient(this.caller.session);
   }
 
   call(argv: readonly ByteString[]): Reply | CallRefusal {
@@ -190,7 +190,7 @@ export class RunningScript implements ScriptRun {
       TARGETS[this.replicationFlags] ?? null,
       this.called,
     );
-    const given = isTooLongForLua(reply) ? TOO_LONG_HERE : reply;
+    const given = isTooLongForLua(reply) ? ARGUMENT_TOO_LONG : reply;
     if (given instanceof ErrorReply) this.#host.onErrorReply(session, given);
     return given;
   }
@@ -300,7 +300,7 @@ export class RunningScript implements ScriptRun {
     const { context } = this.#host;
     logDenial(context, session, command, argv, { ...denial, context: 'lua', sent: this.#sent });
     if (countsDenials(context.version)) this.#countedAs = 'NOPERM';
-    return refusalInScript(context.version, user, command, denial);
+    return noPermissionTextInScript(context.version, user, command, denial);
   }
 
   /**
@@ -334,7 +334,7 @@ export class RunningScript implements ScriptRun {
     ].filter((refusal) => refusal !== null);
     const told = refusals.at(asksClusterFirst(this.#host.context.version) ? -1 : 0);
     if (told === undefined) return null;
-    return `-${(this.#host.context.saysValkey ? inValkeyWords(told) : told).text}`;
+    return `-${(this.#host.context.saysValkey ? withValkeyWording(told) : told).text}`;
   }
 
   #clusterRefusalOf(command: KnownCommand, argv: readonly ByteString[]): ByteString | null {

@@ -1,8 +1,8 @@
 /** Runs scripts, one at a time: EVAL and FCALL (scriptPrepareForRun and scriptResetRun of script.c). */
 
 import type { CommandContext, DebugSwitches, NodeContext } from '../../commands/context.js';
-import type { RunningDescription } from '../../commands/scripting-port.js';
-import { isObeyed } from '../../commands/session.js';
+import type { RunningScriptInfo } from '../../commands/scripting-api.js';
+import { mustObeyClient } from '../../commands/session.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -26,9 +26,9 @@ import type { ScriptEnvironment } from '../../scripting/environment.js';
 import { SUSPENDED } from '../../scripting/script-run.js';
 import type { ScriptFlag } from '../../scripting/shebang.js';
 import type { ClientSession, SessionOwner } from '../clients/client-session.js';
-import type { OwnOutput } from '../clients/own-output.js';
+import type { PendingPushes } from '../clients/pending-pushes.js';
 import type { Propagation } from '../execution/propagation.js';
-import type { ScriptingHost } from '../ports.js';
+import type { ScriptingHost } from '../node-host.js';
 import { RunningScript, type ScriptCallHost } from './script-calls.js';
 import { createScriptSession, prepareScriptSession } from './script-session.js';
 
@@ -40,7 +40,7 @@ export interface ScriptRunnerHost extends ScriptCallHost {
   readonly clients: SessionOwner;
   readonly context: NodeContext;
   readonly propagation: Propagation;
-  readonly ownOutput: OwnOutput;
+  readonly pendingPushes: PendingPushes;
   readonly debugSwitches: DebugSwitches;
   /** Schedules `step`, which resumes the script that has yielded. */
   continueScript(step: () => void, busy: boolean): void;
@@ -104,7 +104,7 @@ export class ScriptRunner {
   }
 
   /** The running script, the command that called it, and its real duration. */
-  get running(): RunningDescription | null {
+  get running(): RunningScriptInfo | null {
     if (this.#run === null) return null;
     const { kind, name, argv } = this.#run.program;
     return { kind, name, argv, elapsedMs: Math.floor(this.#run.running.elapsedMs) };
@@ -207,9 +207,9 @@ export class ScriptRunner {
   }
 
   #continueLater({ session }: CommandContext): void {
-    const { ownOutput } = this.#host;
+    const { pendingPushes } = this.#host;
     // Send pending pushes now, so that they do not go to the next client.
-    if (ownOutput.isPending) ownOutput.reply(session as ClientSession, NO_REPLY);
+    if (pendingPushes.isPending) pendingPushes.reply(session as ClientSession, NO_REPLY);
     this.#checkThreshold();
     this.#host.continueScript(() => this.#goOn(), this.#busy);
   }
@@ -266,8 +266,8 @@ export class ScriptRunner {
         : host.executor.resumeTransaction(session, running.called, reply, (late) => rest(late));
     host.executor.endScript(session);
     if (this.hasYielded) return;
-    if (host.ownOutput.isPending) {
-      host.ownOutput.reply(session, answer);
+    if (host.pendingPushes.isPending) {
+      host.pendingPushes.reply(session, answer);
       session.unblock(NO_REPLY);
     } else {
       session.unblock(answer);
@@ -285,7 +285,7 @@ export class ScriptRunner {
     if (flags.has('no-cluster') && cluster !== null) return SCRIPT_IN_CLUSTER;
     if (isStale && !flags.has('allow-stale')) return SCRIPT_ON_STALE_REPLICA;
     if (flags.has('no-writes')) return null;
-    const obeys = isObeyed(session);
+    const obeys = mustObeyClient(session);
     if (isReplica && config.values['replica-read-only'] && !obeys) return WRITING_SCRIPT_ON_REPLICA;
     const misconf = node.persistence.writeRefusal;
     if (misconf !== null && !obeys) return writingScriptRefused(misconf);

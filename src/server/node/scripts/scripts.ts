@@ -1,8 +1,8 @@
 /** EVAL and SCRIPT of one node: its cache of scripts and the Lua state they run in (eval.c). */
 
 import type { CommandContext } from '../../commands/context.js';
-import type { CommandTraits, KnownCommand } from '../../commands/known-command.js';
-import type { RunningDescription, ScriptingPort } from '../../commands/scripting-port.js';
+import type { EffectiveCommandFlags, KnownCommand } from '../../commands/known-command.js';
+import type { RunningScriptInfo, ScriptingApi } from '../../commands/scripting-api.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -17,15 +17,15 @@ import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { ScriptEnvironment } from '../../scripting/environment.js';
 import { Random48 } from '../../scripting/random48.js';
+import type { ScriptingHost } from '../node-host.js';
 import type { Monitors } from '../notifications/monitors.js';
-import type { ScriptingHost } from '../ports.js';
 import {
+  applyScriptFlags,
   type CachedScript,
   type CacheEntry,
   readScript,
   ScriptCache,
   SHA_LENGTH,
-  traitsWith,
 } from './script-cache.js';
 import { ScriptRunner, type ScriptRunnerHost } from './script-runner.js';
 
@@ -41,7 +41,7 @@ export interface ScriptsHost extends ScriptRunnerHost {
   readonly monitors: Monitors;
 }
 
-export class Scripts implements ScriptingPort<CommandContext> {
+export class Scripts implements ScriptingApi<CommandContext> {
   readonly runner: ScriptRunner;
   readonly #host: ScriptsHost;
   readonly #lua: ScriptingHost;
@@ -64,7 +64,7 @@ export class Scripts implements ScriptingPort<CommandContext> {
     return this.runner.busyError;
   }
 
-  get running(): RunningDescription | null {
+  get running(): RunningScriptInfo | null {
     return this.runner.running;
   }
 
@@ -126,13 +126,13 @@ export class Scripts implements ScriptingPort<CommandContext> {
     command: KnownCommand,
     [, script = '']: readonly ByteString[],
     bySha: boolean,
-  ): CommandTraits | null {
+  ): EffectiveCommandFlags | null {
     if (!bySha && !script.startsWith('#!')) return null;
     const known = bySha
       ? this.#cache.get(script)
       : (this.#cache.withText(script) ?? readScript(script, this.#host.version));
     if (known === undefined || known instanceof ErrorReply || known.flags === null) return null;
-    return traitsWith(command, known.flags);
+    return applyScriptFlags(command, known.flags);
   }
 
   load(text: ByteString): ByteString | ErrorReply {

@@ -4,8 +4,8 @@ import type { Config, DirectiveName, RefusedChange } from '../../config/config.j
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Persistence } from '../../persistence/persistence.js';
 import type { Replication } from '../../replication/replication.js';
+import type { NodeStorage } from '../node-host.js';
 import type { KeyspaceEvents } from '../notifications/keyspace-events.js';
-import type { NodeStorage } from '../ports.js';
 
 interface ConfigFollower {
   readonly config: Config;
@@ -25,7 +25,7 @@ const REPLICA_LIMITS: readonly DirectiveName[] = ['min-replicas-to-write', 'min-
 const REQUEST_LIMITS: readonly DirectiveName[] = ['proto-max-bulk-len', 'client-query-buffer-limit'];
 
 /** Subscribes the node to configuration changes. Call it once, at creation. */
-export function followConfig(node: ConfigFollower): void {
+export function subscribeToConfigChanges(node: ConfigFollower): void {
   applyAccessPolicy(node);
   applyKeyspaceEvents(node);
   node.config.mirror('dir', () => node.storage.directory);

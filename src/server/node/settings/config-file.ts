@@ -1,7 +1,7 @@
 /** The redis.conf of a node: what CONFIG REWRITE writes and the next start reads. It lies in the node's storage. */
 import type { ConfigFile } from '../../commands/context.js';
 import { parseConfigFile } from '../../config/config-file.js';
-import type { NodeStorage } from '../ports.js';
+import type { NodeStorage } from '../node-host.js';
 
 /** The path is absolute, so CONFIG SET dir does not move the file. */
 const FILE = '/redis.conf';
@@ -10,14 +10,14 @@ const FILE = '/redis.conf';
 const written = new WeakMap<NodeStorage, string>();
 
 /** Whether this text is from CONFIG REWRITE, not from the user, whose file may lack directives. */
-export function isOwnRewrite(storage: NodeStorage, text: string): boolean {
+export function isFromConfigRewrite(storage: NodeStorage, text: string): boolean {
   return written.get(storage) === text;
 }
 
 /** The `replicaof` that CONFIG REWRITE has saved, if any. */
 export function savedMasterOf(storage: NodeStorage): { host: string; port: number } | null {
   const text = configFileOf(storage).read();
-  if (text === null || !isOwnRewrite(storage, text)) return null;
+  if (text === null || !isFromConfigRewrite(storage, text)) return null;
   const [host, port] = parseConfigFile(text).find(({ name }) => name === 'replicaof')?.args ?? [];
   return host === undefined ? null : { host, port: Number(port) };
 }

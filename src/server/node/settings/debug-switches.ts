@@ -1,6 +1,6 @@
 /** What DEBUG turns on and off in a node. */
 
-import { MESSAGE_TYPES } from '../../cluster/bus/message.js';
+import { BUS_MESSAGE_TYPES } from '../../cluster/bus/message.js';
 import type { ClusterState } from '../../cluster/cluster-state.js';
 import type { DebugSwitches } from '../../commands/context.js';
 import type { RedisVersion } from '../../releases/releases.js';
@@ -31,13 +31,13 @@ export class NodeDebugSwitches implements DebugSwitches {
   get droppedPacketType(): number {
     const type = this.#node.cluster?.state.droppedType ?? null;
     if (type === 'all') return ALL_TYPES;
-    return type === null ? -1 : MESSAGE_TYPES.indexOf(type);
+    return type === null ? -1 : BUS_MESSAGE_TYPES.indexOf(type);
   }
 
   set droppedPacketType(type: number) {
     const { cluster, version } = this.#node;
     if (cluster === null) return;
     cluster.state.droppedType =
-      type === ALL_TYPES && dropsAllTypes(version) ? 'all' : (MESSAGE_TYPES[type] ?? null);
+      type === ALL_TYPES && dropsAllTypes(version) ? 'all' : (BUS_MESSAGE_TYPES[type] ?? null);
   }
 }

@@ -17,7 +17,7 @@ const LEAST_US = 1;
 /** MULTI has no slot: its bytes count with those of EXEC. */
 const MULTI_BYTES = requestLength(['multi']);
 
-export interface CommandUse {
+export interface CommandCost {
   readonly replyBytes: number;
   readonly durationUs: number;
   /** The transaction that EXEC ran. */
@@ -30,7 +30,7 @@ export function countKeyUse(
   session: ClientSession,
   command: KnownCommand,
   argv: readonly ByteString[],
-  { replyBytes, durationUs, transaction }: CommandUse,
+  { replyBytes, durationUs, transaction }: CommandCost,
 ): void {
   const { hotKeys, cluster } = node;
   const stats = keptStats(node);

@@ -1,6 +1,6 @@
 /** The instantaneous_ fields of INFO: means over the cron's last 16 samples (trackInstantaneousMetric in server.c). */
 import { CRON_PERIOD_MS } from '../../cluster/constants.js';
-import type { Rates } from '../../commands/context.js';
+import type { InstantaneousRates } from '../../commands/context.js';
 import type { ServerStats } from './stats.js';
 
 const SAMPLES = 16;
@@ -16,7 +16,7 @@ type Counter =
 /** The counters at the first of `ticks` consecutive cron ticks, between which the node had no input. */
 type Sample = Readonly<Record<Counter | 'atMs' | 'ticks', number>>;
 
-export class NodeRates implements Rates {
+export class NodeRates implements InstantaneousRates {
   readonly #samples: Sample[] = [];
 
   sample(stats: ServerStats, atMs: number, ticks = 1): void {

@@ -1,7 +1,7 @@
 /** Redacts credentials in a command before it is logged or monitored (redactClientCommandArgument in networking.c). */
 
+import { keywordOf } from '../../commands/keywords.js';
 import type { KnownCommand } from '../../commands/known-command.js';
-import { keywordOf } from '../../commands/word-at.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 

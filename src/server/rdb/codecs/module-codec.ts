@@ -21,7 +21,7 @@ function moduleIdOf({ name, encodingVersion }: ModuleType): bigint {
   return (letters << 10n) | BigInt(encodingVersion);
 }
 
-export function typeNameIn(id: bigint): string {
+export function typeNameOfModuleId(id: bigint): string {
   return Array.from(
     { length: 9 },
     (_, index) => ID_CHARACTERS[Number((id >> BigInt(58 - 6 * index)) & 63n)],
@@ -30,7 +30,7 @@ export function typeNameIn(id: bigint): string {
 
 export function readModuleValue(reader: RdbReader, { moduleTypeOf }: ValueLimits): ModuleValue | null {
   const id = reader.length64();
-  const name = typeNameIn(id);
+  const name = typeNameOfModuleId(id);
   const type = moduleTypeOf?.(name);
   if (type === undefined)
     throw new RdbFormatError(

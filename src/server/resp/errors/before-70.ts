@@ -23,7 +23,7 @@ const REWORDINGS: readonly Rewording[] = [
   [/argument\(s\) must be one of/, 'argument must be one of'],
 ];
 
-export function asWordedBefore70(error: ErrorReply, argv: readonly ByteString[]): ErrorReply {
+export function errorTextBefore70(error: ErrorReply, argv: readonly ByteString[]): ErrorReply {
   let { text } = error;
   for (const [later, before] of REWORDINGS)
     text = typeof before === 'string' ? text.replace(later, before) : text.replace(later, () => before(argv));

@@ -28,7 +28,7 @@ export const INCREMENT_OVERFLOW = new ErrorReply('ERR increment or decrement wou
 export const DECREMENT_OVERFLOW = new ErrorReply('ERR decrement would overflow');
 export const NAN_OR_INFINITY = new ErrorReply('ERR increment would produce NaN or Infinity');
 /** Our own error: Redis has no such limit. */
-export const TOO_LONG_HERE = new ErrorReply(
+export const ARGUMENT_TOO_LONG = new ErrorReply(
   `ERR in redis-test-cluster only the value of a string key can have more than ${LONGEST_STRING} bytes, and not in a script: split it`,
 );
 export const STRING_TOO_LONG = new ErrorReply('ERR string exceeds maximum allowed size (proto-max-bulk-len)');

@@ -48,7 +48,7 @@ export function configFileNotRewritten(reason: string): ErrorReply {
   return new ErrorReply(`ERR Rewriting config file: ${reason}`);
 }
 
-export function configFileNotForced(reason: string): ErrorReply {
+export function forcedRewriteFailed(reason: string): ErrorReply {
   return new ErrorReply(`ERR CONFIG-REWRITE-FORCE-ALL failed: ${reason}`);
 }
 

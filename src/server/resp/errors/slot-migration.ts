@@ -51,7 +51,7 @@ export function unknownNodeName(id: ByteString): ErrorReply {
 }
 
 /** @param subcommand in lower case. */
-export function syncSlotsOfStranger(subcommand: ByteString): ErrorReply {
+export function syncSlotsWithoutMigration(subcommand: ByteString): ErrorReply {
   return new ErrorReply(
     `ERR CLUSTER SYNCSLOTS ${subcommand.toUpperCase()} should only be used by slot migration clients`,
   );

@@ -3,7 +3,7 @@
  * the primary's.
  */
 
-import { keywordOf } from '../../commands/word-at.js';
+import { keywordOf } from '../../commands/keywords.js';
 import { allOf, inRedis, inValkey, perRelease, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { asCString } from '../../resp/byte-string.js';
@@ -11,8 +11,8 @@ import { parseInteger, parseIntegerInRange } from '../../resp/integer.js';
 import { ErrorReply, MapReply, OK, type Reply } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
 import { resolveHost } from '../address.js';
-import { scriptRefusal, setGlobal } from '../directives.js';
-import type { Primary } from '../instances.js';
+import { scriptRefusal, setGlobalSetting } from '../directives.js';
+import type { MonitoredPrimary } from '../instances.js';
 import { type Periods, parseYesNo } from '../settings.js';
 import type { SentinelState } from '../state.js';
 
@@ -55,7 +55,7 @@ function checkCharacters(
       );
 }
 
-export function monitor(state: SentinelState, args: Args): Reply {
+export function sentinelMonitor(state: SentinelState, args: Args): Reply {
   const [name = '', host = '', portText = '', quorumText = ''] = args;
   const refused = checkCharacters(state, 'MONITOR', args, 2);
   if (refused !== null) return refused;
@@ -75,7 +75,7 @@ export function monitor(state: SentinelState, args: Args): Reply {
 }
 
 /** SENTINEL SET. The options before an invalid one stay set. */
-export function setOptions(state: SentinelState, primary: Primary, args: Args): Reply {
+export function sentinelSet(state: SentinelState, primary: MonitoredPrimary, args: Args): Reply {
   const refused = checkCharacters(state, 'SET', args, 3);
   if (refused !== null) return refused;
   for (let index = 0; index < args.length; ) {
@@ -114,7 +114,7 @@ const NUMBER_OPTIONS = new Map([
 
 function setOption(
   state: SentinelState,
-  primary: Primary,
+  primary: MonitoredPrimary,
   option: ByteString,
   [value = '', newName = '']: Args,
 ): ErrorReply | null {
@@ -155,7 +155,7 @@ function invalidArgument(command: string, option: ByteString, value: ByteString)
   return error(`Invalid argument '${value}' for SENTINEL ${command} '${option}'`);
 }
 
-export function config(state: SentinelState, [action = '', ...args]: Args): Reply {
+export function sentinelConfigCommand(state: SentinelState, [action = '', ...args]: Args): Reply {
   const { version } = state.node;
   const fits = (count: number): boolean =>
     takesSeveralParameters(version) ? args.length >= count : args.length === count;
@@ -204,7 +204,7 @@ function setParameters(state: SentinelState, args: Args): Reply {
   state.node.config.changes++;
   for (const [name, value] of changes) {
     if (name === 'loglevel') state.node.config.assign('loglevel', logLevelOf(value)!);
-    else setGlobal(state, name, value);
+    else setGlobalSetting(state, name, value);
   }
   if (changes.has('sentinel-user') || changes.has('sentinel-pass'))
     for (const { sentinels } of state.primaries.values())
@@ -222,7 +222,7 @@ function isValid(name: string, value: ByteString): boolean {
   return name !== 'loglevel' || logLevelOf(value) !== undefined;
 }
 
-export function debug({ periods, node }: SentinelState, args: Args): Reply {
+export function sentinelDebug({ periods, node }: SentinelState, args: Args): Reply {
   if (args.length === 0)
     return MapReply.of(
       Object.entries(periods).map(([name, ms]) => [name.toUpperCase(), String(ms)] as const),

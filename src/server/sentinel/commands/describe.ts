@@ -1,20 +1,20 @@
 /** An instance as SENTINEL MASTER, REPLICAS and SENTINELS describe it. */
 import { MapReply } from '../../resp/reply.js';
-import { nameOf } from '../client-view.js';
-import type { Instance } from '../instances.js';
+import { instanceNameForClient } from '../client-view.js';
+import type { MonitoredInstance } from '../instances.js';
 import type { SentinelState } from '../state.js';
 
 /** The fields of a reply. Those that are undefined are omitted. */
 type Fields = Record<string, string | number | undefined>;
 
-export function describeInstance(state: SentinelState, instance: Instance): MapReply {
+export function describeInstance(state: SentinelState, instance: MonitoredInstance): MapReply {
   const { nowMs, clientView } = state;
   const { link } = instance;
   const address = clientView(instance.address);
   const primary = instance.kind === 'master' ? instance : null;
   const age = (atMs: number): number => (atMs === 0 ? 0 : nowMs - atMs);
   const fields: Fields = {
-    name: nameOf(clientView, instance),
+    name: instanceNameForClient(clientView, instance),
     ip: address.host,
     port: address.port,
     runid: instance.runId ?? '',
@@ -40,7 +40,7 @@ export function describeInstance(state: SentinelState, instance: Instance): MapR
   );
 }
 
-function fieldsOfKind({ nowMs, clientView }: SentinelState, instance: Instance): Fields {
+function fieldsOfKind({ nowMs, clientView }: SentinelState, instance: MonitoredInstance): Fields {
   switch (instance.kind) {
     case 'master':
       return {
@@ -72,7 +72,7 @@ function fieldsOfKind({ nowMs, clientView }: SentinelState, instance: Instance):
   }
 }
 
-function flagsOf(instance: Instance): string {
+function flagsOf(instance: MonitoredInstance): string {
   const primary = instance.kind === 'master' ? instance : null;
   const replica = instance.kind === 'slave' ? instance : null;
   return [

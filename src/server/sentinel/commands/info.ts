@@ -2,7 +2,7 @@
 
 import type { CommandHandler } from '../../commands/command.js';
 import type { CommandContext } from '../../commands/context.js';
-import { keywordOf } from '../../commands/word-at.js';
+import { keywordOf } from '../../commands/keywords.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { type Reply, VerbatimReply } from '../../resp/reply.js';

@@ -2,7 +2,7 @@
 
 import type { Command } from '../../commands/command.js';
 import { helpReply } from '../../commands/help.js';
-import { keywordOf } from '../../commands/word-at.js';
+import { keywordOf } from '../../commands/keywords.js';
 import { lifecycleLogLevel } from '../../releases/lifecycle-log-level.js';
 import { inValkey, isSince, type Since, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -13,10 +13,17 @@ import { globMatches } from '../../structures/glob.js';
 import { murmurHash32 } from '../../structures/murmur-hash.js';
 import { majorityOf, vote } from '../election.js';
 import { selectReplica, startFailover } from '../failover.js';
-import type { Instance, Primary } from '../instances.js';
+import type { MonitoredInstance, MonitoredPrimary } from '../instances.js';
 import { sentinelOf } from '../sentinel.js';
-import { coordinatesFailovers, type SentinelState } from '../state.js';
-import { config, debug, monitor, saveAndReply, setOptions, simulateFailure } from './configure.js';
+import { hasCoordinatedFailover, type SentinelState } from '../state.js';
+import {
+  saveAndReply,
+  sentinelConfigCommand,
+  sentinelDebug,
+  sentinelMonitor,
+  sentinelSet,
+  simulateFailure,
+} from './configure.js';
 import { describeInstance } from './describe.js';
 
 type Args = readonly ByteString[];
@@ -67,7 +74,7 @@ function subcommand(
 }
 
 /** Wraps the handler of a subcommand whose first argument names a primary. */
-function onPrimary(handler: (state: SentinelState, primary: Primary, args: Args) => Reply): Handler {
+function onPrimary(handler: (state: SentinelState, primary: MonitoredPrimary, args: Args) => Reply): Handler {
   return (state, [name = '', ...args]) => {
     const primary = state.primaries.get(name);
     return primary === undefined ? NO_SUCH_PRIMARY : handler(state, primary, args);
@@ -79,15 +86,15 @@ function onPrimary(handler: (state: SentinelState, primary: Primary, args: Args)
  * run id stands for the table's seed. Ports are left out of the hash, because they differ between runs of one seed. Sentinels
  * that share a machine keep the order of insertion, on which seeded tests rely.
  */
-function inListedOrder({ host, node }: SentinelState, instances: Instance[]): Instance[] {
+function inListedOrder({ host, node }: SentinelState, instances: MonitoredInstance[]): MonitoredInstance[] {
   if (host.ownIp == null) return instances;
   const seed = Number.parseInt(node.runId.slice(0, 8), 16);
-  const rankOf = (instance: Instance): number =>
+  const rankOf = (instance: MonitoredInstance): number =>
     murmurHash32(Buffer.from(instance.kind === 'slave' ? instance.address.host : instance.name), seed);
   return instances.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-function describeAll(state: SentinelState, instances: ReadonlyMap<string, Instance>): Reply {
+function describeAll(state: SentinelState, instances: ReadonlyMap<string, MonitoredInstance>): Reply {
   return inListedOrder(state, [...instances.values()])
     .filter((instance) => instance.kind !== 'slave' || instance.isAnnounced)
     .map((instance) => describeInstance(state, instance));
@@ -145,7 +152,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       -4,
       '6.2.0',
       'Reads or changes global settings.',
-      config,
+      sentinelConfigCommand,
     ),
     variants: [
       [until('7.2'), { arity: -3 }],
@@ -157,12 +164,12 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     -2,
     '7.0.0',
     'Lists or changes the internal periods.',
-    debug,
+    sentinelDebug,
   ),
   {
     ...subcommand('FAILOVER <name>', 3, '2.8.4', 'Starts a failover of a primary.', failOver),
     variants: [
-      [coordinatesFailovers, { arity: -3, history: [[{ valkey: '9.0.0' }, 'Added `COORDINATED`.']] }],
+      [hasCoordinatedFailover, { arity: -3, history: [[{ valkey: '9.0.0' }, 'Added `COORDINATED`.']] }],
     ],
   },
   subcommand('FLUSHCONFIG', 2, '2.8.4', 'Rewrites the configuration file.', saveAndReply),
@@ -173,7 +180,13 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     'Returns the last INFO of primaries and their replicas.',
     infoCache,
   ),
-  subcommand('MONITOR <name> <ip> <port> <quorum>', 6, '2.8.4', 'Starts monitoring a primary.', monitor),
+  subcommand(
+    'MONITOR <name> <ip> <port> <quorum>',
+    6,
+    '2.8.4',
+    'Starts monitoring a primary.',
+    sentinelMonitor,
+  ),
   subcommand('MYID', 2, '6.2.0', 'Returns the ID of this Sentinel.', ({ myId }) => myId),
   subcommand('PENDING-SCRIPTS', 2, '2.8.4', 'Lists the scripts that wait to be run.', () => []),
   subcommand('REMOVE <name>', 3, '2.8.4', 'Stops monitoring a primary.', onPrimary(remove)),
@@ -197,7 +210,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     -5,
     '2.8.4',
     'Changes the settings of a primary.',
-    onPrimary(setOptions),
+    onPrimary(sentinelSet),
   ),
   subcommand(
     'SIMULATE-FAILURE [CRASH-AFTER-ELECTION] [CRASH-AFTER-PROMOTION] [HELP]',
@@ -260,7 +273,7 @@ function isPrimaryDown(
   return [isDown, primary.leader ?? '*', BigInt(primary.leaderEpoch)];
 }
 
-function checkQuorum(_state: SentinelState, primary: Primary): Reply {
+function checkQuorum(_state: SentinelState, primary: MonitoredPrimary): Reply {
   const usable = 1 + [...primary.sentinels.values()].filter(({ isSdown }) => !isSdown).length;
   const missed = [
     ...(usable < primary.quorum ? ['specified quorum for this master'] : []),
@@ -285,7 +298,7 @@ function failOver(state: SentinelState, [name = '', option, ...extra]: Args): Re
   if (selectReplica(state, primary) === null)
     return new ErrorReply('NOGOODSLAVE No suitable replica to promote');
   state.node.log(lifecycleLogLevel(version), `Executing user requested FAILOVER of '${name}'`);
-  if (coordinatesFailovers(version)) {
+  if (hasCoordinatedFailover(version)) {
     // Flag the primary as down, because only then are votes requested. If it is healthy, the next tick publishes
     // -sdown.
     primary.isSdown = true;
@@ -309,7 +322,7 @@ function infoCache({ primaries, nowMs }: SentinelState, names: Args): Reply {
   });
 }
 
-function remove(state: SentinelState, primary: Primary): Reply {
+function remove(state: SentinelState, primary: MonitoredPrimary): Reply {
   state.report('warning', '-monitor', primary);
   for (const instance of primary.instances) instance.release();
   state.primaries.delete(primary.name);

@@ -1,7 +1,7 @@
 /** Records the methods that tests call on servers in a container, for support/container-methods-reporter.ts. */
 import { afterEach, beforeAll } from 'vitest';
-import { supportCopies } from '../../../../src/api/diff-copies.js';
-import { paramsOf } from '../../../../src/api/method.js';
+import { supportDiffCopies } from '../../../../src/api/diff-copies.js';
+import { toNamedParams } from '../../../../src/api/method.js';
 import { methodOf } from '../../../../src/api/methods/index.js';
 import { TestNode } from '../../../../src/kit/testkit/nodes/test-node.js';
 import { Cluster } from '../../../../src/kit/topologies/cluster/cluster.js';
@@ -29,7 +29,7 @@ export function recordCalledMethods(): void {
 
 function watch(prototype: object, prefix: string): void {
   // The library wraps the getters at their first use. Ours must be the outer wrapper, to see who calls them.
-  supportCopies(Object.create(prototype));
+  supportDiffCopies(Object.create(prototype));
   for (const [key, descriptor] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
     const method = methodOf(prefix + key);
     if (method === undefined) continue;
@@ -43,8 +43,8 @@ function watch(prototype: object, prefix: string): void {
       const record = (value: unknown): unknown => {
         called.add(name);
         for (const { label, when } of cases) {
-          const declared = methodOf(key, (this as Deployment).parts.topology.kind) ?? method;
-          if (when(paramsOf(key, declared, args))) called.add(`${name} with ${label}`);
+          const declared = methodOf(key, (this as Deployment).kit.topology.kind) ?? method;
+          if (when(toNamedParams(key, declared, args))) called.add(`${name} with ${label}`);
         }
         return value;
       };
@@ -64,6 +64,6 @@ function isCalledByTest(callee: (...args: never[]) => unknown): boolean {
 
 function isInContainer(handle: Deployment | TestNode): boolean {
   const { backend } =
-    handle instanceof TestNode ? (handle.instance as unknown as Deployment['parts']) : handle.parts;
+    handle instanceof TestNode ? (handle.backendNode as unknown as Deployment['kit']) : handle.kit;
   return backend?.kind === 'container';
 }

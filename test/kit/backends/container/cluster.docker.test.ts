@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { failure, startFor } from '../../testkit/testkit.js';
-import { behavesAsCluster } from '../on-every-engine.js';
+import { errorMatching, startTestCluster } from '../../testkit/testkit.js';
+import { defineClusterTests } from '../on-every-engine.js';
 import { describeInContainer, engine } from './in-container.js';
 
 /** These tests need faults between nodes, which a container refuses. */
@@ -11,12 +11,12 @@ const without = [
 ];
 
 describeInContainer('a cluster', { without }, () => {
-  behavesAsCluster(engine);
+  defineClusterTests(engine);
 
   it('refuses the drill of a lost host before any call', async () => {
-    const cluster = await startFor({ engine, masters: 1, replicas: 0 });
+    const cluster = await startTestCluster({ engine, masters: 1, replicas: 0 });
     await expect(cluster.drill('host-loss', () => expect.unreachable())).rejects.toMatchObject(
-      failure('UNSUPPORTED', "Use 'freeze'"),
+      errorMatching('UNSUPPORTED', "Use 'freeze'"),
     );
   });
 });

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import type { TestNode } from '../../../../src/index.js';
 import { firstLine, startProgram } from '../../../cli/program.js';
-import { failure, isListening, startFor } from '../../testkit/testkit.js';
+import { errorMatching, isListening, startTestCluster } from '../../testkit/testkit.js';
 import { describeInContainer, engine, envForContainer } from './in-container.js';
 
 const dockerSays = (...args: string[]): string => execFileSync('docker', args, { encoding: 'utf8' }).trim();
@@ -16,10 +16,10 @@ async function numberOf(redis: Redis, field: string): Promise<number> {
 
 describeInContainer('the servers of a cluster', {}, () => {
   it('reuse the ports of removed nodes, and allow at most four added nodes at a time', async () => {
-    const cluster = await startFor({ engine, masters: 1, replicas: 1 });
+    const cluster = await startTestCluster({ engine, masters: 1, replicas: 1 });
     const [master, replica] = cluster.nodes as [TestNode, TestNode];
     const add = () => cluster.addNode({ replicaOf: master });
-    const isFull = failure('START_FAILED', 'at most 4 nodes can be added');
+    const isFull = errorMatching('START_FAILED', 'at most 4 nodes can be added');
     await Promise.all([add(), add(), add(), add()]);
     await replica.kill();
     await expect(add()).rejects.toMatchObject(isFull);
@@ -28,7 +28,7 @@ describeInContainer('the servers of a cluster', {}, () => {
     const heir = await add();
     expect(await master.command('CLUSTER', 'NODES')).toContain(`${heir.id} ${heir.name}@`);
     await expect(replica.restart()).rejects.toMatchObject(
-      failure('START_FAILED', 'another node has its port'),
+      errorMatching('START_FAILED', 'another node has its port'),
     );
     expect(await heir.command('CLUSTER', 'MYID')).toBe(heir.id);
 

@@ -1,4 +1,4 @@
-import { behavesAsGroup } from '../../topologies/sentinel/on-every-backend.js';
+import { defineGroupTests } from '../../topologies/sentinel/on-every-backend.js';
 import { describeInContainer, engine } from './in-container.js';
 
 const without = [
@@ -12,5 +12,5 @@ const without = [
 
 // The tests mostly wait for the Sentinels' timers.
 describeInContainer('startSentinel()', { without, concurrent: true }, () =>
-  behavesAsGroup({ engine, downAfter: '5s' }),
+  defineGroupTests({ engine, downAfter: '5s' }),
 );

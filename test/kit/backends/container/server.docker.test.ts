@@ -1,5 +1,5 @@
-import { behavesAsServer } from '../../topologies/standalone/on-every-backend.js';
-import { controlsServer } from '../on-every-engine.js';
+import { defineServerTests } from '../../topologies/standalone/on-every-backend.js';
+import { defineServerControlTests } from '../on-every-engine.js';
 import { describeInContainer, engine } from './in-container.js';
 
 /** These tests need faults between nodes, which a container refuses. */
@@ -9,6 +9,6 @@ const without = [
 ];
 
 describeInContainer('startServer()', { without }, () => {
-  behavesAsServer(() => ({ engine, clock: 'flowing' }));
-  controlsServer(engine);
+  defineServerTests(() => ({ engine, clock: 'flowing' }));
+  defineServerControlTests(engine);
 });

@@ -1,9 +1,9 @@
 /** A client of the HTTP API for tests. */
 import { onTestFinished } from 'vitest';
 import type { Cluster, ClusterOptions } from '../../../../src/index.js';
-import { startStill } from '../../testkit/testkit.js';
+import { startWithManualClock } from '../../testkit/testkit.js';
 
-export interface Reply {
+export interface HttpReply {
   readonly status: number;
   readonly body: unknown;
 }
@@ -13,25 +13,25 @@ export interface ControlClient {
   readonly address: string;
   readonly url: URL;
   readonly token: string;
-  post(verb: string, params?: object): Promise<Reply>;
-  get(path: string, headers?: Readonly<Record<string, string>>): Promise<Reply>;
+  post(verb: string, params?: object): Promise<HttpReply>;
+  get(path: string, headers?: Readonly<Record<string, string>>): Promise<HttpReply>;
   /** Returns the result of the call. @throws when the call failed. */
   call<T>(verb: string, params?: object): Promise<T>;
 }
 
-export async function openStill(options: ClusterOptions = {}): Promise<ControlClient> {
-  const cluster = await startStill(options);
+export async function openControlWithManualClock(options: ClusterOptions = {}): Promise<ControlClient> {
+  const cluster = await startWithManualClock(options);
   const control = await cluster.openControl();
   onTestFinished(() => control.close());
   const url = new URL(control.address);
   const token = url.searchParams.get('token') as string;
   const authorization = { Authorization: `Bearer ${token}` };
-  const replyOf = async (response: Response): Promise<Reply> => {
+  const replyOf = async (response: Response): Promise<HttpReply> => {
     const text = await response.text();
     const isJson = response.headers.get('content-type')?.startsWith('application/json') === true;
     return { status: response.status, body: isJson ? JSON.parse(text) : text };
   };
-  const post = async (verb: string, params?: object): Promise<Reply> =>
+  const post = async (verb: string, params?: object): Promise<HttpReply> =>
     await replyOf(
       await fetch(new URL(`/v1/${verb}`, url), {
         method: 'POST',

@@ -2,14 +2,14 @@
 import { request } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { ENDPOINT_NAMES } from '../../../../src/api/endpoints.js';
-import { shortName } from '../../../../src/api/method.js';
+import { unprefixedMethodName } from '../../../../src/api/method.js';
 import { METHODS } from '../../../../src/api/methods/index.js';
 import { type Cluster, keyForNode, keyForSlot } from '../../../../src/index.js';
 import type { UiState } from '../../../../src/kit/report/ui-state.js';
-import { type UiStateChanges, withChanges } from '../../../../src/kit/report/ui-state-changes.js';
+import { applyUiStateChanges, type UiStateChanges } from '../../../../src/kit/report/ui-state-changes.js';
 import { SLOW } from '../../../support/slow.js';
 import { START_TIME } from '../../testkit/testkit.js';
-import { type ControlClient, openStill } from './control-client.js';
+import { type ControlClient, openControlWithManualClock } from './control-client.js';
 
 interface Description {
   readonly openapi: string;
@@ -76,14 +76,14 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
     'pictureChanges',
     async ({ call, cluster }) => {
       const whole = await call<UiStateChanges>('pictureChanges');
-      expect(withChanges(null, whole)).toEqual(await call('picture'));
+      expect(applyUiStateChanges(null, whole)).toEqual(await call('picture'));
       const [node] = cluster.nodes as [Cluster['nodes'][0]];
       await node.command('SET', keyForNode(node), 'value');
       const changes = await call<UiStateChanges>('pictureChanges', { since: whole.number });
       expect(changes.nodes.map(({ name }) => name)).toContain(node.name);
       expect(changes.nodes.length).toBeLessThan(cluster.nodes.length);
       expect(changes).not.toHaveProperty('names');
-      expect(withChanges(withChanges(null, whole), changes)).toEqual(await call('picture'));
+      expect(applyUiStateChanges(applyUiStateChanges(null, whole), changes)).toEqual(await call('picture'));
       await cluster.flush();
     },
   ],
@@ -141,14 +141,14 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
     'resume',
     async ({ call, cluster }) => {
       await call('resume');
-      expect(cluster.parts.pump.mode).toBe('flowing');
+      expect(cluster.kit.clockController.mode).toBe('flowing');
     },
   ],
   [
     'pause',
     async ({ call, cluster }) => {
       await call('pause');
-      expect(cluster.parts.pump.mode).toBe('manual');
+      expect(cluster.kit.clockController.mode).toBe('manual');
       const [node] = cluster.nodes as [Cluster['nodes'][0]];
       await call('pause', { node: node.port });
       expect(node.state).toBe('paused');
@@ -551,7 +551,7 @@ function only({ handle }: HandleReply): HandleReply {
 
 describe('the HTTP API', () => {
   it('serves every route in its OpenAPI description', SLOW, async () => {
-    const api = await openStill();
+    const api = await openControlWithManualClock();
     const { body } = await api.get('/openapi.json');
     const { paths, openapi } = body as Description;
     expect(openapi).toBe('3.1.0');
@@ -564,12 +564,12 @@ describe('the HTTP API', () => {
   it('has a one-sentence summary for every method of a shared cluster', () => {
     for (const [name, method] of Object.entries(METHODS)) {
       expect(method.summary, name).toMatch(/^[A-Z].*\.$/);
-      if (!('only' in method)) expect(ENDPOINT_NAMES).toContain(shortName(name));
+      if (!('only' in method)) expect(ENDPOINT_NAMES).toContain(unprefixedMethodName(name));
     }
   });
 
   it('allows GET for read-only methods, with query parameters', async () => {
-    const { get, cluster } = await openStill({ masters: 2, replicas: 0 });
+    const { get, cluster } = await openControlWithManualClock({ masters: 2, replicas: 0 });
     const [node] = cluster.nodes;
     await node?.kill();
     expect(await get(`/v1/eventsWith?kind=stopped&node=${node?.port}`)).toMatchObject({
@@ -613,7 +613,7 @@ describe('the HTTP API', () => {
       'waited 1 ms',
     ],
   ])('says what is wrong with %s', async (_what, verb, params, status, code, words) => {
-    const { post, cluster } = await openStill({ masters: 1, replicas: 0 });
+    const { post, cluster } = await openControlWithManualClock({ masters: 1, replicas: 0 });
     const named = JSON.parse(
       JSON.stringify(params ?? null).replace('"node":0', `"node":${cluster.nodes[0]?.port}`),
     );
@@ -624,7 +624,7 @@ describe('the HTTP API', () => {
   });
 
   it('rejects invalid and endlessly nested JSON as a client error', async () => {
-    const { url, token, cluster } = await openStill({ masters: 1, replicas: 0 });
+    const { url, token, cluster } = await openControlWithManualClock({ masters: 1, replicas: 0 });
     const send = (body: string): Promise<Response> =>
       fetch(new URL(`/v1/advance?token=${token}`, url), { method: 'POST', body });
     expect((await send('duration=15s')).status).toBe(400);
@@ -634,7 +634,7 @@ describe('the HTTP API', () => {
   });
 
   it('streams the events after a given event number, and then each new event', async () => {
-    const { url, token, cluster } = await openStill({ masters: 2, replicas: 0 });
+    const { url, token, cluster } = await openControlWithManualClock({ masters: 2, replicas: 0 });
     const [a, b] = cluster.nodes as [Cluster['nodes'][0], Cluster['nodes'][0]];
     await a.kill();
     const numbers = cluster.events.length;
@@ -672,7 +672,7 @@ describe('access control', () => {
   }
 
   it('requires the token and the right host name, and refuses other origins', async () => {
-    const api = await openStill({ masters: 1, replicas: 0 });
+    const api = await openControlWithManualClock({ masters: 1, replicas: 0 });
     const { token, url } = api;
     const host = url.host;
     const right = `/v1/now?token=${token}`;
@@ -695,14 +695,14 @@ describe('access control', () => {
   });
 
   it('sends no CORS headers', async () => {
-    const { url, token } = await openStill({ masters: 1, replicas: 0 });
+    const { url, token } = await openControlWithManualClock({ masters: 1, replicas: 0 });
     const response = await fetch(new URL(`/v1/now?token=${token}`, url), { method: 'OPTIONS' });
     expect(response.status).toBe(405);
     expect([...response.headers.keys()].filter((name) => name.startsWith('access-control'))).toEqual([]);
   });
 
   it('refuses connections after the control server or the cluster has stopped', async () => {
-    const { cluster, url, token } = await openStill({ masters: 1, replicas: 0 });
+    const { cluster, url, token } = await openControlWithManualClock({ masters: 1, replicas: 0 });
     await cluster.stop();
     await expect(fetch(new URL(`/v1/now?token=${token}`, url))).rejects.toThrow('fetch failed');
   });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { tagLongIntegers } from '../../../../src/base/json.js';
 import { SLOW } from '../../../support/slow.js';
-import { openStill } from './control-client.js';
+import { openControlWithManualClock } from './control-client.js';
 
 const ONE_NODE = { masters: 1, replicas: 0 };
 
@@ -15,7 +15,7 @@ it.each([
   [2n ** 63n - 1n, '9223372036854775807'],
   [-(2n ** 63n), '-9223372036854775808'],
 ])('keeps every digit of %s in arguments and replies', async (integer, reply) => {
-  const { cluster, url, token } = await openStill(ONE_NODE);
+  const { cluster, url, token } = await openControlWithManualClock(ONE_NODE);
   const node = cluster.nodeForSlot(0);
   const post = async (query: string, body: string | null = null): Promise<unknown> => {
     const target = new URL(`/v1/command?token=${token}&node=${node.port}${query}`, url);
@@ -52,7 +52,7 @@ it('tags long integers, but no fractions, exponents or digits in strings', () =>
 });
 
 it('restores a snapshot whose body is longer than other calls may be', SLOW, async () => {
-  const { cluster, url, token, call } = await openStill(ONE_NODE);
+  const { cluster, url, token, call } = await openControlWithManualClock(ONE_NODE);
   const node = cluster.nodeForSlot(0);
   await node.command('SET', 'key', 'value', 'PX', 2n ** 62n);
   const saved = await call('snapshot');

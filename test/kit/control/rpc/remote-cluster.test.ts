@@ -13,14 +13,14 @@ import {
   writeReport,
 } from '../../../../src/index.js';
 import { SLOW } from '../../../support/slow.js';
-import { failure, START_TIME, startStill } from '../../testkit/testkit.js';
+import { errorMatching, START_TIME, startWithManualClock } from '../../testkit/testkit.js';
 
 const key = keyForSlot(0);
 
 async function share(
   options: ClusterOptions = {},
 ): Promise<{ cluster: Cluster; shared: RemoteCluster; address: string }> {
-  const cluster = await startStill(options);
+  const cluster = await startWithManualClock(options);
   const { address } = await shareCluster(cluster);
   const shared = await connectCluster(address);
   onTestFinished(() => shared.close());
@@ -43,7 +43,7 @@ type LocalOfNode =
   | 'moveTo'
   | 'resumeNow'
   | 'ports'
-  | 'instance'
+  | 'backendNode'
   | 'process';
 
 describe('a remote cluster', () => {
@@ -107,7 +107,7 @@ describe('a remote cluster', () => {
     await shared.advanceTo(new Date(now + 1));
     expect(cluster.now()).toBe(now + 1);
     await expect(shared.advance('a while')).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', "got 'a while'"),
+      errorMatching('INVALID_ARGUMENT', "got 'a while'"),
     );
   });
 
@@ -151,16 +151,16 @@ describe('a remote cluster', () => {
     await shared.waitFor({ state: 'stopped', node: master });
     await expect(shared.waitFor('ok', { timeout: 0, what: 'nothing' })).resolves.toBe(0);
     await expect(shared.waitFor(() => false, { timeout: '1s', what: 'a wonder' })).rejects.toMatchObject(
-      failure(
+      errorMatching(
         'TIMEOUT',
         /^waitFor\(\): waited 1000 ms of virtual time for a wonder\nlast events \(seed 1\):\n(.*\n)*.*process stopped/,
       ),
     );
     await expect(shared.waitFor({ event: 'promoted', slot: 1 } as never)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'must have exactly one of role, state, slot, event'),
+      errorMatching('INVALID_ARGUMENT', 'must have exactly one of role, state, slot, event'),
     );
     await expect(shared.waitFor('well' as never)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', "got 'well'"),
+      errorMatching('INVALID_ARGUMENT', "got 'well'"),
     );
     // The condition is checked at every step of the clock.
     let asked = 0;
@@ -185,9 +185,11 @@ describe('a remote cluster', () => {
     expect(shared.nodeForSlot(0).connectionCount).toBeGreaterThan(0);
     redis.disconnect();
     await shared.when(() => shared.nodes.every(({ connectionCount }) => connectionCount === 0));
-    await expect(shared.when(async () => false, { timeout: 30 })).rejects.toMatchObject(failure('TIMEOUT'));
+    await expect(shared.when(async () => false, { timeout: 30 })).rejects.toMatchObject(
+      errorMatching('TIMEOUT'),
+    );
     await expect(shared.when(() => false, { timeoutMs: 30, what: 'a wonder' })).rejects.toMatchObject(
-      failure('TIMEOUT', 'waited 30 ms of real time for a wonder'),
+      errorMatching('TIMEOUT', 'waited 30 ms of real time for a wonder'),
     );
   });
 
@@ -341,20 +343,20 @@ describe('a remote cluster', () => {
     ],
   ])('refuses to send %s to the other process, with NOT_SERIALIZABLE', async (_what, use, message) => {
     const { shared } = await share({ masters: 1, replicas: 0 });
-    await expect(use(shared)).rejects.toMatchObject(failure('NOT_SERIALIZABLE', message));
+    await expect(use(shared)).rejects.toMatchObject(errorMatching('NOT_SERIALIZABLE', message));
   });
 
   it("rethrows the cluster's errors with their code and message", async () => {
     const { shared } = await share({ masters: 1, replicas: 0 });
     const [node] = shared.nodes as [RemoteNode];
     await expect(node.command('NO', 'SUCH')).rejects.toMatchObject(
-      failure('COMMAND_FAILED', "unknown command 'NO'"),
+      errorMatching('COMMAND_FAILED', "unknown command 'NO'"),
     );
     await expect(shared.inject({ error: 'X' }, { times: 0 })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'times'),
+      errorMatching('INVALID_ARGUMENT', 'times'),
     );
     await expect(shared.removeNode('nobody' as never)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'removeNode()'),
+      errorMatching('INVALID_ARGUMENT', 'removeNode()'),
     );
     expect(await node.command('SET', new Uint8Array([0x6b]), 12n)).toBe('OK');
     expect(await node.command('GET', 'k')).toBe('12');

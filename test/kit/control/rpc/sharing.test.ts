@@ -11,7 +11,7 @@ import {
   startServer,
 } from '../../../../src/index.js';
 import { SLOW } from '../../../support/slow.js';
-import { closed, failure, startStill } from '../../testkit/testkit.js';
+import { errorMatching, socketClosed, startWithManualClock } from '../../testkit/testkit.js';
 
 /** Returns the secret, which is the part of the address before the host. */
 function secretOf(address: string): string {
@@ -19,7 +19,7 @@ function secretOf(address: string): string {
 }
 
 async function share(count: number): Promise<RemoteCluster[]> {
-  const cluster = await startStill({ masters: 3, replicas: 0 });
+  const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
   const { address } = await shareCluster(cluster);
   return await Promise.all(
     Array.from({ length: count }, async (_, index) => {
@@ -53,13 +53,15 @@ describe('leases', () => {
     await one.advance(1);
     expect(await two.now()).toBe(await one.now());
     await expect(two.advance(1)).rejects.toMatchObject(
-      failure(
+      errorMatching(
         'IN_USE',
         'advance(): file 1 holds an exclusive lease on the shared cluster; wait for yours with exclusive()',
       ),
     );
-    await expect(two.nodes[0]!.command('PING')).rejects.toMatchObject(failure('IN_USE'));
-    await expect(one.exclusive()).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'already holds a lease'));
+    await expect(two.nodes[0]!.command('PING')).rejects.toMatchObject(errorMatching('IN_USE'));
+    await expect(one.exclusive()).rejects.toMatchObject(
+      errorMatching('INVALID_ARGUMENT', 'already holds a lease'),
+    );
     expect(order).toEqual([]);
     await turn.release();
     await two.advance(1, {}).catch(() => undefined);
@@ -94,13 +96,13 @@ describe('leases', () => {
     await using _turn = await two.exclusive();
     expect(await two.faults).toEqual([]);
     expect(String(await two.masters[0]!.command('CLUSTER', 'NODES'))).not.toContain('->-');
-    await expect(one.now()).rejects.toMatchObject(failure('STOPPED', 'this connection was closed'));
+    await expect(one.now()).rejects.toMatchObject(errorMatching('STOPPED', 'this connection was closed'));
   });
 });
 
 describe('a client that does not respond', () => {
   it('is pinged and waited for only once, and not in every advance()', SLOW, async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
     const socket = connect(Number(address.split(':').at(-1)), '127.0.0.1');
     onTestFinished(() => void socket.destroy());
@@ -120,7 +122,7 @@ describe('a client that does not respond', () => {
     socket.write('{"pong":1}\n');
     await cluster.when(() => {
       socket.write('{"pong":2}\n');
-      void cluster.parts.time.settle();
+      void cluster.kit.time.settle();
       return pings.length > 1;
     });
   });
@@ -145,30 +147,32 @@ describe('a connection that ends in the middle of a call', () => {
 
 describe('the control connection', () => {
   it('closes when the cluster stops', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
     const shared = await connectCluster(address);
-    const waiting = expect(shared.whenCommand('GET')).rejects.toMatchObject(failure('CONNECTION_LOST'));
+    const waiting = expect(shared.whenCommand('GET')).rejects.toMatchObject(errorMatching('CONNECTION_LOST'));
     await shared.refresh();
     await cluster.stop();
     await waiting;
     await expect(shared.now()).rejects.toMatchObject(
-      failure('CONNECTION_LOST', 'now(): the cluster was stopped'),
+      errorMatching('CONNECTION_LOST', 'now(): the cluster was stopped'),
     );
-    await expect(connectCluster(address)).rejects.toMatchObject(failure('CONNECTION_LOST', 'ECONNREFUSED'));
-    await expect(shareCluster(cluster)).rejects.toMatchObject(failure('STOPPED'));
+    await expect(connectCluster(address)).rejects.toMatchObject(
+      errorMatching('CONNECTION_LOST', 'ECONNREFUSED'),
+    );
+    await expect(shareCluster(cluster)).rejects.toMatchObject(errorMatching('STOPPED'));
   });
 
   it('leaves the cluster running when sharing ends', async () => {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const port = cluster.nodes[0]!.port;
     await expect(shareCluster(cluster, { port })).rejects.toMatchObject(
-      failure('PORT_IN_USE', `127.0.0.1:${port}`),
+      errorMatching('PORT_IN_USE', `127.0.0.1:${port}`),
     );
     await using sharing = await shareCluster(cluster);
     await using shared = await connectCluster(sharing.address);
     await sharing.close();
-    await expect(shared.now()).rejects.toMatchObject(failure('CONNECTION_LOST'));
+    await expect(shared.now()).rejects.toMatchObject(errorMatching('CONNECTION_LOST'));
     await cluster.advance(1);
     expect(await cluster.nodes[0]!.command('PING')).toBe('PONG');
   });
@@ -182,7 +186,7 @@ describe('the control connection', () => {
       (thrown: Error) => thrown,
     );
     expect(error).toMatchObject(
-      failure('CONNECTION_LOST', `127.0.0.1:${port}: the server there does not reply`),
+      errorMatching('CONNECTION_LOST', `127.0.0.1:${port}: the server there does not reply`),
     );
     expect((error as Error).message).not.toContain('abc');
   });
@@ -193,7 +197,7 @@ describe('the control connection', () => {
     [7, 'INVALID_ARGUMENT', 'got 7'],
   ])('connectCluster(%j) rejects a missing or invalid address', async (address, code, message) => {
     await expect(connectCluster(address as string)).rejects.toMatchObject(
-      failure(code as 'INVALID_ARGUMENT', message),
+      errorMatching(code as 'INVALID_ARGUMENT', message),
     );
   });
 });
@@ -201,11 +205,11 @@ describe('the control connection', () => {
 describe('the protocol', () => {
   /** Sends the lines, and collects the replies until `answers` of them have arrived. */
   async function talk(lines: readonly string[], answers: number): Promise<unknown[]> {
-    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
     const { address } = await shareCluster(cluster);
     const socket = connect(Number(address.split(':').at(-1)), '127.0.0.1');
     onTestFinished(() => void socket.destroy());
-    const ended = closed(socket);
+    const ended = socketClosed(socket);
     let text = '';
     const done = new Promise<void>((resolve) => {
       socket.on('data', (chunk: Buffer) => {
@@ -334,7 +338,9 @@ it('shares a standalone server, whose endpoint follows the primary', async () =>
 
 it('does not mistake a node of another cluster for one of its own', async () => {
   const connected = async () =>
-    await connectCluster((await shareCluster(await startStill({ masters: 2, replicas: 0 }))).address);
+    await connectCluster(
+      (await shareCluster(await startWithManualClock({ masters: 2, replicas: 0 }))).address,
+    );
   const [one, other] = [await connected(), await connected()];
-  await expect(one.isolate(other.nodes[0]!)).rejects.toMatchObject(failure('NO_SUCH_NODE'));
+  await expect(one.isolate(other.nodes[0]!)).rejects.toMatchObject(errorMatching('NO_SUCH_NODE'));
 });

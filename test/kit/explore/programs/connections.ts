@@ -1,10 +1,10 @@
 /** Programs that rely on their connection, or on what a node keeps for it. */
 import assert from 'node:assert/strict';
 import { sleep } from '../../virtual-time/helpers.js';
-import { retrying } from '../support.js';
-import { connect, type Program } from './program.js';
+import { withRetries } from '../support.js';
+import { type BuggyProgram, connect } from './program.js';
 
-export const CONNECTIONS: Program[] = [
+export const CONNECTION_PROGRAMS: BuggyProgram[] = [
   {
     name: 'EVALSHA without a fallback',
     cause: 'missing-script',
@@ -73,7 +73,7 @@ export const CONNECTIONS: Program[] = [
     async run(context, isCorrected) {
       const redis = await connect(context, { commandTimeout: 5000 });
       const save = () => redis.set('seen', 1);
-      await context.withFaults(() => (isCorrected ? retrying(save) : save()));
+      await context.withFaults(() => (isCorrected ? withRetries(save) : save()));
     },
   },
   {

@@ -1,5 +1,5 @@
-import { CONNECTIONS } from './connections.js';
-import { RACES } from './races.js';
-import { REPEATS } from './repeats.js';
+import { CONNECTION_PROGRAMS } from './connections.js';
+import { RACE_PROGRAMS } from './races.js';
+import { RETRY_PROGRAMS } from './repeats.js';
 
-export const PROGRAMS = [...REPEATS, ...RACES, ...CONNECTIONS];
+export const PROGRAMS = [...RETRY_PROGRAMS, ...RACE_PROGRAMS, ...CONNECTION_PROGRAMS];

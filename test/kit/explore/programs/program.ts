@@ -2,7 +2,7 @@
 import { Redis, type RedisOptions } from 'ioredis';
 import type { ExploreServerContext, FindingCause } from '../../../../src/index.js';
 
-export interface Program {
+export interface BuggyProgram {
   readonly name: string;
   readonly cause: FindingCause;
   /** The advice that the corrected version follows. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
 import { sleep } from '../../virtual-time/helpers.js';
-import { retrying } from '../support.js';
-import { connect, type Program } from './program.js';
+import { withRetries } from '../support.js';
+import { type BuggyProgram, connect } from './program.js';
 
 async function addTag(redis: Redis, tag: string, isCorrected: boolean) {
   if (isCorrected) await redis.sadd('tags', tag);
@@ -14,7 +14,7 @@ async function tagCount(redis: Redis, isCorrected: boolean) {
   return isCorrected ? await redis.scard('tags') : (await redis.get('tags'))?.length;
 }
 
-export const RACES: Program[] = [
+export const RACE_PROGRAMS: BuggyProgram[] = [
   {
     name: 'an update by two clients',
     cause: 'race',
@@ -91,7 +91,7 @@ export const RACES: Program[] = [
       await context.withFaults(() =>
         isCorrected
           ? redis.eval(swap, 1, 'seat', 'free', 'ada')
-          : retrying(() => redis.multi().set('seat', 'ada').exec()),
+          : withRetries(() => redis.multi().set('seat', 'ada').exec()),
       );
       assert.equal(await redis.get('seat'), 'grace');
     },
@@ -104,7 +104,7 @@ export const RACES: Program[] = [
       const redis = await connect(context);
       const remember = async (page: string) => {
         if (!isCorrected && (await redis.exists('pages'))) await redis.sadd('pages', page);
-        else await retrying(() => redis.multi().sadd('pages', page).expire('pages', 30).exec());
+        else await withRetries(() => redis.multi().sadd('pages', page).expire('pages', 30).exec());
       };
       await remember('home');
       await context.withFaults(() => remember('cart'));

@@ -1,13 +1,13 @@
 /** Programs that do not expect a command to be sent again. */
 import assert from 'node:assert/strict';
-import { retrying } from '../support.js';
-import { connect, type Program } from './program.js';
+import { withRetries } from '../support.js';
+import { type BuggyProgram, connect } from './program.js';
 
 const once = (body: string) => `if redis.call('SADD', KEYS[2], ARGV[1]) == 1 then ${body} end`;
 const ADD_FIVE = `redis.call('SET', KEYS[1], (redis.call('GET', KEYS[1]) or 0) + 5)`;
 const FIRST_DUE = `local id = redis.call('ZRANGE', KEYS[1], 0, 0)[1]`;
 
-export const REPEATS: Program[] = [
+export const RETRY_PROGRAMS: BuggyProgram[] = [
   {
     name: 'a counter',
     cause: 'ran-twice',
@@ -35,7 +35,7 @@ export const REPEATS: Program[] = [
         else transaction.rpush('log', 'paid');
         return transaction.exec();
       };
-      await context.withFaults(() => retrying(pay));
+      await context.withFaults(() => withRetries(pay));
       assert.equal(await redis.llen('log'), 1);
     },
   },

@@ -11,8 +11,8 @@ import {
 } from '../../../../src/index.js';
 import { freePorts } from '../../../support/ports.js';
 import { SLOW } from '../../../support/slow.js';
-import { failure, startStill } from '../../testkit/testkit.js';
-import { layoutOf, scattered, UNEVEN } from './layouts.js';
+import { errorMatching, startWithManualClock } from '../../testkit/testkit.js';
+import { layoutOf, scatteredLayout, UNEVEN_LAYOUT } from './layouts.js';
 
 describe('a cluster with a layout', () => {
   it.each<[string, ClusterOptions]>([
@@ -24,21 +24,21 @@ describe('a cluster with a layout', () => {
     ['Redis 6.2', { version: '6.2' }],
     ['Valkey 9.1', { version: 'valkey-9.1' }],
   ])('keeps the layout with %s, and returns to it at a reset', async (_, options) => {
-    const cluster = await startStill({ ...options, layout: UNEVEN });
-    expect(layoutOf(cluster)).toEqual(UNEVEN);
+    const cluster = await startWithManualClock({ ...options, layout: UNEVEN_LAYOUT });
+    expect(layoutOf(cluster)).toEqual(UNEVEN_LAYOUT);
     await cluster.advance('20s');
-    expect(layoutOf(cluster)).toEqual(UNEVEN);
+    expect(layoutOf(cluster)).toEqual(UNEVEN_LAYOUT);
 
     const { promoted } = await cluster.failover(cluster.nodeForSlot(0));
-    expect(promoted.slots).toEqual(UNEVEN[3]!.slots);
+    expect(promoted.slots).toEqual(UNEVEN_LAYOUT[3]!.slots);
     await cluster.reset();
     await cluster.advance('20s');
-    expect(layoutOf(cluster)).toEqual(UNEVEN);
+    expect(layoutOf(cluster)).toEqual(UNEVEN_LAYOUT);
     expect(cluster.nodeForSlot(0)).not.toBe(promoted);
   });
 
   it('serves a kept client through a crash and a reset', async () => {
-    const cluster = await startStill({ layout: UNEVEN, clock: 'flowing' });
+    const cluster = await startWithManualClock({ layout: UNEVEN_LAYOUT, clock: 'flowing' });
     const redis = new Cluster(cluster.seeds).on('error', () => undefined);
     onTestFinished(() => redis.disconnect());
     await redis.set(keyForSlot(5461), 'ada');
@@ -52,7 +52,10 @@ describe('a cluster with a layout', () => {
   });
 
   it('splits the slots evenly if no entry has any, and takes missing replicas from the option', async () => {
-    const cluster = await startStill({ layout: [{ replicas: 0 }, {}, { replicas: 1 }], replicas: 2 });
+    const cluster = await startWithManualClock({
+      layout: [{ replicas: 0 }, {}, { replicas: 1 }],
+      replicas: 2,
+    });
     expect(layoutOf(cluster)).toEqual([
       { slots: [[0, 5460]], replicas: 0 },
       { slots: [[5461, 10_922]], replicas: 2 },
@@ -62,22 +65,27 @@ describe('a cluster with a layout', () => {
 
   it('equals the default cluster of the same seed if all entries are empty', async () => {
     const idsOf = async (options: ClusterOptions) =>
-      (await startStill(options)).nodes.map(({ id, slots, master }) => [id, slots, master?.id]);
+      (await startWithManualClock(options)).nodes.map(({ id, slots, master }) => [id, slots, master?.id]);
     expect(await idsOf({ layout: [{}, {}, {}], replicas: 2 })).toEqual(
       await idsOf({ masters: 3, replicas: 2 }),
     );
   });
 
   it('takes the slots of running nodes, and ranges in any order', async () => {
-    const layout = layoutOf(await startStill({ layout: UNEVEN }));
+    const layout = layoutOf(await startWithManualClock({ layout: UNEVEN_LAYOUT }));
     const reversed = layout.map((shard) => ({ ...shard, slots: shard.slots.toReversed() }));
-    expect(layoutOf(await startStill({ layout: reversed }))).toEqual(UNEVEN);
+    expect(layoutOf(await startWithManualClock({ layout: reversed }))).toEqual(UNEVEN_LAYOUT);
   });
 
   it("numbers the replicas round by round, on consecutive ports and in the zones after their master's", async () => {
     const port = await freePorts(6);
     const layout = [{ replicas: 2 }, { replicas: 0 }, { replicas: 1 }];
-    const { nodes } = await startStill({ layout, port, version: 'valkey-9.1', zones: ['a', 'b', 'c'] });
+    const { nodes } = await startWithManualClock({
+      layout,
+      port,
+      version: 'valkey-9.1',
+      zones: ['a', 'b', 'c'],
+    });
     expect(
       nodes.map((node) => [node.port - port, node.master && nodes.indexOf(node.master), node.zone]),
     ).toEqual([
@@ -91,7 +99,7 @@ describe('a cluster with a layout', () => {
   });
 
   it('still lets a spare replica migrate to a master that has lost its replica', async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       layout: [{ replicas: 2 }, { replicas: 1 }, { replicas: 0 }],
       bus: 'tcp',
       nodeTimeout: '2s',
@@ -104,14 +112,14 @@ describe('a cluster with a layout', () => {
   });
 
   it('includes the layout in the line that says how to repeat the run', async () => {
-    const cluster = await startStill({ layout: [{ replicas: 1 }, { replicas: 0 }] });
+    const cluster = await startWithManualClock({ layout: [{ replicas: 1 }, { replicas: 0 }] });
     await expect(cluster.waitFor(() => false, { timeout: 1 })).rejects.toThrow(
       'layout: [{"replicas":1},{"replicas":0}]',
     );
   });
 
   it('prints 20 ranges of a master, and counts the others', async () => {
-    const cluster = await startStill({ layout: scattered(2, 41), replicas: 0 });
+    const cluster = await startWithManualClock({ layout: scatteredLayout(2, 41), replicas: 0 });
     const [many, twenty] = cluster.toJSON().nodes.map(({ slots }) => slots.split(' '));
     expect([many!.length, twenty!.length]).toEqual([21, 20]);
     expect(
@@ -133,7 +141,7 @@ describe('a wrong layout', () => {
       'no master in layout has the slots 100-199 16383, next to a range of layout[0]',
     ],
     ['no slots at all', [{ slots: [] }], 'no master in layout has the slots 0-16383. A cluster needs'],
-    ['many gaps', scattered(2, 1000).slice(1), 'and 480 more, next to a range of layout[0]'],
+    ['many gaps', scatteredLayout(2, 1000).slice(1), 'and 480 more, next to a range of layout[0]'],
     [
       'an overlap',
       [{ slots: [[0, 5000]] }, { slots: [[5000, 16_383]] }],
@@ -168,7 +176,7 @@ describe('a wrong layout', () => {
     ['too many nodes', [{ replicas: 1000 }, { replicas: 999 }], 'layout has 2001 nodes; the maximum is 2000'],
   ])('is refused for %s', async (_, layout, words) => {
     await expect(startCluster({ layout } as ClusterOptions)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', words),
+      errorMatching('INVALID_ARGUMENT', words),
     );
   });
 
@@ -197,7 +205,7 @@ describe('a wrong layout', () => {
       'layout needs a cluster',
     ],
   ])('is refused beside %s', async (_, start, words) => {
-    await expect(start()).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
+    await expect(start()).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', words));
   });
 });
 
@@ -205,9 +213,9 @@ describe('explore() with a layout', () => {
   it('tries every fault on shards with and without replicas', SLOW, async () => {
     const keys = [keyForSlot(0), keyForSlot(16_383)];
     const { coverage } = await explore(
-      { layout: UNEVEN, faults: 'all', virtualTime: true },
+      { layout: UNEVEN_LAYOUT, faults: 'all', virtualTime: true },
       async ({ cluster, withFaults, defer }) => {
-        expect(layoutOf(cluster)).toEqual(UNEVEN);
+        expect(layoutOf(cluster)).toEqual(UNEVEN_LAYOUT);
         const redis = new Cluster(cluster.seeds, { redisOptions: { socketTimeout: 5000 } }).on(
           'error',
           () => undefined,

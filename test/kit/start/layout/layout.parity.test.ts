@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { needs, redisCli, redisServer } from '../../../support/needs.js';
 import { everyServer } from '../../../support/newer-servers.js';
 import { startRealRedis } from '../../../support/real-redis.js';
-import { startFor, startStill } from '../../testkit/testkit.js';
-import { layoutOf, UNEVEN } from './layouts.js';
+import { startTestCluster, startWithManualClock } from '../../testkit/testkit.js';
+import { layoutOf, UNEVEN_LAYOUT } from './layouts.js';
 
 const PATIENT = { timeout: 60_000, interval: 200 };
 
@@ -71,7 +71,7 @@ it('copies a real cluster that redis-cli has scaled out', {
     '--cluster-yes',
   );
 
-  const ours = await startStill({ layout: await nodesOf(0) });
+  const ours = await startWithManualClock({ layout: await nodesOf(0) });
   expect(layoutOf(ours).map(({ slots, replicas }) => [slots.length, replicas])).toEqual([
     [3, 0],
     [1, 2],
@@ -89,12 +89,12 @@ for (const engine of everyServer())
     ...needs(engine),
     timeout: 120_000,
   }, async () => {
-    const cluster = await startFor({ layout: UNEVEN, engine: engine.path });
+    const cluster = await startTestCluster({ layout: UNEVEN_LAYOUT, engine: engine.path });
     // A replica migrates five seconds after it has seen an orphaned master.
     await cluster.runUntil(() => false, { timeout: '7s' });
-    expect(layoutOf(cluster)).toEqual(UNEVEN);
+    expect(layoutOf(cluster)).toEqual(UNEVEN_LAYOUT);
     await cluster.failover(cluster.nodeForSlot(0));
     await cluster.reset();
     await cluster.runUntil(() => false, { timeout: '7s' });
-    expect(layoutOf(cluster)).toEqual(UNEVEN);
+    expect(layoutOf(cluster)).toEqual(UNEVEN_LAYOUT);
   });

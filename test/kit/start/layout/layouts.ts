@@ -3,7 +3,7 @@ import type { Cluster, ShardLayout } from '../../../../src/index.js';
 import type { Random } from '../../../../src/server/time/random.js';
 
 /** Three masters after a scale-out to four, with uneven replicas and an empty master. */
-export const UNEVEN = [
+export const UNEVEN_LAYOUT = [
   { slots: [[1365, 5460]], replicas: 2 },
   { slots: [[6827, 10_922]], replicas: 1 },
   { slots: [[12_288, 16_383]], replicas: 0 },
@@ -53,7 +53,7 @@ export function randomLayout(random: Random): Required<ShardLayout>[] {
 }
 
 /** `count` ranges of equal length, which go to the masters in turn. */
-export function scattered(masters: number, count: number): { slots: number[][] }[] {
+export function scatteredLayout(masters: number, count: number): { slots: number[][] }[] {
   const layout = Array.from({ length: masters }, () => ({ slots: [] as number[][] }));
   const edge = (index: number): number => Math.floor((index * 16_384) / count);
   for (let index = 0; index < count; index++)

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { pick } from '../../../../src/kit/simulation/pick.js';
 import { Random } from '../../../../src/server/time/random.js';
 import { seeds } from '../../../support/seed.js';
-import { startStill } from '../../testkit/testkit.js';
+import { startWithManualClock } from '../../testkit/testkit.js';
 import { layoutOf, randomLayout, shardsOf } from './layouts.js';
 
 it.each(seeds(Number(process.env['LAYOUT_SEEDS'] ?? 12)))(
@@ -12,11 +12,11 @@ it.each(seeds(Number(process.env['LAYOUT_SEEDS'] ?? 12)))(
     const random = new Random(seed);
     const layout = randomLayout(random);
     const version = pick(['6.2', '7.2', '8.8', 'valkey-8.0', 'valkey-9.1'] as const, random);
-    const first = await startStill({ layout, seed, version });
+    const first = await startWithManualClock({ layout, seed, version });
     await first.advance('20s');
     expect(layoutOf(first)).toEqual(layout);
     const text = String(await pick(first.nodes, random).command('CLUSTER', 'NODES'));
-    const second = await startStill({ layout: text, seed: seed + 1 });
+    const second = await startWithManualClock({ layout: text, seed: seed + 1 });
     expect(shardsOf(second)).toEqual(shardsOf(first));
   },
 );

@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Cluster, keyForSlot, startCluster } from '../../../../src/index.js';
 import { perThread } from '../../../../src/runtime/thread.js';
-import { failure, startStill } from '../../testkit/testkit.js';
-import { layoutOf, UNEVEN } from './layouts.js';
+import { errorMatching, startWithManualClock } from '../../testkit/testkit.js';
+import { layoutOf, UNEVEN_LAYOUT } from './layouts.js';
 
 const idOf = (letter: string): string => letter.repeat(40);
 
@@ -48,7 +48,7 @@ async function followWarning(cluster: Cluster): Promise<void> {
 
 describe('the text of CLUSTER NODES', () => {
   it('gives the shards, slots and ids, ordered by the first slot, also after a reset', async () => {
-    const cluster = await startStill({ layout: TEXT, replicas: 3 });
+    const cluster = await startWithManualClock({ layout: TEXT, replicas: 3 });
     expect(shardsOf(cluster)).toEqual(SHARDS);
     await cluster.node(idOf('b')).kill();
     await cluster.waitFor('ok');
@@ -80,7 +80,7 @@ describe('the text of CLUSTER NODES', () => {
     ['as a quotation', LINES.map((one) => `> ${one}`).join('\n')],
     ['as a nodes.conf', `${TEXT}vars currentEpoch 9 lastVoteEpoch 0\n`],
   ])('is read %s', async (_, layout) => {
-    expect(shardsOf(await startStill({ layout }))).toEqual(SHARDS);
+    expect(shardsOf(await startWithManualClock({ layout }))).toEqual(SHARDS);
   });
 
   it.each([
@@ -99,7 +99,7 @@ describe('the text of CLUSTER NODES', () => {
     ],
     ['a censored report', '<ip>:<port>'],
   ])('accepts the address format of %s, and ignores the addresses', async (_, address) => {
-    const cluster = await startStill({ layout: TEXT.replaceAll('192.0.2.1:6379@16379', address) });
+    const cluster = await startWithManualClock({ layout: TEXT.replaceAll('192.0.2.1:6379@16379', address) });
     expect(shardsOf(cluster)).toEqual(SHARDS);
     const listed = String(await cluster.nodes[0]!.command('CLUSTER', 'NODES'))
       .trim()
@@ -112,10 +112,10 @@ describe('the text of CLUSTER NODES', () => {
   it.each(['6.2', '7.2', 'valkey-9.1'] as const)(
     'is read from the nodes.conf that %s saves',
     async (version) => {
-      const [node] = (await startStill({ layout: UNEVEN, version })).nodes;
+      const [node] = (await startWithManualClock({ layout: UNEVEN_LAYOUT, version })).nodes;
       await node!.command('CLUSTER', 'SAVECONFIG');
-      const copy = await startStill({ layout: String(node!.process.storage.read('nodes.conf')) });
-      expect(layoutOf(copy)).toEqual([3, 0, 1, 2, 4].map((index) => UNEVEN[index]));
+      const copy = await startWithManualClock({ layout: String(node!.process.storage.read('nodes.conf')) });
+      expect(layoutOf(copy)).toEqual([3, 0, 1, 2, 4].map((index) => UNEVEN_LAYOUT[index]));
     },
   );
 });
@@ -128,8 +128,8 @@ describe('the warning about differences from the text', () => {
       line('4 slave,noaddr 9', '', ':0@0'),
       line('5 slave,fail? f'),
     ).replace('4243-5999', `4243-5999 [100->-${idOf('c')}]`);
-    const cluster = await startStill({ layout });
-    await startStill({ layout });
+    const cluster = await startWithManualClock({ layout });
+    await startWithManualClock({ layout });
     expect(shardsOf(cluster)).toEqual(SHARDS.with(1, 'af5 100-4241 4243-5999'));
     expect(warnings.map((text) => text.replace(/(\w)\1{39}/g, '$1').split('\n'))).toEqual([
       [
@@ -147,14 +147,14 @@ describe('the warning about differences from the text', () => {
     const layout = withLines(line('2 slave 1'))
       .replace(/master - .* connected\n/, 'master,noaddr - 0 0 0 disconnected\n')
       .replace('myself,master', 'master,noaddr');
-    expect(shardsOf(await startStill({ layout }))).toEqual(SHARDS.with(3, '12'));
+    expect(shardsOf(await startWithManualClock({ layout }))).toEqual(SHARDS.with(3, '12'));
     expect(warnings).toEqual([
       expect.stringContaining(`Failed nodes start healthy: ${idOf('1')}, ${idOf('b')}.`),
     ]);
   });
 
   it('advises a kill() that fails the node again', async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       layout: TEXT.replace(`slave ${idOf('a')}`, `slave,fail ${idOf('a')}`),
     });
     await followWarning(cluster);
@@ -166,7 +166,7 @@ describe('the warning about differences from the text', () => {
     ['source', TEXT.replace('4243-5999', `4243-5999 [100->-${idOf('c')}]`)],
     ['target', TEXT.replace('12000-16383', `12000-16383 [100-<-${idOf('a')}]`)],
   ])('advises a migrateSlot() that opens the slot again, from the view of its %s', async (_, layout) => {
-    const cluster = await startStill({ layout });
+    const cluster = await startWithManualClock({ layout });
     const get = () => cluster.node(idOf('a')).command('GET', keyForSlot(100));
     expect(await get()).toBeNull();
     await followWarning(cluster);
@@ -174,7 +174,7 @@ describe('the warning about differences from the text', () => {
   });
 
   it.each(['9', 'a', 'd'])('advises no migration to node %s, which cannot take the slot', async (to) => {
-    await startStill({ layout: TEXT.replace('4243-5999', `4243-5999 [100->-${idOf(to)}]`) });
+    await startWithManualClock({ layout: TEXT.replace('4243-5999', `4243-5999 [100->-${idOf(to)}]`) });
     expect(warnings).toEqual([expect.stringContaining('- Open slots start closed: 100.\n')]);
   });
 
@@ -187,7 +187,7 @@ describe('the warning about differences from the text', () => {
   }
 
   it('lists a replica with nofailover, and advises a CONFIG SET that keeps it from being elected', async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       layout: NO_FAILOVER,
       config: { 'cluster-replica-no-failover': 'no' },
     });
@@ -203,13 +203,15 @@ describe('the warning about differences from the text', () => {
   it.each([{ 'cluster-replica-no-failover': 'yes' }, { 'Cluster-Slave-No-Failover': true }])(
     'does not list a replica with nofailover if config has %j',
     async (config) => {
-      expect(await roleAfterCrash(await startStill({ layout: NO_FAILOVER, config }))).toBe('replica');
+      expect(await roleAfterCrash(await startWithManualClock({ layout: NO_FAILOVER, config }))).toBe(
+        'replica',
+      );
       expect(warnings).toEqual([]);
     },
   );
 
   it('does not list a master with nofailover', async () => {
-    await startStill({ layout: TEXT.replace('myself,master', 'myself,master,nofailover') });
+    await startWithManualClock({ layout: TEXT.replace('myself,master', 'myself,master,nofailover') });
     expect(warnings).toEqual([]);
   });
 });
@@ -311,14 +313,17 @@ describe('a wrong text', () => {
       'layout has 2001 nodes; the maximum is 2000',
     ],
   ])('is refused for %s', async (_, layout, words) => {
-    await expect(startCluster({ layout })).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
+    await expect(startCluster({ layout })).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', words));
     expect(warnings).toEqual([]);
   });
 
   it.each(['SLOTS', 'SHARDS'])('names the right command for piped output of CLUSTER %s', async (command) => {
-    const reply = (await (await startStill()).nodes[0]!.command('CLUSTER', command)) as unknown[];
+    const reply = (await (await startWithManualClock()).nodes[0]!.command('CLUSTER', command)) as unknown[];
     await expect(startCluster({ layout: `${reply.flat(4).join('\n')}\n` })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', /^(?!.*damaged).*Pass the text that "redis-cli cluster nodes" prints/s),
+      errorMatching(
+        'INVALID_ARGUMENT',
+        /^(?!.*damaged).*Pass the text that "redis-cli cluster nodes" prints/s,
+      ),
     );
   });
 });
@@ -327,23 +332,25 @@ it('a text with a range for every slot is accepted', async () => {
   const slotsOf = (parity: number) =>
     Array.from({ length: 8192 }, (_, index) => 2 * index + parity).join(' ');
   const layout = [line('a master -', slotsOf(0)), line('b master -', slotsOf(1))].join('\n');
-  expect((await startStill({ layout })).masters.map(({ slots }) => slots.length)).toEqual([8192, 8192]);
+  expect((await startWithManualClock({ layout })).masters.map(({ slots }) => slots.length)).toEqual([
+    8192, 8192,
+  ]);
 });
 
 describe('a nodes.conf in the option files', () => {
   const own = `${line('a myself,master -', '0-16383', '127.0.0.1:0@0')}\nvars currentEpoch 7 lastVoteEpoch 0\n`;
 
   it('gets a warning, until its text is the layout', async () => {
-    expect((await startStill({ files: { 'nodes.conf': own } })).masters).toHaveLength(3);
+    expect((await startWithManualClock({ files: { 'nodes.conf': own } })).masters).toHaveLength(3);
     expect(warnings.splice(0)).toEqual([
       expect.stringMatching(/^No node reads 'nodes.conf'.* the option layout\.$/),
     ]);
-    expect(shardsOf(await startStill({ layout: own }))).toEqual(['a 0-16383']);
+    expect(shardsOf(await startWithManualClock({ layout: own }))).toEqual(['a 0-16383']);
     expect(warnings).toEqual([]);
   });
 
   it('is read without a warning if the cluster is not formed', async () => {
-    const cluster = await startStill({
+    const cluster = await startWithManualClock({
       masters: 1,
       replicas: 0,
       formed: false,

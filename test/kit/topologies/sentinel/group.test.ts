@@ -6,7 +6,7 @@ import {
   startSentinel,
   type TestNode,
 } from '../../../../src/index.js';
-import { behavesAsGroup } from './on-every-backend.js';
+import { defineGroupTests } from './on-every-backend.js';
 
 const start = (options: SentinelOptions = {}) => startSentinel({ clock: 'manual', seed: 1, ...options });
 
@@ -62,7 +62,7 @@ describe('startSentinel()', () => {
 });
 
 describe('a Sentinel group of built-in nodes', () =>
-  behavesAsGroup({ clock: 'manual', seed: 1, downAfter: '2s' }));
+  defineGroupTests({ clock: 'manual', seed: 1, downAfter: '2s' }));
 
 describe('a Sentinel failover', () => {
   it('replaces a killed primary after downAfter, and converts it to a replica when it restarts', async () => {

@@ -31,7 +31,7 @@ const published = ({ events }: SentinelGroup, node?: TestNode): string[] =>
     event.kind === 'sentinel' && name === (node?.name ?? name) ? `${event.event} ${event.text}` : [],
   );
 
-export function behavesAsGroup(backend: SentinelOptions): void {
+export function defineGroupTests(backend: SentinelOptions): void {
   const start = (options: SentinelOptions = {}) => startSentinel({ ...backend, ...options });
 
   it('serves clients, ages and restores data, and keeps them connected in a reset()', async ({ expect }) => {

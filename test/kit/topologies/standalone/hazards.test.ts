@@ -4,8 +4,8 @@ import { describe, it } from 'vitest';
 import { expect } from '../../../../src/hooks/vitest.js';
 import { REDIS_VERSIONS } from '../../../../src/index.js';
 import { SLOW } from '../../../support/slow.js';
-import { failure, startStill } from '../../testkit/testkit.js';
-import { clientOf, serverFor } from './standalone.js';
+import { errorMatching, startWithManualClock } from '../../testkit/testkit.js';
+import { clientOf, startTestServer } from './standalone.js';
 
 /** @returns the errors, including those inside the reply of EXEC. */
 async function send(redis: Redis, commands: readonly string[][]): Promise<string[]> {
@@ -45,7 +45,7 @@ describe('clusterHazards()', () => {
     ['SCRIPT LOAD return~1', 'single-node SCRIPT LOAD', 'NOSCRIPT'],
     ['PSUBSCRIBE __keyevent@0__:*', 'single-node PSUBSCRIBE', 'every master'],
   ])('reports %s as %s', async (text, entry, remedy) => {
-    const server = await serverFor({ hazards: true });
+    const server = await startTestServer({ hazards: true });
     expect(await send(clientOf(server), parse(text))).toEqual([]);
     const found = server.clusterHazards().map((one) => [`${one.kind} ${one.command}`, one.count, one.remedy]);
     expect(found).toEqual([[entry, 1, expect.stringContaining(remedy)]]);
@@ -58,13 +58,13 @@ describe('clusterHazards()', () => {
     "EVAL redis.call('get','{q}:job') 1 {q}:id",
     'SORT {u}list BY {u}weight:* GET #',
   ])('reports no hazard for %s', async (text) => {
-    const server = await serverFor({ hazards: true, version: '8.6' });
+    const server = await startTestServer({ hazards: true, version: '8.6' });
     expect(await send(clientOf(server), parse(text))).toEqual([]);
     expect(server).toBeClusterSafe();
   });
 
   it('reports a per-node command such as KEYS only until every master has received it', async () => {
-    const cluster = await startStill({ hazards: true, replicas: 0 });
+    const cluster = await startWithManualClock({ hazards: true, replicas: 0 });
     const [first, ...others] = cluster.masters.map((node) => clientOf(node));
     await first?.keys('*');
     expect(cluster.clusterHazards()).toMatchObject([{ kind: 'single-node', count: 1, keys: ['*'] }]);
@@ -77,7 +77,7 @@ describe('clusterHazards()', () => {
   });
 
   it('does not expect a command to reach a stopped master', async () => {
-    const cluster = await startStill({ hazards: true, replicas: 0, nodeTimeout: '1s' });
+    const cluster = await startWithManualClock({ hazards: true, replicas: 0, nodeTimeout: '1s' });
     await cluster.nodeForSlot(0).kill();
     await cluster.advance('5s');
     for (const node of cluster.masters) await clientOf(node).keys('*');
@@ -85,7 +85,7 @@ describe('clusterHazards()', () => {
   });
 
   it('lists a pipeline over several slots as advice, which does not fail the matcher', async () => {
-    const server = await serverFor({ hazards: true });
+    const server = await startTestServer({ hazards: true });
     const redis = clientOf(server);
     for (const key of 'abc') await redis.set(key, 1);
     await redis.pipeline().set('{u}a', 1).set('{u}b', 2).exec();
@@ -99,7 +99,7 @@ describe('clusterHazards()', () => {
   });
 
   it('finds a hot slot, keeps few and short examples, and forgets at reset()', async () => {
-    const server = await serverFor({ hazards: true });
+    const server = await startTestServer({ hazards: true });
     const redis = clientOf(server);
     const many = (count: number, prefix: string) =>
       Array.from({ length: count }, (_, n) => ['GET', `${prefix}${n}`.padEnd(300, '.')]);
@@ -119,15 +119,15 @@ describe('clusterHazards()', () => {
   });
 
   it('needs the option hazards', async () => {
-    const server = await serverFor();
+    const server = await startTestServer();
     expect(() => expect(server).toBeClusterSafe()).toThrow(
-      expect.objectContaining(failure('INVALID_ARGUMENT', 'hazards: true')),
+      expect.objectContaining(errorMatching('INVALID_ARGUMENT', 'hazards: true')),
     );
   });
 });
 
 it('toBeClusterSafe() prints the hazards that are not accepted, with control characters escaped', async () => {
-  const server = await serverFor({ hazards: true });
+  const server = await startTestServer({ hazards: true });
   await send(clientOf(server), parse('MGET a b\x1b; FLUSHDB'));
   expect(() => expect(server).toBeClusterSafe({ accept: ['single-node'] })).toThrow(
     /cross-slot +MGET +1 +a, b\\x1b\n.*$/,
@@ -169,12 +169,12 @@ describe('on random traffic', SLOW, () => {
     'cross-slot and database are reported exactly where a one-node cluster of %s refuses',
     async (version) => {
       const config = version.startsWith('valkey-9') ? { 'cluster-databases': 2 } : {};
-      const server = await serverFor({ hazards: true, version, config });
-      const cluster = await startStill({ masters: 1, replicas: 0, version, config });
+      const server = await startTestServer({ hazards: true, version, config });
+      const cluster = await startWithManualClock({ masters: 1, replicas: 0, version, config });
       const [plain, clustered] = [clientOf(server), clientOf(cluster.nodes[0]!)];
       const outcomes = new Set<string>();
       const agrees = fc.asyncProperty(request, async (commands) => {
-        server.parts.clients.reset();
+        server.kit.clients.reset();
         const [own, errors] = await Promise.all([send(plain, commands), send(clustered, commands)]);
         // A transaction with a malformed command runs nowhere.
         fc.pre(!own.some((error) => error.startsWith('EXECABORT')));

@@ -1,10 +1,10 @@
 /** What a standalone server does on built-in nodes and on real servers alike. */
 import { expect, it } from 'vitest';
 import type { ServerOptions } from '../../../../src/index.js';
-import { clientOf, serverFor } from './standalone.js';
+import { clientOf, startTestServer } from './standalone.js';
 
-export function behavesAsServer(backend: () => ServerOptions): void {
-  const start = (options: ServerOptions = {}) => serverFor({ ...backend(), ...options });
+export function defineServerTests(backend: () => ServerOptions): void {
+  const start = (options: ServerOptions = {}) => startTestServer({ ...backend(), ...options });
 
   it('serves any keys and databases, and expires them by advance()', async () => {
     const server = await start({ hazards: true });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { serverFor } from './standalone.js';
+import { startTestServer } from './standalone.js';
 
 describe.each([false, true])('a master that CONFIG REWRITE has saved (ownAddresses: %s)', (ownAddresses) => {
   /** The last of three nodes replicates the node at `index` by name. */
   async function following(index: number) {
-    const server = await serverFor({ replicas: 2, ownAddresses });
+    const server = await startTestServer({ replicas: 2, ownAddresses });
     const replica = server.nodes[2]!;
     server.pointHostname('master.test', server.nodes[index]!);
     await replica.command('REPLICAOF', 'master.test', 6379);

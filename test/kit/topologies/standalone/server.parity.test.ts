@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../../../src/index.js';
 import { needs, redisServer } from '../../../support/needs.js';
-import { behavesAsServer } from './on-every-backend.js';
+import { defineServerTests } from './on-every-backend.js';
 
 const engine = redisServer();
 
@@ -13,5 +13,5 @@ describe('pointHostname() on an engine', needs(engine), () => {
 });
 
 describe('startServer() on an engine', needs(engine), () =>
-  behavesAsServer(() => ({ engine: engine.path, clock: 'flowing' })),
+  defineServerTests(() => ({ engine: engine.path, clock: 'flowing' })),
 );

@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import { REDIS_VERSIONS, type Server, startServer } from '../../../../src/index.js';
 import { freePorts } from '../../../support/ports.js';
-import { failure, isListening, takePort } from '../../testkit/testkit.js';
-import { behavesAsServer } from './on-every-backend.js';
-import { clientOf, serverFor } from './standalone.js';
+import { errorMatching, isListening, occupyPort } from '../../testkit/testkit.js';
+import { defineServerTests } from './on-every-backend.js';
+import { clientOf, startTestServer } from './standalone.js';
 
 describe('startServer()', () => {
-  behavesAsServer(() => ({}));
+  defineServerTests(() => ({}));
 
   it('has a replica that tries again every second while its primary is at maxclients', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     const redis = clientOf(server.primary);
     await redis.config('SET', 'maxclients', 1);
     await redis.call('CLIENT', 'KILL', 'TYPE', 'slave');
@@ -26,7 +26,7 @@ describe('startServer()', () => {
   });
 
   it('does not list a SHUTDOWN in INFO commandstats while it waits for a replica', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     server.replicas[0]?.blackhole();
     await server.primary.command('SET', 'cart', 'book');
     const arrived = server.whenCommand('SHUTDOWN');
@@ -41,7 +41,7 @@ describe('startServer()', () => {
     expectTypeOf<
       Extract<keyof Server, 'seeds' | 'migrateSlot' | 'nodeForKey' | 'dropMessages'>
     >().toBeNever();
-    expect(await serverFor()).not.toHaveProperty('migrateSlot');
+    expect(await startTestServer()).not.toHaveProperty('migrateSlot');
   });
 
   it.each([
@@ -52,22 +52,22 @@ describe('startServer()', () => {
     3,
   ])('refuses %j with an error that names startServer()', async (options) => {
     await expect(startServer(options as never)).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', /^startServer\(\): (?!startCluster)/),
+      errorMatching('INVALID_ARGUMENT', /^startServer\(\): (?!startCluster)/),
     );
   });
 
   it('gives the wanted port to the endpoint, and releases all ports', async () => {
     const port = await freePorts(3);
-    const server = await serverFor({ port, replicas: 1 });
+    const server = await startTestServer({ port, replicas: 1 });
     expect([server, ...server.nodes].map((one) => one.port - port)).toEqual([0, 1, 2]);
     await server.stop();
-    await takePort(port);
-    await expect(startServer({ port, replicas: 1 })).rejects.toMatchObject(failure('PORT_IN_USE'));
+    await occupyPort(port);
+    await expect(startServer({ port, replicas: 1 })).rejects.toMatchObject(errorMatching('PORT_IN_USE'));
     expect(await isListening(port + 1)).toBe(false);
   });
 
   it('can be blackholed without replicas', async () => {
-    const server = await serverFor();
+    const server = await startTestServer();
     const redis = clientOf(server);
     await redis.ping();
     const hole = server.primary.blackhole();
@@ -79,14 +79,14 @@ describe('startServer()', () => {
   });
 
   it('answers what was sent before stop()', async () => {
-    const server = await serverFor();
+    const server = await startTestServer();
     const flushed = clientOf(server);
     await flushed.ping();
     expect(await Promise.all([flushed.flushall(), server.stop()])).toEqual(['OK', undefined]);
   });
 
   it('synchronizes replicas at reset() without moving the clock by seconds', async () => {
-    const server = await serverFor({ replicas: 2 });
+    const server = await startTestServer({ replicas: 2 });
     await server.failover();
     const before = server.now();
     await server.reset();
@@ -96,7 +96,7 @@ describe('startServer()', () => {
   });
 
   it.each([0, 2])('skips an idle year with %i replicas', async (replicas) => {
-    const server = await serverFor({ replicas });
+    const server = await startTestServer({ replicas });
     await server.primary.command('SET', 'a', 1, 'EX', 366 * 86_400);
     await server.advance('365d');
     expect([await server.nodes.at(-1)?.command('TTL', 'a'), server.problem('ok')]).toEqual([86_400, null]);
@@ -105,14 +105,14 @@ describe('startServer()', () => {
   it('writes a report when a wait times out', async () => {
     const report = mkdtempSync(join(tmpdir(), 'server-report-'));
     onTestFinished(() => rmSync(report, { recursive: true }));
-    const server = await serverFor({ replicas: 1, report });
+    const server = await startTestServer({ replicas: 1, report });
     await server.primary.kill();
     const message = await server.waitFor('ok', { timeout: '1s' }).then(String, String);
     expect(readFileSync(message.split('\nreport: ')[1]!, 'utf8')).toContain('no automatic failover');
   });
 
   it('holds the replication stream when a filter names no scope', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     expect(() => server.holdMessages({ type: 'PING' })).toThrow('no cluster bus');
     server.holdMessages();
     await server.primary.command('SET', 'a', 1);
@@ -123,7 +123,7 @@ describe('startServer()', () => {
 });
 
 it('lets ioredis disconnect and reconnect through the Connector', async () => {
-  const server = await serverFor();
+  const server = await startTestServer();
   const redis = clientOf(server, { Connector: server.Connector, retryStrategy: () => 1 });
   const id = await redis.client('ID');
   redis.disconnect(true);
@@ -133,7 +133,7 @@ it('lets ioredis disconnect and reconnect through the Connector', async () => {
 
 describe('server.failover()', () => {
   it.each(REDIS_VERSIONS)('waits for a lagging replica on %s', async (version) => {
-    const server = await serverFor({ replicas: 1, version });
+    const server = await startTestServer({ replicas: 1, version });
     server.replicas[0]?.lag('2s');
     await server.primary.command('SET', 'a', 1);
     expect((await server.failover()).ms).toBeGreaterThanOrEqual(2000);
@@ -142,15 +142,15 @@ describe('server.failover()', () => {
   });
 
   it('leaves the primary writable when the replica never catches up', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     server.replicas[0]?.pauseReplication();
     await server.primary.command('SET', 'a', 1);
-    await expect(server.failover()).rejects.toMatchObject(failure('TIMEOUT', 'catch up'));
+    await expect(server.failover()).rejects.toMatchObject(errorMatching('TIMEOUT', 'catch up'));
     expect(await clientOf(server).incr('a')).toBe(2);
   });
 
   it('is needed after a kill, and loses what was not replicated', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     server.replicas[0]?.pauseReplication();
     await server.primary.command('SET', 'a', 1);
     await server.primary.kill();
@@ -161,7 +161,7 @@ describe('server.failover()', () => {
   });
 
   it('demotes a partitioned primary when the partition heals', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     const { demoted, partition } = await server.failover({ mode: 'force', oldMaster: 'partitioned' });
     expect(await demoted.command('SET', 'a', 1)).toBe('OK');
     partition?.heal();
@@ -171,7 +171,7 @@ describe('server.failover()', () => {
   });
 
   it('demotes a paused primary when it resumes', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     server.primary.pause();
     const { demoted, promoted } = await server.failover();
     demoted.resume();
@@ -180,7 +180,7 @@ describe('server.failover()', () => {
   });
 
   it('runs overlapping calls in turn', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     server.replicas[0]?.lag('2s');
     await server.primary.command('SET', 'a', 1);
     const [first, second] = await Promise.all([server.failover(), server.failover()]);
@@ -188,7 +188,7 @@ describe('server.failover()', () => {
   });
 
   it('keeps the new roles after a restart, although CONFIG REWRITE has saved the old ones', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     await server.replicas[0]?.command('CONFIG', 'REWRITE');
     const { promoted } = await server.failover();
     await promoted.restart();
@@ -196,14 +196,14 @@ describe('server.failover()', () => {
   });
 
   it('is not needed after the command FAILOVER', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     await server.primary.command('FAILOVER');
     await server.advance('2s');
     expect(server.primary).toBe(server.nodes[1]);
   });
 
   it('keeps the roles of the command FAILOVER when the new primary restarts', async () => {
-    const server = await serverFor({ replicas: 1 });
+    const server = await startTestServer({ replicas: 1 });
     await server.primary.command('FAILOVER');
     await server.advance('2s');
     await server.nodes[1]?.restart();
@@ -211,9 +211,9 @@ describe('server.failover()', () => {
   });
 
   it('is refused before the crash when there is no replica', async () => {
-    const server = await serverFor();
+    const server = await startTestServer();
     await expect(server.failover({ mode: 'crash' })).rejects.toMatchObject(
-      failure('INVALID_ARGUMENT', 'replicas: 1'),
+      errorMatching('INVALID_ARGUMENT', 'replicas: 1'),
     );
     expect(server.primary.state).toBe('running');
   });

@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { onTestFinished } from 'vitest';
 import { type Server, type ServerOptions, startServer } from '../../../../src/index.js';
 
-export async function serverFor(options: ServerOptions = {}): Promise<Server> {
+export async function startTestServer(options: ServerOptions = {}): Promise<Server> {
   const server = await startServer({ clock: 'manual', seed: 1, ...options });
   onTestFinished(() => server.stop());
   return server;

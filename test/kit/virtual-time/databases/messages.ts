@@ -10,13 +10,13 @@ export const POSTGRES_STARTUP = Buffer.concat([int32(16), int32(3 << 16), Buffer
 export const POSTGRES_SSL_REQUEST = Buffer.concat([int32(8), int32(80_877_103)]);
 
 /** One message for each letter of `types`. */
-export function postgres(types: string, body = ''): Buffer {
+export function postgresMessages(types: string, body = ''): Buffer {
   return Buffer.concat(
     [...types].flatMap((type) => [Buffer.from(type), int32(4 + body.length), Buffer.from(body)]),
   );
 }
 
-export function mysql(sequence: number, ...payloads: readonly (readonly number[] | Buffer)[]): Buffer {
+export function mysqlPackets(sequence: number, ...payloads: readonly (readonly number[] | Buffer)[]): Buffer {
   const packets = payloads.flatMap((payload, index) => {
     const header = Buffer.of(0, 0, 0, sequence + index);
     header.writeUIntLE(payload.length, 0, 3);
@@ -25,7 +25,7 @@ export function mysql(sequence: number, ...payloads: readonly (readonly number[]
   return Buffer.concat(packets);
 }
 
-export function mongodb(flags = 0, body = '', opCode = 2013): Buffer {
+export function mongoDbMessage(flags = 0, body = '', opCode = 2013): Buffer {
   const fields = [20 + body.length, 1, 0, opCode, flags].map((field) => int32(field).reverse());
   return Buffer.concat([...fields, Buffer.from(body)]);
 }

@@ -7,9 +7,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { OutsidePeers } from '../../../../src/index.js';
 import { realNowMs, startRealTimer } from '../../../../src/runtime/natives.js';
 import { needs, posix } from '../../../support/needs.js';
-import { client, listening, PATIENT, server, sleep } from '../helpers.js';
-import { ask, databaseServer, pausingDatabase, session } from './fake-database.js';
-import { postgres } from './messages.js';
+import { client, LONG_MAX_HOLD, listenOnFreePort, server, sleep } from '../helpers.js';
+import { databaseServer, openDatabaseSession, pausingDatabase, sendRequest } from './fake-database.js';
+import { postgresMessages } from './messages.js';
 
 const DAY_MS = 86_400_000;
 
@@ -19,7 +19,7 @@ async function inside<Result>(
 ) {
   const port = await pausingDatabase();
   return (await server()).inVirtualTime(() => action(port), {
-    ...PATIENT,
+    ...LONG_MAX_HOLD,
     outsidePeers,
     timeout: 10 * DAY_MS,
   });
@@ -40,9 +40,9 @@ const race = (work: Promise<unknown>) =>
 describe("outsidePeers: 'databases'", () => {
   it('waits for a reply that pauses, and jumps while the connection is idle', () =>
     inside(async (port) => {
-      const socket = await session(port);
+      const socket = await openDatabaseSession(port);
       await sleep(DAY_MS);
-      expect(await race(ask(socket, postgres('Q', 'SELECT 1')))).toBe('answered');
+      expect(await race(sendRequest(socket, postgresMessages('Q', 'SELECT 1')))).toBe('answered');
       await sleep(DAY_MS);
     }));
 
@@ -51,33 +51,33 @@ describe("outsidePeers: 'databases'", () => {
     const listener = databaseServer().listen(path);
     onTestFinished(() => void listener.close());
     await inside(async () => {
-      expect(await race(session(path, 'SELECT 1'))).toBe('answered');
+      expect(await race(openDatabaseSession(path, 'SELECT 1'))).toBe('answered');
       await sleep(DAY_MS);
     });
   });
 
   it('jumps again once the sessions with an idle timeout have closed, unless ALTER ROLE has stored that timeout', () =>
     inside(async (port) => {
-      await once((await session(port, 'SET idle_session_timeout = 500')).destroy(), 'close');
-      const next = await session(port);
+      await once((await openDatabaseSession(port, 'SET idle_session_timeout = 500')).destroy(), 'close');
+      const next = await openDatabaseSession(port);
       await sleep(DAY_MS);
-      await ask(next, postgres('Q', 'ALTER ROLE app SET idle_session_timeout = 500'));
+      await sendRequest(next, postgresMessages('Q', 'ALTER ROLE app SET idle_session_timeout = 500'));
       await once(next.destroy(), 'close');
-      await session(port);
+      await openDatabaseSession(port);
       await expectRealSpeed();
     }));
 
   it('runs at real speed after a client has given up a write', () =>
     inside(async (port) => {
-      const socket = await session(port);
-      socket.write(postgres('Q', 'INSERT INTO orders VALUES (1)'));
+      const socket = await openDatabaseSession(port);
+      socket.write(postgresMessages('Q', 'INSERT INTO orders VALUES (1)'));
       socket.destroy();
       await expectRealSpeed();
     }));
 
   it('gives the database time to free the locks of a destroyed connection', () =>
     inside(async (port) => {
-      (await session(port, 'SELECT pg_advisory_lock(1)')).destroy();
+      (await openDatabaseSession(port, 'SELECT pg_advisory_lock(1)')).destroy();
       await expectRealSpeed();
       await sleep(DAY_MS);
     }));
@@ -85,16 +85,16 @@ describe("outsidePeers: 'databases'", () => {
   it('runs at real speed beside another protocol', () =>
     inside(async (port) => {
       const socket = connect(port, '127.0.0.1');
-      await ask(socket, Buffer.from('hello'));
+      await sendRequest(socket, Buffer.from('hello'));
       await expectRealSpeed();
       socket.destroy();
     }));
 
   it('runs at real speed after KILL until the connections of that moment have closed', () =>
     inside(async (port) => {
-      const victim = await session(port);
-      (await session(port, 'KILL 1')).destroy();
-      await session(port);
+      const victim = await openDatabaseSession(port);
+      (await openDatabaseSession(port, 'KILL 1')).destroy();
+      await openDatabaseSession(port);
       await expectRealSpeed();
       victim.destroy();
       await sleep(DAY_MS);
@@ -104,7 +104,7 @@ describe("outsidePeers: 'databases'", () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     await inside(async (port) => {
       await sleep(DAY_MS);
-      (await session(port, 'SELECT 1 WHERE a < now()')).destroy();
+      (await openDatabaseSession(port, 'SELECT 1 WHERE a < now()')).destroy();
       await expectRealSpeed();
     });
     expect(warn).toHaveBeenCalledWith(
@@ -112,16 +112,16 @@ describe("outsidePeers: 'databases'", () => {
       'RedisTestClusterWarning',
     );
     await inside(async (port) => {
-      await session(port);
+      await openDatabaseSession(port);
       await sleep(DAY_MS);
     });
   });
 
   it('names the database in the report of a timeout', async () => {
     const port = await pausingDatabase();
-    const hangs = async () => once(await session(port, 'LISTEN jobs'), 'never');
+    const hangs = async () => once(await openDatabaseSession(port, 'LISTEN jobs'), 'never');
     const run = (await server()).inVirtualTime(hangs, {
-      ...PATIENT,
+      ...LONG_MAX_HOLD,
       outsidePeers: 'databases',
       timeout: 500,
     });
@@ -132,7 +132,10 @@ describe("outsidePeers: 'databases'", () => {
 describe('the other values of outsidePeers', () => {
   it('keeps real speed beside an idle database by default', async () => {
     const port = await pausingDatabase();
-    await (await server()).inVirtualTime(() => session(port).then(expectRealSpeed), PATIENT);
+    await (await server()).inVirtualTime(
+      () => openDatabaseSession(port).then(expectRealSpeed),
+      LONG_MAX_HOLD,
+    );
   });
 
   it("neither jumps nor stops with 'always-real-time'", async () => {
@@ -143,7 +146,7 @@ describe('the other values of outsidePeers', () => {
         const [realMs, virtualMs] = [Math.floor(realNowMs()), Date.now()];
         expect(virtualMs).toBeGreaterThanOrEqual(realMs);
       },
-      { ...PATIENT, outsidePeers: 'always-real-time' },
+      { ...LONG_MAX_HOLD, outsidePeers: 'always-real-time' },
     );
   });
 
@@ -158,7 +161,7 @@ describe('the other values of outsidePeers', () => {
         for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
         expect(onReply).toHaveBeenCalled();
       },
-      { ...PATIENT, outsidePeers: 'always-real-time' },
+      { ...LONG_MAX_HOLD, outsidePeers: 'always-real-time' },
     );
   });
 
@@ -172,12 +175,12 @@ describe('the other values of outsidePeers', () => {
         socket.destroy();
         expect(connecting).toBe(false);
       },
-      { ...PATIENT, outsidePeers: 'always-real-time' },
+      { ...LONG_MAX_HOLD, outsidePeers: 'always-real-time' },
     );
   });
 
   it("waits with 'replies-only' for a request that the handler of a reply sends from outside", async () => {
-    const port = await listening(
+    const port = await listenOnFreePort(
       createServer((peer) => peer.on('data', () => setTimeout(() => peer.write('r'), 10))),
     );
     const socket = connect(port, '127.0.0.1');
@@ -186,8 +189,8 @@ describe('the other values of outsidePeers', () => {
     let replies = 0;
     socket.on('data', () => (++replies < 3 ? socket.write('q') : socket.emit('done')));
     const action = () => socket.write('q') && race(once(socket, 'done'));
-    expect(await (await server()).inVirtualTime(action, { ...PATIENT, outsidePeers: 'replies-only' })).toBe(
-      'answered',
-    );
+    expect(
+      await (await server()).inVirtualTime(action, { ...LONG_MAX_HOLD, outsidePeers: 'replies-only' }),
+    ).toBe('answered');
   });
 });

@@ -2,8 +2,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SLOW } from '../../../support/slow.js';
 import { client, server } from '../helpers.js';
-import { ask, pausingDatabase, session } from './fake-database.js';
-import { postgres } from './messages.js';
+import { openDatabaseSession, pausingDatabase, sendRequest } from './fake-database.js';
+import { postgresMessages } from './messages.js';
 
 it('warns of a loop that queries a database until a key expires', SLOW, async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
@@ -11,10 +11,10 @@ it('warns of a loop that queries a database until a key expires', SLOW, async ()
   const [port, redis] = [await pausingDatabase(), await server()];
   await redis.inVirtualTime(
     async () => {
-      const [app, socket] = [client(redis), await session(port)];
+      const [app, socket] = [client(redis), await openDatabaseSession(port)];
       await app.set('lock', 1, 'EX', 20);
       while (warn.mock.calls.length === 0 && (await app.exists('lock')))
-        await ask(socket, postgres('Q', 'SELECT 1'));
+        await sendRequest(socket, postgresMessages('Q', 'SELECT 1'));
     },
     { outsidePeers: 'databases' },
   );

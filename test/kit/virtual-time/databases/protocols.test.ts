@@ -1,17 +1,26 @@
 import fc from 'fast-check';
 import { BSON } from 'mongodb';
 import { describe, expect, it } from 'vitest';
-import { Conversation, type Direction } from '../../../../src/kit/waiting/databases/conversation.js';
-import { MongoDb } from '../../../../src/kit/waiting/databases/mongodb.js';
-import { pushTriggerIn, useOfClock } from '../../../../src/kit/waiting/databases/statements.js';
-import { mongodb, mysql, POSTGRES_SSL_REQUEST, POSTGRES_STARTUP, postgres } from './messages.js';
+import {
+  DatabaseConnectionTracker,
+  type Direction,
+} from '../../../../src/kit/waiting/databases/connection-tracker.js';
+import { MongoDbProtocol } from '../../../../src/kit/waiting/databases/mongodb.js';
+import { findClockUse, pushTriggerIn } from '../../../../src/kit/waiting/databases/statements.js';
+import {
+  mongoDbMessage,
+  mysqlPackets,
+  POSTGRES_SSL_REQUEST,
+  POSTGRES_STARTUP,
+  postgresMessages,
+} from './messages.js';
 
 type Step = readonly [Direction, Buffer];
 const send = (bytes: Buffer): Step => ['requests', bytes];
 const get = (bytes: Buffer): Step => ['replies', bytes];
 
-function following(steps: readonly Step[], statements: string[] = []): Conversation {
-  const conversation = new Conversation((text) => statements.push(text));
+function following(steps: readonly Step[], statements: string[] = []): DatabaseConnectionTracker {
+  const conversation = new DatabaseConnectionTracker((text) => statements.push(text));
   for (const step of steps) conversation.add(...step);
   return conversation;
 }
@@ -34,7 +43,7 @@ function expectOwedUntilEnd(start: readonly Step[], exchange: readonly Step[]): 
   }
 }
 
-const POSTGRES = [send(POSTGRES_STARTUP), get(postgres('RSKZ'))];
+const POSTGRES = [send(POSTGRES_STARTUP), get(postgresMessages('RSKZ'))];
 
 describe('the PostgreSQL reader', () => {
   it.for([
@@ -44,8 +53,11 @@ describe('the PostgreSQL reader', () => {
   ] as const)('reads the parameters %s and %s of set_config()', ([name, value, reach]) => {
     const statements: string[] = [];
     const values = [name, value].map((text) => `\0\0\0${String.fromCharCode(text.length)}${text}`).join('');
-    const parse = postgres('P', 'set\0SELECT set_config($1, $2, false)\0\0\0');
-    following([...POSTGRES, send(parse), send(postgres('B', `\0set\0\0\0\0\x02${values}\0\0`))], statements);
+    const parse = postgresMessages('P', 'set\0SELECT set_config($1, $2, false)\0\0\0');
+    following(
+      [...POSTGRES, send(parse), send(postgresMessages('B', `\0set\0\0\0\0\x02${values}\0\0`))],
+      statements,
+    );
     expect(statements.map((text) => pushTriggerIn(text)).find(Boolean)?.reach).toBe(reach);
   });
 
@@ -58,12 +70,20 @@ describe('the PostgreSQL reader', () => {
     ['an error without Sync', 'PDH', 'E'],
     ['COPY', 'Q', 'HddcCZ'],
   ])('waits for the end of %s', ([, requests = '', replies = '']) => {
-    expectOwedUntilEnd(POSTGRES, [send(postgres(requests, 'text')), get(postgres(replies, 'x'.repeat(70)))]);
+    expectOwedUntilEnd(POSTGRES, [
+      send(postgresMessages(requests, 'text')),
+      get(postgresMessages(replies, 'x'.repeat(70))),
+    ]);
   });
 
   it('expects nothing for requests that the server discards after an error', () => {
-    const failed = [...POSTGRES, send(postgres('PH')), get(postgres('E')), send(postgres('BEH'))];
-    expectOwedUntilEnd(failed, [send(postgres('S')), get(postgres('Z'))]);
+    const failed = [
+      ...POSTGRES,
+      send(postgresMessages('PH')),
+      get(postgresMessages('E')),
+      send(postgresMessages('BEH')),
+    ];
+    expectOwedUntilEnd(failed, [send(postgresMessages('S')), get(postgresMessages('Z'))]);
   });
 
   it('waits through the TLS request and authentication', () => {
@@ -71,21 +91,28 @@ describe('the PostgreSQL reader', () => {
       send(POSTGRES_SSL_REQUEST),
       get(Buffer.from('S')),
       send(POSTGRES_STARTUP),
-      get(postgres('R')),
+      get(postgresMessages('R')),
     ];
-    expect(following([...steps, send(postgres('p')), get(postgres('RSK'))]).whyActive).toBe('owes a reply');
-    expect(following([...steps, send(postgres('p')), get(postgres('RSKZ'))]).whyActive).toBeNull();
+    expect(following([...steps, send(postgresMessages('p')), get(postgresMessages('RSK'))]).whyActive).toBe(
+      'owes a reply',
+    );
+    expect(
+      following([...steps, send(postgresMessages('p')), get(postgresMessages('RSKZ'))]).whyActive,
+    ).toBeNull();
   });
 
   it('stops tracking replies for good after a notification, also one inside a reply', () => {
-    expect(following([...POSTGRES, send(postgres('Q')), get(postgres('CAZ'))]).whyActive).toMatch(
-      /not asked for/,
-    );
+    expect(
+      following([...POSTGRES, send(postgresMessages('Q')), get(postgresMessages('CAZ'))]).whyActive,
+    ).toMatch(/not asked for/);
   });
 
   it('reports statements, and not their parameters', () => {
     const statements: string[] = [];
-    following([...POSTGRES, send(postgres('P', 'SELECT $1')), send(postgres('B', 'now() + 1'))], statements);
+    following(
+      [...POSTGRES, send(postgresMessages('P', 'SELECT $1')), send(postgresMessages('B', 'now() + 1'))],
+      statements,
+    );
     expect(statements.slice(1)).toEqual(['SELECT $1']);
   });
 });
@@ -98,7 +125,7 @@ const [COLUMN, ROW, ERROR] = [[3, 1, 1, 1], [0], [0xff, 1, 1]];
 function mysqlStart(capabilities: number): Step[] {
   const response = Buffer.alloc(32);
   response.writeUInt32LE(capabilities);
-  return [get(mysql(0, [10, 0])), send(mysql(1, response)), get(mysql(2, [1, 3], OK))];
+  return [get(mysqlPackets(0, [10, 0])), send(mysqlPackets(1, response)), get(mysqlPackets(2, [1, 3], OK))];
 }
 
 describe('the MySQL reader', () => {
@@ -110,41 +137,49 @@ describe('the MySQL reader', () => {
     ['PREPARE', 0x16, [[0, 1, 0, 0, 0, 1, 0, 2, 0], COLUMN, COLUMN, EOF, COLUMN, EOF]],
     ['PING', 0x0e, [OK]],
   ] as const)('waits for the end of %s', ([, command, replies]) => {
-    expectOwedUntilEnd(mysqlStart(0), [send(mysql(0, [command, 97])), get(mysql(1, ...replies))]);
+    expectOwedUntilEnd(mysqlStart(0), [
+      send(mysqlPackets(0, [command, 97])),
+      get(mysqlPackets(1, ...replies)),
+    ]);
   });
 
   it('follows results without EOF packets', () => {
-    const replies = mysql(1, [1], COLUMN, ROW, [0xfe, ...MORE.slice(1)], OK);
-    expectOwedUntilEnd(mysqlStart(1 << 24), [send(mysql(0, [0x03])), get(replies)]);
+    const replies = mysqlPackets(1, [1], COLUMN, ROW, [0xfe, ...MORE.slice(1)], OK);
+    expectOwedUntilEnd(mysqlStart(1 << 24), [send(mysqlPackets(0, [0x03])), get(replies)]);
   });
 
   it('does not take a row of 16 MB for the end', () => {
-    const rows = mysql(1, [1], COLUMN, EOF, Buffer.alloc(0xff_ff_ff, 0xfe), EOF);
-    const conversation = following([...mysqlStart(0), send(mysql(0, [0x03])), get(rows)]);
+    const rows = mysqlPackets(1, [1], COLUMN, EOF, Buffer.alloc(0xff_ff_ff, 0xfe), EOF);
+    const conversation = following([...mysqlStart(0), send(mysqlPackets(0, [0x03])), get(rows)]);
     expect(conversation.whyActive).toBe('owes a reply');
-    conversation.add('replies', mysql(6, EOF));
+    conversation.add('replies', mysqlPackets(6, EOF));
     expect(conversation.whyActive).toBeNull();
   });
 
   it('stops tracking replies after compression or an unknown command', () => {
     expect(following(mysqlStart(1 << 5)).whyActive).toBe('uses compression');
-    expect(following([...mysqlStart(0), send(mysql(0, [0x12]))]).whyActive).toMatch(/unknown command 18/);
+    expect(following([...mysqlStart(0), send(mysqlPackets(0, [0x12]))]).whyActive).toMatch(
+      /unknown command 18/,
+    );
   });
 });
 
-const MONGODB = [send(mongodb()), get(mongodb())];
+const MONGODB = [send(mongoDbMessage()), get(mongoDbMessage())];
 
 describe('the MongoDB reader', () => {
   it('waits for the last reply of a stream, and expects no reply to an unacknowledged write', () => {
-    expectOwedUntilEnd([...MONGODB, send(mongodb(2))], [send(mongodb()), get(mongodb(2)), get(mongodb())]);
+    expectOwedUntilEnd(
+      [...MONGODB, send(mongoDbMessage(2))],
+      [send(mongoDbMessage()), get(mongoDbMessage(2)), get(mongoDbMessage())],
+    );
   });
 
   it('names the option that ends streamed heartbeats, and stops tracking replies after compression', () => {
-    const hello = mongodb(0, 'topologyVersion\0maxAwaitTimeMS\0');
-    expect(following([...MONGODB, send(hello), get(mongodb(2))]).whyActive).toMatch(
+    const hello = mongoDbMessage(0, 'topologyVersion\0maxAwaitTimeMS\0');
+    expect(following([...MONGODB, send(hello), get(mongoDbMessage(2))]).whyActive).toMatch(
       /serverMonitoringMode=poll/,
     );
-    expect(following([...MONGODB, send(mongodb(0, '', 2012))]).whyActive).toBe('uses compression');
+    expect(following([...MONGODB, send(mongoDbMessage(0, '', 2012))]).whyActive).toBe('uses compression');
   });
 });
 
@@ -174,7 +209,7 @@ describe('a tracked database connection', () => {
 
 it('passes on the name of a write to MongoDB, and no word of a document', () => {
   const statements: string[] = [];
-  const { requests } = new MongoDb((statement) => statements.push(statement));
+  const { requests } = new MongoDbProtocol((statement) => statements.push(statement));
   for (const name of ['find', 'insert', 'findAndModify']) {
     const message = Buffer.concat([Buffer.alloc(21), BSON.serialize({ [name]: 'update' })]);
     message.writeInt32LE(message.length, 0);
@@ -185,11 +220,11 @@ it('passes on the name of a write to MongoDB, and no word of a document', () => 
 });
 
 describe('the count of statements', () => {
-  const command = (name: string) => send(mongodb(0, `\0\0\0\0\0\x02${name}\0`));
+  const command = (name: string) => send(mongoDbMessage(0, `\0\0\0\0\0\x02${name}\0`));
 
   it.for([
-    ['PostgreSQL', POSTGRES, send(postgres('S')), send(postgres('BE'))],
-    ['MySQL', mysqlStart(0), send(mysql(0, [0x19])), send(mysql(0, [0x17]))],
+    ['PostgreSQL', POSTGRES, send(postgresMessages('S')), send(postgresMessages('BE'))],
+    ['MySQL', mysqlStart(0), send(mysqlPackets(0, [0x19])), send(mysqlPackets(0, [0x17]))],
     ['MongoDB', MONGODB, command('hello'), command('find')],
   ] as const)(
     'on %s includes a statement without SQL text, but no other request',
@@ -246,7 +281,7 @@ describe('the analysis of SQL statements', () => {
     'SELECT t < n FROM leases, now() n',
     'SELECT 1 FROM leases JOIN now() n ON t < n',
   ])("finds a use of the database's clock in %s", (statement) => {
-    expect(useOfClock(statement)).not.toBeNull();
+    expect(findClockUse(statement)).not.toBeNull();
   });
 
   it.for([
@@ -263,7 +298,7 @@ describe('the analysis of SQL statements', () => {
     'UPDATE t SET at = CASE WHEN n > 1 THEN now() ELSE at END WHERE n < 9',
     'INSERT INTO t SELECT id, now() FROM u WHERE n > 1',
   ])("finds no calculation with the database's clock in %s", (statement) => {
-    expect(useOfClock(statement)).toBeNull();
+    expect(findClockUse(statement)).toBeNull();
   });
 
   it.for([

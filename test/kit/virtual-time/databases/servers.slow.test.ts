@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { OutsidePeers } from '../../../../src/index.js';
 import { type Database, startMariaDb, startMongoDb, startPostgres } from '../../../support/databases.js';
 import { needs, postgres, program } from '../../../support/needs.js';
-import { PATIENT, server, sleep, timed } from '../helpers.js';
+import { LONG_MAX_HOLD, measureMs, server, sleep } from '../helpers.js';
 import { type Driver, mongodb, mysql2, nodePostgres, postgresJs } from './races.js';
 
 const ROUNDS = Number(process.env['DATABASE_RACES'] ?? 1);
@@ -17,7 +17,7 @@ async function inside<Result>(
   action: () => Promise<Result>,
   outsidePeers: OutsidePeers = 'databases',
 ): Promise<Result> {
-  return await (await server()).inVirtualTime(action, { ...PATIENT, outsidePeers, timeout: '30d' });
+  return await (await server()).inVirtualTime(action, { ...LONG_MAX_HOLD, outsidePeers, timeout: '30d' });
 }
 
 async function beatsTimeout(work: Promise<unknown>): Promise<boolean> {
@@ -106,7 +106,7 @@ describe('PostgreSQL', needs(postgres()), () => {
 
   it('keeps following a connection between two calls', async () => {
     const redis = await server();
-    const options = { ...PATIENT, outsidePeers: 'databases' } as const;
+    const options = { ...LONG_MAX_HOLD, outsidePeers: 'databases' } as const;
     const client = await redis.inVirtualTime(() => connected(), options);
     await client.query('SELECT 1');
     const pending = client.query('SELECT pg_sleep(0.2)');
@@ -132,7 +132,7 @@ describe('PostgreSQL', needs(postgres()), () => {
 
   it("agrees with the database's clock with 'always-real-time', also when no connection is open", () =>
     inside(async () => {
-      expect(await timed(() => sleep(300))).toBeGreaterThanOrEqual(300);
+      expect(await measureMs(() => sleep(300))).toBeGreaterThanOrEqual(300);
       const client = await connected();
       for (let round = 0; round < 50; round++) {
         const beforeMs = Date.now();

@@ -4,8 +4,8 @@ import { basename, join } from 'node:path';
 import type { JsonTestResults } from 'vitest/reporters';
 import { SEED } from '../../../support/seed.js';
 import { PROGRAM_TIMEOUT_MS } from '../../runners.js';
-import type { Family, Verdict } from '../family.js';
-import { installed, runNode } from '../processes.js';
+import type { SeedVerdict, TestFileGenerator } from '../family.js';
+import { installedPath, runNode } from '../processes.js';
 import { drawPlan, SHARED_FILES } from './plans.js';
 
 const fileOf = (seed: number): string => `${seed}.test.mjs`;
@@ -62,7 +62,7 @@ function problemsOf(seed: number, { testResults }: JsonTestResults): string[] {
     : [`only ${passed} tests have passed`];
 }
 
-async function run(seeds: readonly number[], folder: string): Promise<Verdict[]> {
+async function run(seeds: readonly number[], folder: string): Promise<SeedVerdict[]> {
   const config = { test: { projects: projectsOf(seeds) } };
   const files: Record<string, string> = Object.assign(
     { 'setup.mjs': SETUP, 'vitest.config.mjs': `export default ${JSON.stringify(config)};` },
@@ -74,7 +74,7 @@ async function run(seeds: readonly number[], folder: string): Promise<Verdict[]>
   const { output } = await runNode(
     folder,
     files,
-    [installed('vitest/vitest.mjs'), 'run', ...flags],
+    [installedPath('vitest/vitest.mjs'), 'run', ...flags],
     timeoutMs,
   );
   const results = JSON.parse(readFileSync(join(folder, 'results.json'), 'utf8'));
@@ -89,7 +89,7 @@ async function run(seeds: readonly number[], folder: string): Promise<Verdict[]>
   }));
 }
 
-export const disturbances: Family = {
+export const disturbances: TestFileGenerator = {
   name: 'disturbances',
   // The last four have a client without a connection in an outage, which few seeds draw.
   seedsOfCi: `${SEED}-${SEED + 11},49,72,138,173`,

@@ -1,7 +1,7 @@
 /** Draws a file of tests around one application from a seed. tests.cjs carries the plan out. */
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { drawsOf } from '../draws.js';
+import { randomChoicesOf } from '../draws.js';
 
 const DISTURBANCES = [
   'nothing',
@@ -57,7 +57,7 @@ export const SHARED_FILES = Object.fromEntries(
 );
 
 export function drawPlan(seed: number): Plan {
-  const { oneOf, chance, several } = drawsOf(seed);
+  const { oneOf, chance, several } = randomChoicesOf(seed);
 
   const way = oneOf(['hook', 'hook', 'fixture', 'fixture', 'entry']);
   const topology = oneOf(['server', 'cluster', 'cluster']);

@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { basename, join } from 'node:path';
 import { SEED } from '../../../support/seed.js';
-import type { Family, Verdict } from '../family.js';
+import type { SeedVerdict, TestFileGenerator } from '../family.js';
 import { runFile } from '../frames.js';
 import { mapSeeds } from '../processes.js';
 // biome-ignore lint/correctness/useImportExtensions: the generated files share this CommonJS module.
 import { startPeer } from './peer.cjs';
-import { drawNeighbourhood } from './plans.js';
+import { drawNeighbourPlan } from './plans.js';
 import { sourceOf } from './source.js';
 
 const MODULES = Object.fromEntries(
@@ -18,8 +18,8 @@ const MODULES = Object.fromEntries(
   ]),
 );
 
-async function runNeighbourhood(seed: number, folder: string): Promise<Verdict> {
-  const plan = drawNeighbourhood(seed);
+async function runNeighbourhood(seed: number, folder: string): Promise<SeedVerdict> {
+  const plan = drawNeighbourPlan(seed);
   const source = sourceOf(plan);
   await using peer = plan.peer && (await startPeer(plan.peer.protocol));
   const port = peer && (peer.address() as AddressInfo).port;
@@ -33,7 +33,7 @@ async function runNeighbourhood(seed: number, folder: string): Promise<Verdict> 
   };
 }
 
-export const neighbours: Family = {
+export const neighbours: TestFileGenerator = {
   name: 'neighbours',
   // Few seeds draw the last six, which query in a fixture's set-up. Two get their answer. The others also
   // query in the test, wait for a reply, listen, or set outsidePeers. Seeds 29 and 185 have slow imports in node:test.

@@ -1,6 +1,6 @@
 /** Draws what an application has besides Redis: a socket to another program, slow imports and a stream reader. */
-import { type Draws, drawsOf } from '../draws.js';
-import { type Frame, runnerAndWayOf } from '../frames.js';
+import { type RandomChoices, randomChoicesOf } from '../draws.js';
+import { type FileSetup, runnerAndEntryOf } from '../frames.js';
 
 interface Peer {
   readonly protocol: 'postgres' | 'unknown';
@@ -10,8 +10,8 @@ interface Peer {
   readonly use: 'answered' | 'pending' | 'listening' | 'also in the test';
 }
 
-export interface Neighbourhood {
-  readonly frame: Frame;
+export interface NeighbourPlan {
+  readonly frame: FileSetup;
   readonly peer: Peer | null;
   readonly slowImport: 'computes' | 'runs a child process' | null;
   readonly reader: { readonly library: string; readonly writer: 'client' | 'handle' } | null;
@@ -21,7 +21,7 @@ export interface Neighbourhood {
   readonly tests: readonly ('returns' | 'sleeps')[];
 }
 
-function drawPeer({ oneOf, chance }: Draws, runner: Frame['runner']): Peer {
+function drawPeer({ oneOf, chance }: RandomChoices, runner: FileSetup['runner']): Peer {
   const protocol = oneOf(['postgres', 'postgres', 'unknown']);
   const fixtures = runner === 'vitest' ? (['test fixture', 'file fixture'] as const) : [];
   return {
@@ -36,9 +36,9 @@ function drawPeer({ oneOf, chance }: Draws, runner: Frame['runner']): Peer {
 
 /** Applies the rules of "Real work holds the clock" and "Use a database" in docs/time.md. */
 function sleepsOf(
-  { way, options: { virtualTime, strict } }: Frame,
+  { way, options: { virtualTime, strict } }: FileSetup,
   peer: Peer | null,
-): Neighbourhood['sleeps'] {
+): NeighbourPlan['sleeps'] {
   if (virtualTime === false) return 'real';
   if (peer === null) return 'skipped';
   const { protocol, queriedIn, isLazy, use } = peer;
@@ -57,12 +57,12 @@ function sleepsOf(
   return isKnown || use === 'also in the test' ? 'real' : null;
 }
 
-export function drawNeighbourhood(seed: number): Neighbourhood {
-  const draws = drawsOf(seed);
+export function drawNeighbourPlan(seed: number): NeighbourPlan {
+  const draws = randomChoicesOf(seed);
   const { oneOf, chance, several } = draws;
-  const frame: Frame = {
+  const frame: FileSetup = {
     seed,
-    ...runnerAndWayOf(seed),
+    ...runnerAndEntryOf(seed),
     topology: oneOf(['server', 'server', 'cluster']),
     replicas: 0,
     isShuffled: chance(0.3),

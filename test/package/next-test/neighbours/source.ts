@@ -1,8 +1,8 @@
 /** Writes the hooks, fixtures and tests of a plan. checks.cjs has their bodies. */
-import { headOf, importOf } from '../frames.js';
-import type { Neighbourhood } from './plans.js';
+import { fileHeaderOf, importOf } from '../frames.js';
+import type { NeighbourPlan } from './plans.js';
 
-export function sourceOf({ frame, peer, reader, tests }: Neighbourhood): string {
+export function sourceOf({ frame, peer, reader, tests }: NeighbourPlan): string {
   const isFixture = frame.way === 'fixture';
   const nodes = isFixture ? frame.topology : 'nodes';
   const ofNodes = isFixture ? [nodes] : [];
@@ -40,7 +40,7 @@ export function sourceOf({ frame, peer, reader, tests }: Neighbourhood): string 
   ];
   return [
     importOf(frame, 'app', './checks.cjs'),
-    ...headOf(frame),
+    ...fileHeaderOf(frame),
     `const appTest = test${fixtures.size > 0 ? `.extend({ ${[...fixtures.values()].join(', ')} })` : ''};`,
     "describe('the application', () => {",
     ...body.map((line) => `  ${line}`),

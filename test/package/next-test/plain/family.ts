@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { folderWith } from '../../../matrix/folders.js';
 import { registry } from '../../../support/needs.js';
 import { SEED } from '../../../support/seed.js';
-import type { Family, Verdict } from '../family.js';
-import { headOf, importOf, runFile } from '../frames.js';
+import type { SeedVerdict, TestFileGenerator } from '../family.js';
+import { fileHeaderOf, importOf, runFile } from '../frames.js';
 import { mapSeeds } from '../processes.js';
 import { drawPlan, type Plan } from './plans.js';
 
@@ -27,7 +27,7 @@ function sourceOf({ frame, connectsInFirstTest, tests }: Plan): string {
   return [
     ...(frame.runner === 'vitest' ? ["import { expect } from 'vitest';"] : []),
     importOf(frame, 'tests', './tests.cjs'),
-    ...headOf(frame),
+    ...fileHeaderOf(frame),
     "describe('with kept clients', () => {",
     ...(connectsInFirstTest ? [] : ['  beforeAll(() => tests.connect(nodes));']),
     '  afterAll(() => tests.close());',
@@ -39,7 +39,7 @@ function sourceOf({ frame, connectsInFirstTest, tests }: Plan): string {
   ].join('\n');
 }
 
-async function run(seeds: readonly number[], folder: string): Promise<Verdict[]> {
+async function run(seeds: readonly number[], folder: string): Promise<SeedVerdict[]> {
   const installed = await folderWith(Object.entries(OTHER_CLIENTS).map(([name, of]) => `${name}@npm:${of}`));
   const paths = Object.fromEntries(
     Object.keys(OTHER_CLIENTS).map((name) => [name, join(installed, 'node_modules', name)]),
@@ -71,4 +71,9 @@ async function run(seeds: readonly number[], folder: string): Promise<Verdict[]>
   });
 }
 
-export const plain: Family = { name: 'plain', needs: registry(), seedsOfCi: `${SEED}-${SEED + 7}`, run };
+export const plain: TestFileGenerator = {
+  name: 'plain',
+  needs: registry(),
+  seedsOfCi: `${SEED}-${SEED + 7}`,
+  run,
+};

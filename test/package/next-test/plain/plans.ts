@@ -1,6 +1,6 @@
 /** Draws a file with the default options, whose tests change the topology beside kept cluster clients, and may fail. */
-import { drawsOf } from '../draws.js';
-import { type PlainFrame, runnerAndWayOf } from '../frames.js';
+import { randomChoicesOf } from '../draws.js';
+import { type PlainFileSetup, runnerAndEntryOf } from '../frames.js';
 
 const LIBRARIES = ['ioredis', 'ioredis-5', 'iovalkey', 'redis', 'redis-4', 'redis-5'];
 const FAILOVERS = ['crash', 'failover', 'failover and back', 'promote a new replica'];
@@ -27,10 +27,10 @@ const FAILURES = [
 ];
 
 export function drawPlan(seed: number) {
-  const { oneOf, chance, several } = drawsOf(seed);
-  const { runner, way } = runnerAndWayOf(seed);
+  const { oneOf, chance, several } = randomChoicesOf(seed);
+  const { runner, way } = runnerAndEntryOf(seed);
   const startsItself = chance(0.3);
-  const frame: PlainFrame = {
+  const frame: PlainFileSetup = {
     seed,
     runner,
     way: startsItself ? 'start' : way,

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { redisServer } from '../../../support/needs.js';
 import { startRealRedis } from '../../../support/real-redis.js';
 import { SEED } from '../../../support/seed.js';
-import type { Family, Verdict } from '../family.js';
+import type { SeedVerdict, TestFileGenerator } from '../family.js';
 import { runFile } from '../frames.js';
 import { mapSeeds } from '../processes.js';
-import { checkData, type Visit } from './oracle.js';
+import { checkData, type ObservedStep } from './oracle.js';
 import { checkOrder } from './order.js';
 import { type Block, drawShape, type Step, type Test } from './plans.js';
 import { sourceOf } from './source.js';
@@ -22,10 +22,10 @@ const MODULES = Object.fromEntries(
 const stepsOf = (item: Block | Test): Step[] =>
   'children' in item ? [...item.hooks, ...item.children.flatMap(stepsOf)] : [item];
 
-async function runShape(seed: number, folder: string): Promise<Verdict> {
+async function runShape(seed: number, folder: string): Promise<SeedVerdict> {
   const shape = drawShape(seed);
   const { file, shared } = sourceOf(shape);
-  const { trace, problems } = await runFile<Pick<Visit, 'id' | 'found' | 'errors'>>(
+  const { trace, problems } = await runFile<Pick<ObservedStep, 'id' | 'found' | 'errors'>>(
     shape.frame,
     folder,
     file,
@@ -45,7 +45,7 @@ async function runShape(seed: number, folder: string): Promise<Verdict> {
   };
 }
 
-export const shapes: Family = {
+export const shapes: TestFileGenerator = {
   name: 'shapes',
   needs: redisServer(),
   // In 23 and 41, tests follow an afterAll with MULTI, RPUSH, a DEL of a deleted key, or XGROUP DESTROY.

@@ -2,11 +2,11 @@
 import type { RealRedis } from '../../../support/real-redis.js';
 // biome-ignore lint/correctness/useImportExtensions: the generated files share this CommonJS module.
 import { readData, sendWrites } from './data.cjs';
-import type { Shape, Step } from './plans.js';
-import { SWEEP } from './writes.js';
+import type { FileShape, Step } from './plans.js';
+import { DELETE_ALL_USERS } from './writes.js';
 
 /** A step that has run, with the keys that it found and the error codes of its writes. */
-export interface Visit extends Step {
+export interface ObservedStep extends Step {
   readonly found: readonly string[];
   readonly errors: readonly string[];
 }
@@ -32,8 +32,8 @@ function targetOf({ command }: RealRedis) {
 
 /** Reports only the first difference, because later ones follow from it. */
 export async function checkData(
-  { frame, hasSecondDatabase }: Shape,
-  visits: readonly Visit[],
+  { frame, hasSecondDatabase }: FileShape,
+  visits: readonly ObservedStep[],
   real: RealRedis,
 ): Promise<string[]> {
   const target = targetOf(real);
@@ -68,7 +68,7 @@ export async function checkData(
     // A sweep that finds nothing deletes nothing from the saved data.
     const findsUsers = expected.some((line) => line.startsWith('user:'));
     if (kind === 'fixture' || (isSuiteHook && keepsHooks))
-      kept.push(...writes.filter((write) => write !== SWEEP || findsUsers));
+      kept.push(...writes.filter((write) => write !== DELETE_ALL_USERS || findsUsers));
   }
   return [];
 }

@@ -1,5 +1,5 @@
 /** Checks that each test and suite hook has run, and whether and when each scoped fixture has started. */
-import { type Block, type Fixture, type Shape, type Step, type Test, testsOf } from './plans.js';
+import { type Block, type FileShape, type Fixture, type Step, type Test, testsOf } from './plans.js';
 
 /** The names of those fixtures that are automatic or used, directly or through another one. */
 function neededOf(fixtures: readonly Fixture[], tests: readonly Test[]): string[] {
@@ -15,7 +15,7 @@ function suiteHooksOf(item: Block | Test): Step[] {
   return [...item.hooks.filter(({ kind }) => kind.endsWith('All')), ...item.children.flatMap(suiteHooksOf)];
 }
 
-export function checkOrder({ root, fixtures }: Shape, steps: readonly Step[]): string[] {
+export function checkOrder({ root, fixtures }: FileShape, steps: readonly Step[]): string[] {
   const countOf = ({ id }: Step): number => steps.filter((step) => step.id === id).length;
   const tests = testsOf(root);
   const problems = tests

@@ -1,6 +1,6 @@
 /** Draws the shape of a test file from a seed: its blocks, hooks, fixtures and tests, and what each of them writes. */
-import { type Draws, drawsOf } from '../draws.js';
-import { type Frame, runnerAndWayOf } from '../frames.js';
+import { type RandomChoices, randomChoicesOf } from '../draws.js';
+import { type FileSetup, runnerAndEntryOf } from '../frames.js';
 import { drawCleanup, drawUserWrites, drawWrite } from './writes.js';
 
 /** The body of a hook, a fixture or a test. */
@@ -33,8 +33,8 @@ export interface Block {
   readonly children: readonly (Block | Test)[];
 }
 
-export interface Shape {
-  readonly frame: Frame;
+export interface FileShape {
+  readonly frame: FileSetup;
   readonly writer: 'handle' | 'new client' | 'kept client';
   /** The clients of services.cjs that stay active throughout the file. */
   readonly services: readonly ('worker' | 'subscriber')[];
@@ -54,25 +54,25 @@ const MAX_DEPTH = 3;
 const START_TIME = Date.UTC(2040, 0);
 
 class ShapeDrawer {
-  readonly #draws: Draws;
+  readonly #draws: RandomChoices;
   /** A second random sequence, for features that must not change the blocks, hooks and tests of a seed. */
-  readonly #extras: Draws;
-  readonly #services: Shape['services'][number][] = [];
+  readonly #extras: RandomChoices;
+  readonly #services: FileShape['services'][number][] = [];
   readonly #hasSecondDatabase: boolean;
   readonly #hasUsers: boolean;
-  readonly #frame: Frame;
-  readonly #writer: Shape['writer'];
+  readonly #frame: FileSetup;
+  readonly #writer: FileShape['writer'];
   readonly #fixtures: Fixture[] = [];
   /** The names of the fixtures that tests may ask for. */
   readonly #wanted = new Set<string>();
   #count = 0;
 
   constructor(seed: number) {
-    this.#draws = drawsOf(seed);
+    this.#draws = randomChoicesOf(seed);
     const { oneOf, chance } = this.#draws;
     this.#frame = {
       seed,
-      ...runnerAndWayOf(seed),
+      ...runnerAndEntryOf(seed),
       topology: oneOf(['server', 'cluster']),
       replicas: oneOf([0, 0, 1]),
       isShuffled: chance(0.5),
@@ -84,7 +84,7 @@ class ShapeDrawer {
       },
     };
     this.#writer = oneOf(['handle', 'new client', 'kept client']);
-    this.#extras = drawsOf(seed + 1_000_000);
+    this.#extras = randomChoicesOf(seed + 1_000_000);
     const { way, topology, options } = this.#frame;
     this.#hasSecondDatabase = topology === 'server' && this.#extras.chance(0.6);
     this.#hasUsers = this.#extras.chance(0.5);
@@ -97,7 +97,7 @@ class ShapeDrawer {
     }
   }
 
-  draw(): Shape {
+  draw(): FileShape {
     const { chance, several } = this.#draws;
     const { runner, way } = this.#frame;
     if (runner === 'vitest') several(way === 'fixture' ? 1 : 0, 3, () => this.#addFixture());
@@ -203,4 +203,4 @@ class ShapeDrawer {
   }
 }
 
-export const drawShape = (seed: number): Shape => new ShapeDrawer(seed).draw();
+export const drawShape = (seed: number): FileShape => new ShapeDrawer(seed).draw();

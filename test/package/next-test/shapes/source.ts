@@ -1,8 +1,8 @@
 /** Writes a shape as source text, because vitest finds the fixtures of a function in its parameters. */
-import { headOf, importOf } from '../frames.js';
-import { type Block, type Fixture, type Shape, type Step, type Test, testsOf } from './plans.js';
+import { fileHeaderOf, importOf } from '../frames.js';
+import { type Block, type FileShape, type Fixture, type Step, type Test, testsOf } from './plans.js';
 
-export function sourceOf(shape: Shape): { file: string; shared: string } {
+export function sourceOf(shape: FileShape): { file: string; shared: string } {
   const { frame, writer, services, hasSecondDatabase, failingFixture, fixtures, properties, root } = shape;
   const isFixture = frame.way === 'fixture';
   const nodes = isFixture ? frame.topology : 'nodes';
@@ -71,7 +71,7 @@ export function sourceOf(shape: Shape): { file: string; shared: string } {
   const file = [
     importOf(frame, 'stepsOf', './steps.cjs'),
     importOf(frame, 'shared', './shared.cjs'),
-    ...headOf(frame),
+    ...fileHeaderOf(frame),
     `const { start, step, close } = stepsOf(${JSON.stringify(settings)});`,
     `const base = test${hasApp ? app : ''}${failingFixture === null ? '' : database};`,
     ...(failingFixture === null ? [] : [databaseLines[failingFixture]]),

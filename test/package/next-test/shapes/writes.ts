@@ -1,9 +1,9 @@
 /** Draws the writes of a step, in the notation of data.cjs. Most give another result if they run twice, or on other data. */
-import type { Draws } from '../draws.js';
+import type { RandomChoices } from '../draws.js';
 
-export const SWEEP = 'sweep user:*{a}';
+export const DELETE_ALL_USERS = 'sweep user:*{a}';
 
-export function drawWrite({ oneOf }: Draws, value: string, hasClient: boolean): string {
+export function drawWrite({ oneOf }: RandomChoices, value: string, hasClient: boolean): string {
   // The hash tags belong to three masters. There are few keys, so that the steps work on each other's data.
   const tag = oneOf(['{a}', '{a}', '{b}', '{c}']);
   const transactions = [
@@ -31,14 +31,14 @@ export function drawWrite({ oneOf }: Draws, value: string, hasClient: boolean): 
 }
 
 /** Draws the writes of a file whose set-up stores users, whose tests delete some, and whose `afterAll` sweeps the rest. */
-export function drawUserWrites({ oneOf }: Draws, kind: string): string[] {
+export function drawUserWrites({ oneOf }: RandomChoices, kind: string): string[] {
   if (kind === 'beforeAll' || kind === 'fixture') return ['MSET user:1{a} ada user:2{a} bob'];
   if (kind === 'test') return [oneOf(['DEL user:1{a}', 'DEL user:2{a}', 'DEL user:1{a} user:2{a}'])];
-  return kind === 'afterAll' ? [SWEEP] : [];
+  return kind === 'afterAll' ? [DELETE_ALL_USERS] : [];
 }
 
 /** A command that removes what a write has stored. */
-export function drawCleanup({ oneOf }: Draws, write: string): string {
+export function drawCleanup({ oneOf }: RandomChoices, write: string): string {
   const [key] = /\w+\{.\}/.exec(write)!;
   if (write.startsWith('XGROUP')) return `XGROUP DESTROY ${key} billing`;
   return oneOf([`DEL ${key}`, `DEL ${key}`, `DEL ${key}`, `UNLINK ${key}`, `UNLINK ${key}`, 'FLUSHDB']);

@@ -1,11 +1,11 @@
 /** Messages of every type with random content, for property tests. */
 
 import {
+  BUS_MESSAGE_TYPES,
   type BusMessage,
+  type BusMessageType,
   type GossipEntry,
-  MESSAGE_TYPES,
   type MessageHeader,
-  type MessageType,
   type PingExtensions,
 } from '../../../../src/server/cluster/bus/message.js';
 import { NODE_ID_LENGTH, SLOT_BITMAP_BYTES, SLOT_COUNT } from '../../../../src/server/cluster/constants.js';
@@ -33,7 +33,10 @@ export const quietHeader: MessageHeader = {
   forceAck: false,
 };
 
-export function randomMessage(random: Random, type: MessageType = pick(random, MESSAGE_TYPES)): BusMessage {
+export function randomMessage(
+  random: Random,
+  type: BusMessageType = pick(random, BUS_MESSAGE_TYPES),
+): BusMessage {
   const header = randomHeader(random);
   switch (type) {
     case 'ping':

@@ -1,8 +1,8 @@
 /** Properties of the bus codec over seeded random messages. */
 import { describe, expect, it } from 'vitest';
 import {
+  BUS_MESSAGE_TYPES,
   type BusMessage,
-  MESSAGE_TYPES,
   type PingMessage,
 } from '../../../../src/server/cluster/bus/message.js';
 import { NODE_ID_LENGTH } from '../../../../src/server/cluster/constants.js';
@@ -21,7 +21,7 @@ function decoded(message: BusMessage, previousSlots?: SlotSet): BusMessage {
 }
 
 describe('every bus message survives encoding and decoding', () => {
-  it.each(MESSAGE_TYPES)('%s', (type) => {
+  it.each(BUS_MESSAGE_TYPES)('%s', (type) => {
     for (let seed = 0; seed < RUNS; seed++) {
       const message = randomMessage(new Random(seed), type);
       expect(comparable(decoded(message)), `seed ${seed}`).toEqual(comparable(message));

@@ -1,6 +1,6 @@
 /** Which packets are dropped, and what Redis logs about them (clusterProcessPacket of Redis 7.2). */
 import { describe, expect, it } from 'vitest';
-import { type BusMessage, MESSAGE_TYPES } from '../../../../src/server/cluster/bus/message.js';
+import { BUS_MESSAGE_TYPES, type BusMessage } from '../../../../src/server/cluster/bus/message.js';
 import { type DroppedPacket, decodeMessage } from '../../../../src/server/cluster/wire/decode-message.js';
 import { encodeMessage } from '../../../../src/server/cluster/wire/encode-message.js';
 import { Random } from '../../../../src/server/time/random.js';
@@ -36,7 +36,7 @@ function drop(packet: Uint8Array): DroppedPacket {
 }
 
 describe('lengths are exact', () => {
-  it.each(MESSAGE_TYPES)('a %s with 8 bytes too many is dropped', (type) => {
+  it.each(BUS_MESSAGE_TYPES)('a %s with 8 bytes too many is dropped', (type) => {
     const packet = encodeMessage(randomMessage(new Random(1), type));
     const { dropped, warning } = drop(longer(packet, 8));
     expect(dropped).toBe('length');

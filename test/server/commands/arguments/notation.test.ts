@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { argumentsOf } from '../../../../src/server/commands/arguments/index.js';
+import { argumentDocsOf } from '../../../../src/server/commands/arguments/index.js';
 import { readArguments } from '../../../../src/server/commands/arguments/notation.js';
 import type { ResolvedCommand } from '../../../../src/server/commands/table.js';
 import { commandTableOf } from '../../../../src/server/modules/command-table.js';
@@ -43,7 +43,7 @@ describe('the notation of arguments', () => {
   it('agrees with the arity of each command', () => {
     const check = (command: ResolvedCommand): void => {
       for (const subcommand of command.subcommands.values()) check(subcommand);
-      const needed = argumentsOf(command).filter(({ isOptional }) => !isOptional).length;
+      const needed = argumentDocsOf(command).filter(({ isOptional }) => !isOptional).length;
       const name = command.fullName.split('|').length;
       expect(needed, command.fullName).toBeLessThanOrEqual(Math.abs(command.arity) - name);
     };

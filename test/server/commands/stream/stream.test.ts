@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { keyForNode } from '../../../../src/index.js';
 import {
-  parseAddedId,
   parseIntervalEnd,
   parseIntervalStart,
   parseStreamId,
+  parseXaddId,
 } from '../../../../src/server/commands/stream/id-arguments.js';
 import { keyPositionsOfRead } from '../../../../src/server/commands/stream/read-arguments.js';
 import {
@@ -35,10 +35,10 @@ describe('stream IDs', () => {
   });
 
   it('XADD can leave the sequence number to the stream', () => {
-    expect(parseAddedId('7-*')).toEqual({ kind: 'sequence', ms: 7n });
-    expect(parseAddedId('7-1')).toEqual({ kind: 'given', id: streamId(7n, 1n) });
-    expect(parseAddedId('7-1-*')).toBeNull();
-    expect(parseAddedId('x-*')).toBeNull();
+    expect(parseXaddId('7-*')).toEqual({ kind: 'sequence', ms: 7n });
+    expect(parseXaddId('7-1')).toEqual({ kind: 'given', id: streamId(7n, 1n) });
+    expect(parseXaddId('7-1-*')).toBeNull();
+    expect(parseXaddId('x-*')).toBeNull();
   });
 
   it('ranges accept incomplete IDs', () => {

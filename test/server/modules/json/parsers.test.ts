@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { decodeCbor, encodeCbor } from '../../../../src/server/modules/json/cbor.js';
 import { JsonError } from '../../../../src/server/modules/json/errors.js';
 import { JsonValue } from '../../../../src/server/modules/json/json-value.js';
-import { parseJson } from '../../../../src/server/modules/json/parse-json.js';
+import { parseJsonDocument } from '../../../../src/server/modules/json/parse-json.js';
 import { parsePath } from '../../../../src/server/modules/json/parse-path.js';
 import { printJson } from '../../../../src/server/modules/json/print-json.js';
 import { select } from '../../../../src/server/modules/json/select.js';
@@ -76,7 +76,7 @@ test.each(SEEDS)('the JSON parser accepts and refuses the same texts as JSON.par
   const random = new Random(seed);
   for (let round = 0; round < ROUNDS; round++) {
     const text = damaged(random, randomText(random));
-    const ours = attempt(() => natively(printJson(parseJson(text))), JsonError);
+    const ours = attempt(() => natively(printJson(parseJsonDocument(text))), JsonError);
     expect(ours, text).toEqual(attempt(() => natively(text), SyntaxError));
   }
 });
@@ -85,7 +85,7 @@ test.each(SEEDS)('a damaged JSON path is refused or selects values of the docume
   const random = new Random(seed);
   let refused = 0;
   for (let round = 0; round < ROUNDS; round++) {
-    const document = new JsonValue(parseJson(randomText(random)));
+    const document = new JsonValue(parseJsonDocument(randomText(random)));
     const path = damaged(random, pick(random, PATHS));
     const matches = attempt(() => select(document.root, parsePath(path)), JsonError);
     if (matches === 'refused') refused++;
@@ -102,7 +102,7 @@ test.each(SEEDS)('a damaged JSON path is refused or selects values of the docume
 test.each(SEEDS)('CBOR keeps a document, and damaged CBOR throws only RdbFormatError (seed %i)', (seed) => {
   const random = new Random(seed);
   for (let round = 0; round < ROUNDS; round++) {
-    const value = parseJson(randomText(random));
+    const value = parseJsonDocument(randomText(random));
     const bytes = encodeCbor(value);
     expect(printJson(decodeCbor(bytes))).toBe(printJson(value));
     expect(() => decodeCbor(bytes.subarray(0, -1))).toThrow(RdbFormatError);
@@ -113,11 +113,11 @@ test.each(SEEDS)('CBOR keeps a document, and damaged CBOR throws only RdbFormatE
 
 test.each(SEEDS)('the size of a JSON document stays exact through changes (seed %i)', (seed) => {
   const random = new Random(seed);
-  const document = new JsonValue(parseJson('{"a":[],"b":{}}'));
+  const document = new JsonValue(parseJsonDocument('{"a":[],"b":{}}'));
   for (let round = 0; round < 300; round++) {
     const match = pick(random, [...select(document.root, []), ...select(document.root, parsePath('$..*'))]);
     const { value } = match;
-    const fresh = parseJson(randomText(random, 2));
+    const fresh = parseJsonDocument(randomText(random, 2));
     if (isArray(value) && round % 3 === 0) value.removeAll(new Set([0, 2]));
     else if (isArray(value)) value.insert(0, [fresh]);
     else if (isObject(value) && round % 3 === 0) value.delete(pick(random, 'abc'));

@@ -6,7 +6,7 @@ type List = readonly Reply[];
 const show = (value: unknown): string => JSON.stringify(value);
 const sorted = (list: List): Reply[] => list.toSorted((a, b) => (show(a) < show(b) ? -1 : 1));
 
-export function agrees(step: Step, got: Reply, events: List): boolean {
+export function matchesRecording(step: Step, got: Reply, events: List): boolean {
   if (show(step.events ?? []) !== show(events)) return false;
   const want = step.anyTotal ? withAnyTotal(step.reply) : step.reply;
   if (!/^ft\.search$/i.test(String(step.cmd[0])) && step.loose !== 'rows') return matches(want, got, step);

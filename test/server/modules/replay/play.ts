@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { connect } from 'node:net';
 import { replyEnd } from '../../../support/reply-end.js';
-import { agrees } from './compare.js';
+import { matchesRecording } from './compare.js';
 import type { Reply, Sequence, Step } from './recording.js';
 
 interface Answer {
@@ -15,7 +15,9 @@ export async function differences(url: string, sequence: Sequence) {
   const answers = await play(new URL(url), sequence);
   return sequence.steps.flatMap((step, index) => {
     const got = answers[index]!;
-    return agrees(step, got.reply, got.events) ? [] : [{ id: `${sequence.id}/${index}`, step, got }];
+    return matchesRecording(step, got.reply, got.events)
+      ? []
+      : [{ id: `${sequence.id}/${index}`, step, got }];
   });
 }
 

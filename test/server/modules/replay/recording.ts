@@ -50,13 +50,13 @@ export interface Sequence {
 
 const STRIDE = Number(process.env['REPLAY_STRIDE'] ?? 4);
 
-export function recorded(name: string): Buffer {
+export function readRecording(name: string): Buffer {
   const bytes = readFileSync(join(import.meta.dirname, '../recordings', name));
   return name.endsWith('.gz') ? gunzipSync(bytes) : bytes;
 }
 
 /** Every n-th sequence of a file, where n is REPLAY_STRIDE. */
 export function recordedSequences(name: string): Sequence[] {
-  const lines = recorded(name).toString().trimEnd().split('\n');
+  const lines = readRecording(name).toString().trimEnd().split('\n');
   return lines.filter((_, index) => index % STRIDE === 0).map((line) => JSON.parse(line));
 }

@@ -1,16 +1,19 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Bucket } from '../../../../src/server/modules/timeseries/bucket.js';
-import { forgetFrom, totalsOf } from '../../../../src/server/modules/timeseries/checkpoints.js';
+import {
+  dropCheckpointsAfter,
+  recomputeBucket,
+} from '../../../../src/server/modules/timeseries/checkpoints.js';
 import { Samples } from '../../../../src/server/modules/timeseries/samples.js';
-import type { Rule } from '../../../../src/server/modules/timeseries/series.js';
+import type { CompactionRule } from '../../../../src/server/modules/timeseries/series.js';
 
 const SPAN = { from: 0n, to: 99_999n };
 
 function start(count: number) {
   const samples = new Samples();
   for (let at = 0; at < count; at++) samples.set({ time: BigInt(at), value: at / 7 });
-  const rule: Rule = {
+  const rule: CompactionRule = {
     destination: 'sums',
     aggregator: 'sum',
     duration: 100_000n,
@@ -29,10 +32,10 @@ it('bucket checkpoints give exactly the same totals as reading all samples, afte
       for (const { time, value } of changes) {
         if (value === null) samples.delete({ from: time, to: time + 20n });
         else samples.set({ time, value });
-        forgetFrom(rule, time);
+        dropCheckpointsAfter(rule, time);
         const expected = new Bucket(0n);
         for (const sample of samples.within(SPAN)) expected.add(sample);
-        expect(totalsOf(samples, rule, SPAN)).toEqual(expected);
+        expect(recomputeBucket(samples, rule, SPAN)).toEqual(expected);
       }
     }),
     { numRuns: 40 },
@@ -41,7 +44,7 @@ it('bucket checkpoints give exactly the same totals as reading all samples, afte
 
 it('reads few samples of a large bucket when the newest one is repeated', () => {
   const { samples, rule } = start(10_000);
-  totalsOf(samples, rule, SPAN);
+  recomputeBucket(samples, rule, SPAN);
   let reads = 0;
   const counting: Pick<Samples, 'within'> = {
     *within(span) {
@@ -52,7 +55,7 @@ it('reads few samples of a large bucket when the newest one is repeated', () => 
     },
   };
   samples.set({ time: 9999n, value: 1 });
-  forgetFrom(rule, 9999n);
-  expect(totalsOf(counting, rule, SPAN).count).toBe(10_000);
+  dropCheckpointsAfter(rule, 9999n);
+  expect(recomputeBucket(counting, rule, SPAN).count).toBe(10_000);
   expect(reads).toBeLessThan(100);
 });

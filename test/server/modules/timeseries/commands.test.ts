@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../../../src/index.js';
-import { recorded, type Sequence } from '../replay/recording.js';
+import { readRecording, type Sequence } from '../replay/recording.js';
 import { OPTIONS, send, start } from './support.js';
 
 const RULE =
@@ -98,7 +98,7 @@ describe('time series', () => {
 
   it("refuses a real server's DUMP payload as unsupported", async () => {
     const { server } = await start();
-    const sequences = recorded('timeseries.jsonl.gz').toString().split('\n');
+    const sequences = readRecording('timeseries.jsonl.gz').toString().split('\n');
     const { steps }: Sequence = JSON.parse(sequences.find((line) => line.includes('"DUMP"'))!);
     const payload = Buffer.from(String(steps.find(({ cmd }) => cmd[0] === 'DUMP')?.reply).slice(1), 'base64');
     await expect(server.primary.command('RESTORE', 'k', 0, payload)).rejects.toThrow(

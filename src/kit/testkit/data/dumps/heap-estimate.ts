@@ -5,7 +5,7 @@
 import { JSON_TYPE } from '../../../../server/modules/json/type-name.js';
 import type { ValueSize } from '../../../../server/rdb/skip-value.js';
 import { RDB_TYPE } from '../../../../server/rdb/value-codec.js';
-import { MOST_PACKED_BYTES } from '../snapshot/store-keys.js';
+import { MAX_PACKED_BYTES } from '../snapshot/store-keys.js';
 
 /** A key's entries in the snapshot, in the plan of a restore, and in the tables of two nodes. */
 const KEY_BYTES = 600;
@@ -42,7 +42,7 @@ export function heapBytesOf(nameLength: number, type: number, size: ValueSize, s
     size.records * RECORD_BYTES +
     size.bytes * (size.moduleType === JSON_TYPE ? JSON_FACTOR : 1);
   // A restore decodes a large value at once, and needs room to convert and encode it.
-  return fixed + copy * (copy > MOST_PACKED_BYTES ? 3 : 2);
+  return fixed + copy * (copy > MAX_PACKED_BYTES ? 3 : 2);
 }
 
 /** The heap that the text of a JSON file and its parsed form take together. */

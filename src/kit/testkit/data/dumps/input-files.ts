@@ -3,8 +3,8 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import { show } from '../../../../base/arguments.js';
-import { refuse, type Totals } from './limits.js';
+import { describeValue } from '../../../../base/arguments.js';
+import { rejectReadSnapshot, type SizeTotals } from './limits.js';
 import { warnOfPackedDumps } from './packed-dumps.js';
 
 export interface InputFile {
@@ -24,11 +24,11 @@ const AOF_NAMES = ['appendonlydir', 'appendonly.aof'];
 /** Leaves out hidden files, such as those that macOS adds to an archive. */
 const RDB_NAME = /^[^.].*\.rdb(?:\.gz)?$/i;
 
-export const MAKE_DUMP = 'Make an RDB file with redis-cli --rdb dump.rdb';
+export const MAKE_DUMP_ADVICE = 'Make an RDB file with redis-cli --rdb dump.rdb';
 
 /** Checks the sizes of all files before it reads the first one. */
-export async function readInputFiles(sources: readonly unknown[], totals: Totals): Promise<InputFile[]> {
-  if (sources.length === 0) refuse("it needs at least one file, as in readSnapshot('dump.rdb')");
+export async function readInputFiles(sources: readonly unknown[], totals: SizeTotals): Promise<InputFile[]> {
+  if (sources.length === 0) rejectReadSnapshot("it needs at least one file, as in readSnapshot('dump.rdb')");
   const readers: (() => Promise<InputFile>)[] = [];
   const passedOver = new Set<string>();
   const taken = new Set<string>();
@@ -46,7 +46,8 @@ export async function readInputFiles(sources: readonly unknown[], totals: Totals
       taken.add(resolve(path));
       const name = `'${path}'`;
       const stats = await stat(path).catch(unreadable(path));
-      if (!stats.isFile()) refuse(`${name} is not a regular file. Pass the path of each RDB file`);
+      if (!stats.isFile())
+        rejectReadSnapshot(`${name} is not a regular file. Pass the path of each RDB file`);
       totals.add(name, 'fileBytes', stats.size);
       readers.push(async () => ({ name, bytes: await readFile(path).catch(unreadable(path)) }));
     }
@@ -66,12 +67,12 @@ async function filesAt(path: string): Promise<{ dumps: string[]; others: string[
     const dump = dumps.find((name) => name === 'dump.rdb') ?? dumps[0];
     const instead =
       dump === undefined ? '' : `. Or pass '${join(path, dump)}', which may lack the latest writes`;
-    refuse(
-      `'${path}' is not a regular file, but the folder of an append-only file (AOF). Start a server on it. ${MAKE_DUMP}${instead}`,
+    rejectReadSnapshot(
+      `'${path}' is not a regular file, but the folder of an append-only file (AOF). Start a server on it. ${MAKE_DUMP_ADVICE}${instead}`,
     );
   }
   if (dumps.length === 0)
-    refuse(
+    rejectReadSnapshot(
       `'${path}' is not a regular file, and has no .rdb or .rdb.gz files. Pass the path of each RDB file, or the folder of each master`,
     );
   // A file such as shard.rdb.zst is no loss if it has been unpacked to shard.rdb.
@@ -86,11 +87,11 @@ function stemOf(name: string): string {
 }
 
 function unreadable(path: string): (error: Error) => never {
-  return ({ message }) => refuse(`'${path}' cannot be read: ${message}`);
+  return ({ message }) => rejectReadSnapshot(`'${path}' cannot be read: ${message}`);
 }
 
 /** Unpacks a gzip file, and counts its unpacked size instead. It stops as soon as that exceeds the limit. */
-function unpacked(file: InputFile, totals: Totals): InputFile {
+function unpacked(file: InputFile, totals: SizeTotals): InputFile {
   const { name, bytes: packed } = file;
   if (packed[0] !== 0x1f || packed[1] !== 0x8b) return file;
   let bytes: Buffer;
@@ -102,7 +103,9 @@ function unpacked(file: InputFile, totals: Totals): InputFile {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'ERR_BUFFER_TOO_LARGE') totals.refuseAbove(name, 'fileBytes');
-    return refuse(`${name} is compressed with gzip, and is truncated or damaged: ${message}. Copy it again`);
+    return rejectReadSnapshot(
+      `${name} is compressed with gzip, and is truncated or damaged: ${message}. Copy it again`,
+    );
   }
   totals.add(name, 'fileBytes', bytes.length - packed.length);
   return { name, bytes };
@@ -113,11 +116,13 @@ function pathOf(source: unknown, position: string): string {
   const text: unknown = Object(source).href ?? source;
   if (typeof text !== 'string' || NOT_A_PATH.test(text)) {
     const advice = Array.isArray(source) ? '. Write readSnapshot(...files)' : '';
-    refuse(`${position} must be a path, a file URL or a Buffer, got ${show(text)}${advice}`);
+    rejectReadSnapshot(
+      `${position} must be a path, a file URL or a Buffer, got ${describeValue(text)}${advice}`,
+    );
   }
   try {
     return text.startsWith('file:') ? fileURLToPath(text) : text;
   } catch (error) {
-    return refuse(`${show(text)} cannot be read: ${(error as Error).message}`);
+    return rejectReadSnapshot(`${describeValue(text)} cannot be read: ${(error as Error).message}`);
   }
 }

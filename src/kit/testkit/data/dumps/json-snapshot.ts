@@ -3,17 +3,17 @@ import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
 import { RdbFormatError } from '../../../../server/rdb/rdb-format-error.js';
 import { RdbReader } from '../../../../server/rdb/rdb-reader.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
-import { savedKey } from '../snapshot/assemble.js';
+import { toSavedKey } from '../snapshot/assemble.js';
 import { checkSnapshot, type SavedKey } from '../snapshot/format.js';
 import { heapBytesOfJson } from './heap-estimate.js';
 import type { InputFile } from './input-files.js';
-import { refuse, type Totals } from './limits.js';
-import type { Selection } from './selection.js';
+import { rejectReadSnapshot, type SizeTotals } from './limits.js';
+import type { KeySelection } from './selection.js';
 
 export async function readJsonSnapshot(
   file: InputFile,
-  selection: Selection,
-  totals: Totals,
+  selection: KeySelection,
+  totals: SizeTotals,
 ): Promise<ClusterSnapshot> {
   // A selection does not make the parsing cheaper, so it could not end a warning about it.
   if (totals.isLarge) await totals.checkHeap(file.name, heapBytesOfJson(file.bytes));
@@ -31,23 +31,23 @@ function parse({ name, bytes }: InputFile): ClusterSnapshot {
     saved = JSON.parse(bytes.toString().trimStart());
   } catch {
     // The parser's message quotes the file, which may hold passwords.
-    return refuse(`${name} is truncated, or is not valid JSON`);
+    return rejectReadSnapshot(`${name} is truncated, or is not valid JSON`);
   }
-  checkSnapshot(saved, (reason) => refuse(`${name} is not a valid snapshot: ${reason}`));
+  checkSnapshot(saved, (reason) => rejectReadSnapshot(`${name} is not a valid snapshot: ${reason}`));
   return saved;
 }
 
-function selectedKeys({ keys }: ClusterSnapshot, selection: Selection): SavedKey[] {
+function selectedKeys({ keys }: ClusterSnapshot, selection: KeySelection): SavedKey[] {
   return keys.flatMap((key) => {
     const [, value, ttlMs, details] = key;
     const [name, db, atMs] = [nameOf(key), details?.db ?? 0, details?.atMs ?? null];
     return selection.takes(db, name)
-      ? [savedKey({ db: selection.targetOf(db), name, value, ttlMs, atMs })]
+      ? [toSavedKey({ db: selection.targetOf(db), name, value, ttlMs, atMs })]
       : [];
   });
 }
 
-function count({ name }: InputFile, key: SavedKey, totals: Totals): void {
+function count({ name }: InputFile, key: SavedKey, totals: SizeTotals): void {
   const reader = new RdbReader(Buffer.from(key[1], 'base64'));
   try {
     // No limit applies to the values of a small JSON file.

@@ -1,7 +1,7 @@
 /** Warns of files in a folder that look like packed dumps, but are not read because of their names. */
 import { open, stat } from 'node:fs/promises';
 import { constants, gunzipSync } from 'node:zlib';
-import { escaped } from '../../../../base/arguments.js';
+import { escapeControlCharacters } from '../../../../base/arguments.js';
 import { warn } from '../../../../runtime/warning.js';
 
 /** The number of bytes by which a file is recognized. They unpack to at most 4 MB. */
@@ -17,7 +17,7 @@ export async function warnOfPackedDumps(paths: readonly string[]): Promise<void>
   for (const path of paths)
     if (await isPackedDump(path).catch(() => false))
       warn(
-        `readSnapshot(): '${escaped(path)}' looks like a packed dump, but is not read, because a folder stands only for its .rdb and .rdb.gz files. Replace it with its unpacked .rdb file, or move it out of the folder.`,
+        `readSnapshot(): '${escapeControlCharacters(path)}' looks like a packed dump, but is not read, because a folder stands only for its .rdb and .rdb.gz files. Replace it with its unpacked .rdb file, or move it out of the folder.`,
       );
 }
 

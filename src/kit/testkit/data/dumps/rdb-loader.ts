@@ -9,18 +9,18 @@ import {
   REDIS_VERSIONS,
   type RedisVersion,
   releaseOf,
-  titleOf,
+  releaseTitleOf,
 } from '../../../../server/releases/releases.js';
 import { LibraryError } from '../../../../server/scripting/library-error.js';
 import type { InputFile } from './input-files.js';
-import { refuse, type Totals } from './limits.js';
-import type { Selection } from './selection.js';
+import { rejectReadSnapshot, type SizeTotals } from './limits.js';
+import type { KeySelection } from './selection.js';
 
 /** The highest value of the directive `databases`. */
 const MOST_DATABASES = 2 ** 31 - 1;
 
 /** The options of the newest release that could have written the file, with all modules. */
-export function optionsFor(file: InputFile): ReadRdbOptions {
+export function rdbOptionsFor(file: InputFile): ReadRdbOptions {
   const version = newestReleaseFor(file);
   const commands = { modules: modulesOf(version, MODULE_NAMES) };
   return {
@@ -31,17 +31,17 @@ export function optionsFor(file: InputFile): ReadRdbOptions {
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function readFile(file: InputFile, sink: RdbSink, options: ReadRdbOptions): RdbInfo {
+export function readRdbFile(file: InputFile, sink: RdbSink, options: ReadRdbOptions): RdbInfo {
   try {
     return readRdb(file.bytes, sink, options);
   } catch (error) {
     if (!(error instanceof RdbFormatError || error instanceof LibraryError)) throw error;
-    return refuse(`${file.name} ${problemOf(error, newestReleaseFor(file))}`);
+    return rejectReadSnapshot(`${file.name} ${problemOf(error, newestReleaseFor(file))}`);
   }
 }
 
 /** Adds the selected keys of a file to the totals, without decoding a value. */
-export function surveyFile(file: InputFile, selection: Selection, totals: Totals): void {
+export function addFileToTotals(file: InputFile, selection: KeySelection, totals: SizeTotals): void {
   /** The length of the last string that was decompressed, which may be the name of the current key. */
   let lastLength = 0;
   const sink: RdbSink = {
@@ -61,7 +61,7 @@ export function surveyFile(file: InputFile, selection: Selection, totals: Totals
     lastLength = length;
     totals.add(file.name, 'decompressedBytes', length);
   };
-  readFile(file, sink, { ...optionsFor(file), checksum: false, onDecompress });
+  readRdbFile(file, sink, { ...rdbOptionsFor(file), checksum: false, onDecompress });
 }
 
 function newestReleaseFor({ bytes }: InputFile): RedisVersion {
@@ -75,6 +75,6 @@ function problemOf({ message }: Error, newest: RedisVersion): string {
   if (message.includes('no matching module'))
     return `has data of an unknown module: ${message}. Make a dump without that module's data`;
   if (message.startsWith("Can't handle RDB"))
-    return `cannot be loaded: ${message}. The newest known format is version ${releaseOf(newest).rdbVersion}, of ${titleOf(newest)}`;
+    return `cannot be loaded: ${message}. The newest known format is version ${releaseOf(newest).rdbVersion}, of ${releaseTitleOf(newest)}`;
   return `cannot be loaded: ${message}`;
 }

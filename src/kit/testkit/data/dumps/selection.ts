@@ -1,26 +1,26 @@
 /** The options of readSnapshot(), which select the keys that it takes. */
 import type { ReadSnapshotOptions } from '../../../../api/types/snapshot.js';
-import { checkOptions, isPlainObject, show } from '../../../../base/arguments.js';
+import { checkOptions, describeValue, isPlainObject } from '../../../../base/arguments.js';
 import { type ByteString, toByteString } from '../../../../server/resp/byte-string.js';
 import { globMatches } from '../../../../server/structures/glob.js';
-import { refuse } from './limits.js';
+import { rejectReadSnapshot } from './limits.js';
 
 /** The most databases that a warning lists. */
 const LISTED_DATABASES = 16;
 
 /** Separates the files from the options that may follow them. */
-export function splitArguments(args: readonly unknown[]): {
+export function splitSourcesAndOptions(args: readonly unknown[]): {
   sources: readonly unknown[];
-  selection: Selection;
+  selection: KeySelection;
 } {
   const last = args.at(-1);
   // An object with an href counts as a URL.
-  if (!isPlainObject(last) || 'href' in last) return { sources: args, selection: new Selection({}) };
+  if (!isPlainObject(last) || 'href' in last) return { sources: args, selection: new KeySelection({}) };
   checkOptions('readSnapshot()', last, ['match', 'fromDb']);
-  return { sources: args.slice(0, -1), selection: new Selection(last) };
+  return { sources: args.slice(0, -1), selection: new KeySelection(last) };
 }
 
-export class Selection {
+export class KeySelection {
   /** Whether an option is given, so that keys may be left out. */
   readonly isPartial: boolean;
   readonly #match: readonly string[] | undefined;
@@ -32,9 +32,11 @@ export class Selection {
   constructor({ match, fromDb }: ReadSnapshotOptions) {
     const patterns = match === undefined ? undefined : [match].flat();
     if (patterns?.some((pattern) => typeof pattern !== 'string'))
-      refuse(`match must be a pattern such as 'session:*', or an array of patterns, got ${show(match)}`);
+      rejectReadSnapshot(
+        `match must be a pattern such as 'session:*', or an array of patterns, got ${describeValue(match)}`,
+      );
     if (fromDb !== undefined && !(Number.isSafeInteger(fromDb) && fromDb >= 0))
-      refuse(`fromDb must be the number of a database, such as 1, got ${show(fromDb)}`);
+      rejectReadSnapshot(`fromDb must be the number of a database, such as 1, got ${describeValue(fromDb)}`);
     this.isPartial = match !== undefined || fromDb !== undefined;
     this.#match = patterns;
     // As in SCAN, a single asterisk also matches the empty name.
@@ -58,7 +60,7 @@ export class Selection {
   explainEmpty(): string {
     const where = this.#fromDb === undefined ? '' : ` in database ${this.#fromDb}`;
     const matching =
-      this.#match === undefined ? '' : ` that matches ${this.#match.map(show).join(' or ') || '[]'}`;
+      this.#match === undefined ? '' : ` that matches ${this.#match.map(describeValue).join(' or ') || '[]'}`;
     const others = [...this.#passedOver].sort((one, other) => one - other);
     const hint =
       others.length === 0

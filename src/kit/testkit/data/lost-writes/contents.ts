@@ -1,6 +1,6 @@
 /** The keys, function libraries and search indexes of a node, read without side effects. Expired keys count as absent. */
 
-import type { Definition } from '../../../../server/commands/modules-port.js';
+import type { DefinitionCommand } from '../../../../server/commands/modules-api.js';
 import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
 import type { Node } from '../../../../server/node/node.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
@@ -8,19 +8,19 @@ import type { ByteString } from '../../../../server/resp/byte-string.js';
 /** A key with its database index, in the form `db:key`. */
 export type KeyId = string;
 
-export interface Entry {
+export interface ValueWithExpiry {
   readonly value: StoredValue;
   readonly expiresAtMs: number | null;
 }
 
-export class Contents {
+export class NodeContents {
   readonly node: Node;
   readonly libraries: string;
-  readonly definitions: readonly Definition[];
-  #kept: ReadonlyMap<KeyId, Entry | undefined> | null;
+  readonly definitions: readonly DefinitionCommand[];
+  #kept: ReadonlyMap<KeyId, ValueWithExpiry | undefined> | null;
 
   /** @param kept fixed entries to read instead of the node's live keys. */
-  constructor(node: Node, kept: ReadonlyMap<KeyId, Entry | undefined> | null = null) {
+  constructor(node: Node, kept: ReadonlyMap<KeyId, ValueWithExpiry | undefined> | null = null) {
     this.#kept = kept;
     this.node = node;
     this.libraries = JSON.stringify([...(node.functions?.codes ?? [])].sort());
@@ -30,7 +30,7 @@ export class Contents {
   get ids(): KeyId[] {
     if (this.#kept !== null) return [...this.#kept.keys()];
     return this.node.keyspace.databases
-      .flatMap((database) => [...database.keys()].map((key) => idOf(database.index, key)))
+      .flatMap((database) => [...database.keys()].map((key) => keyIdOf(database.index, key)))
       .filter((id) => this.has(id));
   }
 
@@ -39,7 +39,7 @@ export class Contents {
       .flatMap((database) =>
         slots
           .flatMap((slot) => database.keysInSlot(slot, Number.POSITIVE_INFINITY))
-          .map((key) => idOf(database.index, key)),
+          .map((key) => keyIdOf(database.index, key)),
       )
       .filter((id) => this.has(id));
   }
@@ -48,9 +48,9 @@ export class Contents {
     return this.get(id) !== undefined;
   }
 
-  get(id: KeyId): Entry | undefined {
+  get(id: KeyId): ValueWithExpiry | undefined {
     if (this.#kept !== null) return this.#kept.get(id);
-    return entryOn(this.node, id);
+    return valueWithExpiryOn(this.node, id);
   }
 
   /**
@@ -63,22 +63,22 @@ export class Contents {
   }
 }
 
-export function entryOn(node: Node, id: KeyId): Entry | undefined {
-  const key = keyOf(id);
-  const database = node.keyspace.databases[dbOf(id)];
+export function valueWithExpiryOn(node: Node, id: KeyId): ValueWithExpiry | undefined {
+  const key = keyOfKeyId(id);
+  const database = node.keyspace.databases[dbOfKeyId(id)];
   const value = database?.peekStored(key);
   if (database === undefined || value === undefined || database.isExpired(key)) return undefined;
   return { value, expiresAtMs: database.expiresAtMs(key) };
 }
 
-export function idOf(db: number, key: ByteString): KeyId {
+export function keyIdOf(db: number, key: ByteString): KeyId {
   return `${db}:${key}`;
 }
 
-export function dbOf(id: KeyId): number {
+export function dbOfKeyId(id: KeyId): number {
   return Number.parseInt(id, 10);
 }
 
-export function keyOf(id: KeyId): ByteString {
+export function keyOfKeyId(id: KeyId): ByteString {
   return id.slice(id.indexOf(':') + 1);
 }

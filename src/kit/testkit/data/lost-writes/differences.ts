@@ -12,10 +12,10 @@ import type { ByteString } from '../../../../server/resp/byte-string.js';
 import { LONGEST_STRING } from '../../../../server/resp/longest-string.js';
 
 /** The fields, members or list elements that differ; `'whole'` if the difference cannot be pinned on some. */
-export type Difference = ReadonlySet<ByteString> | 'whole';
+export type ValueDifference = ReadonlySet<ByteString> | 'whole';
 
 /** The value of a key, with the node that has it. */
-export interface Reading {
+export interface ValueOnNode {
   readonly value: StoredValue | undefined;
   readonly node: Node;
 }
@@ -24,7 +24,7 @@ export interface Reading {
 const CACHED_COUNT = /^(HYLL.{4}).{8}/s;
 
 /** Returns how two values of a key differ, or null if they are equal. */
-export function differenceOf(one: Reading, other: Reading): Difference | null {
+export function valueDifferenceOf(one: ValueOnNode, other: ValueOnNode): ValueDifference | null {
   const [these, those] = [membersOf(one), membersOf(other)];
   const types = new Set(
     [one.value, other.value].flatMap((value) => (value === undefined ? [] : typeOfValue(value))),
@@ -39,7 +39,7 @@ export function differenceOf(one: Reading, other: Reading): Difference | null {
 }
 
 /** Each member with its value and TTL, its score, or how often it occurs. Null for types without members. */
-function membersOf({ value, node }: Reading): ReadonlyMap<ByteString, string | number> | null {
+function membersOf({ value, node }: ValueOnNode): ReadonlyMap<ByteString, string | number> | null {
   const members = new Map<ByteString, string | number>();
   if (value === undefined) return members;
   if (typeof value === 'string') return null;
@@ -63,14 +63,14 @@ function haveSameOrder(one: StoredValue | undefined, other: StoredValue | undefi
   return one.slice(0, one.size).every((element, index) => element === elements[index]);
 }
 
-function haveSameContent(one: Reading, other: Reading): boolean {
+function haveSameContent(one: ValueOnNode, other: ValueOnNode): boolean {
   const [first, second] = [contentOf(one), contentOf(other)];
   return typeof first === 'object' && typeof second === 'object'
     ? Buffer.compare(first, second) === 0
     : first === second;
 }
 
-function contentOf({ value, node }: Reading): ByteString | Uint8Array | undefined {
+function contentOf({ value, node }: ValueOnNode): ByteString | Uint8Array | undefined {
   if (value === undefined) return undefined;
   if (isStringValue(value) && value.length <= LONGEST_STRING)
     return value.toString().replace(CACHED_COUNT, '$1');

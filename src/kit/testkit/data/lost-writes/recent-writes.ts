@@ -5,7 +5,7 @@
 
 import type { KnownCommand } from '../../../../server/commands/known-command.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
-import type { ScriptStep, Write } from './recorded-write.js';
+import type { RecordedWrite, ScriptStep } from './recorded-write.js';
 
 const PAGE_LENGTH = 512;
 /** The size limit for the arguments of all recorded writes together. */
@@ -16,7 +16,7 @@ const PAGE_BYTES = 400_000;
 const STEP_BYTES = 20;
 
 /** The fields that consecutive writes usually share, and that are therefore stored once. */
-type Origin = Pick<Write, 'node' | 'session' | 'command' | 'db' | 'line'>;
+type Origin = Pick<RecordedWrite, 'node' | 'session' | 'command' | 'db' | 'line'>;
 
 /** A script's write with the name of its command instead of the object, so that it can be stored as JSON. */
 type PlainStep = readonly [
@@ -57,7 +57,7 @@ class Page {
     return typeof this.#texts === 'string';
   }
 
-  add(write: Write): void {
+  add(write: RecordedWrite): void {
     if (typeof this.#texts === 'string') return;
     const { node, session, command, db, line, argv, steps, popped } = write;
     const index = this.#length++;
@@ -76,7 +76,7 @@ class Page {
     if (this.#length === PAGE_LENGTH || this.bytes > PAGE_BYTES) this.#texts = JSON.stringify(this.#texts);
   }
 
-  writes(): Write[] {
+  writes(): RecordedWrite[] {
     const { argvs, steps, popped }: Texts =
       typeof this.#texts === 'string' ? JSON.parse(this.#texts) : this.#texts;
     return argvs.map((argv, index) => {
@@ -129,7 +129,7 @@ export class RecentWrites {
     return this.#pages.length * PAGE_LENGTH;
   }
 
-  add(write: Write): void {
+  add(write: RecordedWrite): void {
     if (this.#last === null || this.#last.isFull) {
       this.#last = new Page();
       this.#pages.push(this.#last);
@@ -143,7 +143,7 @@ export class RecentWrites {
   }
 
   /** Returns the recorded writes, oldest first. */
-  all(): Write[] {
+  all(): RecordedWrite[] {
     return this.#pages.flatMap((page) => page.writes());
   }
 

@@ -4,10 +4,10 @@ import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
 import type { KnownCommand } from '../../../../server/commands/known-command.js';
 import type { Session } from '../../../../server/commands/session.js';
 import type { Node } from '../../../../server/node/node.js';
-import { type ByteString, detached } from '../../../../server/resp/byte-string.js';
+import { type ByteString, detachedCopy } from '../../../../server/resp/byte-string.js';
 import type { Reply } from '../../../../server/resp/reply.js';
 import type { TestNode } from '../../nodes/test-node.js';
-import type { Place } from './lineage.js';
+import type { WriteId } from './write-set.js';
 
 /**
  * The length at which recorded values are truncated: a hundred thousand writes of a megabyte each would not
@@ -19,7 +19,7 @@ const POPS: ReadonlySet<string> = new Set(['lpop', 'rpop', 'blpop', 'brpop', 'lm
 const MAX_POPPED = 16;
 
 /** A command that changed data, sent by a client or called by a script. */
-export interface Step {
+export interface WriteStep {
   readonly command: KnownCommand;
   readonly argv: readonly ByteString[];
   readonly db: number;
@@ -29,12 +29,12 @@ export interface Step {
   readonly popped?: readonly ByteString[] | undefined;
 }
 
-export interface ScriptStep extends Step {
+export interface ScriptStep extends WriteStep {
   /** The strings in the command's reply, such as the elements that it popped. */
   readonly taken: readonly ByteString[];
 }
 
-export interface Write extends Step, Place {
+export interface RecordedWrite extends WriteStep, WriteId {
   readonly node: TestNode;
   readonly session: Session;
   readonly atMs: number;
@@ -47,37 +47,37 @@ export interface Write extends Step, Place {
 }
 
 /** Returns the arguments to record for a command that has just run, with long values truncated. */
-export function keptArguments(
+export function argumentsToRecord(
   run: Node,
   session: Session,
   command: KnownCommand,
   argv: readonly ByteString[],
 ): readonly ByteString[] {
   const kept = command.fullName === 'migrate' ? withMovedKeysOnly(run, session, command, argv) : argv;
-  return kept.some(isLong) ? shortened(command, kept) : kept;
+  return kept.some(isTooLongToRecord) ? shortened(command, kept) : kept;
 }
 
 /** Returns the hash slot of a write, or -1 if it has no keys. */
-export function slotOf({ command, argv }: Step): number {
+export function slotOfWrite({ command, argv }: WriteStep): number {
   const positions = [...command.keyPositions(argv)];
   // The keys that MIGRATE did not move are blank.
   const position = positions.find((one) => argv[one] !== '') ?? positions[0];
   return position === undefined ? -1 : hashSlotOfBytes(argv[position] as ByteString);
 }
 
-export function takenBy(reply: Reply): readonly ByteString[] {
-  if (typeof reply === 'string') return [isLong(reply) ? beginningOf(reply) : reply];
-  return Array.isArray(reply) ? reply.flatMap(takenBy) : [];
+export function valuesInReply(reply: Reply): readonly ByteString[] {
+  if (typeof reply === 'string') return [isTooLongToRecord(reply) ? beginningOf(reply) : reply];
+  return Array.isArray(reply) ? reply.flatMap(valuesInReply) : [];
 }
 
-export function poppedBy(command: KnownCommand, reply: Reply): readonly ByteString[] | undefined {
+export function poppedValuesOf(command: KnownCommand, reply: Reply): readonly ByteString[] | undefined {
   if (!POPS.has(command.fullName)) return undefined;
-  const taken = takenBy(reply);
+  const taken = valuesInReply(reply);
   return taken.length > 0 && taken.length <= MAX_POPPED ? taken : undefined;
 }
 
 /** Whether an argument is too long to record whole. This stays true after it has been truncated. */
-export function isLong(argument: ByteString): boolean {
+export function isTooLongToRecord(argument: ByteString): boolean {
   return argument.length > KEPT_LENGTH;
 }
 
@@ -98,10 +98,10 @@ function withMovedKeysOnly(
 function shortened(command: KnownCommand, argv: readonly ByteString[]): readonly ByteString[] {
   const keys = new Set(command.keyPositions(argv));
   return argv.map((argument, position) =>
-    isLong(argument) && !keys.has(position) ? beginningOf(argument) : argument,
+    isTooLongToRecord(argument) && !keys.has(position) ? beginningOf(argument) : argument,
   );
 }
 
 function beginningOf(value: ByteString): ByteString {
-  return `${detached(value.slice(0, KEPT_LENGTH))}...`;
+  return `${detachedCopy(value.slice(0, KEPT_LENGTH))}...`;
 }

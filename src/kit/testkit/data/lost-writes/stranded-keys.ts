@@ -1,32 +1,32 @@
 /**
- * Reports the writes that interrupted slot migrations lose. served-slot.ts finds the lost keys, and this file
- * finds the writes to them. A slot is watched from its first CLUSTER SETSLOT until a reset, because a replica
- * or a file can bring back a copy of a key long after the migration.
+ * Reports the writes that interrupted slot migrations lose. migrated-slot.ts finds the lost keys, and this
+ * file finds the writes to them. A slot is watched from its first CLUSTER SETSLOT until a reset, because a
+ * replica or a file can bring back a copy of a key long after the migration.
  */
 import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
-import { Contents, type KeyId, keyOf } from './contents.js';
-import type { Dataset } from './dataset.js';
-import { contains, type Line, type Lineage } from './lineage.js';
-import type { LostList } from './lost-list.js';
-import { OlderCopies } from './older-copies.js';
-import type { RecentWrites } from './recent-writes.js';
-import { type Step, slotOf, type Write } from './recorded-write.js';
+import { type KeyId, keyOfKeyId, NodeContents } from './contents.js';
+import type { TrackedDataset } from './dataset.js';
+import type { LostWriteList } from './lost-write-list.js';
 import {
-  type Copy,
-  claims,
+  claimsSlot,
   hasSameValue,
-  imports,
-  isSame,
-  type Loss,
-  type Master,
-  type Route,
-  read,
-  routeOf,
-  ServedSlot,
-  serves,
-} from './served-slot.js';
-import { withEffectUnseen } from './undone-writes.js';
-import { idsOf, isFlush, keysOf, replacesItsKeys } from './written-keys.js';
+  importsSlot,
+  isOnRoute,
+  isSameCopy,
+  type KeyCopy,
+  type LostKey,
+  MigratedSlot,
+  readThroughRoute,
+  type SlotRoute,
+  slotRouteOf,
+  type TrackedMaster,
+} from './migrated-slot.js';
+import { OutdatedKeyCopies } from './outdated-copies.js';
+import type { RecentWrites } from './recent-writes.js';
+import { type RecordedWrite, slotOfWrite, type WriteStep } from './recorded-write.js';
+import { writesHiddenByMigration } from './undone-writes.js';
+import { containsWrite, type WriteSeries, type WriteSet } from './write-set.js';
+import { isFlush, overwritesKeys, writtenKeyIdsOf, writtenKeysOf } from './written-keys.js';
 
 /**
  * The most lost keys that are attributed to a write whose value has moved to an unknown key. The limit keeps
@@ -36,25 +36,25 @@ const MAX_CAUSES = 16;
 
 /** A lost key, with the copy that clients read instead. */
 interface Finding {
-  readonly loss: Loss;
-  readonly served: Copy;
+  readonly loss: LostKey;
+  readonly served: KeyCopy;
 }
 
 /** A write whose effect is missing from a key. It may already be in the list of lost writes. */
 interface Suspect {
   readonly slot: number;
-  readonly write: Write;
+  readonly write: RecordedWrite;
   readonly causes: readonly Finding[];
 }
 
 /** The recent writes that may have changed a slot, oldest first. */
-type History = (slot: number) => readonly Write[];
+type History = (slot: number) => readonly RecordedWrite[];
 
-export class StrandedKeys {
-  readonly #lost: LostList;
+export class MigrationLosses {
+  readonly #lost: LostWriteList;
   readonly #recent: RecentWrites;
-  readonly #masters: () => readonly Master[];
-  readonly #slots = new Map<number, ServedSlot>();
+  readonly #masters: () => readonly TrackedMaster[];
+  readonly #slots = new Map<number, MigratedSlot>();
   /**
    * The sequence numbers of deletions on a migration's target while no client is redirected there. They come
    * from abort(), which deletes the keys that it cannot move back.
@@ -64,25 +64,25 @@ export class StrandedKeys {
    * Identifies the writes of former masters that went on accepting writes after a failover. The per-slot
    * check for lost keys has not seen those writes.
    */
-  readonly #staleLines = new WeakSet<Line>();
-  readonly #staleImports = new WeakMap<Dataset, Set<number>>();
-  readonly #olderCopies = new OlderCopies();
+  readonly #staleLines = new WeakSet<WriteSeries>();
+  readonly #staleImports = new WeakMap<TrackedDataset, Set<number>>();
+  readonly #olderCopies = new OutdatedKeyCopies();
   /** The lost keys of each lost write, by the write's sequence number. */
-  readonly #blamed = new Map<number, Set<Loss>>();
+  readonly #blamed = new Map<number, Set<LostKey>>();
 
-  constructor(lost: LostList, recent: RecentWrites, masters: () => readonly Master[]) {
+  constructor(lost: LostWriteList, recent: RecentWrites, masters: () => readonly TrackedMaster[]) {
     this.#lost = lost;
     this.#recent = recent;
     this.#masters = masters;
   }
 
   onSlotSet(slot: number, atMs: number): void {
-    const route = this.#slots.has(slot) ? undefined : routeOf(slot, this.#masters());
-    if (route !== undefined) this.#slots.set(slot, new ServedSlot(slot, route));
+    const route = this.#slots.has(slot) ? undefined : slotRouteOf(slot, this.#masters());
+    if (route !== undefined) this.#slots.set(slot, new MigratedSlot(slot, route));
     this.review(atMs, [slot]);
   }
 
-  onWrite(dataset: Dataset, write: Write): void {
+  onWrite(dataset: TrackedDataset, write: RecordedWrite): void {
     const by = { node: write.node, dataset };
     if (flushes(write)) {
       this.#survey(this.#slots.keys(), write.atMs, (watched, route) => watched.onFlushed(by, route));
@@ -90,18 +90,18 @@ export class StrandedKeys {
     const slot = slotWrittenBy(write);
     if (!this.#slots.has(slot)) return;
     for (const [watched, route] of this.#routes([slot])) {
-      const isServing = serves(route, dataset);
+      const isServing = isOnRoute(route, dataset);
       // Skip a write on a master that a failover has already replaced. WriteLedger reports such writes as
       // lost when that master learns of the failover.
-      if (!isServing && !(imports(by, slot) && this.#isMaster(dataset))) {
+      if (!isServing && !(importsSlot(by, slot) && this.#isMaster(dataset))) {
         this.#staleLines.add(write.line);
-        if (imports(by, slot))
+        if (importsSlot(by, slot))
           this.#staleImports.set(dataset, new Set(this.staleImportsOf(dataset)).add(slot));
         return;
       }
       if (!isServing && write.command.fullName === 'del') this.#cleanups.add(write.sequence);
       const isMove = isMigration(write) || this.#cleanups.has(write.sequence);
-      const ids = idsOf(write).filter((id) => hashSlotOfBytes(keyOf(id)) === slot);
+      const ids = writtenKeyIdsOf(write).filter((id) => hashSlotOfBytes(keyOfKeyId(id)) === slot);
       const known = new Set(
         ids.filter((id) => isMove || !watched.holdsLost(id, by)).map((id) => watched.losses.get(id)),
       );
@@ -110,7 +110,7 @@ export class StrandedKeys {
         if (loss !== undefined && isMigration(write)) this.#olderCopies.onMigration(loss, dataset, write);
         else if (loss !== undefined && !isMove) this.#olderCopies.onWritten(loss, dataset);
         if (isMove) watched.onMoved(id, by, route);
-        else watched.onWritten(id, by, route, replacesItsKeys(write));
+        else watched.onWritten(id, by, route, overwritesKeys(write));
       }
       const found = ids.flatMap((id) => watched.losses.get(id) ?? []).filter((loss) => !known.has(loss));
       if (isMove) this.#listNew(this.#suspects(watched, route, found, this.#history()), write.atMs);
@@ -133,14 +133,14 @@ export class StrandedKeys {
    * Whether this dataset holds the write only in a stale copy of its key, left over from a slot migration.
    * Losing the dataset then does not lose the write.
    */
-  isLeftOver(write: Write, dataset: Dataset): boolean {
+  isLeftOver(write: RecordedWrite, dataset: TrackedDataset): boolean {
     return (
       this.#slots.get(slotWrittenBy(write))?.reliesOn(dataset) === false && !this.#staleLines.has(write.line)
     );
   }
 
   /** The slots that this dataset was importing when it took writes to them as a stale master. */
-  staleImportsOf(dataset: Dataset): ReadonlySet<number> | undefined {
+  staleImportsOf(dataset: TrackedDataset): ReadonlySet<number> | undefined {
     return this.#staleImports.get(dataset);
   }
 
@@ -148,13 +148,17 @@ export class StrandedKeys {
    * Whether a lost write stays lost although it has turned up in `dataset`. That is so if another shard now
    * owns the slot, and a client has modified the key since the loss.
    */
-  staysLost(sequence: number, dataset: Dataset): boolean {
+  staysLost(sequence: number, dataset: TrackedDataset): boolean {
     return [...(this.#blamed.get(sequence) ?? [])].some(
-      ({ state, slot }) => state === 'final' && !claims({ dataset }, slot),
+      ({ state, slot }) => state === 'final' && !claimsSlot({ dataset }, slot),
     );
   }
 
-  #survey(slots: Iterable<number>, atMs: number, update: (watched: ServedSlot, route: Route) => void): void {
+  #survey(
+    slots: Iterable<number>,
+    atMs: number,
+    update: (watched: MigratedSlot, route: SlotRoute) => void,
+  ): void {
     const history = this.#history();
     const suspects = [...this.#routes(slots)].flatMap(([watched, route]) => {
       update(watched, route);
@@ -163,16 +167,16 @@ export class StrandedKeys {
     this.#listNew(suspects, atMs);
   }
 
-  *#routes(slots: Iterable<number>): Iterable<readonly [ServedSlot, Route]> {
+  *#routes(slots: Iterable<number>): Iterable<readonly [MigratedSlot, SlotRoute]> {
     const masters = this.#masters();
     for (const slot of slots) {
       const watched = this.#slots.get(slot);
-      const route = watched && routeOf(slot, masters);
+      const route = watched && slotRouteOf(slot, masters);
       if (watched !== undefined && route !== undefined) yield [watched, route];
     }
   }
 
-  #isMaster(dataset: Dataset): boolean {
+  #isMaster(dataset: TrackedDataset): boolean {
     return this.#masters().some((one) => one.dataset === dataset);
   }
 
@@ -181,7 +185,7 @@ export class StrandedKeys {
    * most once, and only if something is lost.
    */
   #history(): History {
-    let bySlot: Map<number, Write[]> | undefined;
+    let bySlot: Map<number, RecordedWrite[]> | undefined;
     return (slot) => {
       bySlot ??= grouped(this.#recent.all(), (write) => (flushes(write) ? -1 : slotWrittenBy(write)));
       return [...(bySlot.get(slot) ?? []), ...(bySlot.get(-1) ?? []).filter(flushes)].sort(
@@ -190,18 +194,23 @@ export class StrandedKeys {
     };
   }
 
-  #suspects(watched: ServedSlot, route: Route, losses: readonly Loss[], history: History): Suspect[] {
+  #suspects(
+    watched: MigratedSlot,
+    route: SlotRoute,
+    losses: readonly LostKey[],
+    history: History,
+  ): Suspect[] {
     const { slot, servers } = watched;
     // Skip a key that is on the losing one of two masters that both claim the slot. WriteLedger reports it
     // later, when that master deletes the slot's keys.
-    const isDisputed = ({ on, entry }: Copy): boolean =>
+    const isDisputed = ({ on, entry }: KeyCopy): boolean =>
       entry !== undefined &&
       on.dataset !== route.owner.dataset &&
-      claims(on, slot) &&
+      claimsSlot(on, slot) &&
       this.#isMaster(on.dataset);
     const findings = losses
       .filter(({ written }) => !isDisputed(written))
-      .map((loss) => ({ loss, served: read(route, loss.id) }));
+      .map((loss) => ({ loss, served: readThroughRoute(route, loss.id) }));
     if (findings.length === 0) return [];
     const writes = history(slot).filter((write) =>
       flushes(write) ? servers.has(write.node) : !this.#cleanups.has(write.sequence),
@@ -245,31 +254,34 @@ export class StrandedKeys {
    * Whether the write is still lost. As long as no client has modified the key since the loss, the write also
    * stops counting as lost when the key expires.
    */
-  #lasts(loss: Loss, write: Write): boolean {
+  #lasts(loss: LostKey, write: RecordedWrite): boolean {
     const { slot, id, written, state } = loss;
     if (state !== 'open') return state === 'final' && !this.#olderCopies.hasCarried(loss, write);
-    const route = routeOf(slot, this.#masters());
+    const route = slotRouteOf(slot, this.#masters());
     if (route === undefined) return true;
-    const served = read(route, id);
-    return !isSame(written, served) && !this.#olderCopies.hasCarried(loss, write, served.on.dataset);
+    const served = readThroughRoute(route, id);
+    return !isSameCopy(written, served) && !this.#olderCopies.hasCarried(loss, write, served.on.dataset);
   }
 }
 
 /** Finds the writes whose effects are missing from the lost keys, and maps each write to those keys. */
-function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Write, Finding[]> {
-  const blamed = new Map<Write, Finding[]>();
+function blame(
+  findings: readonly Finding[],
+  writes: readonly RecordedWrite[],
+): Map<RecordedWrite, Finding[]> {
+  const blamed = new Map<RecordedWrite, Finding[]>();
   const unexplained = new Set(findings);
   const byKey = grouped(
-    writes.flatMap((write) => idsOf(write).map((id) => ({ id, write }))),
+    writes.flatMap((write) => writtenKeyIdsOf(write).map((id) => ({ id, write }))),
     ({ id }) => id,
   );
-  const writesOf = (id: KeyId): Write[] => (byKey.get(id) ?? []).map(({ write }) => write);
+  const writesOf = (id: KeyId): RecordedWrite[] => (byKey.get(id) ?? []).map(({ write }) => write);
   const lastDeletions = new Map(
     findings
       .filter(isRevived)
       .map(({ loss: { id } }) => [id, writesOf(id).findLast((write) => mayDelete(write, id))]),
   );
-  const add = (write: Write, causes: readonly Finding[]): void => {
+  const add = (write: RecordedWrite, causes: readonly Finding[]): void => {
     if (!blamed.has(write)) blamed.set(write, []);
     for (const one of causes) blamed.get(write)?.push(one);
   };
@@ -277,10 +289,10 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
     for (const [server, group] of grouped(held, ({ served }) => served.on.dataset)) {
       const byId = new Map(group.map((one) => [one.loss.id, one]));
       const [had, has] = [holder.content, server.content];
-      const unseen = withEffectUnseen(
-        writes.filter((write) => contains(had, write) && !contains(has, write)),
-        new Contents(holder.run, new Map(group.map(({ loss }) => [loss.id, loss.written.entry]))),
-        new Contents(
+      const unseen = writesHiddenByMigration(
+        writes.filter((write) => containsWrite(had, write) && !containsWrite(has, write)),
+        new NodeContents(holder.run, new Map(group.map(({ loss }) => [loss.id, loss.written.entry]))),
+        new NodeContents(
           server.run,
           new Map(group.flatMap(({ loss, served }) => (served.entry ? [[loss.id, served.entry]] : []))),
         ),
@@ -288,7 +300,7 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
       for (const write of unseen) {
         const own = flushes(write)
           ? group.filter(isRevived)
-          : idsOf(write).flatMap((id) => byId.get(id) ?? []);
+          : writtenKeyIdsOf(write).flatMap((id) => byId.get(id) ?? []);
         // Do not report a migration's RESTORE or MIGRATE as lost if clients still read the migrated value,
         // and miss only a later write.
         const isRead = (one: Finding): boolean =>
@@ -299,7 +311,7 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         // If a deleted key has come back, its deletion is lost, and not the write that had set it.
         const wasDeletedLater = (one: Finding): boolean =>
           (lastDeletions.get(one.loss.id)?.sequence ?? 0) > write.sequence;
-        if (replacesItsKeys(write) && own.length > 0 && own.every(wasDeletedLater)) continue;
+        if (overwritesKeys(write) && own.length > 0 && own.every(wasDeletedLater)) continue;
         // If none of the write's own keys is lost, its value was moved to another key, which is lost.
         add(write, own.length > 0 ? own : group.slice(0, MAX_CAUSES));
         // A lost flush does not fully explain why a key is back: a deletion on another node before the flush
@@ -328,11 +340,11 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
  * @param content the writes that the node's data contains.
  * @param writes the writes to the key.
  */
-function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[]): boolean {
+function hasOriginal(content: WriteSet, restore: RecordedWrite, writes: readonly RecordedWrite[]): boolean {
   return writes.every((write) =>
     write.sequence < restore.sequence
-      ? contains(content, write)
-      : !(isMigration(write) && contains(content, write)),
+      ? containsWrite(content, write)
+      : !(isMigration(write) && containsWrite(content, write)),
   );
 }
 
@@ -341,21 +353,24 @@ function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[])
  * since the key's previous migration count.
  * @param writes all writes to the key.
  */
-function overwritten({ loss: { id, written }, served }: Finding, writes: readonly Write[]): Write[] {
+function overwritten(
+  { loss: { id, written }, served }: Finding,
+  writes: readonly RecordedWrite[],
+): RecordedWrite[] {
   if (written.entry === undefined || served.entry === undefined) return [];
   const before = writes.slice(0, writes.findLastIndex((write) => !isMigration(write)) + 1);
   const { content, run } = written.on.dataset;
-  return withEffectUnseen(
-    before.slice(before.findLastIndex(isMigration) + 1).filter((write) => contains(content, write)),
-    new Contents(run, new Map([[id, written.entry]])),
-    new Contents(served.on.dataset.run, new Map([[id, served.entry]])),
+  return writesHiddenByMigration(
+    before.slice(before.findLastIndex(isMigration) + 1).filter((write) => containsWrite(content, write)),
+    new NodeContents(run, new Map([[id, written.entry]])),
+    new NodeContents(served.on.dataset.run, new Map([[id, served.entry]])),
   );
 }
 
-function mayDelete(write: Write, id: KeyId): boolean {
-  const steps: readonly Step[] = write.steps ?? [write];
+function mayDelete(write: RecordedWrite, id: KeyId): boolean {
+  const steps: readonly WriteStep[] = write.steps ?? [write];
   return steps.some((step) => {
-    const { removed, drawn } = keysOf(step, (db) => db);
+    const { removed, drawn } = writtenKeysOf(step, (db) => db);
     return removed.includes(id) || drawn.includes(id);
   });
 }
@@ -364,17 +379,17 @@ function isRevived({ loss }: Finding): boolean {
   return loss.written.entry === undefined;
 }
 
-function isMigration({ command }: Write): boolean {
+function isMigration({ command }: RecordedWrite): boolean {
   return command.fullName === 'migrate' || command.fullName === 'restore-asking';
 }
 
-function flushes(write: Write): boolean {
+function flushes(write: RecordedWrite): boolean {
   return write.steps?.some(isFlush) ?? isFlush(write);
 }
 
 /** Returns the slot that a write changed. A script need not declare its keys, so its last write decides. */
-function slotWrittenBy(write: Write): number {
-  return slotOf(write.steps?.at(-1) ?? write);
+function slotWrittenBy(write: RecordedWrite): number {
+  return slotOfWrite(write.steps?.at(-1) ?? write);
 }
 
 function grouped<Item, Key>(items: readonly Item[], keyFor: (item: Item) => Key): Map<Key, Item[]> {

@@ -6,18 +6,24 @@
 
 import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
-import { type Contents, dbOf, type KeyId, keyOf } from './contents.js';
-import { type Difference, differenceOf } from './differences.js';
-import { isIndexBack, isIndexChangeGone } from './index-changes.js';
-import { isLong, type ScriptStep, type Step, type Write } from './recorded-write.js';
-import { idsOf, isFlush, isScript, keysOf, namesItsMembers } from './written-keys.js';
+import { dbOfKeyId, type KeyId, keyOfKeyId, type NodeContents } from './contents.js';
+import { type ValueDifference, valueDifferenceOf } from './differences.js';
+import { hasIndexReappeared, isIndexChangeUndone } from './index-changes.js';
+import { isTooLongToRecord, type RecordedWrite, type ScriptStep, type WriteStep } from './recorded-write.js';
+import {
+  changesOnlyNamedMembers,
+  isFlush,
+  isScript,
+  writtenKeyIdsOf,
+  writtenKeysOf,
+} from './written-keys.js';
 
 /**
  * If a key's values have moved to more keys than this, all its undone writes count as lost. That keeps the
  * comparison linear.
  */
 const MAX_TARGETS = 16;
-const NO_MEMBERS: Difference = new Set();
+const NO_MEMBERS: ValueDifference = new Set();
 
 /**
  * Selects the undone writes whose loss is visible in the data.
@@ -26,13 +32,13 @@ const NO_MEMBERS: Difference = new Set();
  * @param imported slots that `before` was importing until its demotion closed them.
  * @returns those of `undone` whose effect is gone.
  */
-export function withEffectGone(
-  undone: readonly Write[],
-  diverged: readonly Write[],
-  before: Contents,
-  after: Contents,
+export function visiblyLostWrites(
+  undone: readonly RecordedWrite[],
+  diverged: readonly RecordedWrite[],
+  before: NodeContents,
+  after: NodeContents,
   imported?: ReadonlySet<number>,
-): Write[] {
+): RecordedWrite[] {
   return new Comparison(undone, diverged, before, after, (slot) => imported?.has(slot) !== true).select(
     undone,
   );
@@ -42,16 +48,23 @@ export function withEffectGone(
  * Selects the writes to a migrated slot whose effect is in `written`, but not in what clients read
  * (`served`).
  */
-export function withEffectUnseen(writes: readonly Write[], written: Contents, served: Contents): Write[] {
+export function writesHiddenByMigration(
+  writes: readonly RecordedWrite[],
+  written: NodeContents,
+  served: NodeContents,
+): RecordedWrite[] {
   return new Comparison(writes, [], written, served, () => false).select(writes);
 }
 
 /** Leaves out the writes whose keys were migrated afterwards. @param received the writes of the migration's target. */
-export function withoutMigrated(writes: readonly Write[], received: readonly Write[]): Write[] {
+export function withoutMigratedWrites(
+  writes: readonly RecordedWrite[],
+  received: readonly RecordedWrite[],
+): RecordedWrite[] {
   const restores = received.filter(({ command }) => command.fullName === 'restore-asking');
-  const restoredAt = new Map(restores.map((write) => [idsOf(write)[0], write.sequence]));
+  const restoredAt = new Map(restores.map((write) => [writtenKeyIdsOf(write)[0], write.sequence]));
   return writes.filter((write) => {
-    const ids = idsOf(write);
+    const ids = writtenKeyIdsOf(write);
     return ids.length === 0 || ids.some((id) => (restoredAt.get(id) ?? 0) < write.sequence);
   });
 }
@@ -61,8 +74,8 @@ export function withoutMigrated(writes: readonly Write[], received: readonly Wri
  * oldest, so it knows at each write what became of its keys later.
  */
 class Comparison {
-  readonly #before: Contents;
-  readonly #after: Contents;
+  readonly #before: NodeContents;
+  readonly #after: NodeContents;
   /**
    * Selects the slots for which #hasMoved() checks whether another shard now owns them. If one does, a key of
    * that slot that exists only in `#after` does not count as a difference.
@@ -75,9 +88,9 @@ class Comparison {
    * FLUSHALL or FLUSHDB, because the flush did not delete it.
    */
   readonly #migrated = new Set<KeyId>();
-  readonly #differences = new Map<KeyId, Difference | null>();
+  readonly #differences = new Map<KeyId, ValueDifference | null>();
   /** For each key, the differences found in the other keys to which its values were moved or copied. */
-  readonly #carried = new Map<KeyId, Set<Difference>>();
+  readonly #carried = new Map<KeyId, Set<ValueDifference>>();
   readonly #rewrittenMembers = new Map<KeyId, Set<ByteString>>();
   /**
    * Caches whether flushed keys or indexes have come back, by database index; -1 stands for all databases.
@@ -94,10 +107,10 @@ class Comparison {
   readonly #swapped = new Map<number, number>();
 
   constructor(
-    undone: readonly Write[],
-    diverged: readonly Write[],
-    before: Contents,
-    after: Contents,
+    undone: readonly RecordedWrite[],
+    diverged: readonly RecordedWrite[],
+    before: NodeContents,
+    after: NodeContents,
     followsSlot: (slot: number) => boolean,
   ) {
     this.#followsSlot = followsSlot;
@@ -111,7 +124,7 @@ class Comparison {
     }
   }
 
-  select(writes: readonly Write[]): Write[] {
+  select(writes: readonly RecordedWrite[]): RecordedWrite[] {
     return writes
       .toReversed()
       .filter((write) => this.#isGone(write))
@@ -119,7 +132,7 @@ class Comparison {
   }
 
   /** Whether the effect of a write is lost. It must be called for the writes from newest to oldest. */
-  #isGone(write: Write): boolean {
+  #isGone(write: RecordedWrite): boolean {
     return write.steps === null ? this.#isStepGone(write) : this.#isScriptGone(write.steps);
   }
 
@@ -128,14 +141,14 @@ class Comparison {
    * of one key and storing it in another, as it was or rewritten.
    */
   #isScriptGone(steps: readonly ScriptStep[]): boolean {
-    const stored = new Map<ByteString, Difference[]>();
+    const stored = new Map<ByteString, ValueDifference[]>();
     let isGone = false;
     for (const step of steps.toReversed()) {
-      const { targets, drawn } = keysOf(step, (db) => this.#finalDb(db));
+      const { targets, drawn } = writtenKeysOf(step, (db) => this.#finalDb(db));
       const differences = targets.flatMap((id) => this.#differencesFrom(id));
       const feedsLoss = isGone;
       isGone = this.#isStepGone(step) || isGone;
-      const members = namesItsMembers(step.command) ? step.argv.slice(2) : [];
+      const members = changesOnlyNamedMembers(step.command) ? step.argv.slice(2) : [];
       const taken = [...step.taken, ...members];
       for (const id of feedsLoss ? drawn : []) {
         this.#carry(
@@ -156,19 +169,19 @@ class Comparison {
    * Records that a script has removed this member from a key and stored a value derived from it, which is now
    * lost.
    */
-  #rewritten(id: KeyId, member: ByteString): Difference[] {
+  #rewritten(id: KeyId, member: ByteString): ValueDifference[] {
     const members = this.#rewrittenMembers.get(id) ?? new Set();
     this.#rewrittenMembers.set(id, members.add(member));
     return [members];
   }
 
-  #isStepGone(step: Step): boolean {
+  #isStepGone(step: WriteStep): boolean {
     const name = step.command.fullName;
     if (name.startsWith('function|')) return this.#before.libraries !== this.#after.libraries;
-    if (isIndexChangeGone(step, this.#before, this.#after)) return true;
+    if (isIndexChangeUndone(step, this.#before, this.#after)) return true;
     if (isFlush(step)) return this.#isFlushGone(name === 'flushall' ? -1 : this.#finalDb(step.db));
     if (name === 'swapdb') return this.#isSwapGone(Number(step.argv[1]), Number(step.argv[2]));
-    const keys = keysOf(step, (db) => this.#finalDb(db));
+    const keys = writtenKeysOf(step, (db) => this.#finalDb(db));
     const { written, targets } = keys;
     const moved = keys.sources.length === 0 ? [] : targets.flatMap((id) => this.#differencesFrom(id));
     for (const id of keys.removed) this.#end(id, name === 'migrate');
@@ -191,7 +204,7 @@ class Comparison {
     if (hasLeftNode || !this.#after.has(id)) this.#ended.add(id);
   }
 
-  #carry(ids: readonly KeyId[], differences: readonly Difference[]): void {
+  #carry(ids: readonly KeyId[], differences: readonly ValueDifference[]): void {
     for (const id of differences.length === 0 ? [] : ids) {
       const all = new Set([...(this.#carried.get(id) ?? []), ...differences]);
       this.#carried.set(id, all.has('whole') || all.size > MAX_TARGETS ? new Set(['whole']) : all);
@@ -199,7 +212,7 @@ class Comparison {
   }
 
   /** The differences between the data before and after the loss that a write to this key may have caused. */
-  #differencesFrom(id: KeyId): Difference[] {
+  #differencesFrom(id: KeyId): ValueDifference[] {
     const own = this.#hasEnded(id) ? null : this.#differenceAt(id);
     return [...(own === null ? [] : [own]), ...(this.#carried.get(id) ?? [])];
   }
@@ -218,14 +231,14 @@ class Comparison {
 
   #isFlushGone(db: number): boolean {
     this.#flushed.add(db);
-    const isFlushed = (id: KeyId): boolean => db === -1 || dbOf(id) === db;
+    const isFlushed = (id: KeyId): boolean => db === -1 || dbOfKeyId(id) === db;
     for (const id of this.#carried.keys()) if (isFlushed(id)) this.#carried.delete(id);
     const isBack = (id: KeyId): boolean =>
       isFlushed(id) && !this.#migrated.has(id) && !this.#diverged.has(id) && this.#differs(id);
     // Only database 0 has indexes.
     const isGone =
       this.#revived.get(db) ??
-      (this.#after.ids.some(isBack) || (db <= 0 && isIndexBack(this.#before, this.#after)));
+      (this.#after.ids.some(isBack) || (db <= 0 && hasIndexReappeared(this.#before, this.#after)));
     this.#revived.set(db, isGone);
     return isGone;
   }
@@ -233,7 +246,7 @@ class Comparison {
   #isSwapGone(one: number, other: number): boolean {
     const ends = [this.#finalDb(other), this.#finalDb(one)] as const;
     this.#swapped.set(one, ends[0]).set(other, ends[1]);
-    const isSwapped = (id: KeyId): boolean => ends.includes(dbOf(id));
+    const isSwapped = (id: KeyId): boolean => ends.includes(dbOfKeyId(id));
     return (
       [...this.#carried.keys()].some(isSwapped) ||
       this.#allIds.some((id) => isSwapped(id) && this.#differs(id))
@@ -250,26 +263,26 @@ class Comparison {
 
   #hasEnded(id: KeyId): boolean {
     if (this.#ended.has(id)) return true;
-    return (this.#flushed.has(-1) || this.#flushed.has(dbOf(id))) && !this.#after.has(id);
+    return (this.#flushed.has(-1) || this.#flushed.has(dbOfKeyId(id))) && !this.#after.has(id);
   }
 
   #differs(id: KeyId): boolean {
     return this.#differenceAt(id) !== null;
   }
 
-  #differenceAt(id: KeyId): Difference | null {
+  #differenceAt(id: KeyId): ValueDifference | null {
     if (!this.#differences.has(id)) this.#differences.set(id, this.#compare(id));
     return this.#differences.get(id) ?? null;
   }
 
-  #compare(id: KeyId): Difference | null {
+  #compare(id: KeyId): ValueDifference | null {
     const before = this.#before.get(id);
     const after = this.#after.get(id);
     if (before === undefined && (after === undefined || this.#hasMoved(id))) return null;
     // A key that both masters have written counts as different even if its values are equal. For example, if
     // each ran one INCR, the values match, and yet one INCR is lost.
     if (before !== undefined && this.#diverged.has(id)) return 'whole';
-    const difference = differenceOf(
+    const difference = valueDifferenceOf(
       { value: before?.value, node: this.#before.node },
       { value: after?.value, node: this.#after.node },
     );
@@ -284,7 +297,7 @@ class Comparison {
    */
   #hasMoved(id: KeyId): boolean {
     const state = this.#before.node.cluster?.state;
-    const slot = hashSlotOfBytes(keyOf(id));
+    const slot = hashSlotOfBytes(keyOfKeyId(id));
     if (!this.#followsSlot(slot) || state?.slots.importingFrom.has(slot) === true) return false;
     const owner = state?.slots.ownerOf(slot);
     return owner != null && owner !== state?.myself && owner.id !== this.#after.node.cluster?.state.myself.id;
@@ -295,14 +308,14 @@ class Comparison {
  * Whether a write can explain the difference in its key. An LPUSH whose element was popped since is not to
  * blame for the other elements of its list, and neither is that pop.
  */
-function accountsFor({ command, argv, popped }: Step, difference: Difference): boolean {
-  const members = namesItsMembers(command) ? argv.slice(2) : popped;
+function accountsFor({ command, argv, popped }: WriteStep, difference: ValueDifference): boolean {
+  const members = changesOnlyNamedMembers(command) ? argv.slice(2) : popped;
   if (difference === 'whole' || members === undefined) return true;
   const differs = (argument: ByteString): boolean =>
-    isLong(argument) ? difference.size > 0 : difference.has(argument);
+    isTooLongToRecord(argument) ? difference.size > 0 : difference.has(argument);
   return members.some(differs);
 }
 
-function writtenBy(writes: readonly Write[]): ReadonlySet<KeyId> {
-  return new Set(writes.flatMap(idsOf));
+function writtenBy(writes: readonly RecordedWrite[]): ReadonlySet<KeyId> {
+  return new Set(writes.flatMap(writtenKeyIdsOf));
 }

@@ -1,11 +1,11 @@
 /** What a write does to each of its keys, mostly from the key specs of its command. */
 
-import type { KeySpecFlag } from '../../../../server/commands/command-facts.js';
+import type { KeySpecFlag } from '../../../../server/commands/command-metadata.js';
 import { keyReferencesOf } from '../../../../server/commands/key-references.js';
 import type { KnownCommand } from '../../../../server/commands/known-command.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
-import { idOf, type KeyId } from './contents.js';
-import type { Step, Write } from './recorded-write.js';
+import { type KeyId, keyIdOf } from './contents.js';
+import type { RecordedWrite, WriteStep } from './recorded-write.js';
 
 interface WrittenKeys {
   /** All keys that the command may change. */
@@ -34,18 +34,18 @@ export function isScript({ fullName }: KnownCommand): boolean {
   return fullName === 'eval' || fullName === 'evalsha' || fullName === 'fcall';
 }
 
-export function isFlush({ command }: Step): boolean {
+export function isFlush({ command }: WriteStep): boolean {
   return command.fullName === 'flushall' || command.fullName === 'flushdb';
 }
 
 /** Whether the command overwrites or deletes its keys regardless of their previous values. */
-export function replacesItsKeys({ command: { fullName }, argv }: Step): boolean {
+export function overwritesKeys({ command: { fullName }, argv }: WriteStep): boolean {
   if (fullName === 'set') return !argv.slice(3).some((word) => /^(nx|get|keepttl|if\w+)$/i.test(word));
   return ['setex', 'psetex', 'mset', 'del', 'unlink'].includes(fullName);
 }
 
 /** Whether the command changes only fields, members or elements that are among its arguments. */
-export function namesItsMembers({ fullName }: KnownCommand): boolean {
+export function changesOnlyNamedMembers({ fullName }: KnownCommand): boolean {
   return MEMBER_WRITES.has(fullName);
 }
 
@@ -53,9 +53,12 @@ export function namesItsMembers({ fullName }: KnownCommand): boolean {
  * Classifies the keys of a write by what it does to them.
  * @param finalDb maps a database index to the one that has its keys after later SWAPDB commands.
  */
-export function keysOf({ command, argv, db }: Step, finalDb: (db: number) => number): WrittenKeys {
+export function writtenKeysOf(
+  { command, argv, db }: WriteStep,
+  finalDb: (db: number) => number,
+): WrittenKeys {
   const name = command.fullName;
-  const idAt = (position: number, index = db): KeyId => idOf(finalDb(index), argv[position] as ByteString);
+  const idAt = (position: number, index = db): KeyId => keyIdOf(finalDb(index), argv[position] as ByteString);
   if (name === 'move') {
     const [sources, targets] = [[idAt(1)], [idAt(1, Number(argv[2]))]];
     return { written: [...sources, ...targets], targets, sources, drawn: [], removed: sources };
@@ -82,7 +85,7 @@ export function keysOf({ command, argv, db }: Step, finalDb: (db: number) => num
 }
 
 /** The keys that a command or a script has written. */
-export function idsOf(write: Write): KeyId[] {
-  const steps: readonly Step[] = write.steps ?? [write];
-  return [...new Set(steps.flatMap((step) => keysOf(step, (db) => db).written))];
+export function writtenKeyIdsOf(write: RecordedWrite): KeyId[] {
+  const steps: readonly WriteStep[] = write.steps ?? [write];
+  return [...new Set(steps.flatMap((step) => writtenKeysOf(step, (db) => db).written))];
 }

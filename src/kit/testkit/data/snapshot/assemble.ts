@@ -1,12 +1,12 @@
 /** Joins what was read from each master into one snapshot. */
 import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
-import type { Definition } from '../../../../server/commands/modules-port.js';
+import type { DefinitionCommand } from '../../../../server/commands/modules-api.js';
 import { createFunctionPayload } from '../../../../server/rdb/function-payload.js';
 import { RDB_VERSION_70 } from '../../../../server/rdb/rdb-file.js';
 import { asBuffer, type ByteString, byteStringToBytes } from '../../../../server/resp/byte-string.js';
 import type { TestNode } from '../../nodes/test-node.js';
-import { type SavedKey, withFormat } from './format.js';
-import { type Masters, slotsOf } from './masters.js';
+import { type SavedKey, withFormatVersion } from './format.js';
+import { type DataMasters, dataSlotsOf } from './masters.js';
 
 export interface DumpedKey {
   readonly db: number;
@@ -24,10 +24,10 @@ export interface MasterDump {
   /** The source code of each function library. */
   readonly libraries: readonly ByteString[];
   /** Search indexes and aliases. A real server does not tell how they were defined. */
-  readonly definitions?: readonly Definition[];
+  readonly definitions?: readonly DefinitionCommand[];
 }
 
-export function assemble(masters: Masters, all: readonly MasterDump[]): ClusterSnapshot {
+export function assembleSnapshot(masters: DataMasters, all: readonly MasterDump[]): ClusterSnapshot {
   const dumps = all.filter(({ node }) => masters.counts(node));
   const owned: DumpedKey[] = [];
   const imported = new Map<string, DumpedKey>();
@@ -44,29 +44,29 @@ export function assemble(masters: Masters, all: readonly MasterDump[]): ClusterS
     dumps[0]?.libraries.filter((code) => dumps.every(({ libraries }) => libraries.includes(code))) ?? [];
   const masterFunctions = dumps.flatMap(({ node, libraries }) => {
     const own = libraries.filter((code) => !common.includes(code));
-    return own.length === 0 ? [] : [{ slots: slotsOf(node), functions: savedLibraries(own) }];
+    return own.length === 0 ? [] : [{ slots: dataSlotsOf(node), functions: toSavedLibraries(own) }];
   });
-  const commands = dumps.flatMap(({ definitions = [] }) => definitions.map((argv) => argv.map(inBase64)));
+  const commands = dumps.flatMap(({ definitions = [] }) => definitions.map((argv) => argv.map(toBase64)));
   const definitions = [...new Map(commands.map((argv) => [String(argv), argv])).values()];
-  return withFormat({
-    keys: [...owned, ...imported.values()].map(savedKey),
-    functions: common.length === 0 ? null : savedLibraries(common),
+  return withFormatVersion({
+    keys: [...owned, ...imported.values()].map(toSavedKey),
+    functions: common.length === 0 ? null : toSavedLibraries(common),
     ...(masterFunctions.length > 0 && { masterFunctions }),
     ...(definitions.length > 0 && { definitions }),
   });
 }
 
-export function inBase64(bytes: ByteString): string {
+export function toBase64(bytes: ByteString): string {
   return byteStringToBytes(bytes).toString('base64');
 }
 
-export function savedKey({ db, name, value, ttlMs, atMs }: DumpedKey): SavedKey {
-  const key = inBase64(name);
+export function toSavedKey({ db, name, value, ttlMs, atMs }: DumpedKey): SavedKey {
+  const key = toBase64(name);
   if (db === 0 && atMs === null) return [key, value, ttlMs];
   return [key, value, ttlMs, { ...(db !== 0 && { db }), ...(atMs !== null && { atMs }) }];
 }
 
-export function savedLibraries(codes: readonly ByteString[]): string {
+export function toSavedLibraries(codes: readonly ByteString[]): string {
   return asBuffer(libraryPayload(codes)).toString('base64');
 }
 

@@ -1,7 +1,7 @@
 /** The JSON form of a snapshot, and the check of one that a user passes in. */
 
 import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
-import { invalid, show } from '../../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../../base/arguments.js';
 import { SLOT_COUNT } from '../../../../server/cluster/constants.js';
 
 export type SavedKey = ClusterSnapshot['keys'][number];
@@ -14,7 +14,7 @@ const FORMAT_3 = 'redis-test-cluster snapshot 3';
  * Labels a snapshot with the oldest format version that can hold all of its content. Newer fields need a
  * newer label, because a release that knows only format 1 would silently ignore them.
  */
-export function withFormat(content: Omit<ClusterSnapshot, 'format'>): ClusterSnapshot {
+export function withFormatVersion(content: Omit<ClusterSnapshot, 'format'>): ClusterSnapshot {
   if (content.definitions !== undefined) return { format: FORMAT_3, ...content };
   const needsSecond = content.masterFunctions !== undefined || content.keys.some(({ length }) => length > 3);
   return { format: needsSecond ? FORMAT_2 : FORMAT_1, ...content };
@@ -25,11 +25,11 @@ export function withFormat(content: Omit<ClusterSnapshot, 'format'>): ClusterSna
  * @param advice whole sentences that end the message, with a space before them.
  */
 export function refuseRestore(reason: string, advice = ''): never {
-  return invalid('restore()', `${reason}. Nothing was changed.${advice}`);
+  return throwInvalidArgument('restore()', `${reason}. Nothing was changed.${advice}`);
 }
 
 /** The advice for a snapshot with keys in a database that the nodes lack. It names the lowest one in use. */
-export function fromDbAdvice({ keys }: ClusterSnapshot): string {
+export function missingDatabaseAdvice({ keys }: ClusterSnapshot): string {
   const db = keys.reduce(
     (lowest, [, , , details]) => Math.min(lowest, details?.db ?? 0),
     Number.POSITIVE_INFINITY,
@@ -46,16 +46,16 @@ export function checkSnapshot(
   if (format !== FORMAT_1 && format !== FORMAT_2 && format !== FORMAT_3)
     refuse(
       typeof format === 'string' && format.startsWith('redis-test-cluster snapshot ')
-        ? `the format ${show(format)} needs a newer version of redis-test-cluster`
-        : `saved must be the result of snapshot(), or JSON.parse() of its file, but its format is ${show(format)}`,
+        ? `the format ${describeValue(format)} needs a newer version of redis-test-cluster`
+        : `saved must be the result of snapshot(), or JSON.parse() of its file, but its format is ${describeValue(format)}`,
     );
   const { keys, functions, masterFunctions = [], definitions = [] } = saved;
-  if (!Array.isArray(keys)) refuse(`keys must be an array, got ${show(keys)}`);
+  if (!Array.isArray(keys)) refuse(`keys must be an array, got ${describeValue(keys)}`);
   const damaged = keys.findIndex((entry) => !isSavedKey(entry));
   if (damaged !== -1)
     refuse(`keys[${damaged}] must be [name in base64, value in base64, TTL in milliseconds or null]`);
   if (functions !== null && typeof functions !== 'string')
-    refuse(`functions must be a string or null, got ${show(functions)}`);
+    refuse(`functions must be a string or null, got ${describeValue(functions)}`);
   if (!Array.isArray(masterFunctions) || !masterFunctions.every(isMasterFunctions))
     refuse('masterFunctions must be an array of { slots, functions }');
   if (!Array.isArray(definitions) || !definitions.every(isCommand))

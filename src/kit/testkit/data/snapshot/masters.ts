@@ -1,14 +1,14 @@
 /** The masters that hold the data, and which of them holds a given key, also while its slot migrates. */
 import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
 import { type NodeDirectory, noSuchNode } from '../../../../api/node-directory.js';
-import { invalid } from '../../../../base/arguments.js';
+import { throwInvalidArgument } from '../../../../base/arguments.js';
 import { SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { SlotRanges } from '../../../../server/cluster/slots/slot-bitmap.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
-import { stateOf } from '../../nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../nodes/cluster-state-of.js';
 import type { TestNode } from '../../nodes/test-node.js';
 
-export class Masters {
+export class DataMasters {
   /** The masters to read and write. A replaced one is among them while it answers, so that restore() empties it. */
   readonly nodes: readonly TestNode[];
   readonly #replaced: ReadonlySet<TestNode>;
@@ -20,21 +20,21 @@ export class Masters {
   constructor(call: string, deployment: NodeDirectory<TestNode>) {
     const { masters } = deployment;
     if (masters.length === 0)
-      invalid(call, 'no master is running. Call restart() on it, or fail over to a replica.');
+      throwInvalidArgument(call, 'no master is running. Call restart() on it, or fail over to a replica.');
     this.#replaced = new Set(masters.filter((node) => deployment.isReplaced(node)));
     const hasData = (node: TestNode): boolean => this.counts(node) && node.slots.length > 0;
-    this.nodes = masters.some((node) => stateOf(node) !== null)
+    this.nodes = masters.some((node) => clusterStateOf(node) !== null)
       ? masters.filter((node) => node.state === 'running' || hasData(node))
       : [deployment.nodeForSlot(0)];
     const owners = this.nodes.filter((node) => this.counts(node));
     // Where two masters claim a slot, the greater config epoch wins, and then the earlier node.
     for (const node of owners.reverse().sort((one, other) => epochOf(one) - epochOf(other))) {
       if (node.state !== 'running')
-        invalid(
+        throwInvalidArgument(
           call,
           `${node.name} is ${node.state}. Call ${node.isRunning ? 'resume()' : 'restart()'} on it first.`,
         );
-      for (const [first, last] of slotsOf(node)) this.#owners.fill(node, first, last + 1);
+      for (const [first, last] of dataSlotsOf(node)) this.#owners.fill(node, first, last + 1);
     }
     for (const node of this.nodes) this.#noteMigrations(call, node);
     if (this.#owners.includes(undefined)) this.#checkCoverage(call, deployment);
@@ -48,7 +48,9 @@ export class Masters {
   /** Whether clients are served this node's copy of the key. A deposed master has keys that no client sees. */
   serves(node: TestNode, key: ByteString): boolean {
     const slot = hashSlotOfBytes(key);
-    return (this.#owners[slot] ?? node) === node || stateOf(node)?.slots.importingFrom.has(slot) === true;
+    return (
+      (this.#owners[slot] ?? node) === node || clusterStateOf(node)?.slots.importingFrom.has(slot) === true
+    );
   }
 
   owns(node: TestNode, key: ByteString): boolean {
@@ -66,11 +68,11 @@ export class Masters {
   }
 
   #noteMigrations(call: string, node: TestNode): void {
-    for (const [slot, { id, ip, port }] of stateOf(node)?.slots.migratingTo ?? []) {
+    for (const [slot, { id, ip, port }] of clusterStateOf(node)?.slots.migratingTo ?? []) {
       if (this.#owners[slot] !== node) continue;
       const target = this.nodes.find((other) => other.id === id);
-      if (target === undefined || stateOf(target)?.slots.importingFrom.has(slot) !== true)
-        invalid(
+      if (target === undefined || clusterStateOf(target)?.slots.importingFrom.has(slot) !== true)
+        throwInvalidArgument(
           call,
           `slot ${slot} is migrating to ${ip}:${port}, which is down or not importing it. Finish or abort the migration first.`,
         );
@@ -83,13 +85,13 @@ export class Masters {
     const isOutdated = (node: TestNode): number => Number(node.state === 'paused' || !this.counts(node));
     const views = nodes
       .toSorted((one, other) => isOutdated(one) - isOutdated(other))
-      .flatMap((node) => stateOf(node) ?? []);
+      .flatMap((node) => clusterStateOf(node) ?? []);
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
       if (this.#owners[slot] !== undefined) continue;
       for (const { slots } of views) {
         const owner = slots.ownerOf(slot);
         if (owner !== null)
-          invalid(
+          throwInvalidArgument(
             call,
             `slot ${slot} has no running master (it was ${owner.ip}:${owner.port}). Restart that node, or call waitFor('ok') to let a replica take over.`,
           );
@@ -99,17 +101,17 @@ export class Masters {
 }
 
 /** The slots whose keys a master holds. A standalone server has the keys of all slots. */
-export function slotsOf(node: TestNode): SlotRanges {
-  return stateOf(node) === null ? [[0, SLOT_COUNT - 1]] : node.slots;
+export function dataSlotsOf(node: TestNode): SlotRanges {
+  return clusterStateOf(node) === null ? [[0, SLOT_COUNT - 1]] : node.slots;
 }
 
 /** How to get more databases on such a node, as a sentence without its full stop. */
-export function databasesRemedy(node: TestNode): string {
-  return stateOf(node) === null
+export function moreDatabasesAdvice(node: TestNode): string {
+  return clusterStateOf(node) === null
     ? 'Raise the directive databases'
     : 'Use startServer(), or Valkey 9 with cluster-databases';
 }
 
 function epochOf(node: TestNode): number {
-  return stateOf(node)?.myself.configEpoch ?? 0;
+  return clusterStateOf(node)?.myself.configEpoch ?? 0;
 }

@@ -5,7 +5,7 @@ import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
 import { valueLimitsOf } from '../../../../server/commands/value-limits.js';
 import { Config } from '../../../../server/config/config.js';
-import type { RealTimePump } from '../../../../server/io/real-time-pump.js';
+import type { ClockController } from '../../../../server/io/clock-controller.js';
 import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
 import { modulesOf } from '../../../../server/modules/index.js';
 import { createDumpPayload, versionOfPayload } from '../../../../server/rdb/dump-payload.js';
@@ -15,11 +15,11 @@ import { byteStringToBytes } from '../../../../server/resp/byte-string.js';
 import { CommandClient } from '../../nodes/command-client.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { scanKeys } from '../scan-keys.js';
-import { assemble, type DumpedKey, libraryPayload, type MasterDump } from './assemble.js';
-import { fromDbAdvice } from './format.js';
-import type { Masters } from './masters.js';
-import { type Plan, planRestore, type Target } from './plan.js';
-import { decode, holdsTimes } from './values.js';
+import { assembleSnapshot, type DumpedKey, libraryPayload, type MasterDump } from './assemble.js';
+import { missingDatabaseAdvice } from './format.js';
+import type { DataMasters } from './masters.js';
+import { planRestore, type RestorePlan, type RestoreTarget } from './plan.js';
+import { decodePayload, hasTimestamps } from './values.js';
 
 type Command = readonly CommandArgument[];
 
@@ -32,18 +32,18 @@ const LACKS_DATABASE = /SELECT is not allowed in cluster mode|DB index is out of
  */
 const FLUSH: Command = ['FLUSHALL', 'SYNC'];
 
-export class ServerData {
-  readonly #masters: Masters;
-  readonly #pump: RealTimePump;
+export class RealServerSnapshots {
+  readonly #masters: DataMasters;
+  readonly #clockController: ClockController;
 
-  constructor(masters: Masters, pump: RealTimePump) {
+  constructor(masters: DataMasters, clockController: ClockController) {
     this.#masters = masters;
-    this.#pump = pump;
+    this.#clockController = clockController;
   }
 
   async snapshot(call = 'snapshot()'): Promise<ClusterSnapshot> {
     try {
-      return assemble(this.#masters, await this.#onEach((client, node) => this.#dump(client, node)));
+      return assembleSnapshot(this.#masters, await this.#onEach((client, node) => this.#dump(client, node)));
     } catch (error) {
       throw explained(call, error, 'Nothing was changed.');
     }
@@ -55,12 +55,12 @@ export class ServerData {
    */
   async restore(saved: ClusterSnapshot): Promise<void> {
     const previous = await this.snapshot('restore()');
-    let plans: readonly Plan[];
+    let plans: readonly RestorePlan[];
     try {
       plans = await this.#plan(saved);
-      await this.#onEach((client, _node, index) => this.#dryRun(client, plans[index] as Plan));
+      await this.#onEach((client, _node, index) => this.#dryRun(client, plans[index] as RestorePlan));
     } catch (error) {
-      const advice = LACKS_DATABASE.test(String(error)) ? fromDbAdvice(saved) : '';
+      const advice = LACKS_DATABASE.test(String(error)) ? missingDatabaseAdvice(saved) : '';
       throw explained('restore()', error, `Nothing was changed.${advice}`);
     }
     try {
@@ -77,7 +77,7 @@ export class ServerData {
     }
   }
 
-  async #plan(saved: ClusterSnapshot): Promise<Plan[]> {
+  async #plan(saved: ClusterSnapshot): Promise<RestorePlan[]> {
     return planRestore(saved, this.#masters, await this.#onEach(targetOf));
   }
 
@@ -114,8 +114,8 @@ export class ServerData {
       const [payload, ttlMs] = [replies[2 * index], Number(replies[2 * index + 1])];
       // The key expired or was deleted since the scan.
       if (!Buffer.isBuffer(payload) || ttlMs === -2) return [];
-      const value = payload[0] === RDB_TYPE.string ? null : decode(payload, limits);
-      const atMs = value !== null && holdsTimes(value) ? millisecondsOf(time) : null;
+      const value = payload[0] === RDB_TYPE.string ? null : decodePayload(payload, limits);
+      const atMs = value !== null && hasTimestamps(value) ? millisecondsOf(time) : null;
       return [{ db, name, value: payload.toString('base64'), ttlMs: ttlMs < 0 ? null : ttlMs, atMs }];
     });
   }
@@ -124,7 +124,7 @@ export class ServerData {
    * Does a dry run of the restore. A server checks permissions, its role and its state when it queues a
    * command, so a discarded transaction shows what it refuses.
    */
-  async #dryRun(client: CommandClient, plan: Plan): Promise<void> {
+  async #dryRun(client: CommandClient, plan: RestorePlan): Promise<void> {
     const selects = [...plan.databases.keys()].filter((db) => db !== 0).map((db) => ['SELECT', db]);
     const name = [...plan.databases.values()][0]?.[0]?.name;
     // MULTI must succeed before the writes are sent, because they would otherwise be executed.
@@ -140,9 +140,9 @@ export class ServerData {
     await client.runAll([FLUSH, functionsOf(plan), ...restore, ...definitionsOf(plan), ['DISCARD']]);
   }
 
-  async #write(plans: readonly Plan[]): Promise<void> {
+  async #write(plans: readonly RestorePlan[]): Promise<void> {
     await this.#onEach(async (client, node, index) => {
-      const plan = plans[index] as Plan;
+      const plan = plans[index] as RestorePlan;
       const evictedBefore = await evictedKeys(client);
       let commands: Command[] = [FLUSH, functionsOf(plan)];
       for (const [db, keys] of [...plan.databases].sort(([one], [other]) => one - other)) {
@@ -165,7 +165,7 @@ export class ServerData {
     });
     // The search indexes come last: a real master passes them on to the others, so all must have been
     // flushed.
-    const definitions = definitionsOf(plans[0] as Plan);
+    const definitions = definitionsOf(plans[0] as RestorePlan);
     if (definitions.length > 0)
       await this.#onEach((client, _node, index) => client.runAll(index === 0 ? definitions : [['PING']]));
   }
@@ -180,7 +180,7 @@ export class ServerData {
     work: (client: CommandClient, node: TestNode, index: number) => Promise<Result>,
   ): Promise<Result[]> {
     const running = this.#masters.nodes.map((node, index) => {
-      const client = new CommandClient(node.instance, this.#pump, { isOperator: true });
+      const client = new CommandClient(node.backendNode, this.#clockController, { isOperator: true });
       return work(client, node, index).finally(() => client.close());
     });
     await Promise.allSettled(running);
@@ -192,7 +192,7 @@ export class ServerData {
  * Reads a real server's time and RDB version. The RDB version is read from a payload, as the server may be of
  * a release that we do not know.
  */
-async function targetOf(client: CommandClient, node: TestNode): Promise<Target> {
+async function targetOf(client: CommandClient, node: TestNode): Promise<RestoreTarget> {
   const [time, functions] = await client.runAllForBytes([['TIME'], ['FUNCTION', 'DUMP']]);
   const rdbVersion = versionOfPayload(functions as Buffer);
   return { node, rdbVersion, nowMs: millisecondsOf(time), limits: limitsOf(node), takesPayloads: true };
@@ -209,11 +209,11 @@ async function evictedKeys(client: CommandClient): Promise<string | undefined> {
   return /^evicted_keys:(\d+)/m.exec(String(await client.run(['INFO', 'stats'])))?.[1];
 }
 
-function definitionsOf({ definitions }: Plan): Command[] {
+function definitionsOf({ definitions }: RestorePlan): Command[] {
   return definitions.map((argv) => argv.map(byteStringToBytes));
 }
 
-function functionsOf({ libraries }: Plan): Command {
+function functionsOf({ libraries }: RestorePlan): Command {
   return libraries.length === 0
     ? ['FUNCTION', 'FLUSH']
     : ['FUNCTION', 'RESTORE', libraryPayload(libraries), 'FLUSH'];

@@ -1,6 +1,6 @@
 /** Reads the keyspaces of built-in masters directly, so that no statistic, idle time or expiry changes. */
-import type { Entry } from '../../../../api/data/entry.js';
-import { type Text, textOfBytes } from '../../../../api/data/text.js';
+import type { DataEntry } from '../../../../api/data/entry.js';
+import { type StringOrBytes, textOfBytes } from '../../../../api/data/text.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
 import type { Database } from '../../../../server/keyspace/database.js';
 import { type StoredValue, typeNameOf } from '../../../../server/keyspace/values/stored-value.js';
@@ -11,10 +11,10 @@ import { type ByteString, fromByteString } from '../../../../server/resp/byte-st
 import { LOADING } from '../../../../server/resp/errors/index.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../../server/structures/stream-id.js';
 import type { TestNode } from '../../nodes/test-node.js';
-import type { Masters } from '../snapshot/masters.js';
+import type { DataMasters } from '../snapshot/masters.js';
 import { refuseDatabase } from './key-router.js';
-import { pairOf, scoredMember, sortedFields, sortedMembers } from './sorted-values.js';
-import { isVisible, storedValueOf } from './visible-keys.js';
+import { scoredMember, sortedFields, sortedMembers, toTextPair } from './sorted-values.js';
+import { isKeyVisible, storedValueOf } from './visible-keys.js';
 
 /** A key that clients can see, with its master's database and time. */
 interface Found {
@@ -25,12 +25,12 @@ interface Found {
   readonly nowMs: number;
 }
 
-export class BuiltInValues {
+export class BuiltInValueReader {
   readonly #call: string;
-  readonly #masters: Masters;
+  readonly #masters: DataMasters;
   readonly #db: number;
 
-  constructor(call: string, masters: Masters, db: number) {
+  constructor(call: string, masters: DataMasters, db: number) {
     this.#call = call;
     this.#masters = masters;
     this.#db = db;
@@ -40,7 +40,7 @@ export class BuiltInValues {
     return this.#find(pattern).map(({ name }) => name);
   }
 
-  entries(pattern: ByteString): Entry[] {
+  entries(pattern: ByteString): DataEntry[] {
     return this.#find(pattern).map(({ name, value, database, nowMs }) =>
       entryOf(textOfBytes(name), value ?? storedValueOf(database, name), nowMs),
     );
@@ -54,7 +54,7 @@ export class BuiltInValues {
       const { node } = master.process;
       const nowMs = node.clock.nowMs();
       for (const name of database.keys()) {
-        if (!isVisible(node, database, name, pattern)) continue;
+        if (!isKeyVisible(node, database, name, pattern)) continue;
         const value = database.peekPacked(name) === null ? (database.peekStored(name) as StoredValue) : null;
         if (this.#masters.owns(master, name)) owned.push({ name, value, database, nowMs });
         else if (this.#masters.serves(master, name)) imported.set(name, { name, value, database, nowMs });
@@ -77,7 +77,7 @@ export class BuiltInValues {
   }
 }
 
-function entryOf(key: Text, value: StoredValue, nowMs: number): Entry {
+function entryOf(key: StringOrBytes, value: StoredValue, nowMs: number): DataEntry {
   if (typeof value === 'string') return { key, type: 'string', value: textOfBytes(value) };
   switch (value.type) {
     case 'string': {
@@ -103,7 +103,7 @@ function entryOf(key: Text, value: StoredValue, nowMs: number): Entry {
     case 'stream': {
       const items = Array.from(value.range(MIN_STREAM_ID, MAX_STREAM_ID), ({ id, fields, values }) => ({
         id: formatStreamId(id),
-        fields: fields.map((name, index) => pairOf([name, values[index] as ByteString])),
+        fields: fields.map((name, index) => toTextPair([name, values[index] as ByteString])),
       }));
       return { key, type: 'stream', value: items };
     }

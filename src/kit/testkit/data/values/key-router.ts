@@ -1,24 +1,24 @@
 /** Sends the commands for many keys to their masters in pipelines, and follows MOVED and ASK. */
 import { slotForKey } from '../../../../../fixtures/keys.js';
 import { assertNotCancelled, unlessCancelled } from '../../../../api/calls/cancellation.js';
-import { nameOfText, type Text } from '../../../../api/data/text.js';
+import { type StringOrBytes, toPropertyName } from '../../../../api/data/text.js';
 import { noSuchNode } from '../../../../api/node-directory.js';
 import type { BufferReply, CommandArgument } from '../../../../api/types/nodes.js';
-import { invalid, show } from '../../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
 import type { Kit } from '../../kit.js';
-import { stateOf } from '../../nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../nodes/cluster-state-of.js';
 import { CommandClient } from '../../nodes/command-client.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { awaitReply } from '../../time/await-reply.js';
-import { databasesRemedy } from '../snapshot/masters.js';
+import { moreDatabasesAdvice } from '../snapshot/masters.js';
 
-export type Command = readonly CommandArgument[];
+export type CommandArgv = readonly CommandArgument[];
 
 /** Commands for one key. If one is redirected, all are sent again, so several must be a transaction. */
 export interface KeyRequest {
-  readonly key: Text;
-  readonly commands: readonly Command[];
+  readonly key: StringOrBytes;
+  readonly commands: readonly CommandArgv[];
 }
 
 /** A request on its way to a node. */
@@ -51,7 +51,7 @@ export class KeyRouter {
   }
 
   /** The master of a key's slot, running or not. @throws RedisTestClusterError NO_SUCH_NODE */
-  ownerOf(key: Text): TestNode {
+  ownerOf(key: StringOrBytes): TestNode {
     const slot = slotForKey(key);
     let owner = this.#owners.get(slot);
     try {
@@ -68,7 +68,7 @@ export class KeyRouter {
    * Runs commands without keys on this router's connection to a node.
    * @throws RedisTestClusterError COMMAND_FAILED for an error reply.
    */
-  async run(node: TestNode, commands: readonly Command[]): Promise<BufferReply[]> {
+  async run(node: TestNode, commands: readonly CommandArgv[]): Promise<BufferReply[]> {
     const replies = await this.#exchange(node, commands);
     const error = errorIn(replies);
     if (error !== undefined) this.#fail(`${node.name} refuses`, node, error);
@@ -111,12 +111,12 @@ export class KeyRouter {
   }
 
   /** @throws RedisTestClusterError INVALID_ARGUMENT unless the node is running. */
-  assertUp({ name, state, isRunning }: TestNode, key: Text): void {
+  assertUp({ name, state, isRunning }: TestNode, key: StringOrBytes): void {
     if (state === 'running') return;
     const remedy = isRunning
       ? 'Call resume() on it first'
       : 'Call restart() on it, or let a replica take over';
-    invalid(
+    throwInvalidArgument(
       this.#call,
       this.#explained(`key ${shown(key)} belongs to ${name}, which is ${state}. ${remedy}`),
     );
@@ -147,18 +147,18 @@ export class KeyRouter {
   /** Finds the target of a redirect by its id, because the address in the error may be an announced one. */
   #follow(routed: Routed, error: Error): Routed {
     const slot = slotForKey(routed.request.key);
-    const slots = stateOf(routed.node)?.slots;
+    const slots = clusterStateOf(routed.node)?.slots;
     const importer = error.message.startsWith('ASK') ? slots?.migratingTo.get(slot) : undefined;
     const id = (importer ?? slots?.ownerOf(slot))?.id;
     const node = this.#kit.nodes.nodes.find((one) => one.id === id) ?? this.#refused(routed, error);
     return { ...routed, node, isAsking: importer !== undefined };
   }
 
-  async #exchange(node: TestNode, commands: readonly Command[]): Promise<(BufferReply | Error)[]> {
-    const { pump } = this.#kit;
+  async #exchange(node: TestNode, commands: readonly CommandArgv[]): Promise<(BufferReply | Error)[]> {
+    const { clockController } = this.#kit;
     let client = this.#clients.get(node);
     if (client === undefined) {
-      client = new CommandClient(node.instance, pump, { isOperator: true });
+      client = new CommandClient(node.backendNode, clockController, { isOperator: true });
       this.#clients.set(node, client);
       // SELECT must succeed before anything else is sent, which would otherwise reach database 0.
       const error = this.#db === 0 ? undefined : errorIn(await this.#exchange(node, [['SELECT', this.#db]]));
@@ -167,7 +167,9 @@ export class KeyRouter {
     }
     // The rest of a cancelled call must not reach the next test.
     assertNotCancelled();
-    return await unlessCancelled(awaitReply(node.instance, pump, client.tryAllForBytes(commands)));
+    return await unlessCancelled(
+      awaitReply(node.backendNode, clockController, client.tryAllForBytes(commands)),
+    );
   }
 
   #refused({ node, request }: Routed, error: Error): never {
@@ -187,7 +189,7 @@ export class KeyRouter {
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function refuseDatabase(call: string, db: number, node: TestNode): never {
-  return invalid(call, `${node.name} has no database ${db}. ${databasesRemedy(node)}.`);
+  return throwInvalidArgument(call, `${node.name} has no database ${db}. ${moreDatabasesAdvice(node)}.`);
 }
 
 /** The first error among the replies, including those within the reply of EXEC. */
@@ -219,6 +221,6 @@ function lengthOf(argument: CommandArgument): number {
   return typeof argument === 'string' || typeof argument === 'object' ? argument.length : 0;
 }
 
-function shown(key: Text): string {
-  return show(nameOfText(key));
+function shown(key: StringOrBytes): string {
+  return describeValue(toPropertyName(key));
 }

@@ -1,19 +1,19 @@
 /** Reads the keys of real servers with SCAN, and their values with the read command of each type. */
-import type { Entry } from '../../../../api/data/entry.js';
-import { type Text, textOfBytes } from '../../../../api/data/text.js';
+import type { DataEntry } from '../../../../api/data/entry.js';
+import { type StringOrBytes, textOfBytes } from '../../../../api/data/text.js';
 import type { BufferReply } from '../../../../api/types/nodes.js';
 import { JSON_TYPE } from '../../../../server/modules/json/type-name.js';
 import { type ByteString, bytesToByteString } from '../../../../server/resp/byte-string.js';
 import type { Kit } from '../../kit.js';
-import { stateOf } from '../../nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../nodes/cluster-state-of.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { scanKeys } from '../scan-keys.js';
-import type { Masters } from '../snapshot/masters.js';
-import { type Command, KeyRouter } from './key-router.js';
-import { type BytePair, pairOf, scoredMember, sortedFields, sortedMembers } from './sorted-values.js';
+import type { DataMasters } from '../snapshot/masters.js';
+import { type CommandArgv, KeyRouter } from './key-router.js';
+import { type BytePair, scoredMember, sortedFields, sortedMembers, toTextPair } from './sorted-values.js';
 
 /** The command that reads a whole value, without its key, by the reply of TYPE. */
-const READS = new Map<string, Command>([
+const READS = new Map<string, CommandArgv>([
   ['string', ['GET']],
   ['hash', ['HGETALL']],
   ['list', ['LRANGE', 0, -1]],
@@ -23,11 +23,11 @@ const READS = new Map<string, Command>([
   [JSON_TYPE, ['JSON.GET']],
 ]);
 
-export class ServerValues {
-  readonly #masters: Masters;
+export class ServerValueReader {
+  readonly #masters: DataMasters;
   readonly #router: KeyRouter;
 
-  constructor(call: string, kit: Kit, masters: Masters, db: number) {
+  constructor(call: string, kit: Kit, masters: DataMasters, db: number) {
     this.#masters = masters;
     this.#router = new KeyRouter(call, kit, db);
   }
@@ -36,7 +36,7 @@ export class ServerValues {
     return this.#scan(pattern).finally(() => this.#router.close());
   }
 
-  entries(pattern: ByteString): Promise<Entry[]> {
+  entries(pattern: ByteString): Promise<DataEntry[]> {
     return this.#scan(pattern)
       .then((names) => this.#read(names.map(textOfBytes)))
       .then((entries) => entries.filter((entry) => entry !== null))
@@ -46,9 +46,11 @@ export class ServerValues {
   async #scan(pattern: ByteString): Promise<ByteString[]> {
     const names = new Set<ByteString>();
     // Importing masters come last, so that a key that migrates meanwhile is found on one of the two.
-    const imports = (node: TestNode): number => Number(Boolean(stateOf(node)?.slots.importingFrom.size));
+    const imports = (node: TestNode): number =>
+      Number(Boolean(clusterStateOf(node)?.slots.importingFrom.size));
     for (const master of this.#masters.nodes.toSorted((one, other) => imports(one) - imports(other))) {
-      const run = async (command: Command) => (await this.#router.run(master, [command]))[0] as BufferReply;
+      const run = async (command: CommandArgv) =>
+        (await this.#router.run(master, [command]))[0] as BufferReply;
       for await (const found of scanKeys(run, pattern))
         for (const name of found) if (this.#masters.serves(master, name)) names.add(name);
     }
@@ -56,7 +58,7 @@ export class ServerValues {
   }
 
   /** Returns an entry for each key, or null if the key has expired or was deleted since the scan. */
-  async #read(keys: readonly Text[]): Promise<(Entry | null)[]> {
+  async #read(keys: readonly StringOrBytes[]): Promise<(DataEntry | null)[]> {
     const types = (await this.#router.send(keys.map((key) => ({ key, commands: [['TYPE', key]] })))).map(
       String,
     );
@@ -73,12 +75,12 @@ export class ServerValues {
     return replies.map((reply, index) =>
       reply instanceof Error
         ? (again.pop() ?? null)
-        : entryOf(keys[index] as Text, types[index] as string, reply),
+        : entryOf(keys[index] as StringOrBytes, types[index] as string, reply),
     );
   }
 }
 
-function entryOf(key: Text, type: string, reply: BufferReply): Entry | null {
+function entryOf(key: StringOrBytes, type: string, reply: BufferReply): DataEntry | null {
   const isEmpty = Array.isArray(reply) && reply.length === 0 && type !== 'stream';
   if (type === 'none' || reply === null || isEmpty) return null;
   switch (type) {
@@ -101,7 +103,7 @@ function entryOf(key: Text, type: string, reply: BufferReply): Entry | null {
     case 'stream': {
       const items = (reply as [Buffer, Buffer[]][]).map(([id, fields]) => ({
         id: String(id),
-        fields: pairsOf(fields).map(pairOf),
+        fields: pairsOf(fields).map(toTextPair),
       }));
       return { key, type, value: items };
     }

@@ -8,7 +8,7 @@ import type { ByteString } from '../../../../server/resp/byte-string.js';
 import { globMatches } from '../../../../server/structures/glob.js';
 
 /** Whether a stored key matches the pattern or equals it, is not hidden, and has not expired. */
-export function isVisible(node: Node, database: Database, name: ByteString, pattern = '*'): boolean {
+export function isKeyVisible(node: Node, database: Database, name: ByteString, pattern = '*'): boolean {
   if (pattern !== '*' && pattern !== name && !globMatches(pattern, name)) return false;
   if (database.isExpired(name) || node.keyspace.hidden.hides(name)) return false;
   const packed = database.peekPacked(name);

@@ -3,16 +3,16 @@ import { slotForKey } from '../../../../../fixtures/keys.js';
 import type { WritableEntry } from '../../../../api/data/entry.js';
 import { refuseKey, toEntries } from '../../../../api/data/to-entries.js';
 import type { SetDataOptions } from '../../../../api/types/data.js';
-import { invalid, show } from '../../../../base/arguments.js';
+import { describeValue, throwInvalidArgument } from '../../../../base/arguments.js';
 import { toMilliseconds } from '../../../../base/duration.js';
 import { JsonError } from '../../../../server/modules/json/errors.js';
-import { parseJson } from '../../../../server/modules/json/parse-json.js';
+import { parseJsonDocument } from '../../../../server/modules/json/parse-json.js';
 import { toByteString } from '../../../../server/resp/byte-string.js';
 import type { Kit } from '../../kit.js';
-import { stateOf } from '../../nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../nodes/cluster-state-of.js';
 import type { TestNode } from '../../nodes/test-node.js';
-import { type Command, type KeyRequest, KeyRouter } from './key-router.js';
-import { commandsOf } from './write-commands.js';
+import { type CommandArgv, type KeyRequest, KeyRouter } from './key-router.js';
+import { writeCommandsOf } from './write-commands.js';
 
 const CALL = 'setData()';
 /** The real time after which the wait for the replicas of real servers gives up. */
@@ -24,11 +24,14 @@ export async function setData(kit: Kit, data: object, { ttl, db = 0 }: SetDataOp
   kit.assertRunning();
   const ttlMs = ttl === undefined ? null : toMilliseconds(ttl, 'setData(ttl)');
   if (ttlMs !== null && (ttlMs < 1 || ttlMs > Number.MAX_SAFE_INTEGER))
-    invalid(CALL, `ttl must be from 1 to ${Number.MAX_SAFE_INTEGER} ms, got ${show(ttl)}`);
+    throwInvalidArgument(
+      CALL,
+      `ttl must be from 1 to ${Number.MAX_SAFE_INTEGER} ms, got ${describeValue(ttl)}`,
+    );
   const entries = toEntries(data);
   for (const entry of entries) if (entry.type === 'json') checkJson(kit, entry);
-  const writes = entries.map((entry) => ({ key: entry.key, commands: commandsOf(entry, ttlMs) }));
-  kit.pump.sync();
+  const writes = entries.map((entry) => ({ key: entry.key, commands: writeCommandsOf(entry, ttlMs) }));
+  kit.clockController.sync();
   const router = new KeyRouter(CALL, kit, db);
   try {
     router.outcome = 'Nothing was written.';
@@ -44,17 +47,17 @@ export async function setData(kit: Kit, data: object, { ttl, db = 0 }: SetDataOp
   } finally {
     router.close();
   }
-  kit.life.afterSetData?.(db, entries);
+  kit.lifecycle.afterSetData?.(db, entries);
   await kit.time.settle();
   if (kit.backend.kind !== 'built-in') await untilReplicated(kit);
 }
 
 function checkJson({ nodes }: Kit, { key, value }: Extract<WritableEntry, { type: 'json' }>): void {
-  const commands = nodes.masters[0]?.instance.builtIn?.node.commands.original;
+  const commands = nodes.masters[0]?.backendNode.builtIn?.node.commands.original;
   if (commands !== undefined && commands.get('json.set') === undefined)
     refuseKey(key, 'a JSON document needs the JSON module; start the nodes with modules: true');
   try {
-    parseJson(toByteString(value));
+    parseJsonDocument(toByteString(value));
   } catch (error) {
     if (error instanceof JsonError) refuseKey(key, `the JSON module refuses the document: ${error.message}`);
     throw error;
@@ -75,7 +78,7 @@ async function dryRun(kit: Kit, router: KeyRouter, writes: readonly KeyRequest[]
     const tried = triedByMaster.get(master) ?? new Set();
     triedByMaster.set(master, tried);
     // One key per master suffices, unless a key may be on another node, or an ACL rule may forbid it.
-    const isMigrating = stateOf(master)?.slots.migratingTo.has(slotForKey(key)) === true;
+    const isMigrating = clusterStateOf(master)?.slots.migratingTo.has(slotForKey(key)) === true;
     const names = isMigrating || kit.backend.kind === 'attached' ? new Set() : tried;
     const untried = commands.filter(([name]) => !names.has(name) && names.add(name));
     if (isMigrating) trials.push({ key, commands: [['EXISTS', key]] });
@@ -87,13 +90,13 @@ async function dryRun(kit: Kit, router: KeyRouter, writes: readonly KeyRequest[]
   await router.send(trials);
 }
 
-function shortened(command: Command): Command {
+function shortened(command: CommandArgv): CommandArgv {
   return command.slice(0, DRY_RUN_ARGUMENTS);
 }
 
 /** A server would close the connection at an argument that is too long, after it has run the earlier writes. */
 function checkLengths(master: TestNode, { key, commands }: KeyRequest): void {
-  const limit = master.instance.node.config.values['proto-max-bulk-len'];
+  const limit = master.backendNode.node.config.values['proto-max-bulk-len'];
   for (const command of commands)
     for (const argument of command)
       if (
@@ -105,12 +108,14 @@ function checkLengths(master: TestNode, { key, commands }: KeyRequest): void {
 
 /** Waits for the real replicas that no fault keeps behind. Built-in ones get a write in the same instant. */
 async function untilReplicated({ nodes, links, time }: Kit): Promise<void> {
-  const offsets = new Map(nodes.masters.map((master) => [master, master.instance.node.replication.offset()]));
+  const offsets = new Map(
+    nodes.masters.map((master) => [master, master.backendNode.node.replication.offset()]),
+  );
   const isBehind = (replica: TestNode): boolean => {
     const { master, state } = replica;
     if (state !== 'running' || master?.state !== 'running' || links.disturbs('replication', master, replica))
       return false;
-    const { replication } = replica.instance.node;
+    const { replication } = replica.backendNode.node;
     return replication.isMasterLinkUp() && replication.offset() < (offsets.get(master) ?? 0);
   };
   if (nodes.replicas.some(isBehind))

@@ -10,11 +10,11 @@ import { realNowMs } from '../../../../runtime/natives.js';
 import { SlotBitmap } from '../../../../server/cluster/slots/slot-bitmap.js';
 import { isSince } from '../../../../server/releases/since.js';
 import type { Kit } from '../../../testkit/kit.js';
-import { stateOf } from '../../../testkit/nodes/cluster-state-of.js';
-import { pipelineOn } from '../../../testkit/nodes/operator.js';
+import { pipelineOnNode } from '../../../testkit/nodes/admin-commands.js';
+import { clusterStateOf } from '../../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { hearsOfMove } from './membership.js';
-import { keysOfSlot, setSlots } from './node-commands.js';
+import { shouldGetSetSlot } from './membership.js';
+import { keysOfSlot, sendSetSlot } from './node-commands.js';
 
 /** Real time to wait for real servers to learn of a new owner by gossip. */
 const GOSSIP_MS = 2000;
@@ -29,16 +29,16 @@ export async function handOverEmptySlots(
   to: TestNode,
   slots: readonly number[],
 ): Promise<readonly number[]> {
-  if (from.instance.builtIn === null) return await handOverOnServers(kit, from, to, slots);
+  if (from.backendNode.builtIn === null) return await handOverOnServers(kit, from, to, slots);
   const isEmpty = (slot: number): boolean => keysOfSlot(from, slot, 1).length === 0;
   let empty = slots;
   const replies: Promise<unknown>[] = [];
   while (empty.length > 0 && replies.length === 0) {
     const last = empty.at(-1) as number;
-    await setSlots(kit.pump, to, [last], 'IMPORTING', from.id);
+    await sendSetSlot(kit.clockController, to, [last], 'IMPORTING', from.id);
     kit.assertRunning();
-    // All of this runs in one pump.input() call, during which no time passes and no client's command is read.
-    kit.pump.input(() => {
+    // All of this runs in one clockController.input() call, during which no time passes and no client's command is read.
+    kit.clockController.input(() => {
       empty = empty.filter(isEmpty);
       if (empty.at(-1) === last) replies.push(...sendHandover(kit, from, to, empty));
     });
@@ -53,31 +53,35 @@ export async function handOverEmptySlots(
  * @returns their replies.
  */
 function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<unknown>[] {
-  const { pump, members, links } = kit;
-  const replies = claimPipelines(to, slots).map((commands) => pipelineOn(to, pump, commands));
+  const { clockController, members, links } = kit;
+  const replies = claimPipelines(to, slots).map((commands) => pipelineOnNode(to, clockController, commands));
   const tell = (node: TestNode, told: readonly number[], form: 'pipeline' | 'transaction'): void => {
     // Deliver the due bus messages first, so that nodes which learn the new owner from them need no SETSLOT.
-    pump.clock.runDue();
+    clockController.clock.runDue();
     if (node.state !== 'running' || node.role !== 'master') return;
     const commands = told
       .filter((slot) => !seesOwner(node, slot, to))
       .map((slot) => ['CLUSTER', 'SETSLOT', slot, 'NODE', to.id]);
     if (commands.length > 0)
       replies.push(
-        pipelineOn(node, pump, form === 'pipeline' ? commands : [['MULTI'], ...commands, ['EXEC']]),
+        pipelineOnNode(
+          node,
+          clockController,
+          form === 'pipeline' ? commands : [['MULTI'], ...commands, ['EXEC']],
+        ),
       );
   };
   // Send SETSLOT in a transaction, where Valkey does not wait for its replicas to acknowledge it. They learn
   // the new owner from the cluster bus.
   tell(to, slots.slice(-1), 'transaction');
   const taken = slots.filter((slot) => seesOwner(to, slot, to));
-  const others = members.filter((node) => node.isRunning && hearsOfMove(kit, node, from, to));
+  const others = members.filter((node) => node.isRunning && shouldGetSetSlot(kit, node, from, to));
   for (const node of new Set([from, ...others])) {
     const hasSlowReplica = node.replicas.some((replica) => links.disturbs('replication', node, replica));
     // Detect that the source is giving away its last slot. That SETSLOT must not wait for the source's
     // replicas, because they switch to the slot's new owner and never acknowledge the command.
     const isEmptied =
-      node === from && node.replicas.length > 0 && stateOf(node)?.myself.slots.count === taken.length;
+      node === from && node.replicas.length > 0 && clusterStateOf(node)?.myself.slots.count === taken.length;
     if (!hasSlowReplica) tell(node, isEmptied ? taken.slice(0, -1) : taken, 'pipeline');
     tell(node, taken, 'transaction');
   }
@@ -95,14 +99,14 @@ async function handOverOnServers(
   slots: readonly number[],
 ): Promise<readonly number[]> {
   let empty: number[] = [];
-  await from.instance.whileWritesPaused?.(async () => {
-    const filled = await from.instance.filledSlots(slots);
+  await from.backendNode.whileWritesPaused?.(async () => {
+    const filled = await from.backendNode.filledSlots(slots);
     empty = slots.filter((slot) => !filled.has(slot));
     const last = empty.at(-1);
     if (last === undefined) return;
-    await pipelineOn(to, kit.pump, [['CLUSTER', 'BUMPEPOCH']]);
-    await setSlots(kit.pump, to, [last], 'IMPORTING', from.id);
-    for (const commands of claimPipelines(to, empty)) await pipelineOn(to, kit.pump, commands);
+    await pipelineOnNode(to, kit.clockController, [['CLUSTER', 'BUMPEPOCH']]);
+    await sendSetSlot(kit.clockController, to, [last], 'IMPORTING', from.id);
+    for (const commands of claimPipelines(to, empty)) await pipelineOnNode(to, kit.clockController, commands);
     await kit.time.advance(0);
     const isUnaware = (node: TestNode): boolean => node.state === 'running' && !seesOwner(node, last, to);
     for (const endMs = realNowMs() + GOSSIP_MS; kit.members.some(isUnaware) && realNowMs() < endMs; )
@@ -127,5 +131,5 @@ function claimPipelines(to: TestNode, slots: readonly number[]): CommandArgument
 }
 
 function seesOwner(viewer: TestNode, slot: number, owner: TestNode): boolean {
-  return stateOf(viewer)?.slots.ownerOf(slot)?.id === owner.id;
+  return clusterStateOf(viewer)?.slots.ownerOf(slot)?.id === owner.id;
 }

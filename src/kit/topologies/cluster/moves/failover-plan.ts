@@ -1,13 +1,13 @@
 /** Validates the options of failover(), and chooses the replica to promote. */
 
 import type { FailoverMode, FailoverOptions } from '../../../../api/types/topology.js';
-import { invalid } from '../../../../base/arguments.js';
-import { limitOf } from '../../../../base/limit.js';
-import { replacesEmptyMasters } from '../../../../server/cluster/failover/election.js';
+import { throwInvalidArgument } from '../../../../base/arguments.js';
+import { timeoutOptionMs } from '../../../../base/timeout-option.js';
+import { failsOverEmptyMasters } from '../../../../server/cluster/failover/election.js';
 import type { Kit } from '../../../testkit/kit.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { preferUndisturbed } from '../../replication.js';
-import { placeOfStopped, successorOfStopped } from '../stopped-nodes.js';
+import { bestFailoverCandidates } from '../../replication.js';
+import { stoppedNodeEntryOf, successorOfStopped } from '../stopped-nodes.js';
 
 export interface FailoverPlan {
   readonly mode: FailoverMode;
@@ -31,34 +31,42 @@ export function planFailover(kit: Kit, node: TestNode, options: FailoverOptions)
   const mode = options.mode ?? 'graceful';
   const oldMaster = options.oldMaster ?? (mode === 'crash' ? 'dead' : 'replica');
   if (mode === 'graceful' && oldMaster === 'partitioned')
-    invalid(
+    throwInvalidArgument(
       CALL,
       "a graceful failover needs the old master; with oldMaster: 'partitioned' use mode: 'force'",
     );
   const master = node.role === 'master' ? node : node.master;
-  if (master === null) return invalid(CALL, `${node.name} is a replica whose master is not in this cluster`);
+  if (master === null)
+    return throwInvalidArgument(CALL, `${node.name} is a replica whose master is not in this cluster`);
   assertNotReplaced(kit, master);
   const needsMaster = mode === 'graceful' || mode === 'crash' || options.after !== undefined;
-  if (master.state === 'paused' && needsMaster) invalid(CALL, `${master.name} is paused; resume() it first`);
+  if (master.state === 'paused' && needsMaster)
+    throwInvalidArgument(CALL, `${master.name} is paused; resume() it first`);
   if (!master.isRunning && (mode === 'graceful' || mode === 'crash' || oldMaster === 'partitioned'))
-    invalid(CALL, `${master.name} is not running; use mode: 'force' or 'takeover', or waitFor('ok')`);
+    throwInvalidArgument(
+      CALL,
+      `${master.name} is not running; use mode: 'force' or 'takeover', or waitFor('ok')`,
+    );
   if (!master.isRunning && options.oldMaster === 'replica')
-    invalid(CALL, `${master.name} is not running; omit oldMaster, and restart() it after the failover`);
+    throwInvalidArgument(
+      CALL,
+      `${master.name} is not running; omit oldMaster, and restart() it after the failover`,
+    );
   const candidate = candidateOf(kit, node, master, mode);
   if (
     (mode !== 'takeover' || oldMaster === 'replica') &&
     options.after === undefined &&
     master.isRunning &&
-    lacksElection(master, candidate ?? master)
+    cannotHoldElection(master, candidate ?? master)
   )
-    invalid(
+    throwInvalidArgument(
       CALL,
       `${master.name} has no slots, and Redis does not fail such a master over; move a slot to it first`,
     );
   return {
     mode,
     oldMaster: master.isRunning ? oldMaster : 'dead',
-    after: options.after && { ...options.after, limitMs: limitOf(`${CALL} after`, options.after) },
+    after: options.after && { ...options.after, limitMs: timeoutOptionMs(`${CALL} after`, options.after) },
     master,
     candidate,
   };
@@ -71,14 +79,14 @@ function assertNotReplaced(kit: Kit, master: TestNode): void {
   if (successor === null || master.replicas.some(({ state }) => state === 'running')) return;
   // A node that the cluster has forgotten does not rejoin after a restart.
   const remedy =
-    placeOfStopped(kit, master) === null
+    stoppedNodeEntryOf(kit, master) === null
       ? ''
       : "; to make it the master again, restart() it and await waitFor('ok') first";
-  invalid(CALL, `${master.name} is not running, and ${successor.name} has replaced it${remedy}`);
+  throwInvalidArgument(CALL, `${master.name} is not running, and ${successor.name} has replaced it${remedy}`);
 }
 
-export function lacksElection(master: TestNode, { version }: Pick<TestNode, 'version'>): boolean {
-  return master.slots.length === 0 && !replacesEmptyMasters(version);
+export function cannotHoldElection(master: TestNode, { version }: Pick<TestNode, 'version'>): boolean {
+  return master.slots.length === 0 && !failsOverEmptyMasters(version);
 }
 
 /**
@@ -92,12 +100,13 @@ function candidateOf(
   mode: FailoverMode,
 ): TestNode | null {
   const running = master.replicas.filter(({ state }) => state === 'running');
-  if (running.length === 0) invalid(CALL, `${master.name} has no running replica that could be promoted`);
+  if (running.length === 0)
+    throwInvalidArgument(CALL, `${master.name} has no running replica that could be promoted`);
   if (node !== master) {
-    return running.includes(node) ? node : invalid(CALL, `${node.name} is ${node.state}`);
+    return running.includes(node) ? node : throwInvalidArgument(CALL, `${node.name} is ${node.state}`);
   }
   if (mode === 'crash') return null;
-  const offset = (replica: TestNode): number => replica.instance.node.replication.offset();
+  const offset = (replica: TestNode): number => replica.backendNode.node.replication.offset();
   const voters = nodes.masters.filter((one) => one.slots.length > 0);
   const getsVotes = (replica: TestNode): boolean =>
     2 * voters.filter((voter) => !links.silences('bus', voter, replica)).length > voters.length;
@@ -109,7 +118,7 @@ function candidateOf(
   // a minority, failover() would wait in vain for the masters to hear of its takeover.
   const heard = reachable.filter((replica) => links.isolates('bus', replica) || getsVotes(replica));
   const eligible = [heard, reachable].find(({ length }) => length > 0) ?? running;
-  return preferUndisturbed(links, eligible, mode).reduce((best, replica) =>
+  return bestFailoverCandidates(links, eligible, mode).reduce((best, replica) =>
     offset(replica) > offset(best) ? replica : best,
   );
 }

@@ -1,16 +1,21 @@
 /** Starts a failover, waits until all nodes see it, and leaves the old master in the requested state. */
 
 import type { FailoverOptions, FailoverResultOf } from '../../../../api/types/topology.js';
-import { counted } from '../../../../base/words.js';
+import { countWithNoun } from '../../../../base/words.js';
 import type { ClientFault } from '../../../testkit/faults/client-faults.js';
 import type { Hold, Partition } from '../../../testkit/faults/link-faults.js';
-import { runOn } from '../../../testkit/nodes/operator.js';
+import { runOnNode } from '../../../testkit/nodes/admin-commands.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import type { Condition } from '../../../testkit/time/conditions.js';
+import type { AnyWaitCondition } from '../../../testkit/time/conditions.js';
 import { replicaObstacles } from '../../replica-obstacles.js';
-import { isHeldBack, isOutOfTouch, isStarting, warnUnlessHandedOver } from '../../replication.js';
+import {
+  isCutOffFromBus,
+  isLaggingByFault,
+  isLoadingData,
+  warnIfFailoverLostWrites,
+} from '../../replication.js';
 import type { ClusterKit } from '../cluster-topology.js';
-import { goalOf } from '../obstacles.js';
+import { noObstaclesCondition } from '../obstacles.js';
 import { onlyAwaitsMessages } from '../readiness.js';
 import { type FailoverPlan, planFailover } from './failover-plan.js';
 import {
@@ -19,7 +24,7 @@ import {
   isFullyLinked,
   untilLinkedToMaster,
   untilSettled,
-  untilSettledForLoss,
+  untilSettledIgnoringSync,
   untilVotersAreLinked,
   votesExpireAtMs,
 } from './settling.js';
@@ -37,19 +42,19 @@ const REAL_RETRY_MS = 2000;
 const LEAST_LIMIT_MS = 60_000;
 const NO_FAILOVER = 'cluster-replica-no-failover';
 
-export async function failover(
+export async function failOverCluster(
   kit: ClusterKit,
   target: TestNode,
   options: FailoverOptions = {},
 ): Promise<FailoverResult> {
   const { mode = 'graceful' } = options;
   const calledAtMs = kit.time.now();
-  if (mode === 'crash') kit.time.twoClocks.expectOutage();
+  if (mode === 'crash') kit.time.clockSkewWarnings.expectOutage();
   if (mode === 'graceful') await untilSettled(kit);
   else {
     const needsSync = (replica: TestNode): boolean =>
       kit.topology.resyncing.has(replica) || (mode === 'crash' && cannotWinElection(target));
-    await untilSettledForLoss(kit, target, needsSync);
+    await untilSettledIgnoringSync(kit, target, needsSync);
     if (mode === 'crash') await untilReplicaCanWin(kit, target);
   }
   return await new Failover(kit, planFailover(kit, target, options)).run(calledAtMs);
@@ -60,10 +65,10 @@ export async function failover(
  * would never end in a failover.
  */
 function cannotWinElection(target: TestNode): boolean {
-  return (target.role === 'master' ? target.replicas : [target]).every(({ isRunning, instance }) => {
+  return (target.role === 'master' ? target.replicas : [target]).every(({ isRunning, backendNode }) => {
     if (!isRunning) return true;
-    const wasLinked = (instance.builtIn?.node.replication.masterLinkDownSinceMs() ?? 0) !== 0;
-    return !wasLinked && !instance.node.replication.isMasterLinkUp();
+    const wasLinked = (backendNode.builtIn?.node.replication.masterLinkDownSinceMs() ?? 0) !== 0;
+    return !wasLinked && !backendNode.node.replication.isMasterLinkUp();
   });
 }
 
@@ -74,7 +79,7 @@ function cannotWinElection(target: TestNode): boolean {
 async function untilReplicaCanWin({ links, time }: ClusterKit, target: TestNode): Promise<void> {
   const canWin = (node: TestNode): boolean => !cannotWinElection(node) && !links.isolates('bus', node);
   const canSync = (node: TestNode): boolean =>
-    cannotWinElection(node) && node.master?.isRunning === true && !isHeldBack(links, node);
+    cannotWinElection(node) && node.master?.isRunning === true && !isLaggingByFault(links, node);
   const isReady = (): boolean => {
     const running = (target.role === 'master' ? target.replicas : [target]).filter(
       ({ state }) => state === 'running',
@@ -123,7 +128,7 @@ class Failover {
       if (mode === 'graceful' || oldMaster !== 'replica') waiting?.dispose();
       const promoted = await this.#untilPromoted();
       topology.resyncing.delete(promoted);
-      if (mode === 'graceful') warnUnlessHandedOver(this.#kit.links, master, promoted);
+      if (mode === 'graceful') warnIfFailoverLostWrites(this.#kit.links, master, promoted);
       stream?.dispose();
       waiting?.dispose();
       if (mode === 'graceful' && oldMaster === 'dead') await master.kill();
@@ -168,9 +173,9 @@ class Failover {
     for (const node of this.#candidates) {
       const atMs = votesExpireAtMs(node);
       if (atMs <= this.#kit.time.now() || node.state !== 'running') continue;
-      if (node.instance.node.config.values[NO_FAILOVER]) continue;
+      if (node.backendNode.node.config.values[NO_FAILOVER]) continue;
       this.#postponed.set(node, atMs);
-      await runOn(node, this.#kit.pump, 'CONFIG', 'SET', NO_FAILOVER, 'yes');
+      await runOnNode(node, this.#kit.clockController, 'CONFIG', 'SET', NO_FAILOVER, 'yes');
     }
   }
 
@@ -178,7 +183,8 @@ class Failover {
     for (const [node, atMs] of this.#postponed) {
       if (atMs > nowMs) continue;
       this.#postponed.delete(node);
-      if (node.state === 'running') await runOn(node, this.#kit.pump, 'CONFIG', 'SET', NO_FAILOVER, 'no');
+      if (node.state === 'running')
+        await runOnNode(node, this.#kit.clockController, 'CONFIG', 'SET', NO_FAILOVER, 'no');
     }
   }
 
@@ -198,8 +204,8 @@ class Failover {
     );
     try {
       await this.#kit.time.waitInRealTime(
-        () => seen() >= commands && master.instance.hasAnswered,
-        () => `${counted(commands, 'command')} at ${master.name} before its failover, saw ${seen()}`,
+        () => seen() >= commands && master.backendNode.hasAnswered,
+        () => `${countWithNoun(commands, 'command')} at ${master.name} before its failover, saw ${seen()}`,
         limitMs,
       );
       return hold;
@@ -223,12 +229,19 @@ class Failover {
       { node: candidate, directive: 'cluster-allow-replica-migration', meanwhile: false } as const,
     ].filter(
       ({ node, directive, meanwhile }) =>
-        node.state === 'running' && node.instance.node.config.values[directive] !== meanwhile,
+        node.state === 'running' && node.backendNode.node.config.values[directive] !== meanwhile,
     );
     const set = async (value: (meanwhile: boolean) => boolean): Promise<void> => {
       for (const { node, directive, meanwhile } of changes) {
         if (node.state !== 'running') continue;
-        await runOn(node, this.#kit.pump, 'CONFIG', 'SET', directive, value(meanwhile) ? 'yes' : 'no');
+        await runOnNode(
+          node,
+          this.#kit.clockController,
+          'CONFIG',
+          'SET',
+          directive,
+          value(meanwhile) ? 'yes' : 'no',
+        );
       }
     };
     await set((meanwhile) => meanwhile);
@@ -252,9 +265,9 @@ class Failover {
 
   async #ask(candidate: TestNode): Promise<void> {
     const { mode } = this.#plan;
-    if (candidate.instance.builtIn === null) this.#askedAtMs = this.#kit.time.now();
+    if (candidate.backendNode.builtIn === null) this.#askedAtMs = this.#kit.time.now();
     const word = mode === 'graceful' ? [] : [mode.toUpperCase()];
-    await runOn(candidate, this.#kit.pump, 'CLUSTER', 'FAILOVER', ...word);
+    await runOnNode(candidate, this.#kit.clockController, 'CLUSTER', 'FAILOVER', ...word);
   }
 
   /**
@@ -270,7 +283,7 @@ class Failover {
     const isEarly = (): boolean => time.now() < atMs;
     const isUnlinked = (node: TestNode): boolean =>
       mode === 'graceful' && !links.isCutting && !isFullyLinked(node, master);
-    const ready = goalOf(this.#kit, () =>
+    const ready = noObstaclesCondition(this.#kit, () =>
       [
         { stands: isEarly },
         ...this.#candidates.map((node) => ({
@@ -289,7 +302,7 @@ class Failover {
   #askAgain(): void {
     const { mode, candidate } = this.#plan;
     if (candidate?.state !== 'running' || (mode !== 'graceful' && mode !== 'force')) return;
-    const state = candidate.instance.node.cluster?.state;
+    const state = candidate.backendNode.node.cluster?.state;
     if (state === undefined || state.myself.isMaster || state.manualFailover.endMs !== 0 || this.#isAsking)
       return;
     // Leave time between two CLUSTER FAILOVER commands to a real server. The server does not report whether
@@ -336,18 +349,18 @@ class Failover {
   #cannotHearOf(promoted: TestNode, viewer: TestNode): boolean {
     return (
       viewer.state === 'paused' ||
-      viewer.instance.busFilter !== null ||
+      viewer.backendNode.busFilter !== null ||
       this.#kit.links.separates('bus', promoted, viewer)
     );
   }
 
   #isSeenByAll(promoted: TestNode): boolean {
-    const own = promoted.instance.node.cluster?.state.myself;
+    const own = promoted.backendNode.node.cluster?.state.myself;
     return this.#kit.members.every((viewer) => {
-      if (viewer.state !== 'running' || isStarting(viewer) || isOutOfTouch(this.#kit.links, viewer))
+      if (viewer.state !== 'running' || isLoadingData(viewer) || isCutOffFromBus(this.#kit.links, viewer))
         return true;
       if (this.#cannotHearOf(promoted, viewer)) return true;
-      const seen = viewer.instance.node.cluster?.state.nodes.get(promoted.id);
+      const seen = viewer.backendNode.node.cluster?.state.nodes.get(promoted.id);
       return (
         own !== undefined &&
         seen?.isMaster === true &&
@@ -357,7 +370,7 @@ class Failover {
     });
   }
 
-  #waitUntil(condition: Condition, what: string): Promise<number> {
+  #waitUntil(condition: AnyWaitCondition, what: string): Promise<number> {
     const timeout = Math.max(LEAST_LIMIT_MS, TIMEOUTS_TO_WAIT * this.#nodeTimeoutMs);
     return this.#kit.time.waitFor(condition, { what, timeout }, () =>
       replicaObstacles(this.#candidates, this.#kit.links),
@@ -366,6 +379,8 @@ class Failover {
 
   get #nodeTimeoutMs(): number {
     const [candidate] = this.#candidates;
-    return candidate?.isRunning === true ? candidate.instance.node.config.values['cluster-node-timeout'] : 0;
+    return candidate?.isRunning === true
+      ? candidate.backendNode.node.config.values['cluster-node-timeout']
+      : 0;
   }
 }

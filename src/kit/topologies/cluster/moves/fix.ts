@@ -3,10 +3,10 @@
 import { RedisTestClusterError } from '../../../../base/error.js';
 import { inValkey } from '../../../../server/releases/since.js';
 import type { Kit } from '../../../testkit/kit.js';
-import { stateOf } from '../../../testkit/nodes/cluster-state-of.js';
-import { runOn } from '../../../testkit/nodes/operator.js';
+import { runOnNode } from '../../../testkit/nodes/admin-commands.js';
+import { clusterStateOf } from '../../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
+import { keysOfSlot, migrateKeys, sendSetSlot } from './node-commands.js';
 import { untilSettled } from './settling.js';
 
 /** The number of keys per MIGRATE. */
@@ -21,10 +21,10 @@ export async function cancelAtomicMigrations(kit: Kit, nodes: readonly TestNode[
   if (nodes.length === 0) return;
   for (const node of nodes) {
     const cancel = inValkey(node.version) ? ['CANCELSLOTMIGRATIONS'] : ['MIGRATION', 'CANCEL', 'ALL'];
-    await runOn(node, kit.pump, 'CLUSTER', ...cancel).catch(unlessRefused);
+    await runOnNode(node, kit.clockController, 'CLUSTER', ...cancel).catch(unlessRefused);
   }
   const migrations = nodes.flatMap(({ process }) => process.node.slotMigrations ?? []);
-  kit.pump.input(() => {
+  kit.clockController.input(() => {
     for (const { holds } of migrations) holds.release();
   });
   await kit.time.runUntil(() => migrations.every(({ isActive }) => !isActive), { timeout: LIMIT_MS });
@@ -34,7 +34,7 @@ export async function cancelAtomicMigrations(kit: Kit, nodes: readonly TestNode[
  * Ends the key-by-key migrations of these slots. Each slot stays with its present owner, which gets the keys
  * that other masters have of it.
  */
-export async function closeSlots(kit: Kit, slots: readonly number[]): Promise<void> {
+export async function finishOpenSlots(kit: Kit, slots: readonly number[]): Promise<void> {
   if (slots.length === 0) return;
   // Wait until the nodes agree on the slots' owners, because a migration's target may have just taken one.
   await untilSettled(kit);
@@ -42,24 +42,25 @@ export async function closeSlots(kit: Kit, slots: readonly number[]): Promise<vo
   await kit.time.advance(0);
 }
 
-async function closeSlot({ members, pump, topology }: Kit, slot: number): Promise<void> {
+async function closeSlot({ members, clockController, topology }: Kit, slot: number): Promise<void> {
   const masters = members.filter(({ state, role }) => state === 'running' && role === 'master');
   const epochOf = (node: TestNode): number => topology.epochOfClaim(node, slot) ?? -1;
   const [owner] = masters.toSorted((one, other) => epochOf(other) - epochOf(one));
   if (owner === undefined || epochOf(owner) < 0) return;
   // Make the slot stable on its owner first, which would otherwise answer the returning keys with ASK.
-  await setSlots(pump, owner, [slot], 'STABLE');
+  await sendSetSlot(clockController, owner, [slot], 'STABLE');
   for (const node of masters.filter((master) => master !== owner)) {
     // Tell the node the slot's current owner. Redis ignores gossip about a slot that it is importing, and
     // refuses MIGRATE while it knows no live owner.
-    if (epochOf(node) < 0 && stateOf(node)?.slots.ownerOf(slot)?.id !== owner.id)
-      await setSlots(pump, node, [slot], 'NODE', owner.id);
+    if (epochOf(node) < 0 && clusterStateOf(node)?.slots.ownerOf(slot)?.id !== owner.id)
+      await sendSetSlot(clockController, node, [slot], 'NODE', owner.id);
     let keys = keysOfSlot(node, slot, BATCH);
     // A node that does not own the slot runs MIGRATE only while the slot is marked as importing.
-    if (keys.length > 0 && epochOf(node) < 0) await setSlots(pump, node, [slot], 'IMPORTING', owner.id);
+    if (keys.length > 0 && epochOf(node) < 0)
+      await sendSetSlot(clockController, node, [slot], 'IMPORTING', owner.id);
     for (; keys.length > 0; keys = keysOfSlot(node, slot, BATCH))
-      await migrateKeys(pump, node, owner, keys, 'REPLACE');
-    await setSlots(pump, node, [slot], 'STABLE');
+      await migrateKeys(clockController, node, owner, keys, 'REPLACE');
+    await sendSetSlot(clockController, node, [slot], 'STABLE');
   }
 }
 

@@ -3,17 +3,30 @@
  * repeat an election within a few node timeouts, and forgets a manual failover after five seconds.
  */
 
-import type { LimitOptions } from '../../../../base/limit.js';
+import type { LimitOptions } from '../../../../base/timeout-option.js';
 import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { Kit } from '../../../testkit/kit.js';
-import { stateOf } from '../../../testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import type { Goal } from '../../../testkit/time/conditions.js';
-import { hasStreamFault, isHeldBack, isOutOfTouch, isStarting, syncProblem } from '../../replication.js';
+import type { ExtendableCondition } from '../../../testkit/time/conditions.js';
+import {
+  hasReplicationFault,
+  isCutOffFromBus,
+  isLaggingByFault,
+  isLoadingData,
+  syncProblem,
+} from '../../replication.js';
 import { cutOffNodes } from '../majority-side.js';
-import { goalOf, nodesInTheWay, type Obstacle, type Scope, scopeOf, suspects } from '../obstacles.js';
-import { disagreements, readinessProblem, symptoms } from '../readiness.js';
+import {
+  flagsAsFailing,
+  type NodeSubset,
+  nodeObstacles,
+  nodeSubsetOf,
+  noObstaclesCondition,
+  type WaitObstacle,
+} from '../obstacles.js';
+import { healthProblems, viewDisagreements, whyClusterIsNotOk } from '../readiness.js';
 
 /**
  * How long a topology change waits for the previous one, in virtual time. It then begins anyway, and reports
@@ -39,16 +52,16 @@ export async function untilSettled(kit: Kit): Promise<void> {
   const { members, links } = kit;
   const isBusDisturbed = hasBusFault(kit);
   await untilAgreed(kit, function* (scope) {
-    yield* nodesInTheWay(
-      scopeOf(members, (node) => !isHeldBack(links, node)),
+    yield* nodeObstacles(
+      nodeSubsetOf(members, (node) => !isLaggingByFault(links, node)),
       (node) => syncProblem([node]) !== null,
     );
     const isDown = (node: TestNode): boolean => {
-      if (stateOf(node)?.ok !== false) return false;
+      if (clusterStateOf(node)?.ok !== false) return false;
       const running = scope.nodes;
-      return isCovered(running) && !(isBusDisturbed && running.some((other) => suspects(node, other)));
+      return isCovered(running) && !(isBusDisturbed && running.some((other) => flagsAsFailing(node, other)));
     };
-    yield* nodesInTheWay(scope, isDown);
+    yield* nodeObstacles(scope, isDown);
   });
   const timeout = isBusDisturbed ? FAULTY_BUS_TIMEOUT_MS : RECONNECT_MS;
   if (hasStaleAddress(kit)) await kit.time.runUntil(() => !hasStaleAddress(kit), { timeout });
@@ -60,14 +73,14 @@ export async function untilSettled(kit: Kit): Promise<void> {
  */
 export function hasStaleAddress(kit: Kit): boolean {
   if (!kit.hostnames.addresses.areOwn) return false;
-  const running = kit.members.filter((node) => node.state === 'running' && !isStarting(node));
+  const running = kit.members.filter((node) => node.state === 'running' && !isLoadingData(node));
   return running.some((viewer) =>
     running.some((node) => isStaleAt(kit, viewer, node) && !kit.links.silences('bus', viewer, node)),
   );
 }
 
 function isStaleAt({ network }: Kit, viewer: TestNode, node: TestNode): boolean {
-  const seen = viewer === node ? undefined : stateOf(viewer)?.nodes.get(node.id);
+  const seen = viewer === node ? undefined : clusterStateOf(viewer)?.nodes.get(node.id);
   return seen !== undefined && network.resolver?.route(seen.ip) === 'swallowed';
 }
 
@@ -87,7 +100,7 @@ export async function untilVotersAreLinked(kit: Kit, replica: TestNode): Promise
  * refuses a graceful failover.
  */
 export async function untilLinkedToMaster(kit: Kit, replica: TestNode, master: TestNode): Promise<void> {
-  const isLinked = (): boolean => stateOf(replica)?.nodes.get(master.id)?.hasLink !== false;
+  const isLinked = (): boolean => clusterStateOf(replica)?.nodes.get(master.id)?.hasLink !== false;
   if (!isLinked() && !kit.links.separates('bus', replica, master))
     await kit.time.runUntil(isLinked, { timeout: RECONNECT_MS });
 }
@@ -97,12 +110,12 @@ export async function untilLinkedToMaster(kit: Kit, replica: TestNode, master: T
  * stream that a slot's migration has ended. If it were still synchronizing, it would go on seeing the slot as
  * migrating or importing.
  */
-export async function untilReplicasHearOfSlots(kit: Kit, masters: readonly TestNode[]): Promise<void> {
+export async function untilReplicasKnowSlots(kit: Kit, masters: readonly TestNode[]): Promise<void> {
   const hears = (replica: TestNode): boolean =>
     !replica.version.startsWith('valkey') ||
     replica.state !== 'running' ||
-    isHeldBack(kit.links, replica) ||
-    replica.instance.node.replication.isMasterLinkUp();
+    isLaggingByFault(kit.links, replica) ||
+    replica.backendNode.node.replication.isMasterLinkUp();
   const isReady = (): boolean => masters.every(({ replicas }) => replicas.every(hears));
   if (!isReady()) await kit.time.runUntil(isReady, { timeout: FAULTY_BUS_TIMEOUT_MS });
 }
@@ -114,9 +127,9 @@ export async function untilReplicasHearOfSlots(kit: Kit, masters: readonly TestN
 export function hasLinkedVoters(kit: Kit, replica: TestNode): boolean {
   if (!kit.backend.capabilities.has('node-state') || hasBusFault(kit)) return true;
   const voters = kit.nodes.masters.filter((node) => node.state === 'running' && node.slots.length > 0);
-  const needed = Math.min(voters.length, Math.floor((stateOf(replica)?.size ?? 0) / 2) + 1);
+  const needed = Math.min(voters.length, Math.floor((clusterStateOf(replica)?.size ?? 0) / 2) + 1);
   const reaches = (viewer: TestNode, node: TestNode): boolean =>
-    stateOf(viewer)?.nodes.get(node.id)?.hasLink !== false && !isStaleAt(kit, viewer, node);
+    clusterStateOf(viewer)?.nodes.get(node.id)?.hasLink !== false && !isStaleAt(kit, viewer, node);
   return voters.filter((voter) => reaches(voter, replica) && reaches(replica, voter)).length >= needed;
 }
 
@@ -125,38 +138,38 @@ export function hasLinkedVoters(kit: Kit, replica: TestNode): boolean {
  * pending writes to be replicated. It returns at once if a fault makes a replica of the shard lag.
  * @param needsSync whether a replica has to complete its synchronization first.
  */
-export async function untilSettledForLoss(
+export async function untilSettledIgnoringSync(
   kit: Kit,
   target: TestNode,
   needsSync: (replica: TestNode) => boolean,
 ): Promise<void> {
-  const replicas = scopeOf(
+  const replicas = nodeSubsetOf(
     kit.members,
     (node) => node.state === 'running' && node.master === (target.master ?? target),
   );
   const isLinked = (replica: TestNode): boolean =>
-    replica.master?.isRunning !== true || replica.instance.node.replication.isMasterLinkUp();
-  if (replicas.nodes.some((replica) => isHeldBack(kit.links, replica))) return;
+    replica.master?.isRunning !== true || replica.backendNode.node.replication.isMasterLinkUp();
+  if (replicas.nodes.some((replica) => isLaggingByFault(kit.links, replica))) return;
   await untilAgreed(kit, () =>
-    nodesInTheWay(replicas, (replica) => !isLinked(replica) && needsSync(replica)),
+    nodeObstacles(replicas, (replica) => !isLinked(replica) && needsSync(replica)),
   );
 }
 
 /** Why the cluster is not ok, apart from replicas that a fault keeps behind; null if it is. */
 export function problemApartFromLag(kit: Kit): string | null {
   const { members, links, hostnames } = kit;
-  const inTouch = members.filter((node) => !isOutOfTouch(links, node));
-  return readinessProblem(
+  const inTouch = members.filter((node) => !isCutOffFromBus(links, node));
+  return whyClusterIsNotOk(
     inTouch.length === members.length ? kit : { members: inTouch, links, hostnames },
-    (replica) => hasStreamFault(links, replica),
+    (replica) => hasReplicationFault(links, replica),
   );
 }
 
 /** The goal that problemApartFromLag() is null. */
-export function okApartFromLag(kit: Kit): Goal {
+export function okApartFromLag(kit: Kit): ExtendableCondition {
   const { members, links } = kit;
-  const inTouch = scopeOf(members, (node) => !isOutOfTouch(links, node));
-  const scope: Scope = {
+  const inTouch = nodeSubsetOf(members, (node) => !isCutOffFromBus(links, node));
+  const scope: NodeSubset = {
     get nodes() {
       const { nodes } = inTouch;
       const cutOff = cutOffNodes({ members: nodes, links });
@@ -168,7 +181,9 @@ export function okApartFromLag(kit: Kit): Goal {
       return nodes.includes(one) && nodes.includes(other);
     },
   };
-  return goalOf(kit, () => symptoms(kit, scope, (replica) => hasStreamFault(links, replica)));
+  return noObstaclesCondition(kit, () =>
+    healthProblems(kit, scope, (replica) => hasReplicationFault(links, replica)),
+  );
 }
 
 /**
@@ -180,35 +195,35 @@ export async function untilReplicasAreListed(kit: Kit): Promise<void> {
   // Also wait if a replica is cut off: untilSettled() returns at once during a partition, so the previous
   // topology change may still be in progress.
   const hasCutReplica = kit.nodes.replicas.some(
-    (node) => isOutOfTouch(kit.links, node) || hasStreamFault(kit.links, node),
+    (node) => isCutOffFromBus(kit.links, node) || hasReplicationFault(kit.links, node),
   );
   if (goal.holds()) return;
-  if (hasCutReplica || goal.longerLimitMs() > 0 || readinessProblem(kit, () => true) === null)
+  if (hasCutReplica || goal.longerLimitMs() > 0 || whyClusterIsNotOk(kit, () => true) === null)
     await kit.time.runUntil(goal, { timeout: hasBusFault(kit) ? FAULTY_BUS_TIMEOUT_MS : SETTLE_TIMEOUT_MS });
 }
 
 /** The end of a topology change: waits for `'ok'`, but not for replicas that a fault keeps behind. */
 export async function untilOkApartFromLag(kit: Kit, options: LimitOptions = {}): Promise<void> {
   const { members, links, time } = kit;
-  if (!members.some((node) => hasStreamFault(links, node) || isOutOfTouch(links, node)))
+  if (!members.some((node) => hasReplicationFault(links, node) || isCutOffFromBus(links, node)))
     await time.waitFor('ok', options);
   else await time.waitFor(okApartFromLag(kit), { ...options, what: 'the cluster to be ok' });
 }
 
 /** @param further finds further obstacles. It gets the nodes that have to agree. */
-async function untilAgreed(kit: Kit, further: (scope: Scope) => Iterable<Obstacle>): Promise<void> {
+async function untilAgreed(kit: Kit, further: (scope: NodeSubset) => Iterable<WaitObstacle>): Promise<void> {
   const { members, links, time, backend } = kit;
   // Do not wait on real servers, whose internal state does not show here whether a change is in progress.
   if (!backend.capabilities.has('node-state')) return;
-  if (links.isCutting || members.some(({ instance }) => instance.busFilter !== null)) return;
-  const scope = scopeOf(
+  if (links.isCutting || members.some(({ backendNode }) => backendNode.busFilter !== null)) return;
+  const scope = nodeSubsetOf(
     members,
-    (node) => node.state === 'running' && !isStarting(node) && !isOutOfTouch(links, node),
+    (node) => node.state === 'running' && !isLoadingData(node) && !isCutOffFromBus(links, node),
   );
   // The wait gets no longer limit in a large cluster, because the change begins anyway after it.
-  const { holds: isSettled } = goalOf(kit, function* () {
-    yield* nodesInTheWay(scope, (node) => isInProgress(stateOf(node)));
-    yield* disagreements(kit, scope);
+  const { holds: isSettled } = noObstaclesCondition(kit, function* () {
+    yield* nodeObstacles(scope, (node) => isInProgress(clusterStateOf(node)));
+    yield* viewDisagreements(kit, scope);
     yield* unknownEpochs(scope);
     yield* further(scope);
   });
@@ -227,10 +242,12 @@ function hasBusFault({ members, links, network }: Kit): boolean {
  * Finds the nodes that do not know the config epoch of a master. A migration needs that: a target that wrongly
  * believes its epoch to be the highest does not raise it, and can then lose the slot to an older claim.
  */
-function* unknownEpochs(scope: Scope): Generator<Obstacle> {
+function* unknownEpochs(scope: NodeSubset): Generator<WaitObstacle> {
   const isUnknown = (viewer: TestNode, master: TestNode): boolean => {
-    const own = stateOf(master)?.myself;
-    return own?.isReplica === false && stateOf(viewer)?.nodes.get(own.id)?.configEpoch !== own.configEpoch;
+    const own = clusterStateOf(master)?.myself;
+    return (
+      own?.isReplica === false && clusterStateOf(viewer)?.nodes.get(own.id)?.configEpoch !== own.configEpoch
+    );
   };
   const { nodes } = scope;
   const masters = nodes.filter(({ role }) => role === 'master');
@@ -263,13 +280,13 @@ function isInProgress(state: ClusterState | null): boolean {
  * @returns Unix ms.
  */
 export function electableAtMs(replica: TestNode, master: TestNode, nodes: readonly TestNode[]): number {
-  const own = stateOf(replica);
+  const own = clusterStateOf(replica);
   if (own === null) return 0;
   const timeoutMs = own.host.config['cluster-node-timeout'];
   const retryMs = 2 * Math.max(2 * timeoutMs, ELECTION_TIMEOUT_MIN_MS);
   let atMs = own.election.timeMs === 0 ? 0 : own.election.timeMs + retryMs + 1;
   for (const voter of nodes) {
-    const votedMs = stateOf(voter)?.nodes.get(master.id)?.votedTimeMs ?? 0;
+    const votedMs = clusterStateOf(voter)?.nodes.get(master.id)?.votedTimeMs ?? 0;
     if (votedMs !== 0 && voter.role === 'master') atMs = Math.max(atMs, votedMs + 2 * timeoutMs);
   }
   return atMs;
@@ -281,7 +298,7 @@ export function electableAtMs(replica: TestNode, master: TestNode, nodes: readon
  * @returns Unix ms; 0 if there was no election.
  */
 export function votesExpireAtMs(replica: TestNode): number {
-  const own = stateOf(replica);
+  const own = clusterStateOf(replica);
   if (own === null || own.election.timeMs === 0) return 0;
   const timeoutMs = own.host.config['cluster-node-timeout'];
   return own.election.timeMs + Math.max(2 * timeoutMs, ELECTION_TIMEOUT_MIN_MS) + 1;
@@ -292,11 +309,11 @@ export function votesExpireAtMs(replica: TestNode): number {
  * that.
  */
 export function isFullyLinked(replica: TestNode, master: TestNode): boolean {
-  const seen = stateOf(master)?.nodes.get(replica.id);
+  const seen = clusterStateOf(master)?.nodes.get(replica.id);
   return (
     seen?.replicaOf?.id === master.id &&
     seen.hasLink &&
-    stateOf(replica)?.nodes.get(master.id)?.hasLink === true &&
-    replica.instance.node.replication.isMasterLinkUp()
+    clusterStateOf(replica)?.nodes.get(master.id)?.hasLink === true &&
+    replica.backendNode.node.replication.isMasterLinkUp()
   );
 }

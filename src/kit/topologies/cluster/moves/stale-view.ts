@@ -11,7 +11,7 @@ const ROLES = NodeFlag.MASTER | NodeFlag.REPLICA;
  * Strips from a bus message everything that would change the receiver's view of the cluster. Returns null if
  * the whole message has to be dropped.
  */
-export function withoutNews(message: BusMessage, state: ClusterState): BusMessage | null {
+export function withoutViewChanges(message: BusMessage, state: ClusterState): BusMessage | null {
   const sender = state.nodes.get(message.sender);
   if (sender === undefined) return null;
   switch (message.type) {
@@ -29,7 +29,7 @@ export function withoutNews(message: BusMessage, state: ClusterState): BusMessag
 }
 
 /** Whether the message would change the receiver's view. */
-export function isNews(message: BusMessage, state: ClusterState): boolean {
+export function changesView(message: BusMessage, state: ClusterState): boolean {
   const sender = state.nodes.get(message.sender);
   if (sender === undefined || message.type === 'fail' || message.type === 'update') return true;
   const known = knownHeader(message, sender, state);

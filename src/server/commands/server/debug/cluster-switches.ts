@@ -5,7 +5,7 @@ import { unknownSubcommandOrArity } from '../../../resp/errors/index.js';
 import { OK, type Reply } from '../../../resp/reply.js';
 import type { CommandHandler } from '../../command.js';
 import type { CommandContext } from '../../context.js';
-import { wordAt } from '../../word-at.js';
+import { keywordAt } from '../../keywords.js';
 
 type ClusterSwitch =
   | 'closesLinkOnDrop'
@@ -14,7 +14,7 @@ type ClusterSwitch =
   | 'preventsMigrationPause'
   | 'preventsMigrationFailover';
 
-export function switching(name: ClusterSwitch): CommandHandler {
+export function clusterSwitchHandler(name: ClusterSwitch): CommandHandler {
   return ({ node }, argv) => {
     if (node.cluster !== null) node.cluster.state[name] = Boolean(Number.parseInt(argv.at(-1)!, 10));
     return OK;
@@ -22,10 +22,12 @@ export function switching(name: ClusterSwitch): CommandHandler {
 }
 
 const OF_MIGRATIONS = new Map([
-  ['prevent-pause', switching('preventsMigrationPause')],
-  ['prevent-failover', switching('preventsMigrationFailover')],
+  ['prevent-pause', clusterSwitchHandler('preventsMigrationPause')],
+  ['prevent-failover', clusterSwitchHandler('preventsMigrationFailover')],
 ]);
 
-export function switchMigrations(context: CommandContext, argv: readonly ByteString[]): Reply {
-  return OF_MIGRATIONS.get(wordAt(argv, 2))?.(context, argv) ?? unknownSubcommandOrArity(argv[0]!, argv[1]!);
+export function debugSlotMigration(context: CommandContext, argv: readonly ByteString[]): Reply {
+  return (
+    OF_MIGRATIONS.get(keywordAt(argv, 2))?.(context, argv) ?? unknownSubcommandOrArity(argv[0]!, argv[1]!)
+  );
 }

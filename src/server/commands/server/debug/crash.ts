@@ -1,5 +1,5 @@
 /** DEBUG SEGFAULT, PANIC, OOM and ASSERT: crash the node with a real server's exit code and crash log. */
-import { releaseOf, wordsOf } from '../../../releases/releases.js';
+import { releaseOf, termsFor } from '../../../releases/releases.js';
 import { asCString, type ByteString, toLowerAscii } from '../../../resp/byte-string.js';
 import { NO_REPLY, type Reply } from '../../../resp/reply.js';
 import type { CommandContext } from '../../context.js';
@@ -10,7 +10,7 @@ const CRASHED = 128 + 11;
 const IMPOSSIBLE_SIZE = 2n ** 63n - 1n;
 
 export function crash({ node, nowMs }: CommandContext, argv: readonly ByteString[]): Reply {
-  const { title } = wordsOf(node.version);
+  const { title } = termsFor(node.version);
   const why = `DEBUG ${argv[1]!.toUpperCase()}`;
   switch (toLowerAscii(asCString(argv[1]!))) {
     case 'panic':

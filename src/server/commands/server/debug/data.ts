@@ -1,7 +1,7 @@
 /** DEBUG OBJECT, SDSLEN, POPULATE, DIGEST and DIGEST-VALUE: inspect and generate data. */
 import { ListValue } from '../../../keyspace/values/list-value.js';
 import { encodingOfValue, isStringValue, type StoredValue } from '../../../keyspace/values/stored-value.js';
-import { textValue } from '../../../keyspace/values/string-value.js';
+import { nonIntStringValue } from '../../../keyspace/values/string-value.js';
 import { createDumpPayload } from '../../../rdb/dump-payload.js';
 import { asCString, type ByteString } from '../../../resp/byte-string.js';
 import { MUST_BE_POSITIVE, NO_SUCH_KEY, NOT_AN_SDS } from '../../../resp/errors/index.js';
@@ -41,7 +41,7 @@ function nodesOf(value: StoredValue): string {
 }
 
 /** DEBUG SDSLEN: the sizes of key and value. Spare capacity is always 0 here. */
-export function describeText({ db }: CommandContext, argv: readonly ByteString[]): Reply {
+export function debugSdsLen({ db }: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[2]!;
   const value = db.peekStored(key);
   if (value === undefined) return NO_SUCH_KEY;
@@ -62,18 +62,18 @@ export function populate({ db }: CommandContext, argv: readonly ByteString[]): R
     const key = `${prefix}:${number}`;
     if (db.lookupWrite(key) !== undefined) continue;
     const text = `value:${number}`;
-    db.set(key, textValue(size === 0 ? text : text.slice(0, size).padEnd(size, '\0')));
+    db.set(key, nonIntStringValue(size === 0 ? text : text.slice(0, size).padEnd(size, '\0')));
     // No changes are counted, so the command is not replicated.
     db.signalModified(key, 0);
   }
   return OK;
 }
 
-export function digest({ node }: CommandContext): Reply {
+export function debugDigest({ node }: CommandContext): Reply {
   return new SimpleString(digestOfDataset(node.keyspace, node.version).toString());
 }
 
-export function digestValues({ db, node }: CommandContext, argv: readonly ByteString[]): Reply {
+export function debugDigestValue({ db, node }: CommandContext, argv: readonly ByteString[]): Reply {
   return argv.slice(2).map((key) => new SimpleString(digestOfValue(db, key, node.version).toString()));
 }
 

@@ -15,14 +15,14 @@ import {
 import { parseSafeInteger } from '../../../resp/integer.js';
 import { ErrorReply, NO_REPLY, OK, type Reply, SimpleString } from '../../../resp/reply.js';
 import type { CommandContext } from '../../context.js';
-import { wordAt } from '../../word-at.js';
+import { keywordAt } from '../../keywords.js';
 
 /** RESTART and CRASH-AND-RECOVER. The connection ends with the process. */
 export function restart({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   const delayMs = argv.length >= 3 ? parseSafeInteger(argv[2]!) : 0;
   if (delayMs === null) return NOT_AN_INTEGER;
   // CRASH-AND-RECOVER leaves the disk as it is.
-  if (wordAt(argv, 1) === 'restart' && !node.shutdown.saveNow()) return RESTART_FAILED;
+  if (keywordAt(argv, 1) === 'restart' && !node.shutdown.saveNow()) return RESTART_FAILED;
   node.restart(Math.max(0, delayMs));
   return NO_REPLY;
 }
@@ -34,13 +34,13 @@ export function sleep({ node }: CommandContext, argv: readonly ByteString[]): Re
   return OK;
 }
 
-export function log({ node }: CommandContext, argv: readonly ByteString[]): Reply {
+export function debugLog({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   node.log('warning', `DEBUG LOG: ${asCString(argv[2]!)}`);
   return OK;
 }
 
 /** DEBUG ERROR: replies with the argument as an error. */
-export function error(_context: CommandContext, argv: readonly ByteString[]): Reply {
+export function debugError(_context: CommandContext, argv: readonly ByteString[]): Reply {
   return new ErrorReply(argv[2]!);
 }
 
@@ -65,13 +65,13 @@ export function skipChecksums({ node }: CommandContext, argv: readonly ByteStrin
   return OK;
 }
 
-export function allowAllInScripts({ node }: CommandContext, argv: readonly ByteString[]): Reply {
+export function allowAllCommandsInScripts({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   if (node.debugSwitches !== undefined) node.debugSwitches.allowsAllInScripts = isNonZero(argv[2]!);
   return OK;
 }
 
 /** DEBUG REPLICATE: replicates a command without running it here. */
-export function replicate({ node }: CommandContext, argv: readonly ByteString[]): Reply {
+export function debugReplicate({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   node.replication.propagate(-1, argv.slice(2));
   return OK;
 }
@@ -115,7 +115,7 @@ export function setPackedThreshold({ node }: CommandContext, argv: readonly Byte
 }
 
 /** Replies OK for switches that have no effect here. */
-export function accept(): Reply {
+export function replyOkWithoutEffect(): Reply {
   return OK;
 }
 

@@ -20,7 +20,7 @@ import {
 import { parseInteger } from '../../../resp/integer.js';
 import { formatFixed } from '../../../resp/number-format.js';
 import { type Reply, SimpleString, VerbatimReply } from '../../../resp/reply.js';
-import { dictSlots } from '../../../structures/allocation-size.js';
+import { dictBucketCount } from '../../../structures/allocation-size.js';
 import type { CommandContext } from '../../context.js';
 
 const alwaysTellsChains = until('7.2');
@@ -96,7 +96,7 @@ function describeTable(
   if (size === 0)
     return hidesEmptyTables(version) ? '' : `${title}No stats available for empty dictionaries\n`;
   if (hasBuckets(version)) return `${title}${describeBuckets(version, size, isFull).join('\n')}\n`;
-  const slots = dictSlots(size);
+  const slots = dictBucketCount(size);
   const lines = [` table size: ${slots}`, ` number of elements: ${size}`];
   if (isFull) lines.push(...describeChains(size, slots, keys));
   return `${title}${lines.join('\n')}\n`;

@@ -1,13 +1,13 @@
 /** INFO commandstats, errorstats and latencystats: what happened by command and by error code. */
 import { formatPercentile } from '../../../config/list-directives.js';
 import type { CommandContext, CommandStats } from '../../context.js';
-import { hasFlatTable } from '../../table-before-70.js';
+import { lacksSubcommandEntries } from '../../table-before-70.js';
 import type { InfoLines } from './section.js';
 
 export function commandStatsSection({ node }: CommandContext): InfoLines {
   // Since 7.2, a command that is still blocked in its first call has no line yet.
   const counted = [
-    ...(hasFlatTable(node.version) ? byContainer(node.stats.commands) : node.stats.commands),
+    ...(lacksSubcommandEntries(node.version) ? byContainer(node.stats.commands) : node.stats.commands),
   ].filter(([, { calls, rejected, failed }]) => calls + rejected + failed > 0);
   return counted.map(([command, { calls, microseconds, rejected, failed, slow }]) => {
     const slowText =

@@ -1,5 +1,5 @@
 /** INFO memory: estimates of what a real server with this data would use. */
-import { type Field, type FieldTable, humanBytes, type InfoSource } from './section.js';
+import { humanBytes, type InfoField, type InfoFieldTable, type InfoSource } from './section.js';
 
 /** The overhead of a key in the main hash table, without its name. */
 const KEY_ENTRY_BYTES = 40;
@@ -41,7 +41,7 @@ export function measureMemory({ node, nowMs }: InfoSource): MemoryUse {
   };
 }
 
-export const memoryFields: FieldTable<MemoryUse> = () => [
+export const memoryFields: InfoFieldTable<MemoryUse> = () => [
   ...withHuman('used_memory', ({ used }) => used),
   ...withHuman('used_memory_rss', ({ used }) => used),
   ...withHuman('used_memory_peak', ({ peak }) => peak),
@@ -92,7 +92,7 @@ export const memoryFields: FieldTable<MemoryUse> = () => [
   ['lazyfreed_objects', ({ node }) => node.stats.lazyFreed],
 ];
 
-function withHuman(name: string, bytesOf: (use: MemoryUse) => number): Field<MemoryUse>[] {
+function withHuman(name: string, bytesOf: (use: MemoryUse) => number): InfoField<MemoryUse>[] {
   return [
     [name, bytesOf],
     [`${name}_human`, (use) => humanBytes(bytesOf(use))],

@@ -1,10 +1,10 @@
 /** INFO persistence: loading, RDB and AOF. The forked child and its copy-on-write memory are simulated. */
 import type { CommandContext } from '../../context.js';
-import type { FieldTable, InfoLines } from './section.js';
+import type { InfoFieldTable, InfoLines } from './section.js';
 
 type Persistence = CommandContext['node']['persistence'];
 
-export const persistenceFields: FieldTable = () => [
+export const persistenceFields: InfoFieldTable = () => [
   ['loading', ({ node }) => (node.loading === true ? 1 : 0)],
   ['async_loading', ({ node }) => (node.asyncLoading === true ? 1 : 0)],
   ['current_cow_peak', ({ node }) => node.persistence.child.copiedBytes],

@@ -3,7 +3,7 @@ import type { RedisVersion } from '../../../releases/releases.js';
 import { isSince, type Since, until } from '../../../releases/since.js';
 import { allClientsOf } from '../../connection/client-type.js';
 import type { CommandStats } from '../../context.js';
-import type { Field, InfoLines, InfoSource } from './section.js';
+import type { InfoField, InfoLines, InfoSource } from './section.js';
 
 interface AddedField {
   readonly name: string;
@@ -214,7 +214,7 @@ type AddedLine = readonly [name: string, value: AddedField['value']];
 /**
  * Adjusts a section's fields to the release: adds the newer ones or, before 7.0, removes those that it lacks.
  */
-export function withReleaseFields<Own extends Field<never>>(
+export function withReleaseFields<Own extends InfoField<never>>(
   fields: readonly Own[],
   version: RedisVersion,
 ): readonly (Own | AddedLine)[] {

@@ -2,10 +2,10 @@
 import type { RedisVersion } from '../../../releases/releases.js';
 import type { CommandContext } from '../../context.js';
 import { withReleaseFields } from './release-fields.js';
-import type { Field, FieldTable, InfoLines, InfoSection, InfoSource } from './section.js';
+import type { InfoField, InfoFieldTable, InfoLines, InfoSection, InfoSource } from './section.js';
 
 /** The lines of a section, without its title. */
-export type SectionText = (context: CommandContext) => string;
+export type SectionRenderer = (context: CommandContext) => string;
 
 /** A text template. `values` go between the `texts`, so `texts` has one more item. */
 interface Template<Source> {
@@ -13,7 +13,7 @@ interface Template<Source> {
   readonly values: readonly ((source: Source) => string | number)[];
 }
 
-export function fromLines(section: InfoSection): SectionText {
+export function rendererOfLines(section: InfoSection): SectionRenderer {
   return (context) => {
     let text = '';
     for (const line of withReleaseFields(section(context), context.node.version)) {
@@ -25,10 +25,10 @@ export function fromLines(section: InfoSection): SectionText {
 }
 
 /** @param sourceOf calculates what several fields share. */
-export function fromTable<Source extends InfoSource>(
-  table: FieldTable<Source>,
+export function rendererOfTable<Source extends InfoSource>(
+  table: InfoFieldTable<Source>,
   sourceOf: (context: CommandContext) => Source,
-): SectionText {
+): SectionRenderer {
   const templates = new Map<RedisVersion, Template<Source>>();
   return (context) => {
     const { version } = context.node;
@@ -45,7 +45,7 @@ export function fromTable<Source extends InfoSource>(
   };
 }
 
-function templateOf<Source>(fields: readonly Field<Source>[]): Template<Source> {
+function templateOf<Source>(fields: readonly InfoField<Source>[]): Template<Source> {
   const texts: string[] = [];
   const values: ((source: Source) => string | number)[] = [];
   let pending: (string | number)[] = [];

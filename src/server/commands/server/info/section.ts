@@ -14,12 +14,12 @@ export type InfoSource = Pick<CommandContext, 'node' | 'nowMs'>;
 type FieldValue<Source> = string | number | ((source: Source) => string | number);
 
 /** One INFO line, or a function that returns conditional lines. */
-export type Field<Source = InfoSource> =
+export type InfoField<Source = InfoSource> =
   | readonly [name: string, value: FieldValue<Source>]
   | ((source: Source) => InfoLines);
 
 /** A section with a fixed list of fields. Its constant text is built once per release. */
-export type FieldTable<Source = InfoSource> = (version: RedisVersion) => readonly Field<Source>[];
+export type InfoFieldTable<Source = InfoSource> = (version: RedisVersion) => readonly InfoField<Source>[];
 
 const UNITS = ['K', 'M', 'G', 'T', 'P'];
 

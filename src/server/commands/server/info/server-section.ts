@@ -1,8 +1,8 @@
 /** INFO server, clients and cpu: the process and who is connected to it. */
-import { compatibleNumberOf, type RedisVersion, releaseOf } from '../../../releases/releases.js';
-import { inValkey, namedValkey, since } from '../../../releases/since.js';
+import { type RedisVersion, releaseOf, reportedRedisVersion } from '../../../releases/releases.js';
+import { inValkey, isValkeyProduct, since } from '../../../releases/since.js';
 import { allClientsOf, clientTypeOf } from '../../connection/client-type.js';
-import type { Field, FieldTable, InfoLines, InfoSource } from './section.js';
+import type { InfoField, InfoFieldTable, InfoLines, InfoSource } from './section.js';
 
 const reportsAwaitedKeys = since('7.2');
 
@@ -17,7 +17,7 @@ const BUILD_LINES: InfoLines = [
 ];
 
 const VALKEY_LINES = (version: RedisVersion): InfoLines =>
-  namedValkey(version)
+  isValkeyProduct(version)
     ? [
         ['server_name', 'valkey'],
         ['valkey_version', releaseOf(version).number],
@@ -28,8 +28,8 @@ const reportsStage = since({ valkey: '8.1' });
 const reportsZone = since({ valkey: '8.0' });
 const listsListeners = since('7.2');
 
-export const serverFields: FieldTable = (version) => [
-  ['redis_version', compatibleNumberOf(version)],
+export const serverFields: InfoFieldTable = (version) => [
+  ['redis_version', reportedRedisVersion(version)],
   ...VALKEY_LINES(version),
   ...BUILD_LINES,
   ({ node }) => [[node.saysValkey ? 'server_mode' : 'redis_mode', modeOf(node)]],
@@ -61,7 +61,7 @@ export const serverFields: FieldTable = (version) => [
   ...(listsListeners(version) ? [listenerLines] : []),
 ];
 
-const ZONE: Field = ['availability_zone', ({ node }) => node.config.values['availability-zone']];
+const ZONE: InfoField = ['availability_zone', ({ node }) => node.config.values['availability-zone']];
 
 function modeOf({ sentinel, cluster }: InfoSource['node']): string {
   return sentinel ? 'sentinel' : cluster === null ? 'standalone' : 'cluster';
@@ -101,7 +101,7 @@ export function countClients({ node, nowMs }: InfoSource): ClientCounts {
   return counts;
 }
 
-export const clientsFields: FieldTable<ClientCounts> = (version) => [
+export const clientsFields: InfoFieldTable<ClientCounts> = (version) => [
   ['connected_clients', ({ connected }) => connected],
   // One inbound and one outbound bus link per other node.
   ['cluster_connections', ({ node }) => ((node.cluster?.state.nodes.size ?? 1) - 1) * 2],
@@ -114,7 +114,7 @@ export const clientsFields: FieldTable<ClientCounts> = (version) => [
   ...(reportsAwaitedKeys(version) ? AWAITED_KEYS : []),
 ];
 
-const AWAITED_KEYS: readonly Field[] = [
+const AWAITED_KEYS: readonly InfoField[] = [
   ['total_blocking_keys', ({ node }) => node.blockedOnKeys.awaitedKeys],
   ['total_blocking_keys_on_nokey', ({ node }) => node.blockedOnKeys.awaitedDeletions],
 ];

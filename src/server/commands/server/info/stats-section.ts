@@ -1,13 +1,13 @@
 /** INFO stats: counters since the start or CONFIG RESETSTAT. */
 
 import { since } from '../../../releases/since.js';
-import { limitsDatabases } from '../../acl/selector-rules.js';
+import { hasDatabaseRules } from '../../acl/selector-rules.js';
 import type { CommandContext } from '../../context.js';
-import type { Field, FieldTable, InfoLines } from './section.js';
+import type { InfoField, InfoFieldTable, InfoLines } from './section.js';
 
 const reportsEventLoop = since('7.2');
 
-export const statsFields: FieldTable = (version) => [
+export const statsFields: InfoFieldTable = (version) => [
   ['total_connections_received', ({ node }) => node.stats.totalConnectionsReceived],
   ['total_commands_processed', ({ node }) => node.stats.totalCommandsProcessed],
   ['instantaneous_ops_per_sec', ({ node }) => node.rates.commandsPerSecond],
@@ -59,10 +59,10 @@ export const statsFields: FieldTable = (version) => [
   ['reply_buffer_shrinks', ({ node }) => node.stats.replyBufferShrinks],
   ['reply_buffer_expands', ({ node }) => node.stats.replyBufferExpands],
   ...(reportsEventLoop(version) ? FIELDS_OF_72 : []),
-  ...(limitsDatabases(version) ? DATABASE_DENIALS : []),
+  ...(hasDatabaseRules(version) ? DATABASE_DENIALS : []),
 ];
 
-const FIELDS_OF_72: readonly Field[] = [
+const FIELDS_OF_72: readonly InfoField[] = [
   ['eventloop_cycles', ({ node }) => node.stats.cycles],
   ['eventloop_duration_sum', ({ node }) => node.stats.heldUs],
   ['eventloop_duration_cmd_sum', ({ node }) => node.stats.heldUs],
@@ -74,7 +74,7 @@ const FIELDS_OF_72: readonly Field[] = [
   ['acl_access_denied_channel', ({ node }) => node.stats.aclDenied.channel],
 ];
 
-const DATABASE_DENIALS: readonly Field[] = [
+const DATABASE_DENIALS: readonly InfoField[] = [
   ['acl_access_denied_db', ({ node }) => node.stats.aclDenied.database],
 ];
 

@@ -7,7 +7,7 @@ import { addInt64, INT64_MAX, type Int64 } from '../../../structures/int64.js';
 import type { CommandGroupTable } from '../../command.js';
 import type { CommandContext } from '../../context.js';
 import { oneKey } from '../../key-specs.js';
-import { wordAt } from '../../word-at.js';
+import { keywordAt } from '../../keywords.js';
 import { parseStreamIds } from '../id-arguments.js';
 import { countChange, streamForWrite } from '../stream-lookup.js';
 
@@ -29,7 +29,7 @@ function runXnack(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (stream instanceof ErrorReply) return stream;
   const group = stream?.groups.get(argv[2]!);
   if (stream === null || group === undefined) return noSuchGroup(argv[1]!, argv[2]!);
-  const mode = MODES.get(wordAt(argv, 3));
+  const mode = MODES.get(keywordAt(argv, 3));
   if (mode === undefined) return new ErrorReply('ERR mode must be SILENT, FAIL, or FATAL');
   const options = parseOptions(argv);
   if (options instanceof ErrorReply) return options;
@@ -48,7 +48,7 @@ function runXnack(context: CommandContext, argv: readonly ByteString[]): Reply {
 function parseOptions(argv: readonly ByteString[]): Options | ErrorReply {
   const options: Options = { ids: [], retryCount: null, force: false };
   for (let position = 4; position < argv.length; position++) {
-    const word = wordAt(argv, position);
+    const word = keywordAt(argv, position);
     const hasValue = position + 1 < argv.length;
     if (word === 'force') {
       options.force = true;

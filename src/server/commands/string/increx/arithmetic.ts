@@ -1,5 +1,5 @@
 /** The integer and float arithmetic of INCREX. */
-import { type StringValue, textValue } from '../../../keyspace/values/string-value.js';
+import { nonIntStringValue, type StringValue } from '../../../keyspace/values/string-value.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { parseBigInteger } from '../../../resp/integer.js';
 import { LongDouble } from '../../../resp/long-double.js';
@@ -23,7 +23,7 @@ export interface Arithmetic<T> {
   reply(number: T): Reply;
 }
 
-export const INTEGERS: Arithmetic<bigint> = {
+export const INTEGER_ARITHMETIC: Arithmetic<bigint> = {
   event: 'incrby',
   zero: 0n,
   min: INT64_MIN,
@@ -45,7 +45,7 @@ export const INTEGERS: Arithmetic<bigint> = {
 
 const LARGEST_FLOAT = '0xffffffffffffffffp16320';
 
-export const FLOATS: Arithmetic<LongDouble> = {
+export const FLOAT_ARITHMETIC: Arithmetic<LongDouble> = {
   event: 'incrbyfloat',
   zero: LongDouble.fromNumber(0),
   min: LongDouble.parse(`-${LARGEST_FLOAT}`)!,
@@ -57,7 +57,7 @@ export const FLOATS: Arithmetic<LongDouble> = {
     one.plus(other) ??
     LongDouble.fromNumber(other.isNegative ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY),
   subtract: (one, other) => subtract(one, other) ?? new ErrorReply('ERR applied increment would be Infinity'),
-  stored: (number) => textValue(number.toHumanString()),
+  stored: (number) => nonIntStringValue(number.toHumanString()),
   reply(number) {
     const text = number.toHumanString();
     return new DoubleReply(Number(text), text);

@@ -8,18 +8,18 @@ import { ErrorReply, type Reply } from '../../../resp/reply.js';
 import type { Int64 } from '../../../structures/int64.js';
 import type { CommandGroupTable } from '../../command.js';
 import type { CommandContext } from '../../context.js';
-import { deletePastKey, hasPassed } from '../../generic/past-expiry.js';
+import { deleteAlreadyExpiredKey, isExpiryInPast } from '../../generic/past-expiry.js';
 import { oneKey } from '../../key-specs.js';
 import { expiryTime } from '../string-options.js';
-import { type Arithmetic, FLOATS, INTEGERS } from './arithmetic.js';
+import { type Arithmetic, FLOAT_ARITHMETIC, INTEGER_ARITHMETIC } from './arithmetic.js';
 import { type IncrexOptions, parseIncrexOptions } from './options.js';
 
 function runIncrex(context: CommandContext, argv: readonly ByteString[]): Reply {
   const options = parseIncrexOptions(argv);
   if (options instanceof ErrorReply) return options;
   return options.byfloat === undefined
-    ? increment(context, argv[1]!, options, INTEGERS)
-    : increment(context, argv[1]!, options, FLOATS);
+    ? increment(context, argv[1]!, options, INTEGER_ARITHMETIC)
+    : increment(context, argv[1]!, options, FLOAT_ARITHMETIC);
 }
 
 function increment<T>(
@@ -76,8 +76,8 @@ function store(
   ttl: Int64 | 'persist' | null,
 ): void {
   const { db } = context;
-  if (ttl !== null && ttl !== 'persist' && hasPassed(context, ttl)) {
-    if (db.isStored(key)) deletePastKey(context, key);
+  if (ttl !== null && ttl !== 'persist' && isExpiryInPast(context, ttl)) {
+    if (db.isStored(key)) deleteAlreadyExpiredKey(context, key);
     return;
   }
   if (db.isStored(key)) db.replaceValue(key, value);

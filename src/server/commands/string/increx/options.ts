@@ -2,9 +2,9 @@
 import type { ByteString } from '../../../resp/byte-string.js';
 import { SYNTAX_ERROR } from '../../../resp/errors/index.js';
 import { ErrorReply } from '../../../resp/reply.js';
-import { wordAt } from '../../word-at.js';
+import { keywordAt } from '../../keywords.js';
 import type { ExpiryArgument } from '../string-options.js';
-import { FLOATS, INTEGERS } from './arithmetic.js';
+import { FLOAT_ARITHMETIC, INTEGER_ARITHMETIC } from './arithmetic.js';
 
 export interface IncrexOptions {
   byint?: ByteString;
@@ -26,7 +26,7 @@ const EXCLUSIVE = [
 export function parseIncrexOptions(argv: readonly ByteString[]): IncrexOptions | ErrorReply {
   const options: IncrexOptions = {};
   for (let position = 2; position < argv.length; position++) {
-    const word = wordAt(argv, position);
+    const word = keywordAt(argv, position);
     if (Object.hasOwn(options, word)) return SYNTAX_ERROR;
     if (word === 'saturate' || word === 'persist' || word === 'enx') options[word] = true;
     else if (!takeValue(options, word, argv, position++)) return SYNTAX_ERROR;
@@ -58,7 +58,7 @@ function takeValue(
 /** Validates BYINT or BYFLOAT during parsing. The other values are validated after all options. */
 function incrementError(word: string, text: ByteString): ErrorReply | null {
   if (word !== 'byint' && word !== 'byfloat') return null;
-  const increment = (word === 'byint' ? INTEGERS : FLOATS).parse(text, 'Increment');
+  const increment = (word === 'byint' ? INTEGER_ARITHMETIC : FLOAT_ARITHMETIC).parse(text, 'Increment');
   if (increment instanceof ErrorReply) return increment;
   return typeof increment === 'bigint' || increment.isFinite
     ? null

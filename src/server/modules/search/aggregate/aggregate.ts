@@ -3,20 +3,23 @@ import type { CommandContext } from '../../../commands/context.js';
 import type { Database } from '../../../keyspace/database.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Reply } from '../../../resp/reply.js';
-import { hasShards } from '../cluster.js';
-import { badArguments, unsupported } from '../errors.js';
-import { compareDistances, type Found, find, type Match } from '../query/find.js';
-import { checkScorer, Request, unknownArgument } from '../query/request.js';
+import { needsOtherShards } from '../cluster.js';
+import { badArguments, throwUnsupported } from '../errors.js';
+import { compareDistances, type DocumentMatch, findDocuments, type QueryResult } from '../query/find.js';
+import { checkScorer, QueryRequest, throwUnknownArgument } from '../query/request.js';
 import type { ShardedRead } from '../replies.js';
-import { type Cell, firstSorted } from '../values.js';
-import { type CursorOptions, openCursor, type Reader, takeCursorOptions } from './cursors.js';
+import { topSorted, type ValueWithText } from '../values.js';
+import { type CursorDatabase, type CursorOptions, openCursor, takeCursorOptions } from './cursors.js';
 import { loadRow } from './load-row.js';
-import { Pages, pageReply } from './pages.js';
-import { type Counting, Pipeline } from './pipeline.js';
-import { Row } from './row.js';
-import { MAX_RESULTS, type Step, takeStep } from './steps.js';
+import { pageReply, RowPager } from './pages.js';
+import { Pipeline, type ReadAheadMode } from './pipeline.js';
+import { AggregateRow } from './row.js';
+import { type AggregateStep, MAX_RESULTS, parseAggregateStep } from './steps.js';
 
-type LoadedRow = readonly [distance: number | undefined, cells: readonly (readonly [ByteString, Cell])[]];
+type LoadedRow = readonly [
+  distance: number | undefined,
+  cells: readonly (readonly [ByteString, ValueWithText])[],
+];
 type Part = readonly [rows: readonly LoadedRow[], warnings: readonly string[]];
 
 const ONLY_IN_SEARCH = ['RETURN', 'HIGHLIGHT', 'SUMMARIZE'];
@@ -24,36 +27,40 @@ const ONLY_IN_SEARCH = ['RETURN', 'HIGHLIGHT', 'SUMMARIZE'];
 const ONLY_BEFORE_STEPS = ['SCORER', 'ADDSCORES', 'VERBATIM', ...ONLY_IN_SEARCH];
 const REFUSED = ['WITHSCORES', 'NOCONTENT', 'WITHSORTKEYS'];
 
-export class Aggregate implements ShardedRead<Part> {
+export class AggregateCommand implements ShardedRead<Part> {
   readonly timeout: { readonly ms: number; reply(): Reply };
   readonly #context: CommandContext;
-  readonly #request: Request;
+  readonly #request: QueryRequest;
   readonly #pipeline: Pipeline;
   #addsScores = false;
   #isCounted = false;
   #cursor: CursorOptions | null = null;
 
   constructor(context: CommandContext, argv: readonly ByteString[]) {
-    const steps: Step[] = [];
+    const steps: AggregateStep[] = [];
     let scorer = 'BM25STD';
     this.#context = context;
-    this.#request = new Request(context.node, argv, (args, { config }) => {
+    this.#request = new QueryRequest(context.node, argv, (args, { config }) => {
       const { word, position } = args;
       if (ONLY_BEFORE_STEPS.includes(word) && steps.some(({ kind }) => kind !== 'arrange'))
-        unknownArgument(args.next()!, position);
+        throwUnknownArgument(args.next()!, position);
       if (ONLY_IN_SEARCH.includes(word)) badArguments(`${word} is not supported on FT.AGGREGATE`);
-      if (REFUSED.includes(word)) unsupported(`${word} in FT.AGGREGATE`);
+      if (REFUSED.includes(word)) throwUnsupported(`${word} in FT.AGGREGATE`);
       if (args.accept('ADDSCORES')) this.#addsScores = true;
       else if (args.accept('WITHCOUNT')) this.#isCounted = true;
       else if (args.accept('WITHCURSOR')) this.#cursor = takeCursorOptions(args);
       else if (args.accept('SCORER')) scorer = args.text('SCORER');
-      else return takeStep(args, steps, { offset: config['search-max-search-results'], count: MAX_RESULTS });
+      else
+        return parseAggregateStep(args, steps, {
+          offset: config['search-max-search-results'],
+          count: MAX_RESULTS,
+        });
       return true;
     });
     // redis-py sends SCORER TFIDF by default, which is harmless: without ADDSCORES no scorer changes the result.
     checkScorer(scorer, this.#addsScores);
-    if (this.#cursor !== null && hasShards(context)) unsupported('WITHCURSOR in a cluster');
-    if (this.#cursor !== null && this.#isCounted) unsupported('WITHCOUNT together with WITHCURSOR');
+    if (this.#cursor !== null && needsOtherShards(context)) throwUnsupported('WITHCURSOR in a cluster');
+    if (this.#cursor !== null && this.#isCounted) throwUnsupported('WITHCOUNT together with WITHCURSOR');
     const { query, timeoutMs } = this.#request;
     const given = [
       ...query.targets.flatMap(({ distanceName }) => distanceName ?? []),
@@ -64,7 +71,7 @@ export class Aggregate implements ShardedRead<Part> {
     this.timeout = { ms: timeoutMs, reply: () => pageReply(timedOut, context.session.protocol) };
   }
 
-  get #counting(): Counting {
+  get #counting(): ReadAheadMode {
     if (this.#isCounted) return 'all';
     // Inside MULTI and scripts, Redis uses no worker threads, so it does not load rows in batches.
     return this.#context.mayBlock ? 'batches' : 'rows';
@@ -74,8 +81,8 @@ export class Aggregate implements ShardedRead<Part> {
     const { index } = this.#request;
     const { protocol } = this.#context.session;
     const found = this.#find();
-    const reader: Reader = { dbIndex: 0 };
-    const pages = new Pages(this.#pipeline, this.#currentRows(found, reader), found.warnings);
+    const reader: CursorDatabase = { dbIndex: 0 };
+    const pages = new RowPager(this.#pipeline, this.#currentRows(found, reader), found.warnings);
     if (this.#cursor !== null) return openCursor(this.#context, index, pages, reader, this.#cursor);
     return pageReply(pages.next(Number.POSITIVE_INFINITY, protocol === 2 && !this.#isCounted), protocol);
   }
@@ -96,9 +103,9 @@ export class Aggregate implements ShardedRead<Part> {
     const kept =
       nearest === null
         ? all
-        : firstSorted(all, nearest.count, ([one], [other]) => compareDistances(one, other));
-    const rows = kept.map(([, cells]) => new Row(cells));
-    const pages = new Pages(
+        : topSorted(all, nearest.count, ([one], [other]) => compareDistances(one, other));
+    const rows = kept.map(([, cells]) => new AggregateRow(cells));
+    const pages = new RowPager(
       this.#pipeline,
       rows,
       parts.flatMap((part) => part[1]),
@@ -106,15 +113,15 @@ export class Aggregate implements ShardedRead<Part> {
     return pageReply(pages.next(Number.POSITIVE_INFINITY, false), this.#context.session.protocol);
   }
 
-  #find(): Found {
-    const found = find(this.#context, this.#request);
+  #find(): QueryResult {
+    const found = findDocuments(this.#context, this.#request);
     if (this.#request.query.nearest === null)
       found.matches.sort((one, other) => one.document.id - other.document.id);
     return found;
   }
 
   /** Loads each row when it is needed. A cursor skips the documents that were changed or deleted in the meantime. */
-  *#currentRows(found: Found, reader: Reader): Generator<Row> {
+  *#currentRows(found: QueryResult, reader: CursorDatabase): Generator<AggregateRow> {
     const { documents } = this.#request.index;
     const { keyspace } = this.#context.node;
     for (const match of found.matches) {
@@ -126,7 +133,7 @@ export class Aggregate implements ShardedRead<Part> {
     }
   }
 
-  #load(database: Database, found: Found, match: Match): Row {
+  #load(database: Database, found: QueryResult, match: DocumentMatch): AggregateRow {
     const given = new Map(found.distancesOf(match));
     if (this.#addsScores) given.set('__score', match.score);
     return loadRow(database, this.#request, this.#pipeline, match.document, given);

@@ -2,11 +2,11 @@
 import type { CommandContext } from '../../../commands/context.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { OK, type Reply } from '../../../resp/reply.js';
-import { Arguments, integerIn } from '../arguments.js';
-import { fail } from '../errors.js';
+import { ArgumentReader, parseIntegerOption } from '../arguments.js';
+import { throwSearchError } from '../errors.js';
 import { Indexes } from '../indexing/indexes.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import { type Pages, pageReply } from './pages.js';
+import { pageReply, type RowPager } from './pages.js';
 
 /** Redis's default limits for cursors. */
 export const MAX_CURSORS = 128;
@@ -20,13 +20,13 @@ export interface CursorOptions {
 }
 
 /** The database from which a cursor loads keys. It is that of the connection that reads the page. */
-export interface Reader {
+export interface CursorDatabase {
   dbIndex: number;
 }
 
 interface Cursor extends CursorOptions {
-  readonly reader: Reader;
-  readonly pages: Pages;
+  readonly reader: CursorDatabase;
+  readonly pages: RowPager;
   usedAtMs: number;
 }
 
@@ -40,7 +40,7 @@ export function cursorsOf(index: SearchIndex, nowMs: number): Map<number, Cursor
   return cursors;
 }
 
-export function takeCursorOptions(args: Arguments): CursorOptions {
+export function takeCursorOptions(args: ArgumentReader): CursorOptions {
   const options = { size: DEFAULT_PAGE_SIZE, maxIdleMs: MAX_IDLE_MS };
   for (;;) {
     if (args.accept('COUNT')) options.size = args.integer('COUNT', 1);
@@ -52,13 +52,13 @@ export function takeCursorOptions(args: Arguments): CursorOptions {
 export function openCursor(
   context: CommandContext,
   index: SearchIndex,
-  pages: Pages,
-  reader: Reader,
+  pages: RowPager,
+  reader: CursorDatabase,
   options: CursorOptions,
 ): Reply {
   const cursors = cursorsOf(index, context.nowMs);
   if (cursors.size >= MAX_CURSORS)
-    fail(`SEARCH_LIMIT_OVER INDEX_CURSOR_LIMIT of ${MAX_CURSORS} has been reached for an index`);
+    throwSearchError(`SEARCH_LIMIT_OVER INDEX_CURSOR_LIMIT of ${MAX_CURSORS} has been reached for an index`);
   let id: number;
   do id = 1 + context.node.random.below(MAX_ID);
   while (cursors.has(id));
@@ -86,7 +86,7 @@ function lookUp(
 ): [Map<number, Cursor>, id: number] {
   const indexes = Indexes.of(node);
   const named = indexes.get(argv[2]!);
-  const id = (argv[3] === '' ? null : integerIn(argv[3])) ?? fail('Bad cursor ID');
+  const id = (argv[3] === '' ? null : parseIntegerOption(argv[3])) ?? throwSearchError('Bad cursor ID');
   const owner = [named, ...indexes.byName.values()].find((index) => cursorsOf(index, nowMs).has(id));
   return [cursorsOf(owner ?? named, nowMs), id];
 }
@@ -94,10 +94,10 @@ function lookUp(
 /** FT.CURSOR READ. Its COUNT also applies to later reads. */
 export function readCursor(context: CommandContext, argv: readonly ByteString[]): Reply {
   const [cursors, id] = lookUp(context, argv);
-  const args = new Arguments(argv, 4);
+  const args = new ArgumentReader(argv, 4);
   const size = args.accept('COUNT') ? args.integer('COUNT') : 0;
-  if (args.remaining > 0) fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${args.next()}\``);
-  const cursor = cursors.get(id) ?? fail(`Cursor not found, id: ${id}`);
+  if (args.remaining > 0) throwSearchError(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${args.next()}\``);
+  const cursor = cursors.get(id) ?? throwSearchError(`Cursor not found, id: ${id}`);
   if (size > 0) cursor.size = size;
   cursor.reader.dbIndex = context.db.index;
   return nextPage(context, cursors, id, cursor);
@@ -105,5 +105,5 @@ export function readCursor(context: CommandContext, argv: readonly ByteString[])
 
 export function deleteCursor(context: CommandContext, argv: readonly ByteString[]): Reply {
   const [cursors, id] = lookUp(context, argv);
-  return cursors.delete(id) ? OK : fail('Cursor does not exist');
+  return cursors.delete(id) ? OK : throwSearchError('Cursor does not exist');
 }

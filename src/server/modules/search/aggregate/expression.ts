@@ -4,32 +4,32 @@
  */
 import type { ByteString } from '../../../resp/byte-string.js';
 import {
-  fail,
-  MAX_DEPTH,
   MAX_EXPRESSION_TOKENS,
   MAX_QUERY_BYTES,
+  MAX_QUERY_DEPTH,
   overLimit,
   SearchError,
-  unsupported,
+  throwSearchError,
+  throwUnsupported,
 } from '../errors.js';
 import { unescaped } from '../indexing/words.js';
-import { asNumber, type Cell, compareValues, NEGATIVE_NAN, type Value } from '../values.js';
+import { asNumber, compareValues, NEGATIVE_NAN, type SearchValue, type ValueWithText } from '../values.js';
 import { FUNCTIONS, isTrue } from './functions.js';
 
-export interface Properties {
-  get(name: ByteString): Value | undefined;
+export interface RowProperties {
+  get(name: ByteString): SearchValue | undefined;
   /** Whether a property that is NaN prints as `-nan`. */
   hasNanSign?(name: ByteString): boolean;
   /** The text that string functions use instead of the property's value, if there is one. */
   textOf?(name: ByteString): ByteString | undefined;
 }
 
-type Evaluate = (row: Properties) => Value;
+type Evaluate = (row: RowProperties) => SearchValue;
 
-export interface Expression<Input = Properties> {
-  readonly evaluate: (row: Input) => Value;
+export interface Expression<Input = RowProperties> {
+  readonly evaluate: (row: Input) => SearchValue;
   /** Like `evaluate`, but also returns how a reply prints the result. */
-  readonly cellOf: (row: Input) => Cell;
+  readonly cellOf: (row: Input) => ValueWithText;
   /** The properties that the expression refers to, without `@`. */
   readonly properties: readonly ByteString[];
   /** The properties that timefmt() takes as its format. */
@@ -76,17 +76,17 @@ export function parseExpression(text: ByteString, isStored = false): Expression 
   return new Parser(text, isStored).all();
 }
 
-function numberOf(value: Value): number {
-  return asNumber(value) ?? fail('SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value');
+function numberOf(value: SearchValue): number {
+  return asNumber(value) ?? throwSearchError('SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value');
 }
 
 function missing(name: ByteString): never {
-  return fail(
+  return throwSearchError(
     `${VALUE_NOT_FOUND} Could not find the value for a parameter name, consider using EXISTS if applicable for ${name}`,
   );
 }
 
-function compare(left: Value, right: Value): number {
+function compare(left: SearchValue, right: SearchValue): number {
   if (Array.isArray(left) && typeof right === 'string') return -1;
   if (typeof left === 'string' && Array.isArray(right)) return 1;
   const isMixed =
@@ -104,7 +104,7 @@ function compare(left: Value, right: Value): number {
 class NanSign {
   isSet = false;
 
-  note<Result extends Value>(result: Result, ...operands: Value[]): Result {
+  note<Result extends SearchValue>(result: Result, ...operands: SearchValue[]): Result {
     if (Number.isNaN(result) && !operands.some(Number.isNaN))
       this.isSet = operands.every((operand) => asNumber(operand) !== null);
     return result;
@@ -123,7 +123,7 @@ function binary(operator: string, left: Evaluate, right: Evaluate, sign: NanSign
     const order = compare(left(row), right(row));
     if (!Number.isNaN(order)) return Number(COMPARISONS[operator]!.includes(order));
     if (operator === '==' || operator === '!=') return Number(operator === '!=');
-    return fail('SEARCH_NUMERIC_VALUE_INVALID Error converting string');
+    return throwSearchError('SEARCH_NUMERIC_VALUE_INVALID Error converting string');
   };
 }
 
@@ -158,7 +158,7 @@ class Parser {
   all(): Expression {
     const evaluate = this.#level(0);
     if (this.#next !== '') this.#fail();
-    const cellOf = (row: Properties): Cell => {
+    const cellOf = (row: RowProperties): ValueWithText => {
       const value = evaluate(row);
       return Number.isNaN(value) && this.#nanSign.isSet ? [value, NEGATIVE_NAN] : [value];
     };
@@ -178,12 +178,12 @@ class Parser {
   #fail(): never {
     const seen = this.#tokens.slice(0, this.#position + 1);
     const near = seen.findLast(({ text }) => /^[-+@]?\w/.test(text))?.text.replace('@', '') ?? '';
-    return fail(`SEARCH_EXPR Syntax error at offset ${seen.at(-1)?.offset ?? 0} near '${near}'`);
+    return throwSearchError(`SEARCH_EXPR Syntax error at offset ${seen.at(-1)?.offset ?? 0} near '${near}'`);
   }
 
   /** Parses an expression whose operators have at least the precedence `weakest`. */
   #level(weakest: number): Evaluate {
-    if (++this.#depth > MAX_DEPTH) overLimit('The depth of the expression', MAX_DEPTH);
+    if (++this.#depth > MAX_QUERY_DEPTH) overLimit('The depth of the expression', MAX_QUERY_DEPTH);
     let left = this.#operand();
     for (;;) {
       const operator = this.#next;
@@ -205,7 +205,7 @@ class Parser {
     } catch (error) {
       if (!(error instanceof UnknownName) || this.#isStored) throw error;
       const kind = operator in ARITHMETIC ? 'op' : 'pred';
-      return fail(`SEARCH_EXPR Missing (or badly formatted) value for expr->${kind}.right`);
+      return throwSearchError(`SEARCH_EXPR Missing (or badly formatted) value for expr->${kind}.right`);
     }
   }
 
@@ -215,7 +215,7 @@ class Parser {
    */
   #and(left: Evaluate, right: Evaluate): Evaluate {
     let lacked: ByteString | undefined;
-    const holds = (operand: Evaluate, row: Properties): boolean => {
+    const holds = (operand: Evaluate, row: RowProperties): boolean => {
       const name = this.#isStored ? undefined : this.#bare.get(operand);
       if (name === undefined || row.get(name) !== undefined) return isTrue(operand(row));
       lacked ??= name;
@@ -279,11 +279,13 @@ class Parser {
       while (this.#accept(','));
       if (!this.#accept(')')) this.#fail();
     }
-    if (name === 'matched_terms' || name === 'parsetime') unsupported(`${name}()`);
+    if (name === 'matched_terms' || name === 'parsetime') throwUnsupported(`${name}()`);
     const [min, max, run] = FUNCTIONS.get(name) ?? unknownName('function name', written);
     if (operands.length < min || operands.length > max) {
       const expected = min === max ? min : `between ${min} and ${max}`;
-      fail(`SEARCH_EXPR Function '${name}' expects ${expected} arguments, but got ${operands.length}`);
+      throwSearchError(
+        `SEARCH_EXPR Function '${name}' expects ${expected} arguments, but got ${operands.length}`,
+      );
     }
     // case() evaluates only the chosen branch, so a missing value in the other is no error.
     if (name === 'case') return (row) => operands[isTrue(operands[0]!(row)) ? 1 : 2]!(row);

@@ -1,28 +1,28 @@
 /** The functions that APPLY and FILTER expressions can call. */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
 import { distanceBetween } from '../../../structures/geo-search.js';
-import type { Position } from '../../../structures/geohash.js';
+import type { GeoPosition } from '../../../structures/geohash.js';
 import { badArguments, MAX_STRING_BYTES, overLimit } from '../errors.js';
-import { positionIn } from '../indexing/positions.js';
-import { asNumber, asText, type Value } from '../values.js';
-import { type Declaration, textIn } from './declaration.js';
+import { parseGeoField } from '../indexing/positions.js';
+import { asNumber, asText, type SearchValue } from '../values.js';
+import { type FunctionDeclaration, requireStringArgument } from './declaration.js';
 import { TIME_FUNCTIONS } from './times.js';
 
-export function isTrue(value: Value): boolean {
+export function isTrue(value: SearchValue): boolean {
   return typeof value === 'number' ? value !== 0 : value !== null && value.length > 0;
 }
 
-function ofNumber(run: (value: number) => number): Declaration {
+function ofNumber(run: (value: number) => number): FunctionDeclaration {
   return [1, 1, (value) => run(asNumber(value) ?? Number.NaN)];
 }
 
-function ofText(run: (text: ByteString) => Value): Declaration {
+function ofText(run: (text: ByteString) => SearchValue): FunctionDeclaration {
   return [1, 1, (value) => (typeof value === 'string' ? run(value) : null)];
 }
 
-function format(template: Value, ...values: Value[]): Value {
+function format(template: SearchValue, ...values: SearchValue[]): SearchValue {
   let length = 0;
-  return textIn('format', template).replace(/%(.?)/gs, (_all, letter: string) => {
+  return requireStringArgument('format', template).replace(/%(.?)/gs, (_all, letter: string) => {
     if (letter === '%') return letter;
     if (letter === '') badArguments('Bad format string!');
     const value = values.shift();
@@ -34,8 +34,8 @@ function format(template: Value, ...values: Value[]): Value {
   });
 }
 
-function substr(value: Value, from: Value, count: Value): Value {
-  const text = textIn('substr', value);
+function substr(value: SearchValue, from: SearchValue, count: SearchValue): SearchValue {
+  const text = requireStringArgument('substr', value);
   if (typeof from !== 'number' || typeof count !== 'number')
     badArguments("Invalid type for an argument of function 'substr': expected a number");
   const [offset, length] = [Math.trunc(from), Math.trunc(count)];
@@ -44,12 +44,10 @@ function substr(value: Value, from: Value, count: Value): Value {
   return text.slice(start, Math.max(start, length < 0 ? text.length + length : start + length));
 }
 
-function split(value: Value, separators: Value = ',', stripped: Value = ' '): Value {
-  const [text, cuts, blanks] = [value, separators, stripped].map((part) => textIn('split', part)) as [
-    string,
-    string,
-    string,
-  ];
+function split(value: SearchValue, separators: SearchValue = ',', stripped: SearchValue = ' '): SearchValue {
+  const [text, cuts, blanks] = [value, separators, stripped].map((part) =>
+    requireStringArgument('split', part),
+  ) as [string, string, string];
   const parts: ByteString[] = [];
   for (let at = 0, start = 0; at <= text.length; at++) {
     if (at < text.length && !cuts.includes(text[at]!)) continue;
@@ -63,8 +61,8 @@ function split(value: Value, separators: Value = ',', stripped: Value = ' '): Va
 }
 
 /** Counts the occurrences of a substring, including overlapping ones. */
-function contains(value: Value, wanted: Value): Value {
-  const [text, part] = [textIn('contains', value), textIn('contains', wanted)];
+function contains(value: SearchValue, wanted: SearchValue): SearchValue {
+  const [text, part] = [requireStringArgument('contains', value), requireStringArgument('contains', wanted)];
   if (part === '') return text.length + 1;
   let count = 0;
   for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + 1)) count++;
@@ -72,11 +70,11 @@ function contains(value: Value, wanted: Value): Value {
 }
 
 /** Each position is a `longitude,latitude` or two numbers. */
-function geodistance(...values: Value[]): Value {
-  const take = (): Position | null => {
+function geodistance(...values: SearchValue[]): SearchValue {
+  const take = (): GeoPosition | null => {
     const first = values.shift() ?? null;
     const longitude = asNumber(first);
-    if (longitude === null) return positionIn(asText(first));
+    if (longitude === null) return parseGeoField(asText(first));
     const latitude = asNumber(values.shift());
     return latitude === null ? null : { longitude, latitude };
   };
@@ -84,8 +82,8 @@ function geodistance(...values: Value[]): Value {
   return from === null || to === null ? Number.NaN : Math.round(distanceBetween(from, to) * 100) / 100;
 }
 
-export const FUNCTIONS = new Map<string, Declaration>(
-  Object.entries<Declaration>({
+export const FUNCTIONS = new Map<string, FunctionDeclaration>(
+  Object.entries<FunctionDeclaration>({
     abs: ofNumber(Math.abs),
     ceil: ofNumber(Math.ceil),
     floor: ofNumber(Math.floor),
@@ -95,11 +93,14 @@ export const FUNCTIONS = new Map<string, Declaration>(
     sqrt: ofNumber(Math.sqrt),
     lower: ofText(toLowerAscii),
     upper: ofText(toUpperAscii),
-    strlen: [1, 1, (value) => textIn('strlen', value).length],
+    strlen: [1, 1, (value) => requireStringArgument('strlen', value).length],
     startswith: [
       2,
       2,
-      (value, start) => Number(textIn('startswith', value).startsWith(textIn('startswith', start))),
+      (value, start) =>
+        Number(
+          requireStringArgument('startswith', value).startsWith(requireStringArgument('startswith', start)),
+        ),
     ],
     contains: [2, 2, contains],
     substr: [3, 3, substr],

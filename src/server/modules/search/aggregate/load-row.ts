@@ -2,11 +2,11 @@
 import type { Database } from '../../../keyspace/database.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Document } from '../indexing/document.js';
-import { loadAll, sourceOf } from '../indexing/source.js';
+import { asIndexableValue, loadAll } from '../indexing/source.js';
 import type { IndexView } from '../query/request.js';
-import type { Cell } from '../values.js';
+import type { ValueWithText } from '../values.js';
 import type { Pipeline } from './pipeline.js';
-import { Row } from './row.js';
+import { AggregateRow } from './row.js';
 
 /** @param given the scores and distances of the document, by their names. Undefined for one that it lacks. */
 export function loadRow(
@@ -15,13 +15,13 @@ export function loadRow(
   { columns, loadsAll, fromWholeHash }: Pipeline,
   document: Document,
   given: ReadonlyMap<ByteString, number | undefined>,
-): Row {
-  const row = new Row();
+): AggregateRow {
+  const row = new AggregateRow();
   for (const [name, value] of given) if (value !== undefined && columns.has(name)) row.set(name, value);
-  const source = sourceOf(database.peek(document.key), index.schema.isJson);
+  const source = asIndexableValue(database.peek(document.key), index.schema.isJson);
   if (loadsAll && source !== null)
     for (const [name, value] of loadAll(source, listsMatches)) row.set(name, value);
-  const cellOf = (name: ByteString, path: ByteString | null): Cell | undefined => {
+  const cellOf = (name: ByteString, path: ByteString | null): ValueWithText | undefined => {
     if (path === '__key') return [document.key];
     if (path !== null && !given.has(path)) return index.cellOf(document, source, path, listsMatches);
     const value = path === null ? document.values.get(name)?.sortKey : given.get(path);

@@ -1,10 +1,10 @@
 /** Reads the rows of a pipeline: all at once, or a page at a time for a cursor. */
 import type { Reply } from '../../../resp/reply.js';
 import { SearchError } from '../errors.js';
-import { fieldsReply, record, resultsReply } from '../replies.js';
+import { fieldsReply, resultsReply, simpleKeyMap } from '../replies.js';
 import { VALUE_NOT_FOUND } from './expression.js';
 import type { Pipeline } from './pipeline.js';
-import type { Row } from './row.js';
+import type { AggregateRow } from './row.js';
 
 export interface RowPage {
   readonly rows: readonly Reply[];
@@ -13,13 +13,13 @@ export interface RowPage {
   readonly isLast: boolean;
 }
 
-export class Pages {
+export class RowPager {
   readonly #pipeline: Pipeline;
-  readonly #rows: Iterator<Row>;
+  readonly #rows: Iterator<AggregateRow>;
   #warnings: string[];
 
   /** @param warnings the query's warnings, which are sent with the first page. */
-  constructor(pipeline: Pipeline, rows: Iterable<Row>, warnings: readonly string[]) {
+  constructor(pipeline: Pipeline, rows: Iterable<AggregateRow>, warnings: readonly string[]) {
     this.#pipeline = pipeline;
     this.#rows = pipeline.run(rows);
     this.#warnings = [...warnings];
@@ -57,6 +57,6 @@ export class Pages {
 
 export function pageReply({ total, rows, warnings }: Omit<RowPage, 'isLast'>, protocol: number): Reply {
   if (protocol === 2) return [total, ...rows];
-  const maps = rows.map((row) => record({ extra_attributes: row, values: [] }));
+  const maps = rows.map((row) => simpleKeyMap({ extra_attributes: row, values: [] }));
   return resultsReply(total, maps, warnings);
 }

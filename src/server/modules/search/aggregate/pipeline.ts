@@ -4,20 +4,27 @@
  */
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
-import { badArguments, fail, unsupported } from '../errors.js';
-import type { Schema } from '../indexing/schema.js';
-import { checkListed } from '../indexing/source.js';
+import { badArguments, throwSearchError, throwUnsupported } from '../errors.js';
+import type { IndexSchema } from '../indexing/schema.js';
+import { checkDialect3Field } from '../indexing/source.js';
 import type { IndexView } from '../query/request.js';
-import { shownOf, type Value } from '../values.js';
+import { displayValueOf, type SearchValue } from '../values.js';
 import { type Expression, parseExpression } from './expression.js';
 import { isTrue } from './functions.js';
 import { reducerOf } from './reducers.js';
-import { Row } from './row.js';
-import { arranged, batched, counted, filtered, groupsOf, type Progress } from './stages.js';
-import { type Step, withoutAt } from './steps.js';
+import { AggregateRow } from './row.js';
+import {
+  countRows,
+  filterRows,
+  groupRows,
+  type PageProgress,
+  readRowsAhead,
+  sortAndLimit,
+} from './stages.js';
+import { type AggregateStep, withoutAtSign } from './steps.js';
 
-type Stage = (rows: Iterable<Row>) => Iterable<Row>;
-type StepOf<Kind> = Step & { readonly kind: Kind };
+type Stage = (rows: Iterable<AggregateRow>) => Iterable<AggregateRow>;
+type StepOf<Kind> = AggregateStep & { readonly kind: Kind };
 
 /**
  * How far rows are read ahead of the reply, which decides the total number of results that it reports.
@@ -25,7 +32,7 @@ type StepOf<Kind> = Step & { readonly kind: Kind };
  * - `batches`: LOAD reads as many keys as the page still needs, as Redis's worker threads do.
  * - `rows`: LOAD does not read ahead.
  */
-export type Counting = 'all' | 'batches' | 'rows';
+export type ReadAheadMode = 'all' | 'batches' | 'rows';
 
 const DEFAULT_SORTED_ROWS = 10;
 /** The reducers that return their input values. Their dialect 3 replies were not recorded from a real server. */
@@ -39,22 +46,22 @@ export class Pipeline {
   readsKeys = false;
   /** The columns that steps use and that only `LOAD *` on a hash has loaded. */
   readonly fromWholeHash = new Set<ByteString>();
-  readonly progress: Progress = { total: 0, wanted: Number.POSITIVE_INFINITY };
+  readonly progress: PageProgress = { total: 0, wanted: Number.POSITIVE_INFINITY };
   /** The properties that rows have after the steps so far, in the order of the reply. */
   #names = new Set<ByteString>();
   #isGrouped = false;
   #stepsSeeAll = false;
   readonly #stages: Stage[] = [];
-  readonly #schema: Schema;
+  readonly #schema: IndexSchema;
   readonly #listsMatches: boolean;
-  readonly #counting: Counting;
+  readonly #counting: ReadAheadMode;
 
   /** @param given the properties that the query itself yields, such as vector distances. */
   constructor(
-    steps: readonly Step[],
+    steps: readonly AggregateStep[],
     { index, listsMatches }: IndexView,
     given: readonly ByteString[],
-    counting: Counting,
+    counting: ReadAheadMode,
     random: Random,
   ) {
     this.#schema = index.schema;
@@ -72,8 +79,8 @@ export class Pipeline {
   }
 
   /** Runs the stages lazily, so that the rows before a failing one are sent. */
-  *run(rows: Iterable<Row>): Generator<Row> {
-    yield* this.#stages.reduce((input, stage) => stage(input), counted(rows, this.progress));
+  *run(rows: Iterable<AggregateRow>): Generator<AggregateRow> {
+    yield* this.#stages.reduce((input, stage) => stage(input), countRows(rows, this.progress));
   }
 
   /** Keeps a column out of the reply, although steps use it. */
@@ -82,21 +89,25 @@ export class Pipeline {
   }
 
   /** The fields of a row that appear in the reply. */
-  fieldsOf({ cells }: Row): (readonly [ByteString, Value])[] {
+  fieldsOf({ cells }: AggregateRow): (readonly [ByteString, SearchValue])[] {
     const names = this.loadsAll && !this.#isGrouped ? cells.keys() : this.#names;
-    return [...names].filter((name) => cells.has(name)).map((name) => [name, shownOf(cells.get(name)!)]);
+    return [...names]
+      .filter((name) => cells.has(name))
+      .map((name) => [name, displayValueOf(cells.get(name)!)]);
   }
 
   #loadStep(step: StepOf<'load' | 'load-all'>): void {
-    if (this.#isGrouped) fail('SEARCH_QUERY_BAD LOAD cannot be applied after projectors or reducers');
+    if (this.#isGrouped)
+      throwSearchError('SEARCH_QUERY_BAD LOAD cannot be applied after projectors or reducers');
     const fields = step.kind === 'load' ? step.fields.filter(({ name }) => !this.#names.has(name)) : [];
-    if (this.#listsMatches) for (const { path } of fields) checkListed(this.#schema, path);
+    if (this.#listsMatches) for (const { path } of fields) checkDialect3Field(this.#schema, path);
     for (const { name, path } of fields) this.#load(name, path);
     this.loadsAll ||= step.kind === 'load-all';
     this.#stepsSeeAll ||= step.kind === 'load-all' && !step.isOnlyForReply;
     const readsKeys = step.kind === 'load-all' || fields.some(({ path }) => !this.#isInIndex(path));
     this.readsKeys ||= readsKeys;
-    if (readsKeys && this.#counting === 'batches') this.#stages.push((rows) => batched(rows, this.progress));
+    if (readsKeys && this.#counting === 'batches')
+      this.#stages.push((rows) => readRowsAhead(rows, this.progress));
   }
 
   #isInIndex(path: ByteString): boolean {
@@ -129,10 +140,10 @@ export class Pipeline {
   #require(name: ByteString, loadsAnyField: boolean): ByteString {
     return this.#provides(name, loadsAnyField)
       ? name
-      : fail(`SEARCH_PROP_NOT_FOUND Property not loaded nor in pipeline: \`${name}\``);
+      : throwSearchError(`SEARCH_PROP_NOT_FOUND Property not loaded nor in pipeline: \`${name}\``);
   }
 
-  #expression(text: ByteString): Expression<Row> {
+  #expression(text: ByteString): Expression<AggregateRow> {
     const expression = parseExpression(text);
     for (const name of expression.properties) this.#require(name, false);
     if (expression.timeFormats.some((name) => this.fromWholeHash.has(name)))
@@ -142,8 +153,8 @@ export class Pipeline {
     if (this.fromWholeHash.size === 0) return expression;
     return {
       ...expression,
-      evaluate: (row: Row) => expression.evaluate(row.asWritten()),
-      cellOf: (row: Row) => expression.cellOf(row.asWritten()),
+      evaluate: (row: AggregateRow) => expression.evaluate(row.asWritten()),
+      cellOf: (row: AggregateRow) => expression.cellOf(row.asWritten()),
     };
   }
 
@@ -162,39 +173,40 @@ export class Pipeline {
 
   #filter({ text }: StepOf<'filter'>): void {
     const { evaluate } = this.#expression(text);
-    this.#stages.push((rows) => filtered(rows, (row) => isTrue(evaluate(row)), this.progress));
+    this.#stages.push((rows) => filterRows(rows, (row) => isTrue(evaluate(row)), this.progress));
   }
 
   #arrange({ keys, page }: StepOf<'arrange'>): void {
     for (const { name } of keys ?? [])
       if (!this.#provides(name, true))
-        fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
+        throwSearchError(`SEARCH_PROP_NOT_FOUND Property \`${name}\` not loaded nor in schema`);
     const range = page ?? { offset: 0, count: DEFAULT_SORTED_ROWS };
-    this.#stages.push((rows) => arranged(rows, keys, range, this.#counting === 'all', this.progress));
+    this.#stages.push((rows) => sortAndLimit(rows, keys, range, this.#counting === 'all', this.progress));
   }
 
   #group({ names, reductions }: StepOf<'group'>, random: Random): void {
     for (const name of names)
-      if (!this.#provides(name, true)) fail(`SEARCH_PROP_NOT_FOUND No such property \`${name}\``);
-    const use = (property: ByteString): ByteString => this.#require(withoutAt(property), true);
+      if (!this.#provides(name, true)) throwSearchError(`SEARCH_PROP_NOT_FOUND No such property \`${name}\``);
+    const use = (property: ByteString): ByteString => this.#require(withoutAtSign(property), true);
     const reducers = reductions.map(
       ({ name, reducer, args }) => [name, reducerOf(reducer, args, use, random)] as const,
     );
     for (const { reducer, args } of this.#listsMatches ? reductions : []) {
-      const path = this.columns.get(withoutAt(args[0] ?? ''));
+      const path = this.columns.get(withoutAtSign(args[0] ?? ''));
       if (COPYING_REDUCERS.test(reducer) && path != null && path !== '__key' && !this.#isInIndex(path))
-        unsupported(`REDUCE ${reducer} of a JSON path in DIALECT 3`);
+        throwUnsupported(`REDUCE ${reducer} of a JSON path in DIALECT 3`);
     }
     this.#names = new Set();
     for (const name of [...names, ...reductions.map((reduction) => reduction.name)]) {
-      if (this.#names.has(name)) fail(`SEARCH_FIELD_DUP Property \`${name}\` specified more than once`);
+      if (this.#names.has(name))
+        throwSearchError(`SEARCH_FIELD_DUP Property \`${name}\` specified more than once`);
       this.#names.add(name);
     }
     this.#isGrouped = true;
     const { progress } = this;
     this.#stages.push(function* (rows) {
-      for (const { key, members } of groupsOf(rows, names, progress)) {
-        const row = new Row(names.map((name, index) => [name, key[index]!]));
+      for (const { key, members } of groupRows(rows, names, progress)) {
+        const row = new AggregateRow(names.map((name, index) => [name, key[index]!]));
         for (const [name, reduce] of reducers) row.set(name, reduce(members));
         yield row;
       }

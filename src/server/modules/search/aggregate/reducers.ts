@@ -1,20 +1,20 @@
 /** The functions of REDUCE. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
-import { Arguments } from '../arguments.js';
-import { badArguments, fail, unsupported } from '../errors.js';
-import { asNumber, compareSortKeys, identityOf, type Value } from '../values.js';
-import type { Properties } from './expression.js';
+import { ArgumentReader } from '../arguments.js';
+import { badArguments, throwSearchError, throwUnsupported } from '../errors.js';
+import { asNumber, compareSortKeys, groupKeyOf, type SearchValue } from '../values.js';
+import type { RowProperties } from './expression.js';
 
-export type Reduce = (rows: readonly Properties[]) => Value;
+export type Reduce = (rows: readonly RowProperties[]) => SearchValue;
 
 const MAX_SAMPLE = 1000;
 const MAX_RESOLUTION = 1000;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, value) => total + value, 0);
 
-function distinct(values: readonly Value[]): Value[] {
-  return [...new Map(values.map((value) => [identityOf(value), value])).values()];
+function distinct(values: readonly SearchValue[]): SearchValue[] {
+  return [...new Map(values.map((value) => [groupKeyOf(value), value])).values()];
 }
 
 function deviation(numbers: readonly number[]): number {
@@ -41,7 +41,7 @@ const OF_NUMBERS = new Map<string, (numbers: readonly number[]) => number>(
 /** These reducers ignore a list value. The other numeric reducers use its elements. */
 const SKIPPING_LISTS = ['SUM', 'AVG', 'MIN', 'MAX'];
 
-const OF_VALUES = new Map<string, (values: readonly Value[]) => Value>(
+const OF_VALUES = new Map<string, (values: readonly SearchValue[]) => SearchValue>(
   Object.entries({
     COUNT_DISTINCT: (values) => distinct(values).length,
     COUNT_DISTINCTISH: (values) => distinct(values).length,
@@ -59,24 +59,26 @@ export function reducerOf(
   random: Random,
 ): Reduce {
   const name = written.toUpperCase();
-  if (name === 'COLLECT') unsupported('REDUCE COLLECT');
+  if (name === 'COLLECT') throwUnsupported('REDUCE COLLECT');
   if (!OF_NUMBERS.has(name) && !OF_VALUES.has(name) && !OTHERS.includes(name))
-    fail(`SEARCH_REDUCER_NOT_FOUND No such reducer: ${written}`);
+    throwSearchError(`SEARCH_REDUCER_NOT_FOUND No such reducer: ${written}`);
   if (name === 'COUNT')
-    return list.length === 0 ? (rows) => rows.length : fail('SEARCH_ATTR_BAD Count accepts 0 values only');
-  const args = new Arguments(list);
+    return list.length === 0
+      ? (rows) => rows.length
+      : throwSearchError('SEARCH_ATTR_BAD Count accepts 0 values only');
+  const args = new ArgumentReader(list);
   const property = use(args.next() ?? badArguments(`Missing arguments for ${name}`));
   const reduce =
     name === 'FIRST_VALUE' ? firstValue(property, args, use) : ofProperty(name, property, args, random);
   if (args.remaining > 0)
-    fail(
+    throwSearchError(
       `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${list[args.position]}\` at position ${args.position} for ${name}`,
     );
   return reduce;
 }
 
-function ofProperty(name: string, property: ByteString, args: Arguments, random: Random): Reduce {
-  const valuesOf = (rows: readonly Properties[]): Value[] =>
+function ofProperty(name: string, property: ByteString, args: ArgumentReader, random: Random): Reduce {
+  const valuesOf = (rows: readonly RowProperties[]): SearchValue[] =>
     rows.map((row) => row.get(property)).filter((value) => value !== undefined && value !== null);
   if (name === 'RANDOM_SAMPLE') {
     const size = args.integer('<sample size>');
@@ -99,7 +101,7 @@ function ofProperty(name: string, property: ByteString, args: Arguments, random:
   };
 }
 
-function quantile(args: Arguments): (numbers: readonly number[]) => number {
+function quantile(args: ArgumentReader): (numbers: readonly number[]) => number {
   const part = args.number('<percentage>');
   if (part < 0 || part > 1) badArguments('Percentage must be between 0.0 and 1.0');
   // The resolution tunes Redis's estimate. It is only validated here, because our quantile is exact.
@@ -112,13 +114,13 @@ function quantile(args: Arguments): (numbers: readonly number[]) => number {
 
 function firstValue(
   property: ByteString,
-  args: Arguments,
+  args: ArgumentReader,
   use: (property: ByteString) => ByteString,
 ): Reduce {
   if (!args.accept('BY')) return (rows) => rows[0]?.get(property) ?? null;
   const by = use(args.next() ?? badArguments('Missing arguments for FIRST_VALUE'));
   const isDescending = !args.accept('ASC') && args.accept('DESC');
-  const keyOf = (row: Properties): Value | undefined => row.get(by) ?? undefined;
+  const keyOf = (row: RowProperties): SearchValue | undefined => row.get(by) ?? undefined;
   return (rows) => {
     const best = rows.reduce((best, row) =>
       compareSortKeys(keyOf(row), keyOf(best), isDescending) < 0 ? row : best,

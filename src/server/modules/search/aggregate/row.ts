@@ -1,16 +1,16 @@
 /** The rows that pass through the steps of FT.AGGREGATE and FT.HYBRID. */
 import type { ByteString } from '../../../resp/byte-string.js';
-import { type Cell, NEGATIVE_NAN, shownOf, type Value } from '../values.js';
-import type { Properties } from './expression.js';
+import { displayValueOf, NEGATIVE_NAN, type SearchValue, type ValueWithText } from '../values.js';
+import type { RowProperties } from './expression.js';
 
-export class Row implements Properties {
-  readonly cells: Map<ByteString, Cell>;
+export class AggregateRow implements RowProperties {
+  readonly cells: Map<ByteString, ValueWithText>;
 
-  constructor(cells: Iterable<readonly [ByteString, Cell]> = []) {
+  constructor(cells: Iterable<readonly [ByteString, ValueWithText]> = []) {
     this.cells = new Map(cells);
   }
 
-  get(name: ByteString): Value | undefined {
+  get(name: ByteString): SearchValue | undefined {
     return this.cells.get(name)?.[0];
   }
 
@@ -19,17 +19,17 @@ export class Row implements Properties {
   }
 
   /** The row as expressions see it after `LOAD *` on a hash: a NUMERIC field has its original text. */
-  asWritten(): Properties {
+  asWritten(): RowProperties {
     return {
       get: (name) => {
         const cell = this.cells.get(name);
-        return cell && (Number.isNaN(cell[0]) ? cell[0] : shownOf(cell));
+        return cell && (Number.isNaN(cell[0]) ? cell[0] : displayValueOf(cell));
       },
       hasNanSign: (name) => this.hasNanSign(name),
     };
   }
 
-  set(name: ByteString, value: Value): this {
+  set(name: ByteString, value: SearchValue): this {
     this.cells.set(name, [value]);
     return this;
   }

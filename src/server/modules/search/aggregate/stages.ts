@@ -1,13 +1,13 @@
 /** The stages of a running aggregation. Each one pulls rows from the one before it. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import { overLimit } from '../errors.js';
-import type { Page } from '../query/request.js';
-import { type Cell, compareSortKeys, firstSorted, identityOf } from '../values.js';
-import type { Row } from './row.js';
+import type { LimitClause } from '../query/request.js';
+import { compareSortKeys, groupKeyOf, topSorted, type ValueWithText } from '../values.js';
+import type { AggregateRow } from './row.js';
 import type { SortKey } from './steps.js';
 
 /** What the stages share while they produce one reply (a page of rows). */
-export interface Progress {
+export interface PageProgress {
   /** The reply's total number of results: the rows or groups read for this page so far that no FILTER has removed. */
   total: number;
   /** How many more rows the page needs. */
@@ -15,14 +15,14 @@ export interface Progress {
 }
 
 interface Group {
-  readonly key: readonly Cell[];
-  readonly members: Row[];
+  readonly key: readonly ValueWithText[];
+  readonly members: AggregateRow[];
 }
 
 const MAX_GROUPS_PER_ROW = 100_000;
 
 /** Adds the rows to `progress.total` as they are read. An array's rows are all counted at once. */
-export function* counted(rows: Iterable<Row>, progress: Progress): Iterable<Row> {
+export function* countRows(rows: Iterable<AggregateRow>, progress: PageProgress): Iterable<AggregateRow> {
   const isComplete = Array.isArray(rows);
   if (isComplete) progress.total = rows.length;
   for (const row of rows) {
@@ -32,8 +32,8 @@ export function* counted(rows: Iterable<Row>, progress: Progress): Iterable<Row>
 }
 
 /** Reads as many rows as the page still needs before it passes on the first of them. */
-export function* batched(rows: Iterable<Row>, progress: Progress): Iterable<Row> {
-  let batch: Row[] = [];
+export function* readRowsAhead(rows: Iterable<AggregateRow>, progress: PageProgress): Iterable<AggregateRow> {
+  let batch: AggregateRow[] = [];
   for (const row of rows) {
     if (batch.push(row) < progress.wanted) continue;
     yield* batch;
@@ -42,11 +42,11 @@ export function* batched(rows: Iterable<Row>, progress: Progress): Iterable<Row>
   yield* batch;
 }
 
-export function* filtered(
-  rows: Iterable<Row>,
-  passes: (row: Row) => boolean,
-  progress: Progress,
-): Iterable<Row> {
+export function* filterRows(
+  rows: Iterable<AggregateRow>,
+  passes: (row: AggregateRow) => boolean,
+  progress: PageProgress,
+): Iterable<AggregateRow> {
   for (const row of rows) {
     if (passes(row)) yield row;
     else if (progress.total > 0) progress.total--;
@@ -54,13 +54,13 @@ export function* filtered(
 }
 
 /** SORTBY and LIMIT. @param readsAll also reads the rows after the LIMIT, so that the reply's total includes them. */
-export function* arranged(
-  input: Iterable<Row>,
+export function* sortAndLimit(
+  input: Iterable<AggregateRow>,
   keys: readonly SortKey[] | null,
-  { offset, count }: Page,
+  { offset, count }: LimitClause,
   readsAll: boolean,
-  progress: Progress,
-): Iterable<Row> {
+  progress: PageProgress,
+): Iterable<AggregateRow> {
   let rows = input;
   if (keys !== null) rows = sorted([...input], keys, offset + count);
   // LIMIT 0 0 asks for the count, so all rows have to pass the steps before it.
@@ -77,26 +77,29 @@ export function* arranged(
   }
 }
 
-function sorted(rows: readonly Row[], keys: readonly SortKey[], count: number): Row[] {
-  const compare = ([place, row]: [number, Row], [otherPlace, other]: [number, Row]): number => {
+function sorted(rows: readonly AggregateRow[], keys: readonly SortKey[], count: number): AggregateRow[] {
+  const compare = (
+    [place, row]: [number, AggregateRow],
+    [otherPlace, other]: [number, AggregateRow],
+  ): number => {
     for (const { name, isDescending } of keys) {
       const order = compareSortKeys(row.get(name), other.get(name), isDescending);
       if (order !== 0) return order;
     }
     return keys.at(-1)?.isDescending ? otherPlace - place : place - otherPlace;
   };
-  return firstSorted(rows.entries(), count, compare).map(([, row]) => row);
+  return topSorted(rows.entries(), count, compare).map(([, row]) => row);
 }
 
-export function groupsOf(
-  rows: Iterable<Row>,
+export function groupRows(
+  rows: Iterable<AggregateRow>,
   names: readonly ByteString[],
-  progress: Progress,
+  progress: PageProgress,
 ): Iterable<Group> {
   const groups = new Map<string, Group>();
   for (const row of rows) {
     for (const key of groupKeysOf(row, names)) {
-      const identity = identityOf(key.map(([value]) => value));
+      const identity = groupKeyOf(key.map(([value]) => value));
       const group = groups.get(identity) ?? { key, members: [] };
       groups.set(identity, group);
       group.members.push(row);
@@ -107,12 +110,12 @@ export function groupsOf(
 }
 
 /** A row with a list, such as from split(), belongs to the group of each element. */
-function groupKeysOf(row: Row, names: readonly ByteString[]): Cell[][] {
-  let keys: Cell[][] = [[]];
+function groupKeysOf(row: AggregateRow, names: readonly ByteString[]): ValueWithText[][] {
+  let keys: ValueWithText[][] = [[]];
   for (const name of names) {
     const cell = row.cells.get(name) ?? [null];
     const [value] = cell;
-    const elements: Cell[] =
+    const elements: ValueWithText[] =
       typeof value !== 'object' || value === null
         ? [cell]
         : value.length === 0

@@ -1,21 +1,27 @@
 /** Reads the steps of FT.AGGREGATE. https://redis.io/docs/latest/commands/ft.aggregate/ */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
-import { Arguments, badValue, integerIn, OUT_OF_BOUNDS, WRONG_TYPE } from '../arguments.js';
+import {
+  ArgumentReader,
+  badValue,
+  OUT_OF_BOUNDS,
+  parseIntegerOption,
+  WRONG_ARGUMENT_TYPE,
+} from '../arguments.js';
 import { badArguments, MAX_STEPS, overLimit } from '../errors.js';
-import { type Page, takePage } from '../query/request.js';
+import { type LimitClause, parseLimitClause } from '../query/request.js';
 
 export interface SortKey {
   readonly name: ByteString;
   isDescending: boolean;
 }
 
-export interface Reduction {
+export interface ReduceClause {
   readonly reducer: ByteString;
   readonly args: readonly ByteString[];
   readonly name: ByteString;
 }
 
-export type Step =
+export type AggregateStep =
   | {
       readonly kind: 'load';
       readonly fields: readonly { readonly path: ByteString; readonly name: ByteString }[];
@@ -29,18 +35,22 @@ export type Step =
   | {
       readonly kind: 'group';
       readonly names: readonly ByteString[];
-      readonly reductions: readonly Reduction[];
+      readonly reductions: readonly ReduceClause[];
     }
-  | { readonly kind: 'arrange'; keys: readonly SortKey[] | null; page: Page | null };
+  | { readonly kind: 'arrange'; keys: readonly SortKey[] | null; page: LimitClause | null };
 
 const MAX_SORT_KEYS = 8;
 const MAX_GROUP_KEYS = 65_535;
 export const MAX_RESULTS = 2 ** 31;
 
-export const withoutAt = (name: ByteString): ByteString => name.replace(/^@/, '');
+export const withoutAtSign = (name: ByteString): ByteString => name.replace(/^@/, '');
 
 /** Parses one step into `steps`. @returns false if the next argument does not begin a step. */
-export function takeStep(args: Arguments, steps: Step[], maxPage: Page): boolean {
+export function parseAggregateStep(
+  args: ArgumentReader,
+  steps: AggregateStep[],
+  maxPage: LimitClause,
+): boolean {
   if (args.accept('LOAD')) steps.push(takeLoad(args));
   else if (args.accept('GROUPBY')) steps.push(takeGroup(args));
   else if (args.accept('FILTER')) steps.push({ kind: 'filter', text: args.text('APPLY/FILTER') });
@@ -49,15 +59,15 @@ export function takeStep(args: Arguments, steps: Step[], maxPage: Page): boolean
     const name = args.accept('AS') ? (args.next() ?? badArguments('AS needs argument')) : text;
     steps.push({ kind: 'apply', text, name });
   } else if (args.accept('LIMIT')) {
-    arrangementOf(steps).page = takePage(args, maxPage);
+    arrangementOf(steps).page = parseLimitClause(args, maxPage);
   } else if (args.accept('SORTBY')) {
     const step = arrangementOf(steps);
     if (step.keys !== null)
       badArguments('Multiple SORTBY steps are not allowed. Sort multiple fields in a single step');
     step.keys = sortKeysIn(args.list('SORTBY'));
     if (args.accept('MAX')) {
-      const count = integerIn(args.next()) ?? -1;
-      if (count < 0) badValue('MAX', WRONG_TYPE);
+      const count = parseIntegerOption(args.next()) ?? -1;
+      if (count < 0) badValue('MAX', WRONG_ARGUMENT_TYPE);
       if (count > 0) step.page = { offset: 0, count };
     }
   } else return false;
@@ -69,7 +79,7 @@ export function takeStep(args: Arguments, steps: Step[], maxPage: Page): boolean
  * SORTBY and LIMIT share one step, at the position of whichever comes first, unless a GROUPBY is between
  * them.
  */
-function arrangementOf(steps: Step[]): Step & { kind: 'arrange' } {
+function arrangementOf(steps: AggregateStep[]): AggregateStep & { kind: 'arrange' } {
   const last = steps.findLast(({ kind }) => kind === 'arrange' || kind === 'group');
   if (last?.kind === 'arrange') return last;
   steps.push({ kind: 'arrange', keys: null, page: null });
@@ -89,14 +99,14 @@ function sortKeysIn(list: readonly ByteString[]): SortKey[] {
   return keys;
 }
 
-function takeLoad(args: Arguments): Step {
+function takeLoad(args: ArgumentReader): AggregateStep {
   if (args.accept('*')) return { kind: 'load-all' };
-  if (args.remaining > 0 && integerIn(args.word) === null)
+  if (args.remaining > 0 && parseIntegerOption(args.word) === null)
     badValue('LOAD', 'Expected number of fields or `*`');
-  const list = new Arguments(args.list('LOAD'));
+  const list = new ArgumentReader(args.list('LOAD'));
   const fields: { path: ByteString; name: ByteString }[] = [];
   while (list.remaining > 0) {
-    const path = withoutAt(list.next()!);
+    const path = withoutAtSign(list.next()!);
     const hasAlias = list.accept('AS');
     if (hasAlias && list.word === 'AS') badArguments('Alias for LOAD cannot be `AS`');
     const name = hasAlias
@@ -107,7 +117,7 @@ function takeLoad(args: Arguments): Step {
   return { kind: 'load', fields };
 }
 
-function takeGroup(args: Arguments): Step {
+function takeGroup(args: ArgumentReader): AggregateStep {
   const names: ByteString[] = [];
   for (let left = args.integer('GROUPBY'); left > 0; left--) {
     const name = args.text('GROUPBY');
@@ -116,13 +126,13 @@ function takeGroup(args: Arguments): Step {
     names.push(name.slice(1));
   }
   if (names.length > MAX_GROUP_KEYS) badValue('GROUPBY', OUT_OF_BOUNDS);
-  const reductions: Reduction[] = [];
+  const reductions: ReduceClause[] = [];
   while (args.accept('REDUCE')) {
     const reducer = args.text('REDUCE');
     const list = args.list(reducer);
     const name = args.accept('AS')
       ? args.text('AS')
-      : toLowerAscii(`__generated_alias${reducer}${list.map(withoutAt)}`);
+      : toLowerAscii(`__generated_alias${reducer}${list.map(withoutAtSign)}`);
     reductions.push({ reducer, args: list, name });
   }
   return { kind: 'group', names, reductions };

@@ -1,9 +1,9 @@
 /** The date and time functions of expressions. They take Unix seconds, and use UTC. */
 // biome-ignore-all lint/style/noRestrictedGlobals: Date is the calendar here, and reads no clock.
 import type { ByteString } from '../../../resp/byte-string.js';
-import { overLimit, unsupported } from '../errors.js';
-import { asNumber, type Value } from '../values.js';
-import { type Declaration, textIn } from './declaration.js';
+import { overLimit, throwUnsupported } from '../errors.js';
+import { asNumber, type SearchValue } from '../values.js';
+import { type FunctionDeclaration, requireStringArgument } from './declaration.js';
 
 const MAX_FORMAT_BYTES = 1024;
 const DAY_S = 86_400;
@@ -13,12 +13,12 @@ const MONTHS = 'January February March April May June July August September Octo
   ' ',
 );
 
-function dateOf(value: Value): Date | null {
+function dateOf(value: SearchValue): Date | null {
   const seconds = asNumber(value);
   return seconds !== null && Math.abs(seconds) < MAX_TIME_S ? new Date(Math.trunc(seconds) * 1000) : null;
 }
 
-function ofTime(run: (date: Date, seconds: number) => number): Declaration {
+function ofTime(run: (date: Date, seconds: number) => number): FunctionDeclaration {
   return [
     1,
     1,
@@ -69,19 +69,19 @@ function formatTime(date: Date, format: ByteString): ByteString {
   return format.replace(/%(.)/gs, (all, letter: string) => {
     const composite = composites[letter];
     return composite === undefined
-      ? String(parts[letter] ?? unsupported(`timefmt() with ${all}`))
+      ? String(parts[letter] ?? throwUnsupported(`timefmt() with ${all}`))
       : formatTime(date, composite);
   });
 }
 
-function timefmt(time: Value, format: Value = '%FT%TZ'): Value {
+function timefmt(time: SearchValue, format: SearchValue = '%FT%TZ'): SearchValue {
   const date = dateOf(time);
-  const text = textIn('timefmt', format);
+  const text = requireStringArgument('timefmt', format);
   if (text.length > MAX_FORMAT_BYTES) overLimit('The length of a time format', MAX_FORMAT_BYTES);
   return date === null || text === '' ? null : formatTime(date, text);
 }
 
-export const TIME_FUNCTIONS: Readonly<Record<string, Declaration>> = {
+export const TIME_FUNCTIONS: Readonly<Record<string, FunctionDeclaration>> = {
   timefmt: [1, 2, timefmt],
   minute: ofTime((_date, seconds) => seconds - (seconds % 60)),
   hour: ofTime((_date, seconds) => seconds - (seconds % 3600)),

@@ -2,13 +2,13 @@
 import { asCString, type ByteString } from '../../../resp/byte-string.js';
 import { parseDouble } from '../../../resp/double.js';
 import { isArray, isNumber, isObject, isString, type Json } from '../../json/tree.js';
-import { fail, SearchError } from '../errors.js';
-import { asNumber, type Value } from '../values.js';
+import { SearchError, throwSearchError } from '../errors.js';
+import { asNumber, type SearchValue } from '../values.js';
 import { geohashOf } from './positions.js';
-import type { Field, Schema } from './schema.js';
-import { loadValue, matchesOf, type Source } from './source.js';
+import type { IndexSchema, SchemaField } from './schema.js';
+import { type IndexableValue, loadValue, matchesOf } from './source.js';
 import { blobBytes, type Vector, type VectorOptions, vectorOf } from './vectors.js';
-import { lowerCase, stemOf, wordsOf } from './words.js';
+import { lowerCase, stemOf, tokenize } from './words.js';
 
 /** The uses of a term in a document. */
 export interface Occurrences {
@@ -23,9 +23,9 @@ export interface FieldValues {
   /** Tags, numbers, geohashes or vectors. */
   readonly items: readonly (ByteString | number | Vector)[];
   /** The value to sort by, stored only for SORTABLE fields. */
-  readonly sortKey: Value | undefined;
+  readonly sortKey: SearchValue | undefined;
   /** The value for RETURN, stored only for fields with UNF. */
-  readonly stored: Value | undefined;
+  readonly stored: SearchValue | undefined;
   /** For an indexed TEXT field, the position that precedes its first word. */
   readonly wordsBefore: number | undefined;
 }
@@ -51,16 +51,16 @@ const POSITION_GAP = 100;
 const JSON_TYPE = 'SEARCH_JSON_TYPE_INVALID Invalid JSON type:';
 
 export class UnfitValue extends SearchError {
-  readonly field: Field;
+  readonly field: SchemaField;
 
-  constructor(field: Field, message: string) {
+  constructor(field: SchemaField, message: string) {
     super(message);
     this.field = field;
   }
 }
 
 /** @throws UnfitValue */
-export function readDocument(schema: Schema, key: ByteString, source: Source): Document {
+export function readDocument(schema: IndexSchema, key: ByteString, source: IndexableValue): Document {
   const ownScore = schema.scoreField === null ? null : asNumber(loadValue(source, schema.scoreField, true));
   const document: Document = {
     id: 0,
@@ -85,9 +85,9 @@ export function readDocument(schema: Schema, key: ByteString, source: Source): D
 /** @returns the position of the last word so far. */
 function addField(
   document: Document,
-  schema: Schema,
-  field: Field,
-  source: Source,
+  schema: IndexSchema,
+  field: SchemaField,
+  source: IndexableValue,
   lastPosition: number,
 ): number {
   let position = lastPosition;
@@ -120,12 +120,12 @@ function addField(
 
 type Input = ByteString | number | Vector;
 
-function sortKeyOf({ flags }: Field, input: Input | undefined): Value | undefined {
+function sortKeyOf({ flags }: SchemaField, input: Input | undefined): SearchValue | undefined {
   if (typeof input === 'object') return undefined;
   return typeof input === 'string' && !flags.has('UNF') ? lowerCase(input) : input;
 }
 
-function itemsOf(field: Field, inputs: readonly Input[]): readonly Input[] {
+function itemsOf(field: SchemaField, inputs: readonly Input[]): readonly Input[] {
   if (field.type === 'TEXT') return [];
   if (field.type === 'VECTOR') return inputs;
   if (field.type === 'NUMERIC') return inputs.length === 1 ? inputs : [...new Set(inputs)];
@@ -137,20 +137,22 @@ function itemsOf(field: Field, inputs: readonly Input[]): readonly Input[] {
   ];
 }
 
-function hashInputs({ type, vector, flags }: Field, text: ByteString | undefined): Input[] | null {
+function hashInputs({ type, vector, flags }: SchemaField, text: ByteString | undefined): Input[] | null {
   if (text === undefined) return null;
   if (flags.has('NOINDEX') && !flags.has('SORTABLE')) return [];
   if (type === 'NUMERIC')
-    return [parseDouble(text) ?? fail(`SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value: '${text}'`)];
+    return [
+      parseDouble(text) ?? throwSearchError(`SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value: '${text}'`),
+    ];
   if (vector === null) return [text];
   if (text.length !== blobBytes(vector))
-    fail(
+    throwSearchError(
       `SEARCH_VECTOR_BLOB_SIZE_MISMATCH Could not add vector with blob size ${text.length} (expected size ${blobBytes(vector)})`,
     );
   return [vectorOf(vector, text)];
 }
 
-function jsonInputs({ type, vector, flags }: Field, matches: readonly Json[]): Input[] | null {
+function jsonInputs({ type, vector, flags }: SchemaField, matches: readonly Json[]): Input[] | null {
   const [first] = matches;
   if (first === undefined) return null;
   if (matches.length === 1 && !isArray(first)) return first === null ? [] : [jsonScalar(type, first)];
@@ -160,42 +162,44 @@ function jsonInputs({ type, vector, flags }: Field, matches: readonly Json[]): I
     return lists.map((list) => jsonVector(vector, list));
   }
   if (elements.length === 0 && flags.has('SORTABLE'))
-    fail('SEARCH_VALUE_BAD A SORTABLE field cannot be an empty array');
+    throwSearchError('SEARCH_VALUE_BAD A SORTABLE field cannot be an empty array');
   const present = elements.filter((element) => element !== null);
   if (type === 'NUMERIC')
     return present.every(isNumber)
       ? present.map(Number)
-      : fail('SEARCH_VALUE_BAD NUMERIC fields can only contain numeric or nulls');
+      : throwSearchError('SEARCH_VALUE_BAD NUMERIC fields can only contain numeric or nulls');
   return present.every(isString)
     ? present
-    : fail('SEARCH_VALUE_BAD TEXT/TAG fields can only contain strings or nulls');
+    : throwSearchError('SEARCH_VALUE_BAD TEXT/TAG fields can only contain strings or nulls');
 }
 
-function jsonScalar(type: Field['type'], value: Json): Input {
-  if (isObject(value)) return fail(`${JSON_TYPE} Object type can represent only GEOMETRY fields`);
+function jsonScalar(type: SchemaField['type'], value: Json): Input {
+  if (isObject(value)) return throwSearchError(`${JSON_TYPE} Object type can represent only GEOMETRY fields`);
   if (isNumber(value))
     return type === 'NUMERIC'
       ? Number(value)
-      : fail(`${JSON_TYPE} Numeric type can represent only NUMERIC field`);
+      : throwSearchError(`${JSON_TYPE} Numeric type can represent only NUMERIC field`);
   if (!isString(value))
-    return type === 'TAG' ? String(value) : fail(`${JSON_TYPE} Boolean type can be represent only TAG field`);
+    return type === 'TAG'
+      ? String(value)
+      : throwSearchError(`${JSON_TYPE} Boolean type can be represent only TAG field`);
   if (type === 'NUMERIC' || type === 'VECTOR')
-    fail(`${JSON_TYPE} String type can represent only TEXT, TAG, GEO or GEOMETRY field`);
+    throwSearchError(`${JSON_TYPE} String type can represent only TEXT, TAG, GEO or GEOMETRY field`);
   return value;
 }
 
 function jsonVector(options: VectorOptions, elements: readonly Json[]): Vector {
   if (elements.length !== options.dimensions)
-    fail(
+    throwSearchError(
       `SEARCH_VECTOR_LEN_BAD Invalid vector length. Expected ${options.dimensions}, got ${elements.length}`,
     );
   const wrong = elements.findIndex((element) => !isNumber(element));
-  if (wrong >= 0) fail(`SEARCH_VALUE_BAD Invalid vector element at index ${wrong}`);
+  if (wrong >= 0) throwSearchError(`SEARCH_VALUE_BAD Invalid vector element at index ${wrong}`);
   return vectorOf(options, elements.map(Number));
 }
 
 /** Splits a value into tags. A NUL byte ends the value. */
-function tagsOf({ separator, flags }: Field, value: ByteString): ByteString[] {
+function tagsOf({ separator, flags }: SchemaField, value: ByteString): ByteString[] {
   const text = asCString(value);
   const cased = flags.has('CASESENSITIVE') ? (tag: ByteString) => tag : lowerCase;
   const tags = separator === '' ? [text] : text.split(separator).map(trimmed);
@@ -214,8 +218,8 @@ function trimmed(text: ByteString): ByteString {
 /** @returns the position of the last word. */
 function addText(
   document: Document,
-  { stopWords }: Schema,
-  field: Field,
+  { stopWords }: IndexSchema,
+  field: SchemaField,
   text: ByteString,
   after: number,
 ): number {
@@ -232,7 +236,7 @@ function addText(
     known.positions.push(position);
     if (known.fields.at(-1) !== field.name) known.fields.push(field.name);
   };
-  for (const word of text === '' && field.flags.has('INDEXEMPTY') ? [''] : wordsOf(text)) {
+  for (const word of text === '' && field.flags.has('INDEXEMPTY') ? [''] : tokenize(text)) {
     if (stopWords.has(word)) continue;
     position++;
     document.length += weight;

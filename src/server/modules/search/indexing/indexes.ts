@@ -1,16 +1,16 @@
 /** The indexes and aliases of a node, kept up to date with the keys of database 0. */
 import type { NodeContext } from '../../../commands/context.js';
-import type { Definition, ModulePart } from '../../../commands/modules-port.js';
+import type { DefinitionCommand, ModuleState } from '../../../commands/modules-api.js';
 import type { KeyspaceObserver } from '../../../keyspace/host.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { noSuchIndex } from '../errors.js';
 import type { SearchIndex } from './search-index.js';
-import { sourceOf } from './source.js';
+import { asIndexableValue } from './source.js';
 
 /** Virtual time until the keys that exist at FT.CREATE or FT.ALTER are indexed. */
 const SCAN_MS = 1;
 
-export class Indexes implements ModulePart, KeyspaceObserver {
+export class Indexes implements ModuleState, KeyspaceObserver {
   readonly byName = new Map<ByteString, SearchIndex>();
   readonly aliases = new Map<ByteString, SearchIndex>();
   readonly #node: NodeContext;
@@ -47,7 +47,7 @@ export class Indexes implements ModulePart, KeyspaceObserver {
       if (this.byName.get(index.name) !== index) return;
       for (const [key, value] of database.entries()) {
         const isDue = index.covers(key) && (index.documentOf(key)?.id ?? 0) <= lastId;
-        if (isDue && sourceOf(value, index.schema.isJson) !== null) index.update(key, value);
+        if (isDue && asIndexableValue(value, index.schema.isJson) !== null) index.update(key, value);
       }
     };
     index.pendingScans++;
@@ -55,7 +55,7 @@ export class Indexes implements ModulePart, KeyspaceObserver {
     else this.#node.clock.scheduleAfter(SCAN_MS, run);
   }
 
-  definitions(): Definition[] {
+  definitions(): DefinitionCommand[] {
     return [
       ...[...this.byName.values()].flatMap(({ definitions }) => definitions),
       ...[...this.aliases].map(([alias, { name }]) => ['FT.ALIASADD', alias, name]),

@@ -2,9 +2,9 @@
 import { type ByteString, toUpperAscii } from '../../../resp/byte-string.js';
 import { parseDouble } from '../../../resp/double.js';
 import { parseExpression } from '../aggregate/expression.js';
-import { Arguments, badValue, OUT_OF_BOUNDS } from '../arguments.js';
-import { badArguments, fail, MAX_FIELDS, MAX_TEXT_FIELDS, unsupported } from '../errors.js';
-import { FIELD_TYPES, type Field, type FieldType, type Schema } from './schema.js';
+import { ArgumentReader, badValue, OUT_OF_BOUNDS } from '../arguments.js';
+import { badArguments, MAX_FIELDS, MAX_TEXT_FIELDS, throwSearchError, throwUnsupported } from '../errors.js';
+import { FIELD_TYPES, type FieldType, type IndexSchema, type SchemaField } from './schema.js';
 import { jsonPathOf } from './source.js';
 import type { VectorOptions } from './vectors.js';
 import { DEFAULT_STOP_WORDS, lowerCase } from './words.js';
@@ -35,14 +35,14 @@ const VECTOR_NUMBERS = {
 
 /** @returns true for English and false for an unknown language. Throws for the other languages. */
 export function checkLanguage(language: ByteString): boolean {
-  if (OTHER_LANGUAGES.includes(lowerCase(language))) unsupported(`LANGUAGE ${language}`);
+  if (OTHER_LANGUAGES.includes(lowerCase(language))) throwUnsupported(`LANGUAGE ${language}`);
   return lowerCase(language) === 'english';
 }
 
 /** @param argv the arguments after the index name. */
-export function parseSchema(argv: readonly ByteString[]): Schema {
-  const args = new Arguments(argv);
-  const schema: Schema = {
+export function parseSchema(argv: readonly ByteString[]): IndexSchema {
+  const args = new ArgumentReader(argv);
+  const schema: IndexSchema = {
     isJson: false,
     prefixes: [''],
     filter: null,
@@ -61,8 +61,8 @@ export function parseSchema(argv: readonly ByteString[]): Schema {
     else if (word === 'PREFIX') schema.prefixes = args.list(word);
     else if (word === 'STOPWORDS') schema.stopWords = new Set(args.notEmpty(word).list(word).map(lowerCase));
     else if (INDEX_FLAGS.includes(word)) schema.flags.add(word);
-    else if (REFUSED_OPTIONS.includes(word)) unsupported(`FT.CREATE ${word}`);
-    else fail(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\``);
+    else if (REFUSED_OPTIONS.includes(word)) throwUnsupported(`FT.CREATE ${word}`);
+    else throwSearchError(`SEARCH_ARG_UNRECOGNIZED Unknown argument \`${option}\``);
   }
   if (schema.prefixes.length === 0) schema.prefixes = [''];
   if (args.remaining === 0) badArguments('Fields arguments are missing');
@@ -70,39 +70,41 @@ export function parseSchema(argv: readonly ByteString[]): Schema {
   return schema;
 }
 
-function applyOption(schema: Schema, option: string, text: ByteString): void {
+function applyOption(schema: IndexSchema, option: string, text: ByteString): void {
   const word = toUpperAscii(text);
   if (option === 'ON') {
-    if (word !== 'HASH' && word !== 'JSON') fail(`SEARCH_ADD_ARGS Invalid rule type: ${text}`);
+    if (word !== 'HASH' && word !== 'JSON') throwSearchError(`SEARCH_ADD_ARGS Invalid rule type: ${text}`);
     schema.isJson = word === 'JSON';
   } else if (option === 'FILTER') {
     schema.filter = { text, expression: parseExpression(text, true) };
   } else if (option === 'LANGUAGE') {
-    schema.hasLanguage = checkLanguage(text) || fail('SEARCH_ADD_ARGS Invalid language');
+    schema.hasLanguage = checkLanguage(text) || throwSearchError('SEARCH_ADD_ARGS Invalid language');
   } else if (option === 'SCORE') {
     const score = text === '' ? -1 : (parseDouble(text) ?? -1);
-    schema.defaultScore = score >= 0 && score <= 1 ? score : fail('SEARCH_ADD_ARGS Invalid score');
+    schema.defaultScore =
+      score >= 0 && score <= 1 ? score : throwSearchError('SEARCH_ADD_ARGS Invalid score');
   } else if (option === 'SCORE_FIELD') {
     schema.scoreField = text;
   } else if (word !== 'DISABLE') {
-    unsupported(`FT.CREATE INDEXALL ${text}`);
+    throwUnsupported(`FT.CREATE INDEXALL ${text}`);
   }
 }
 
 /** Parses all remaining arguments as new fields, without changing the schema. */
-export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[] {
+export function parseFields(args: ArgumentReader, { fields, isJson }: IndexSchema): SchemaField[] {
   const all = new Map(fields);
   while (args.remaining > 0) {
-    if (all.size === MAX_FIELDS) fail(`SEARCH_LIMIT_OVER Schema is limited to ${MAX_FIELDS} fields`);
+    if (all.size === MAX_FIELDS)
+      throwSearchError(`SEARCH_LIMIT_OVER Schema is limited to ${MAX_FIELDS} fields`);
     const path = args.next()!;
     const name = args.accept('AS') ? (args.next() ?? badArguments('AS requires an argument')) : path;
-    if (all.has(name)) fail(`SEARCH_QUERY_BAD Duplicate field in schema - ${name}`);
+    if (all.has(name)) throwSearchError(`SEARCH_QUERY_BAD Duplicate field in schema - ${name}`);
     all.set(name, parseField(args, path, name, isJson));
     if (isJson && path.startsWith('$') && jsonPathOf(path) === null)
       badArguments(`Invalid JSONPath '${path}' in attribute '${name}'`);
   }
   if ([...all.values()].filter(({ type }) => type === 'TEXT').length > MAX_TEXT_FIELDS)
-    fail(`SEARCH_LIMIT_OVER Schema is limited to ${MAX_TEXT_FIELDS} TEXT fields`);
+    throwSearchError(`SEARCH_LIMIT_OVER Schema is limited to ${MAX_TEXT_FIELDS} TEXT fields`);
   return [...all.values()].slice(fields.size);
 }
 
@@ -111,30 +113,30 @@ export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[
  * them.
  * @param altered the schema to which FT.ALTER adds the fields.
  */
-export function checkNewFields(added: readonly Field[], altered?: Schema): void {
+export function checkNewFields(added: readonly SchemaField[], altered?: IndexSchema): void {
   for (const { name, path, vector } of added) {
-    if (name.includes('\0')) fail('SEARCH_QUERY_BAD Field name cannot contain null bytes');
-    if (path.includes('\0')) fail('SEARCH_QUERY_BAD Field path cannot contain null bytes');
+    if (name.includes('\0')) throwSearchError('SEARCH_QUERY_BAD Field name cannot contain null bytes');
+    if (path.includes('\0')) throwSearchError('SEARCH_QUERY_BAD Field path cannot contain null bytes');
     if (vector !== null && vector.epsilon < 0)
       badValue('vector similarity HNSW index `EPSILON`', OUT_OF_BOUNDS);
   }
   if (altered === undefined || altered.flags.has('MAXTEXTFIELDS')) return;
-  const isText = ({ type, flags }: Field): boolean => type === 'TEXT' && !flags.has('NOINDEX');
+  const isText = ({ type, flags }: SchemaField): boolean => type === 'TEXT' && !flags.has('NOINDEX');
   const before = [...altered.fields.values()].filter(isText).length;
   if (before <= NARROW_TEXT_FIELDS && before + added.filter(isText).length > NARROW_TEXT_FIELDS)
-    fail(
+    throwSearchError(
       'SEARCH_LIMIT_OVER Cannot add more fields. Declare index with wide fields to allow adding unlimited fields',
     );
 }
 
-function parseField(args: Arguments, path: ByteString, name: ByteString, isJson: boolean): Field {
+function parseField(args: ArgumentReader, path: ByteString, name: ByteString, isJson: boolean): SchemaField {
   if (args.remaining === 0) badArguments(`Field \`${name}\` does not have a type`);
-  if (args.word === 'GEOSHAPE') unsupported('GEOSHAPE');
+  if (args.word === 'GEOSHAPE') throwUnsupported('GEOSHAPE');
   const type =
     FIELD_TYPES.find((word) => args.accept(word)) ?? badArguments(`Invalid field type for field \`${name}\``);
   const flags = new Set<string>();
   const vector = type === 'VECTOR' ? parseVector(args) : null;
-  const field: Field = { path, name, type, flags, weight: 1, separator: isJson ? '' : ',', vector };
+  const field: SchemaField = { path, name, type, flags, weight: 1, separator: isJson ? '' : ',', vector };
   while (takeTypeOption(args, field));
   // As in Redis, a type's option that follows SORTABLE or NOINDEX is read as the name of the next field.
   while (type !== 'VECTOR') {
@@ -149,7 +151,7 @@ function parseField(args: Arguments, path: ByteString, name: ByteString, isJson:
   return field;
 }
 
-function takeTypeOption(args: Arguments, field: Field): boolean {
+function takeTypeOption(args: ArgumentReader, field: SchemaField): boolean {
   const { type } = field;
   if (FIELD_FLAGS[type].includes(args.word)) {
     field.flags.add(args.word);
@@ -157,7 +159,7 @@ function takeTypeOption(args: Arguments, field: Field): boolean {
   } else if (type === 'TEXT' && args.accept('WEIGHT')) {
     field.weight = args.number('weight');
   } else if (type === 'TEXT' && args.accept('PHONETIC')) {
-    unsupported('PHONETIC');
+    throwUnsupported('PHONETIC');
   } else if (type === 'TAG' && args.accept('SEPARATOR')) {
     field.separator = args.next() ?? badArguments('SEPARATOR requires an argument');
     // Redis's own message contains the literal `%s`.
@@ -169,9 +171,9 @@ function takeTypeOption(args: Arguments, field: Field): boolean {
   return true;
 }
 
-function parseVector(args: Arguments): VectorOptions {
+function parseVector(args: ArgumentReader): VectorOptions {
   const algorithm = toUpperAscii(args.text('vector similarity algorithm'));
-  if (algorithm === 'SVS-VAMANA') unsupported(algorithm);
+  if (algorithm === 'SVS-VAMANA') throwUnsupported(algorithm);
   if (algorithm !== 'FLAT' && algorithm !== 'HNSW')
     return badValue('vector similarity algorithm', 'Unknown argument');
   const countLabel = 'vector similarity number of parameters';
@@ -188,7 +190,8 @@ function parseVector(args: Arguments): VectorOptions {
     const label = `vector similarity ${algorithm} index \`${word}\``;
     if (word === 'TYPE' || word === 'DISTANCE_METRIC') {
       const choice = toUpperAscii(args.text(label));
-      if (word === 'TYPE' && OTHER_VECTOR_TYPES.includes(choice)) unsupported(`The vector type ${choice}`);
+      if (word === 'TYPE' && OTHER_VECTOR_TYPES.includes(choice))
+        throwUnsupported(`The vector type ${choice}`);
       const choices = word === 'TYPE' ? ['FLOAT32', 'FLOAT64'] : ['L2', 'IP', 'COSINE'];
       given.set(word, choices.includes(choice) ? choice : badValue(label, 'Unknown argument'));
     } else if (VECTOR_NUMBERS[algorithm].includes(word)) {
@@ -206,7 +209,7 @@ function parseVector(args: Arguments): VectorOptions {
     );
   const type = required('TYPE') as VectorOptions['type'];
   const dimensions = Number(required('DIM'));
-  if (dimensions > MAX_DIMENSIONS) unsupported(`DIM above ${MAX_DIMENSIONS}`);
+  if (dimensions > MAX_DIMENSIONS) throwUnsupported(`DIM above ${MAX_DIMENSIONS}`);
   return {
     algorithm,
     type,

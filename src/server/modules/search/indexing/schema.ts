@@ -6,7 +6,7 @@ import type { VectorOptions } from './vectors.js';
 export const FIELD_TYPES = ['TEXT', 'TAG', 'NUMERIC', 'GEO', 'VECTOR'] as const;
 export type FieldType = (typeof FIELD_TYPES)[number];
 
-export interface Field {
+export interface SchemaField {
   /** The field of a hash, or a JSON path. */
   readonly path: ByteString;
   readonly name: ByteString;
@@ -19,7 +19,7 @@ export interface Field {
   vector: VectorOptions | null;
 }
 
-export interface Schema {
+export interface IndexSchema {
   isJson: boolean;
   prefixes: readonly ByteString[];
   filter: { readonly text: ByteString; readonly expression: Expression } | null;
@@ -30,5 +30,5 @@ export interface Schema {
   /** The options without a value, such as SKIPINITIALSCAN. */
   readonly flags: Set<string>;
   /** The fields, by name. */
-  readonly fields: Map<ByteString, Field>;
+  readonly fields: Map<ByteString, SchemaField>;
 }

@@ -1,16 +1,16 @@
 /** One index on one node: its documents, and the tables that find them. */
-import type { Definition } from '../../../commands/modules-port.js';
+import type { DefinitionCommand } from '../../../commands/modules-api.js';
 import { PackedValue } from '../../../keyspace/packed-value.js';
 import type { StoredValue } from '../../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { type RankedEntry, RankedTree } from '../../../structures/ranked-tree.js';
-import type { Properties } from '../aggregate/expression.js';
+import type { RowProperties } from '../aggregate/expression.js';
 import { isTrue } from '../aggregate/functions.js';
 import { SearchError } from '../errors.js';
-import type { Cell, Value } from '../values.js';
+import type { SearchValue, ValueWithText } from '../values.js';
 import { type Document, readDocument, UnfitValue } from './document.js';
-import type { Field, Schema } from './schema.js';
-import { loadMatches, loadValue, type Source, sourceOf } from './source.js';
+import type { IndexSchema, SchemaField } from './schema.js';
+import { asIndexableValue, type IndexableValue, loadMatches, loadValue } from './source.js';
 import { TermTable } from './term-table.js';
 
 /** The default interval and threshold of the search module's garbage collector in Redis. */
@@ -21,26 +21,26 @@ export interface NumberEntry extends RankedEntry {
   readonly document: Document;
 }
 
-export type Failures = readonly [count: number, lastError: string | null, lastKey: ByteString | null];
+export type IndexingFailures = readonly [count: number, lastError: string | null, lastKey: ByteString | null];
 
 export class SearchIndex {
   readonly name: ByteString;
-  readonly schema: Schema;
+  readonly schema: IndexSchema;
   /** The FT.CREATE and FT.ALTER commands that defined this index. */
-  readonly definitions: Definition[] = [];
+  readonly definitions: DefinitionCommand[] = [];
   /** The documents, in the order of their ids. */
   readonly documents = new Set<Document>();
   readonly words = new TermTable();
   readonly stems = new TermTable();
   readonly #byKey = new Map<ByteString, Document>();
-  readonly #tags = new Map<Field, TermTable>();
-  readonly #numbers = new Map<Field, RankedTree>();
-  readonly #missing = new Map<Field, Set<Document>>();
+  readonly #tags = new Map<SchemaField, TermTable>();
+  readonly #numbers = new Map<SchemaField, RankedTree>();
+  readonly #missing = new Map<SchemaField, Set<Document>>();
   lastId = 0;
   totalLength = 0;
   records = 0;
   /** The indexing failures by field name, and under null for the whole index. */
-  readonly failures = new Map<ByteString | null, Failures>();
+  readonly failures = new Map<ByteString | null, IndexingFailures>();
   uses = 0;
   pendingScans = 0;
   /** The index's FT.CREATE and FT.ALTER commands as JSON. Indexes with the same text read every key in the same way. */
@@ -48,28 +48,28 @@ export class SearchIndex {
   #removals = 0;
   #cleanedAtMs: number;
 
-  constructor(name: ByteString, schema: Schema, nowMs: number) {
+  constructor(name: ByteString, schema: IndexSchema, nowMs: number) {
     this.name = name;
     this.schema = schema;
     this.#cleanedAtMs = nowMs;
   }
 
-  addDefinition(definition: Definition): void {
+  addDefinition(definition: DefinitionCommand): void {
     this.definitions.push(definition);
     this.#definitionsText = JSON.stringify(this.definitions);
   }
 
-  tagsOf(field: Field): TermTable {
+  tagsOf(field: SchemaField): TermTable {
     return entryOf(this.#tags, field, TermTable);
   }
 
   /** The numbers or geohashes of a field, as NumberEntry. */
-  numbersOf(field: Field): RankedTree {
+  numbersOf(field: SchemaField): RankedTree {
     return entryOf(this.#numbers, field, RankedTree);
   }
 
   /** The documents that lack the field, tracked only for fields with INDEXMISSING. */
-  lacking(field: Field): Set<Document> {
+  lacking(field: SchemaField): Set<Document> {
     return entryOf(this.#missing, field, Set<Document>);
   }
 
@@ -82,7 +82,7 @@ export class SearchIndex {
   }
 
   /** The value of a field of the schema, or else of a field of the hash or a JSON path. */
-  load(source: Source, name: ByteString): Value | undefined {
+  load(source: IndexableValue, name: ByteString): SearchValue | undefined {
     const field = this.schema.fields.get(name);
     return loadValue(source, field?.path ?? name, field?.type === 'NUMERIC');
   }
@@ -93,12 +93,12 @@ export class SearchIndex {
    */
   cellOf(
     document: Document,
-    source: Source | null,
+    source: IndexableValue | null,
     name: ByteString,
     listsMatches: boolean,
-  ): Cell | undefined {
+  ): ValueWithText | undefined {
     const field = this.schema.fields.get(name);
-    let value: Value | undefined;
+    let value: SearchValue | undefined;
     if (field?.flags.has('UNF')) value = document.values.get(field.name)?.stored;
     else if (source === null) return undefined;
     else if (listsMatches && source.type !== 'hash') return loadMatches(source, field?.path ?? name);
@@ -160,9 +160,9 @@ export class SearchIndex {
     return shared && { ...shared };
   }
 
-  #accepted(key: ByteString, value: StoredValue | undefined): Source | null {
+  #accepted(key: ByteString, value: StoredValue | undefined): IndexableValue | null {
     const { isJson, filter } = this.schema;
-    const source = sourceOf(value, isJson);
+    const source = asIndexableValue(value, isJson);
     if (source === null || filter === null) return source;
     try {
       return isTrue(filter.expression.evaluate(this.#filterInput(key, source))) ? source : null;
@@ -173,7 +173,7 @@ export class SearchIndex {
   }
 
   /** In FILTER, string functions get a NUMERIC field of a hash as it was written. */
-  #filterInput(key: ByteString, source: Source): Properties {
+  #filterInput(key: ByteString, source: IndexableValue): RowProperties {
     const { fields } = this.schema;
     return {
       get: (name) => (name === '__key' ? key : this.load(source, name)),
@@ -214,7 +214,7 @@ export class SearchIndex {
     for (const stem of document.stems.keys()) this.stems.remove(stem, document);
     for (const lacking of this.#missing.values()) lacking.delete(document);
     for (const [name, { items }] of document.values) {
-      const field = this.schema.fields.get(name) as Field;
+      const field = this.schema.fields.get(name) as SchemaField;
       for (const item of items) {
         if (typeof item === 'string') this.tagsOf(field).remove(item, document);
         else if (typeof item === 'number') this.numbersOf(field).remove(item, String(document.id));
@@ -229,7 +229,7 @@ function recordsOf({ words, stems, values }: Document): number {
   return records;
 }
 
-function entryOf<Table>(tables: Map<Field, Table>, field: Field, kind: new () => Table): Table {
+function entryOf<Table>(tables: Map<SchemaField, Table>, field: SchemaField, kind: new () => Table): Table {
   const table = tables.get(field) ?? new kind();
   tables.set(field, table);
   return table;

@@ -3,14 +3,14 @@ import type { ByteString } from '../../../resp/byte-string.js';
 import { RankedTree } from '../../../structures/ranked-tree.js';
 import type { Document } from './document.js';
 
-export interface Term {
+export interface PostingList {
   readonly documents: Set<Document>;
   /** The document count for scoring. It includes documents changed or deleted since the last clean-up. */
   indexings: number;
 }
 
 export class TermTable {
-  readonly #terms = new Map<ByteString, Term>();
+  readonly #terms = new Map<ByteString, PostingList>();
   readonly #outdated = new Set<ByteString>();
   /** The sorted terms, built when a query first needs them. */
   #sorted: RankedTree | null = null;
@@ -19,7 +19,7 @@ export class TermTable {
     return this.#terms.size;
   }
 
-  get(text: ByteString): Term | undefined {
+  get(text: ByteString): PostingList | undefined {
     return this.#terms.get(text);
   }
 

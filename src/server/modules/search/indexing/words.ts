@@ -59,7 +59,7 @@ export function wordSpansOf(text: ByteString): WordSpan[] {
 }
 
 /** The words of a text in lower case, including stop words. */
-export function wordsOf(text: ByteString): ByteString[] {
+export function tokenize(text: ByteString): ByteString[] {
   // Most texts have nothing to drop, and can be lowercased at once.
   if (text.search(DROPPED) < 0) return lowerCase(text).match(PLAIN_WORD) ?? [];
   return wordSpansOf(text).map(({ word }) => word);

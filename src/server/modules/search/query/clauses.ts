@@ -2,40 +2,44 @@
 import type { ByteString } from '../../../resp/byte-string.js';
 import { parseDouble } from '../../../resp/double.js';
 import { formatFixed } from '../../../resp/number-format.js';
-import { integerIn } from '../arguments.js';
-import { badArguments, fail, SearchError, unsupported } from '../errors.js';
-import { isOnMap } from '../indexing/positions.js';
-import type { Field, FieldType, Schema } from '../indexing/schema.js';
+import { parseIntegerOption } from '../arguments.js';
+import { badArguments, SearchError, throwSearchError, throwUnsupported } from '../errors.js';
+import { isValidGeoPosition } from '../indexing/positions.js';
+import type { FieldType, IndexSchema, SchemaField } from '../indexing/schema.js';
 import { lowerCase, unescaped } from '../indexing/words.js';
 import type { Circle, Pattern, Query, QueryNode, Range, VectorTarget } from './syntax.js';
 import { type Token, Tokens } from './tokens.js';
-import { applyVectorOption, checkRadius, targetOf } from './vector-target.js';
+import { applyVectorOption, checkRadius, vectorTargetOf } from './vector-target.js';
 
 export const PATTERN_TOKENS = ['prefix', 'suffix', 'infix', 'wildcard'];
-export const NOTHING = (): QueryNode => ({ kind: 'nothing' });
+export const emptyQueryNode = (): QueryNode => ({ kind: 'nothing' });
 
-export const METERS = new Map(Object.entries({ m: 1, km: 1000, mi: 1609.34, ft: 0.3048 }));
+export const METERS_PER_UNIT = new Map(Object.entries({ m: 1, km: 1000, mi: 1609.34, ft: 0.3048 }));
 
 export function circleOf(longitude: number, latitude: number, radius: number, unit: ByteString): Circle {
-  const meters = METERS.get(unit.toLowerCase()) ?? fail('SEARCH_SYNTAX Invalid GeoFilter unit');
-  if (!isOnMap({ longitude, latitude })) fail('SEARCH_SYNTAX Invalid GeoFilter lat/lon');
-  if (radius <= 0) fail('SEARCH_SYNTAX Invalid GeoFilter radius');
+  const meters =
+    METERS_PER_UNIT.get(unit.toLowerCase()) ?? throwSearchError('SEARCH_SYNTAX Invalid GeoFilter unit');
+  if (!isValidGeoPosition({ longitude, latitude }))
+    throwSearchError('SEARCH_SYNTAX Invalid GeoFilter lat/lon');
+  if (radius <= 0) throwSearchError('SEARCH_SYNTAX Invalid GeoFilter radius');
   return { center: { longitude, latitude }, meters: radius * meters };
 }
 
-export function checkBounds({ name }: Field, min: number, max: number): void {
+export function checkBounds({ name }: SchemaField, min: number, max: number): void {
   if (min > max)
-    fail(
+    throwSearchError(
       `SEARCH_SYNTAX Invalid numeric range (min > max): @${name}:[${formatFixed(min, 6)} ${formatFixed(max, 6)}]`,
     );
 }
 
 export function missingParam(name: ByteString): never {
-  return fail(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${name}\``);
+  return throwSearchError(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${name}\``);
 }
 
 function badNumber(text: ByteString, param: Token): never {
-  return fail(`SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value (${text}) for parameter \`${param.text}\``);
+  return throwSearchError(
+    `SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value (${text}) for parameter \`${param.text}\``,
+  );
 }
 
 interface Bound {
@@ -44,19 +48,19 @@ interface Bound {
   readonly sign: number;
 }
 
-export class Clauses {
+export class ClauseParser {
   readonly tokens: Tokens;
   readonly targets: VectorTarget[] = [];
   /** An error that is delayed, because Redis checks parameters and values only after the whole query has parsed. */
   laterError: SearchError | null = null;
-  readonly #schema: Schema;
+  readonly #schema: IndexSchema;
   readonly #params: ReadonlyMap<ByteString, ByteString>;
   readonly #isSecond: boolean;
 
   constructor(
     query: ByteString,
     dialect: 1 | 2,
-    schema: Schema,
+    schema: IndexSchema,
     params: ReadonlyMap<ByteString, ByteString>,
   ) {
     this.tokens = new Tokens(query, dialect);
@@ -66,7 +70,7 @@ export class Clauses {
   }
 
   /** Looks up a field. If it is unknown or has another type, dialect 1 gets null and dialect 2 throws. */
-  field(token: Token, type?: FieldType): Field | null {
+  field(token: Token, type?: FieldType): SchemaField | null {
     const field = this.#schema.fields.get(unescaped(token.text));
     if (field !== undefined && (type ?? field.type) === field.type) return field;
     if (!this.#isSecond) return null;
@@ -101,7 +105,7 @@ export class Clauses {
     } while (tokens.accept('|'));
     if (this.#isSecond) tokens.expect('}');
     const field = this.field(fieldToken, 'TAG');
-    return field === null ? NOTHING() : { kind: 'tags', field, patterns };
+    return field === null ? emptyQueryNode() : { kind: 'tags', field, patterns };
   }
 
   #tag(): Pattern {
@@ -145,7 +149,7 @@ export class Clauses {
     const [low, high = low] = bounds as [Bound, Bound?];
     return this.#later(() => {
       const [min, max] = [this.#number(low, 'Bad lower range:'), this.#number(high, 'Bad upper range:')];
-      if (field === null) return NOTHING();
+      if (field === null) return emptyQueryNode();
       checkBounds(field, min, max);
       const isOpen = (bound: Bound): boolean =>
         bound.isExcluded || (bound.token.kind === 'param' && this.textOf(bound.token).startsWith('('));
@@ -203,7 +207,7 @@ export class Clauses {
     return this.#later(() => {
       const [longitude = 0, latitude = 0, radius = 0] = bounds.map((bound) => this.#number(bound));
       const circle = circleOf(longitude, latitude, radius, this.textOf(unit));
-      return field === null ? NOTHING() : { kind: 'circle', field, circle };
+      return field === null ? emptyQueryNode() : { kind: 'circle', field, circle };
     });
   }
 
@@ -211,7 +215,7 @@ export class Clauses {
     const { tokens } = this;
     const isRange = tokens.isKeyword('VECTOR_RANGE');
     const predicate = tokens.take();
-    if (/^(within|contains|intersects|disjoint)$/i.test(predicate.text)) unsupported('GEOSHAPE');
+    if (/^(within|contains|intersects|disjoint)$/i.test(predicate.text)) throwUnsupported('GEOSHAPE');
     const bound = { token: tokens.expect('number', 'param'), isExcluded: false, sign: 1 };
     const blob = tokens.expect('param');
     tokens.expect(']');
@@ -247,19 +251,19 @@ export class Clauses {
     let nearest: Query['nearest'] = null;
     this.#later(() => {
       const text = this.textOf(countToken);
-      const count = /^\+?\d+$/.test(text) ? integerIn(text) : null;
+      const count = /^\+?\d+$/.test(text) ? parseIntegerOption(text) : null;
       if (count === null) badNumber(text, countToken);
       const target = this.#target(field, blob);
       for (const [name, value] of options) applyVectorOption(target, name, value, false);
       target.distanceName ??= `__${field.name}_score`;
       nearest = { target, count };
-      return NOTHING();
+      return emptyQueryNode();
     });
     return nearest;
   }
 
-  #target(field: Field, blobToken: Token): VectorTarget {
-    const target = targetOf(field, this.textOf(blobToken));
+  #target(field: SchemaField, blobToken: Token): VectorTarget {
+    const target = vectorTargetOf(field, this.textOf(blobToken));
     this.targets.push(target);
     return target;
   }
@@ -288,30 +292,30 @@ export class Clauses {
 
   #later(build: () => QueryNode): QueryNode {
     try {
-      return this.laterError === null ? build() : NOTHING();
+      return this.laterError === null ? build() : emptyQueryNode();
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       this.laterError ??= error;
-      return NOTHING();
+      return emptyQueryNode();
     }
   }
 }
 
 function applyAttribute(node: QueryNode, name: string, value: ByteString): void {
-  const invalid = (): never => fail(`SEARCH_SYNTAX Invalid value (${value}) for \`${name}\``);
+  const invalid = (): never => throwSearchError(`SEARCH_SYNTAX Invalid value (${value}) for \`${name}\``);
   if (name === 'weight') {
     node.weight = parseDouble(value) ?? -1;
     if (node.weight < 0) invalid();
   } else if (name === 'slop') {
-    node.slop = integerIn(value) ?? -2;
+    node.slop = parseIntegerOption(value) ?? -2;
     if (node.slop < -1) invalid();
   } else if (name === 'inorder') {
     node.inOrder = /^(true|1)$/i.test(value) || (/^(false|0)$/i.test(value) ? false : invalid());
   } else if (name === 'phonetic') {
-    unsupported('PHONETIC');
+    throwUnsupported('PHONETIC');
   } else if (node.kind === 'vector-range') {
     applyVectorOption(node.target, name, value, true);
   } else {
-    fail(`SEARCH_OPTION_INVALID Invalid attribute ${name}`);
+    throwSearchError(`SEARCH_OPTION_INVALID Invalid attribute ${name}`);
   }
 }

@@ -4,15 +4,23 @@ import { cellsCovering, distanceBetween } from '../../../structures/geo-search.j
 import { scoresOf, scoreToPosition } from '../../../structures/geohash.js';
 import { globMatches } from '../../../structures/glob.js';
 import type { SearchConfig } from '../directives.js';
-import { fail } from '../errors.js';
+import { throwSearchError } from '../errors.js';
 import type { Document, Occurrences } from '../indexing/document.js';
-import type { Field } from '../indexing/schema.js';
+import type { SchemaField } from '../indexing/schema.js';
 import type { NumberEntry, SearchIndex } from '../indexing/search-index.js';
-import { hasOneMatch } from '../indexing/source.js';
-import type { Term, TermTable } from '../indexing/term-table.js';
+import { isSingleValuePath } from '../indexing/source.js';
+import type { PostingList, TermTable } from '../indexing/term-table.js';
 import { distancesOf, type Vector } from '../indexing/vectors.js';
 import { isWithinEdits, lowerCase, stemOf } from '../indexing/words.js';
-import { among, EMPTY, intersection, type Matcher, NO_MATCH, union, weighted } from './matchers.js';
+import {
+  documentSetMatcher,
+  EMPTY_MATCHER,
+  intersectionMatcher,
+  type Matcher,
+  NO_MATCH,
+  unionMatcher,
+  weightedMatcher,
+} from './matchers.js';
 import type { Circle, Pattern, QueryNode, Range, VectorTarget } from './syntax.js';
 
 // The BM25 constants. Redis keeps them as 32-bit floats, which shows in the digits of a score.
@@ -38,7 +46,7 @@ export interface MatchOptions {
 }
 
 /** The TEXT fields that words have to be in; null for any. */
-type Scope = readonly Field[] | null;
+type Scope = readonly SchemaField[] | null;
 
 /** For each document, the smallest distance of its vectors in the field; undefined if it has none. */
 export function distancesTo(
@@ -61,7 +69,7 @@ export function distancesTo(
   return smallest;
 }
 
-export class Compiler {
+export class QueryCompiler {
   /** Whether a pattern matched more terms than search-max-prefix-expansions. */
   isTruncated = false;
   /** The distances that vector ranges have found. */
@@ -80,7 +88,7 @@ export class Compiler {
 
   compile(node: QueryNode, scope: Scope): Matcher {
     const matcher = this.#unweighted(node, scope);
-    return node.weight === undefined ? matcher : weighted(matcher, node.weight);
+    return node.weight === undefined ? matcher : weightedMatcher(matcher, node.weight);
   }
 
   #unweighted(node: QueryNode, scope: Scope): Matcher {
@@ -88,24 +96,26 @@ export class Compiler {
     const all = (nodes: readonly QueryNode[]): Matcher[] => nodes.map((child) => this.compile(child, scope));
     switch (node.kind) {
       case 'nothing':
-        return EMPTY;
+        return EMPTY_MATCHER;
       case 'all':
-        return among(documents, (document) => this.#bm25(1, 1, document));
+        return documentSetMatcher(documents, (document) => this.#bm25(1, 1, document));
       case 'and': {
         const { slop = this.#options.slop, inOrder = this.#options.inOrder } = node;
         const outside = this.#needsOrder;
         this.#needsOrder ||= slop >= 0 || inOrder;
         const children = all(node.children);
         this.#needsOrder = outside;
-        return intersection(children, slop, inOrder);
+        return intersectionMatcher(children, slop, inOrder);
       }
       case 'phrase':
-        return intersection(all(node.children), 0, true);
+        return intersectionMatcher(all(node.children), 0, true);
       case 'or':
-        return union(all(node.children), true);
+        return unionMatcher(all(node.children), true);
       case 'not': {
         const child = this.compile(node.child, scope);
-        return among(documents, (document) => (child.score(document) === NO_MATCH ? 0 : NO_MATCH));
+        return documentSetMatcher(documents, (document) =>
+          child.score(document) === NO_MATCH ? 0 : NO_MATCH,
+        );
       }
       case 'optional': {
         const child = this.compile(node.child, scope);
@@ -113,7 +123,10 @@ export class Compiler {
           child.positions &&
           ((document, isScoredOnly) =>
             child.score(document) === NO_MATCH ? [] : child.positions!(document, isScoredOnly));
-        return { ...among(documents, (document) => Math.max(0, child.score(document))), positions };
+        return {
+          ...documentSetMatcher(documents, (document) => Math.max(0, child.score(document))),
+          positions,
+        };
       }
       case 'in-fields': {
         const { fields, child, slop, inOrder } = node;
@@ -125,7 +138,7 @@ export class Compiler {
         return this.compile(inner, scope === null ? fields : fields.filter((field) => scope.includes(field)));
       }
       case 'tags':
-        return union(
+        return unionMatcher(
           node.patterns.map((pattern) => this.#tags(node.field, pattern)),
           true,
         );
@@ -135,7 +148,7 @@ export class Compiler {
         return this.#circle(node.field, node.circle);
       case 'missing': {
         const lacking = this.#index.lacking(node.field);
-        return among(lacking, (document) => (lacking.has(document) ? 0 : NO_MATCH));
+        return documentSetMatcher(lacking, (document) => (lacking.has(document) ? 0 : NO_MATCH));
       }
       case 'vector-range':
         return this.#vectorRange(node.target, node.radius);
@@ -150,19 +163,19 @@ export class Compiler {
     return (idf * frequency * K1_PLUS_1) / (frequency + K1 * (1 - B + relativeLength));
   }
 
-  #idf({ indexings }: Term): number {
+  #idf({ indexings }: PostingList): number {
     const total = Math.max(this.#index.documents.size, indexings);
     return Math.log(1 + (total - indexings + 0.5) / (indexings + 0.5));
   }
 
   #term(kind: 'words' | 'stems', text: ByteString, scope: Scope): Matcher {
     const term = this.#index[kind].get(text);
-    if (term === undefined || scope?.length === 0) return EMPTY;
+    if (term === undefined || scope?.length === 0) return EMPTY_MATCHER;
     const idf = this.#idf(term);
     const isInScope = ({ fields }: Occurrences): boolean =>
       scope === null || scope.some(({ name }) => fields.includes(name));
     return {
-      ...among(term.documents, (document) => {
+      ...documentSetMatcher(term.documents, (document) => {
         const found = document[kind].get(text);
         return found !== undefined && isInScope(found)
           ? this.#bm25(idf, found.frequency, document)
@@ -175,8 +188,8 @@ export class Compiler {
   #checkOrder(scope: Scope): void {
     const { isJson, fields } = this.#index.schema;
     for (const { type, path, name } of isJson ? (scope ?? fields.values()) : [])
-      if (type === 'TEXT' && !hasOneMatch(path))
-        fail(
+      if (type === 'TEXT' && !isSingleValuePath(path))
+        throwSearchError(
           `SEARCH_ORDER_OPTION_BAD slop/inorder are not supported for field \`${name}\` since it has undefined ordering`,
         );
   }
@@ -185,12 +198,14 @@ export class Compiler {
     if (kind === 'fuzzy') return;
     if (!hasAtMost(MAX_PATTERN, text)) {
       const name = kind === 'wildcard' ? 'Wildcard' : kind.toUpperCase();
-      fail(`SEARCH_LIMIT_OVER ${name} query string is too long. Maximum allowed length is ${MAX_PATTERN}`);
+      throwSearchError(
+        `SEARCH_LIMIT_OVER ${name} query string is too long. Maximum allowed length is ${MAX_PATTERN}`,
+      );
     }
     if (kind === 'prefix' || scope === null) return;
-    const hasTrie = ({ type, flags }: Field): boolean => type === 'TEXT' && flags.has('WITHSUFFIXTRIE');
+    const hasTrie = ({ type, flags }: SchemaField): boolean => type === 'TEXT' && flags.has('WITHSUFFIXTRIE');
     if (!scope.every(hasTrie) && [...this.#index.schema.fields.values()].some(hasTrie))
-      fail('SEARCH_GENERIC Contains query on fields without WITHSUFFIXTRIE support');
+      throwSearchError('SEARCH_GENERIC Contains query on fields without WITHSUFFIXTRIE support');
   }
 
   #words(pattern: Pattern, scope: Scope): Matcher {
@@ -198,12 +213,12 @@ export class Compiler {
     const text = lowerCase(pattern.text);
     if (pattern.kind !== 'word') {
       this.#checkPattern(pattern, scope);
-      if (BEYOND_BASIC_PLANE.test(text) && pattern.kind !== 'wildcard') return EMPTY;
+      if (BEYOND_BASIC_PLANE.test(text) && pattern.kind !== 'wildcard') return EMPTY_MATCHER;
       const words = this.#expand(this.#index.words, { ...pattern, text });
       // Redis keeps a stem as a word with a plus sign in front, which a pattern can match.
       const stems =
         pattern.kind === 'prefix' ? [] : this.#expand(this.#index.stems, { ...pattern, text }, '+');
-      return union(
+      return unionMatcher(
         [
           ...stems.filter(isListed).map((stem) => this.#term('stems', stem, scope)),
           ...words.filter(isListed).map((word) => this.#term('words', word, scope)),
@@ -216,11 +231,11 @@ export class Compiler {
     if (pattern.isVerbatim || this.#options.isVerbatim) return word;
     const stem = stemOf(text);
     const stemmed = scope?.filter(({ flags }) => !flags.has('NOSTEM')) ?? null;
-    const bare = stem === text ? EMPTY : this.#term('words', stem, stemmed);
-    return union([word, this.#term('stems', stem, stemmed), bare], true);
+    const bare = stem === text ? EMPTY_MATCHER : this.#term('words', stem, stemmed);
+    return unionMatcher([word, this.#term('stems', stem, stemmed), bare], true);
   }
 
-  #tags(field: Field, pattern: Pattern): Matcher {
+  #tags(field: SchemaField, pattern: Pattern): Matcher {
     const table = this.#index.tagsOf(field);
     const text = field.flags.has('CASESENSITIVE') ? pattern.text : lowerCase(pattern.text);
     // Without INDEXEMPTY, Redis refuses an empty parameter, but not an empty pair of quotes.
@@ -229,13 +244,13 @@ export class Compiler {
     const tags = pattern.kind === 'word' ? [text] : this.#expand(table, { ...pattern, text });
     const matchers = tags.map((tag) => {
       const term = table.get(tag);
-      if (term === undefined) return EMPTY;
+      if (term === undefined) return EMPTY_MATCHER;
       const idf = this.#options.scoresTags ? this.#idf(term) : 0;
-      return among(term.documents, (document) =>
+      return documentSetMatcher(term.documents, (document) =>
         term.documents.has(document) ? this.#bm25(idf, 1, document) : NO_MATCH,
       );
     });
-    return union(matchers, false);
+    return unionMatcher(matchers, false);
   }
 
   #expand(table: TermTable, pattern: Pattern, mark = ''): ByteString[] {
@@ -255,7 +270,7 @@ export class Compiler {
     return terms;
   }
 
-  #numbers(field: Field, ranges: readonly Range[], fits: (value: number) => boolean): Matcher {
+  #numbers(field: SchemaField, ranges: readonly Range[], fits: (value: number) => boolean): Matcher {
     const tree = this.#index.numbersOf(field);
     const spans = ranges.map(({ min, max, excludesMin, excludesMax }) => ({
       start: tree.rankOfFirst(({ score }) => (excludesMin ? score > min : score >= min)),
@@ -275,7 +290,7 @@ export class Compiler {
     };
   }
 
-  #circle(field: Field, { center, meters }: Circle): Matcher {
+  #circle(field: SchemaField, { center, meters }: Circle): Matcher {
     const cells = cellsCovering({ center, radius: meters, unitMeters: 1, box: null });
     const ranges = cells.map((cell) => ({ ...scoresOf(cell), excludesMin: false, excludesMax: true }));
     return this.#numbers(
@@ -320,7 +335,7 @@ function isListed(word: ByteString): boolean {
 }
 
 function refuseEmpty(): never {
-  return fail(
+  return throwSearchError(
     'SEARCH_SYNTAX Use `INDEXEMPTY` in field creation in order to index and query for empty strings',
   );
 }

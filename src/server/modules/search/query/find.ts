@@ -2,28 +2,28 @@
 import type { CommandContext } from '../../../commands/context.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Document } from '../indexing/document.js';
-import { firstSorted } from '../values.js';
-import { Compiler, distancesTo } from './compile.js';
-import { EMPTY, intersection, NO_MATCH } from './matchers.js';
-import type { Selection } from './request.js';
+import { topSorted } from '../values.js';
+import { distancesTo, QueryCompiler } from './compile.js';
+import { EMPTY_MATCHER, intersectionMatcher, NO_MATCH } from './matchers.js';
+import type { QuerySpec } from './request.js';
 
 const TRUNCATED = 'Max prefix expansions limit was reached';
 
-export interface Match {
+export interface DocumentMatch {
   readonly document: Document;
   readonly score: number;
   /** The distance to the vector of the KNN clause. */
   distance: number | undefined;
 }
 
-export interface Found {
+export interface QueryResult {
   /** The matching documents, in no particular order. */
-  readonly matches: Match[];
+  readonly matches: DocumentMatch[];
   readonly warnings: readonly string[];
   /** The vector distances of a match, under the names that the query gave them. */
-  distancesOf(match: Match): [ByteString, number][];
+  distancesOf(match: DocumentMatch): [ByteString, number][];
   /** The positions of the words that contributed to the match's score. */
-  positionsOf(match: Match): readonly number[];
+  positionsOf(match: DocumentMatch): readonly number[];
 }
 
 /** A zero vector has no cosine distance, and comes last. */
@@ -31,7 +31,7 @@ export function compareDistances(one: number | undefined, other: number | undefi
   return one! - other! || Number(Number.isNaN(one)) - Number(Number.isNaN(other));
 }
 
-export function find({ node, nowMs }: CommandContext, request: Selection): Found {
+export function findDocuments({ node, nowMs }: CommandContext, request: QuerySpec): QueryResult {
   const { index, query, inKeys, inFields } = request;
   const { nearest } = query;
   const database = node.keyspace.database(0);
@@ -45,16 +45,16 @@ export function find({ node, nowMs }: CommandContext, request: Selection): Found
   index.uses++;
   index.cleanUp(nowMs);
 
-  const compiler = new Compiler(index, request, request.config);
+  const compiler = new QueryCompiler(index, request, request.config);
   const scope = inFields?.length ? inFields.flatMap((name) => index.schema.fields.get(name) ?? []) : null;
   const parts =
     query.root === null
-      ? [EMPTY]
+      ? [EMPTY_MATCHER]
       : [query.root, ...request.filters].map((part) => compiler.compile(part, scope));
-  const matcher = parts.length === 1 ? parts[0]! : intersection(parts);
+  const matcher = parts.length === 1 ? parts[0]! : intersectionMatcher(parts);
   const isScored = nearest === null || query.root?.kind !== 'all' || parts.length > 1;
   const hasExpired = database.firstExpired(nowMs) !== null;
-  let matches: Match[] = [];
+  let matches: DocumentMatch[] = [];
   const candidates =
     inKeys === null ? matcher.candidates() : [...inKeys].flatMap((key) => index.documentOf(key) ?? []);
   for (const document of candidates) {
@@ -68,7 +68,7 @@ export function find({ node, nowMs }: CommandContext, request: Selection): Found
       matches.map(({ document }) => document),
     );
     for (let at = 0; at < matches.length; at++) matches[at]!.distance = distances[at];
-    matches = firstSorted(
+    matches = topSorted(
       matches.filter(({ distance }) => distance !== undefined),
       nearest.count,
       (one, other) => compareDistances(one.distance, other.distance) || one.document.id - other.document.id,

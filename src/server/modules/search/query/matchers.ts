@@ -20,13 +20,13 @@ export interface Matcher {
   readonly positions?: ((document: Document, isScoredOnly?: boolean) => readonly number[]) | undefined;
 }
 
-export const EMPTY: Matcher = { size: 0, candidates: () => [], score: () => NO_MATCH };
+export const EMPTY_MATCHER: Matcher = { size: 0, candidates: () => [], score: () => NO_MATCH };
 
-export function among(documents: ReadonlySet<Document>, score: Matcher['score']): Matcher {
+export function documentSetMatcher(documents: ReadonlySet<Document>, score: Matcher['score']): Matcher {
   return { size: documents.size, candidates: () => documents, score };
 }
 
-export function weighted(matcher: Matcher, weight: number): Matcher {
+export function weightedMatcher(matcher: Matcher, weight: number): Matcher {
   return {
     ...matcher,
     score(document) {
@@ -48,9 +48,9 @@ function positionsOf(children: readonly Matcher[], addsScores: boolean): Matcher
 }
 
 /** @param addsScores whether the children's scores are summed; otherwise the first match gives the score. */
-export function union(all: readonly Matcher[], addsScores: boolean): Matcher {
+export function unionMatcher(all: readonly Matcher[], addsScores: boolean): Matcher {
   const children = all.filter(({ size }) => size > 0);
-  if (children.length <= 1) return children[0] ?? EMPTY;
+  if (children.length <= 1) return children[0] ?? EMPTY_MATCHER;
   const size = children.reduce((sum, child) => sum + child.size, 0);
   const combine = (sum: number, score: number): number =>
     sum === NO_MATCH ? score : addsScores && score !== NO_MATCH ? sum + score : sum;
@@ -81,7 +81,7 @@ export function union(all: readonly Matcher[], addsScores: boolean): Matcher {
 }
 
 /** @param slop how many other words may lie between those of the children; negative for any number. */
-export function intersection(children: readonly Matcher[], slop = -1, inOrder = false): Matcher {
+export function intersectionMatcher(children: readonly Matcher[], slop = -1, inOrder = false): Matcher {
   const smallest = children.reduce((best, child) => (child.size < best.size ? child : best));
   const worded = slop < 0 && !inOrder ? [] : children.filter(({ positions }) => positions !== undefined);
   const maxGaps = slop < 0 ? Number.POSITIVE_INFINITY : slop;

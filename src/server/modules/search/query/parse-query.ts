@@ -3,13 +3,13 @@
  * https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/query_syntax/
  */
 import type { ByteString } from '../../../resp/byte-string.js';
-import { fail, MAX_DEPTH, overLimit } from '../errors.js';
-import type { Field, Schema } from '../indexing/schema.js';
-import { lowerCase, unescaped, wordsOf } from '../indexing/words.js';
-import { Clauses, PATTERN_TOKENS } from './clauses.js';
+import { MAX_QUERY_DEPTH, overLimit, throwSearchError } from '../errors.js';
+import type { IndexSchema, SchemaField } from '../indexing/schema.js';
+import { lowerCase, tokenize, unescaped } from '../indexing/words.js';
+import { ClauseParser, PATTERN_TOKENS } from './clauses.js';
 import type { Query, QueryNode } from './syntax.js';
 import type { Token, Tokens } from './tokens.js';
-import { checkNearest } from './vector-target.js';
+import { checkKnnClause } from './vector-target.js';
 
 type Part = QueryNode | null;
 
@@ -25,18 +25,19 @@ const JOINS_OPERAND = ['%', 'number', 'param', ...PATTERN_TOKENS];
 export function parseQuery(
   text: ByteString,
   dialect: 1 | 2,
-  schema: Schema,
+  schema: IndexSchema,
   params: ReadonlyMap<ByteString, ByteString>,
 ): Query {
-  const clauses = new Clauses(text, dialect, schema, params);
+  const clauses = new ClauseParser(text, dialect, schema, params);
   const { root, nearest } = new Parser(clauses, dialect === 2, schema).query();
   if (clauses.laterError !== null) throw clauses.laterError;
-  if (nearest !== null) checkNearest(nearest.target, nearest.count, root?.kind !== 'all');
+  if (nearest !== null) checkKnnClause(nearest.target, nearest.count, root?.kind !== 'all');
   const names = new Set<ByteString>();
   for (const { distanceName: name } of clauses.targets) {
     if (name === null) continue;
-    if (schema.fields.has(name)) fail(`SEARCH_INDEX_EXISTS Property \`${name}\` already exists in schema`);
-    if (names.has(name)) fail(`SEARCH_FIELD_DUP Property \`${name}\` specified more than once`);
+    if (schema.fields.has(name))
+      throwSearchError(`SEARCH_INDEX_EXISTS Property \`${name}\` already exists in schema`);
+    if (names.has(name)) throwSearchError(`SEARCH_FIELD_DUP Property \`${name}\` specified more than once`);
     names.add(name);
   }
   return { root, nearest, targets: clauses.targets };
@@ -47,22 +48,22 @@ function joined(kind: 'and' | 'or', parts: readonly Part[]): Part {
   return children.length > 1 ? { kind, children } : (children[0] ?? null);
 }
 
-function inFields(fields: readonly Field[] | null, child: Part): Part {
+function inFields(fields: readonly SchemaField[] | null, child: Part): Part {
   return fields === null || child === null ? child : { kind: 'in-fields', fields, child };
 }
 
 class Parser {
-  readonly #clauses: Clauses;
+  readonly #clauses: ClauseParser;
   readonly #tokens: Tokens;
   readonly #isSecond: boolean;
-  readonly #schema: Schema;
+  readonly #schema: IndexSchema;
   #depth = 0;
   /** How many clauses have named a field so far. A part of the query that leaves this unchanged is plain text. */
   #fieldClauses = 0;
   /** The number of top-level words, clauses and groups so far. The filter before a KNN clause must be a single one. */
   #outerUnits = 0;
 
-  constructor(clauses: Clauses, isSecond: boolean, schema: Schema) {
+  constructor(clauses: ClauseParser, isSecond: boolean, schema: IndexSchema) {
     this.#clauses = clauses;
     this.#tokens = clauses.tokens;
     this.#isSecond = isSecond;
@@ -144,7 +145,7 @@ class Parser {
    */
   #firstDialectItem(): Part {
     const parts: Part[] = [];
-    let scope: readonly Field[] | null = null;
+    let scope: readonly SchemaField[] | null = null;
     do {
       while (this.#isAtTextFields) {
         const named = this.#textFields(this.#fieldNames(this.#tokens.take()));
@@ -179,7 +180,7 @@ class Parser {
   #unit(isText: boolean): Part {
     const tokens = this.#tokens;
     if (this.#depth === 0) this.#outerUnits++;
-    if (++this.#depth > MAX_DEPTH) overLimit('The depth of the query', MAX_DEPTH);
+    if (++this.#depth > MAX_QUERY_DEPTH) overLimit('The depth of the query', MAX_QUERY_DEPTH);
     const part = this.#bareUnit(isText);
     const mayBeFilter = this.#isSecond && this.#outerUnits === 1;
     while (tokens.is('=>') && (tokens.peek(1).kind === '{' || !mayBeFilter)) {
@@ -247,7 +248,7 @@ class Parser {
       // A dollar sign at the start stays a part of the first word.
       const text = opening.text.replace(/^\$/, '\\$');
       words =
-        text === '' ? [''] : wordsOf(text.replace(LINE_BREAK, (found) => (found.length > 1 ? found : ' ')));
+        text === '' ? [''] : tokenize(text.replace(LINE_BREAK, (found) => (found.length > 1 ? found : ' ')));
     } else {
       do {
         const isStopWord = !this.#isSecond && this.#isStopWord(tokens.peek());
@@ -304,7 +305,7 @@ class Parser {
     return names;
   }
 
-  #textFields(names: readonly Token[]): Field[] {
+  #textFields(names: readonly Token[]): SchemaField[] {
     return names.flatMap((name) => this.#clauses.field(name, 'TEXT') ?? []);
   }
 }

@@ -1,7 +1,7 @@
 /** A parsed query. Its parameters are filled in, and its fields are looked up. */
 import type { ByteString } from '../../../resp/byte-string.js';
-import type { Position } from '../../../structures/geohash.js';
-import type { Field } from '../indexing/schema.js';
+import type { GeoPosition } from '../../../structures/geohash.js';
+import type { SchemaField } from '../indexing/schema.js';
 import type { Vector } from '../indexing/vectors.js';
 
 /** A word or pattern that selects terms or tags. */
@@ -18,12 +18,12 @@ export interface Range {
 }
 
 export interface Circle {
-  readonly center: Position;
+  readonly center: GeoPosition;
   readonly meters: number;
 }
 
 export interface VectorTarget {
-  readonly field: Field;
+  readonly field: SchemaField;
   readonly vector: Vector;
   /** The name of the result field that holds the distance. */
   distanceName: ByteString | null;
@@ -36,11 +36,11 @@ export type QueryNode = (
   | { readonly kind: 'all' | 'nothing' }
   | { readonly kind: 'and' | 'or' | 'phrase'; readonly children: readonly QueryNode[] }
   | { readonly kind: 'not' | 'optional'; readonly child: QueryNode }
-  | { readonly kind: 'in-fields'; readonly fields: readonly Field[]; readonly child: QueryNode }
-  | { readonly kind: 'tags'; readonly field: Field; readonly patterns: readonly Pattern[] }
-  | { readonly kind: 'range'; readonly field: Field; readonly range: Range }
-  | { readonly kind: 'circle'; readonly field: Field; readonly circle: Circle }
-  | { readonly kind: 'missing'; readonly field: Field }
+  | { readonly kind: 'in-fields'; readonly fields: readonly SchemaField[]; readonly child: QueryNode }
+  | { readonly kind: 'tags'; readonly field: SchemaField; readonly patterns: readonly Pattern[] }
+  | { readonly kind: 'range'; readonly field: SchemaField; readonly range: Range }
+  | { readonly kind: 'circle'; readonly field: SchemaField; readonly circle: Circle }
+  | { readonly kind: 'missing'; readonly field: SchemaField }
   | { readonly kind: 'vector-range'; readonly target: VectorTarget; readonly radius: number }
 ) & { weight?: number; slop?: number; inOrder?: boolean };
 

@@ -1,6 +1,6 @@
 /** Splits a query into tokens. Punctuation without a meaning separates them like white space. */
 import type { ByteString } from '../../../resp/byte-string.js';
-import { fail, MAX_QUERY_BYTES, overLimit } from '../errors.js';
+import { MAX_QUERY_BYTES, overLimit, throwSearchError } from '../errors.js';
 
 export interface Token {
   /** `word`, `number`, `field`, `param`, `quoted`, `comparison`, a kind of pattern, `end`, or the punctuation itself. */
@@ -134,6 +134,6 @@ export class Tokens {
   }
 
   fail(problem = 'Syntax error', { offset, text } = this.peek()): never {
-    return fail(`SEARCH_SYNTAX ${problem} at offset ${offset} near ${text}`);
+    return throwSearchError(`SEARCH_SYNTAX ${problem} at offset ${offset} near ${text}`);
   }
 }

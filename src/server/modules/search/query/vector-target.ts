@@ -1,8 +1,8 @@
 /** Checks the vector, the radius and the options of a vector query. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import { parseDouble } from '../../../resp/double.js';
-import { fail, unsupported } from '../errors.js';
-import type { Field } from '../indexing/schema.js';
+import { throwSearchError, throwUnsupported } from '../errors.js';
+import type { SchemaField } from '../indexing/schema.js';
 import { blobBytes, vectorOf } from '../indexing/vectors.js';
 import type { VectorTarget } from './syntax.js';
 
@@ -12,20 +12,22 @@ const FILTER_OPTIONS = ['hybrid_policy', 'batch_size'];
 const NOT_FILTERED = 'SEARCH_HYBRID_ATTR_NON_HYBRID hybrid query attributes were sent for a non-hybrid query';
 
 function badOption(problem: string): never {
-  return fail(`${problem} (Error parsing vector similarity parameters)`);
+  return throwSearchError(`${problem} (Error parsing vector similarity parameters)`);
 }
 
-export function targetOf(field: Field, blob: ByteString): VectorTarget {
+export function vectorTargetOf(field: SchemaField, blob: ByteString): VectorTarget {
   const expected = blobBytes(field.vector!);
   if (blob.length !== expected)
-    fail(
+    throwSearchError(
       `${VECTOR_ERROR} query vector blob size (${blob.length}) does not match index's expected size (${expected}).`,
     );
   return { field, vector: vectorOf(field.vector!, blob), distanceName: null, tuning: new Map() };
 }
 
 export function checkRadius(radius: number): number {
-  return radius < 0 ? fail(`${VECTOR_ERROR} negative radius (${radius}) given in a range query`) : radius;
+  return radius < 0
+    ? throwSearchError(`${VECTOR_ERROR} negative radius (${radius}) given in a range query`)
+    : radius;
 }
 
 /**
@@ -40,13 +42,13 @@ export function applyVectorOption(
 ): void {
   if (name === 'yield_distance_as') {
     if (target.distanceName !== null && !isRange)
-      fail(
+      throwSearchError(
         `SEARCH_FIELD_DUP Distance field was specified twice for vector query: ${target.distanceName} and ${value}`,
       );
     target.distanceName = value;
     return;
   }
-  if (name === 'shard_k_ratio') unsupported('SHARD_K_RATIO');
+  if (name === 'shard_k_ratio') throwUnsupported('SHARD_K_RATIO');
   const isGraph = target.field.vector?.algorithm === 'HNSW';
   if (isGraph && !isRange && name === 'epsilon')
     badOption('SEARCH_RANGE_ATTR_NON_RANGE range query attributes were sent for a non-range query');
@@ -62,9 +64,9 @@ export function applyVectorOption(
 }
 
 /** Checks a KNN clause after all its options are applied. */
-export function checkNearest({ tuning }: VectorTarget, count: number, isFiltered: boolean): void {
+export function checkKnnClause({ tuning }: VectorTarget, count: number, isFiltered: boolean): void {
   if (count > MAX_NEIGHBOURS)
-    fail(`${VECTOR_ERROR} query KNN K parameter is too large, must not exceed ${MAX_NEIGHBOURS}`);
+    throwSearchError(`${VECTOR_ERROR} query KNN K parameter is too large, must not exceed ${MAX_NEIGHBOURS}`);
   if (!isFiltered && FILTER_OPTIONS.some((name) => tuning.has(name))) badOption(NOT_FILTERED);
   if (tuning.get('hybrid_policy') !== 'adhoc_bf') return;
   if (tuning.has('batch_size'))

@@ -1,0 +1,114 @@
+/** Reads the process tree: which process started this one (looking through npx), and which ones a command started. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+
+interface ProcessEntry {
+  readonly pid: number;
+  readonly parent: number;
+  readonly command: string;
+}
+
+const NPX = /^npm exec\b|[\\/]npx-cli\.js\b/;
+const SHELL = /^\S*sh -c |\bcmd(\.exe)?"? .*\/c /i;
+const WINDOWS_PROCESSES =
+  "Get-CimInstance Win32_Process | ForEach-Object { '{0} {1} {2}' -f $_.ProcessId, $_.ParentProcessId, $_.CommandLine }";
+
+/** The parent's pid. Under npx, which outlives its caller, also the pids of npx and of that caller. */
+export function parentPids(): number[] {
+  const pids = [process.ppid];
+  if (process.env['npm_command'] !== 'exec') return pids;
+  const entryOf = process.platform === 'linux' ? linuxEntry : processTable();
+  const parent = entryOf(process.ppid);
+  const npx = parent !== undefined && SHELL.test(parent.command) ? entryOf(parent.parent) : parent;
+  if (npx === undefined || !NPX.test(npx.command)) return pids;
+  pids.push(npx.pid, npx.parent);
+  // On Windows npx is a batch file, with a shell of its own.
+  const caller = entryOf(npx.parent);
+  if (process.platform === 'win32' && caller !== undefined && SHELL.test(caller.command))
+    pids.push(caller.parent);
+  return pids;
+}
+
+/** A zombie (a process that has exited but has not been waited for) does not count on Linux. */
+export function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+  return !/^State:\s+Z/m.test(readProcFile(pid, 'status'));
+}
+
+/** Signals a process and its descendants. A process group would be simpler, but Node.js creates one only without the terminal. */
+export function signalTree(root: number, signal: NodeJS.Signals): void {
+  if (process.platform === 'win32') outputOf('taskkill', ['/pid', String(root), '/t', '/f']);
+  const table = parentTable();
+  const tree = new Set([root]);
+  for (const member of tree) {
+    for (const [pid = 0, parent] of table) if (parent === member) tree.add(pid);
+    try {
+      process.kill(member, signal);
+    } catch {
+      // It has exited already.
+    }
+  }
+}
+
+/** Each process's pid and the pid of its parent. */
+function parentTable(): number[][] {
+  if (process.platform === 'win32') return [];
+  if (process.platform === 'linux')
+    return readdirSync('/proc')
+      .map(Number)
+      .filter(Boolean)
+      .map((pid) => [pid, parentOf(pid)]);
+  return outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid='])
+    .split('\n')
+    .map((line) => line.trim().split(/ +/).map(Number));
+}
+
+/** NaN if there is no such process. */
+function parentOf(pid: number): number {
+  return Number(/^PPid:\s+(\d+)/m.exec(readProcFile(pid, 'status'))?.[1]);
+}
+
+function linuxEntry(pid: number): ProcessEntry | undefined {
+  const parent = parentOf(pid);
+  if (Number.isNaN(parent)) return undefined;
+  return { pid, parent, command: readProcFile(pid, 'cmdline').replaceAll('\0', ' ') };
+}
+
+/** '' if there is no such file, as on any system but Linux. */
+export function readProcFile(pid: number, name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+function processTable(): (pid: number) => ProcessEntry | undefined {
+  const text =
+    process.platform === 'win32'
+      ? outputOf('powershell.exe', ['-NoProfile', '-NonInteractive', '-Command', WINDOWS_PROCESSES])
+      : outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid=', '-o', 'args=']);
+  return (pid) => {
+    const [, parent, command = ''] = new RegExp(`^ *${pid} +(\\d+) +(.*)`, 'm').exec(text) ?? [];
+    return parent === undefined ? undefined : { pid, parent: Number(parent), command };
+  };
+}
+
+/** Empty if the program is missing or fails; then only the parent is watched. */
+function outputOf(program: string, args: readonly string[]): string {
+  try {
+    return execFileSync(program, args, {
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore'],
+      timeout: 10_000,
+      maxBuffer: 2 ** 26,
+      windowsHide: true,
+    });
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,47 @@
+/** A backup of the data that a real server had when it was killed, for `restart({ data: 'kept' })`. */
+import { sleepInRealTime } from './real-time.js';
+import type { CommandConnection } from './server-commands.js';
+import { DATA_FILE, type ServerDisk } from './server-disk.js';
+
+const BACKUP_FILE = 'at-its-end.rdb';
+const SAVE_TIMEOUT_MS = 2000;
+/** The delay between attempts to SAVE, which fails while a child process saves for a replica. */
+const RETRY_MS = 10;
+
+/**
+ * Saves the server's data to the backup file, and leaves its own RDB file as it was. Call it when clients no
+ * longer reach the server.
+ */
+export async function saveKillBackup(disk: ServerDisk, control: CommandConnection): Promise<void> {
+  const saved = disk.find(DATA_FILE);
+  disk.erase(BACKUP_FILE);
+  const isDone = await Promise.race([save(control), sleepInRealTime(SAVE_TIMEOUT_MS).then(() => false)]);
+  const data = isDone ? disk.find(DATA_FILE) : null;
+  if (data !== null) disk.save(BACKUP_FILE, data);
+  if (saved !== null) disk.save(DATA_FILE, saved);
+  else if (data !== null) disk.erase(DATA_FILE);
+}
+
+/**
+ * Makes the next start load the backup.
+ * @returns a function that puts the former RDB file back.
+ */
+export function restoreKillBackup(disk: ServerDisk): () => void {
+  const [data, former] = [disk.find(BACKUP_FILE), disk.find(DATA_FILE)];
+  if (data !== null) disk.save(DATA_FILE, data);
+  return () => {
+    disk.erase(DATA_FILE);
+    if (former !== null) disk.save(DATA_FILE, former);
+  };
+}
+
+async function save(control: CommandConnection): Promise<boolean> {
+  for (;;) {
+    const reply = await control
+      .run('SAVE')
+      .catch(() => control.run('SAVE'))
+      .catch(() => null);
+    if (!(reply instanceof Error)) return reply === 'OK';
+    await sleepInRealTime(RETRY_MS);
+  }
+}

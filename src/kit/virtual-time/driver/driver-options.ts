@@ -1,0 +1,62 @@
+/**
+ * The options of virtual time in their resolved form, with defaults applied and durations in milliseconds.
+ */
+import type { OutsidePeers, VirtualTimeOptions } from '../../../api/types/time.js';
+import { type Duration, toMilliseconds } from '../../../base/duration.js';
+import { DEFAULT_MAX_HOLD_MS } from '../../waiting/advance-limit.js';
+
+export interface DriverOptions {
+  /** Real time for which real work stops the clock. After it, time flows at real speed. */
+  readonly maxHoldMs: number;
+  readonly outsidePeers: OutsidePeers;
+  /** The user has set `outsidePeers`, so advance() follows it too. */
+  readonly hasChosenPeers: boolean;
+  readonly roundTripMs: number;
+  /**
+   * Whether a whole file is in virtual time. Child processes and workers then do not stop the clock, and at
+   * real speed it also moves within a turn of the event loop.
+   */
+  readonly isWholeFile: boolean;
+  /**
+   * Whether explore() is running. Only the clock driver's loop then delivers bytes, because replay strings
+   * depend on that order.
+   */
+  readonly isExploration: boolean;
+  /**
+   * Whether `strict: 'latest'` applies. It never does in an exploration, whose stored replay strings need the
+   * earlier timing.
+   */
+  readonly isLatest: boolean;
+}
+
+export const DEFAULT_DRIVER_OPTIONS: DriverOptions = {
+  maxHoldMs: DEFAULT_MAX_HOLD_MS,
+  outsidePeers: 'real-time',
+  hasChosenPeers: false,
+  roundTripMs: 0,
+  isWholeFile: false,
+  isExploration: false,
+  isLatest: false,
+};
+
+export function mergeDriverOptions(
+  base: DriverOptions,
+  { maxHold, outsidePeers, roundTrip }: VirtualTimeOptions,
+): DriverOptions {
+  return {
+    ...base,
+    ...(maxHold !== undefined && { maxHoldMs: toMilliseconds(maxHold, 'maxHold') }),
+    ...(base.isWholeFile && !base.hasChosenPeers && { outsidePeers: 'databases' }),
+    ...(outsidePeers !== undefined && { outsidePeers, hasChosenPeers: true }),
+    ...(roundTrip !== undefined && { roundTripMs: roundTripMsOf(roundTrip) }),
+  };
+}
+
+/** Parses `roundTrip`, keeping fractions of a millisecond, unlike other durations. */
+function roundTripMsOf(roundTrip: Duration): number {
+  const wholeMs = toMilliseconds(roundTrip, 'roundTrip');
+  const exactMs = Number.parseFloat(String(roundTrip));
+  return Math.round(exactMs) === wholeMs && /^[\d.]+\s*(m[si].*)?$/.test(String(roundTrip))
+    ? exactMs
+    : wholeMs;
+}

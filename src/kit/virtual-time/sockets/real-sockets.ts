@@ -1,0 +1,391 @@
+/**
+ * The sockets of the operating system that code inside virtual time uses: to its own servers, and to external
+ * peers.
+ */
+import type { Socket } from 'node:net';
+import type { OutsidePeers } from '../../../api/types/time.js';
+import { captureCallSites } from '../../../runtime/call-sites.js';
+import { hasHttpRequest } from '../../../runtime/internals/http.js';
+import { bytesOfWrite, isMocked, socketIoStateOf } from '../../../runtime/internals/sockets.js';
+import { LIBRARIES } from '../../../runtime/libraries.js';
+import { realMonotonicMs } from '../../../runtime/natives.js';
+import { patchTlsUpgrades } from '../../../runtime/net/socket-tap.js';
+import type { Patches } from '../../../runtime/patches.js';
+import { startsWithRedisCommand } from '../../guard/clients.js';
+import { type DatabaseApplication, DatabaseConnections } from '../../waiting/databases/databases.js';
+import type { PendingWork, RealWork } from '../../waiting/real-work.js';
+import {
+  describeOpenEnd,
+  externalContactOf,
+  externalPeerCause,
+  hasUnreadData,
+  IN_FLIGHT_CAUSE,
+  type SocketEnd,
+} from '../../waiting/socket-end.js';
+import { REMOTE_CLIENT_CAUSE, type SlowCause, type SlowCauseKind } from '../speed/causes.js';
+import { DormantSockets } from './dormant-sockets.js';
+import { ExternalServiceHints } from './external-service-hints.js';
+import { IgnoredSocketHints } from './ignored-socket-hints.js';
+import { RemoteClients } from './remote-clients.js';
+import { UnixSockets } from './unix-sockets.js';
+
+interface SocketUser extends DatabaseApplication {
+  readonly work: Pick<RealWork, 'forgetPipeOf'>;
+}
+
+interface Tracked {
+  /** Whether a server in virtual time has accepted the socket. */
+  isAccepted: boolean;
+  /** The socket's bytesRead at its last write; null if it has not written. */
+  readAtLastWrite: number | null;
+  /** Identifies the connection, and is the same for both of its ends; null until it is connected. */
+  key: string | Socket | null;
+  /** Whether the socket's peer never replies. */
+  isOneWay: boolean;
+  /** Whether the other end of the connection was seen in virtual time too. */
+  isPaired: boolean;
+  /** Whether a file-level hook has used the socket, and not only tests. */
+  isOfFile: boolean;
+  /** The bytes in both directions, as of the socket's latest contact with an external peer. */
+  contactBytes: number;
+}
+
+interface Peer extends SlowCause {
+  /**
+   * Whether the external program owes no reply, and the test is not known to depend on that program's clock.
+   */
+  readonly isIdle?: boolean;
+  /**
+   * Whether the connection was last used by a hook or fixture before the test, and its last request was
+   * answered.
+   */
+  readonly isDormant?: boolean;
+}
+
+export interface SocketWork {
+  /** Bytes that are on their way, and replies that are awaited. */
+  readonly work: PendingWork<SlowCauseKind>[];
+  /** The external peers that can send at any time, and so make the clock run at real speed. */
+  readonly peers: Peer[];
+}
+
+const UNREAD: PendingWork<SlowCauseKind> = { ...IN_FLIGHT_CAUSE, isSelfContained: true };
+/** The number of stack frames that reach from onWrite() through our patches and node:stream to the writer. */
+const FRAMES = 16;
+const CONNECTING: PendingWork = { kind: 'work', what: 'a connection attempt', isSelfContained: false };
+
+/**
+ * Watches the TLS upgrades and the writes of all real sockets.
+ * @param active the live set of the applications that are on a virtual clock.
+ */
+export function watchRealSockets(
+  patches: Patches,
+  active: Iterable<{ readonly sockets: RealSockets }>,
+): void {
+  patchTlsUpgrades(patches);
+  patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
+    for (const { sockets } of active) sockets.onWriteAnywhere(self as Socket, args);
+    return real.apply(self, args);
+  });
+}
+
+export class RealSockets {
+  /** The current value of the option `outsidePeers`, which decides how external sockets affect the clock. */
+  rule: OutsidePeers = 'real-time';
+  /**
+   * Called before each write of a client to a server that runs in virtual time. Also called before any
+   * client's first write, when its server is not known yet.
+   */
+  onRequest: (() => void) | undefined;
+  /** Whether a server in virtual time has written since this was last set to false. */
+  hasResponded = false;
+  readonly contacts = new ExternalServiceHints();
+  readonly overtaken = new IgnoredSocketHints(
+    (socket) => this.#sockets.has(socket) && socketIoStateOf(socket)?.hasRef === true,
+    (socket) => this.#databases.isBystander(socket),
+  );
+  readonly #sockets = new Map<Socket, Tracked>();
+  /** Whether the first write that was seen on a socket was a Redis command. */
+  readonly #speaksRedis = new WeakMap<Socket, boolean>();
+  readonly #databases: DatabaseConnections;
+  readonly #application: SocketUser;
+  readonly #unixSockets = new UnixSockets();
+  readonly remoteClients = new RemoteClients();
+  #testNumber: number | null = null;
+  /**
+   * The sockets that hooks and fixtures have left open but unused, which do not prevent clock jumps. Null
+   * except for a fixture with `strict: 'latest'`.
+   */
+  #dormant: DormantSockets | null = null;
+
+  constructor(application: SocketUser) {
+    this.#application = application;
+    this.#databases = new DatabaseConnections(application);
+  }
+
+  /**
+   * Stops tracking the external sockets that only earlier tests have used. A socket is tracked again when it
+   * is next used.
+   * @param testNumber null while no test is running.
+   */
+  enterTest(testNumber: number | null): void {
+    if (testNumber === this.#testNumber) return;
+    this.#testNumber = testNumber;
+    this.#dormant?.beginTest();
+    for (const [socket, { isOfFile, isAccepted, isPaired }] of this.#sockets)
+      if (!isOfFile && !isAccepted && !isPaired) this.#sockets.delete(socket);
+  }
+
+  /**
+   * Lets the clock jump despite the external peers that have answered all requests so far. Call it before
+   * each hook, fixture or test.
+   */
+  beginStep(): void {
+    this.#dormant ??= new DormantSockets();
+    for (const ends of this.#connections([])) {
+      const isBusy = ({ socket, tracked }: TrackedEnd): boolean =>
+        tracked.isAccepted || hasHttpRequest(socket) || this.#databases.whyActive(socket) != null;
+      if (!ends.some(isBusy)) this.#dormant.addIfAnswered(ends.map(({ socket }) => socket));
+      if (ends.some(({ tracked }) => tracked.isAccepted)) continue;
+      for (const { socket, state } of ends) {
+        const isDormant = this.#dormant.has(socket);
+        // A Unix socket is also tracked as an open pipe, which would still keep the clock from jumping.
+        if (isDormant) this.#application.work.forgetPipeOf(socket);
+        if (isDormant || socket.remotePort !== undefined) this.overtaken.add(socket, state.name);
+      }
+    }
+  }
+
+  /**
+   * Tracks a client socket. Call it before the socket connects.
+   * @param path a string for a Unix socket.
+   */
+  onConnect(socket: Socket, path: unknown): void {
+    this.add(socket, false);
+    if (typeof path === 'string') this.#unixSockets.onConnect(socket, path);
+    // Parse database traffic with 'real-time' too, because advance() then needs to know whether a database is
+    // idle.
+    if (this.rule === 'databases' || this.rule === 'real-time') this.#databases.follow(socket);
+  }
+
+  add(socket: Socket, isAccepted: boolean): Tracked {
+    const tracked = this.#sockets.get(socket) ?? {
+      isAccepted,
+      readAtLastWrite: null,
+      key: null,
+      isOneWay: false,
+      isPaired: false,
+      isOfFile: false,
+      contactBytes: 0,
+    };
+    if (isAccepted) tracked.key ??= this.#unixSockets.takeClientOf(socket) ?? portsOf(socket);
+    // A server's listener may have used the socket before it is reported as accepted.
+    tracked.isAccepted ||= isAccepted;
+    tracked.isOfFile ||= this.#testNumber === null;
+    this.#sockets.set(socket, tracked);
+    this.#dormant?.wake(socket);
+    return tracked;
+  }
+
+  onWrite(socket: Socket): void {
+    const state = socketIoStateOf(socket);
+    if (state === null) return;
+    const tracked = this.add(socket, false);
+    // Recognise the socket on which tsx reports to its parent process, and which gets no replies. It connects
+    // before this package loads, so only the stack of a write can identify it.
+    if (!state.hasRef && state.bytesRead === 0)
+      tracked.isOneWay ||= captureCallSites(this.onWrite, FRAMES).some((site) =>
+        LIBRARIES.tsx.reporter.test(String(site)),
+      );
+    tracked.readAtLastWrite = state.bytesRead;
+    if (tracked.isAccepted) this.hasResponded = true;
+    else if (tracked.isPaired || state.bytesWritten === 0) this.onRequest?.();
+  }
+
+  /** Whether the servers in virtual time have responded to all that they have read. */
+  get isBetweenRequests(): boolean {
+    if (!this.hasResponded) return false;
+    // Group the sockets by connection. With TLS there are two, and only the TLS socket is seen to write the
+    // response, so one answered socket is enough.
+    const areAnswered = new Map<unknown, boolean>();
+    for (const [socket, { isAccepted, key, readAtLastWrite }] of this.#sockets) {
+      const state = isAccepted ? socketIoStateOf(socket) : null;
+      if (state?.hasRef === true && areAnswered.get(key) !== true)
+        areAnswered.set(key, state.bytesRead === (readAtLastWrite ?? 0));
+    }
+    return [...areAnswered.values()].every(Boolean);
+  }
+
+  /**
+   * Called for every write, also outside virtual time. A database driver sends a queued request from the
+   * handler of a reply, which runs in the context in which the socket was opened.
+   */
+  onWriteAnywhere(socket: Socket, write: readonly unknown[]): void {
+    this.#dormant?.onWrite(socket, write);
+    if (!this.#speaksRedis.has(socket))
+      this.#speaksRedis.set(socket, bytesOfWrite(write).some(startsWithRedisCommand));
+    if (this.rule === 'replies-only' && this.#sockets.get(socket)?.readAtLastWrite != null)
+      this.onWrite(socket);
+  }
+
+  /** Forgets the evidence for the notes on a failed test. */
+  beginTest(): void {
+    for (const part of [this.#databases, this.remoteClients, this.contacts, this.overtaken]) part.beginTest();
+  }
+
+  /**
+   * What to tell the user when a test has failed, if it has dealt with a program whose clock is real.
+   * @param hasStartTime whether the date stays apart from the real one even if the clock never jumps.
+   */
+  noteOnFailure(hasStartTime: boolean): string | null {
+    const lines = [
+      ...this.notesOnClocks().map((note) =>
+        hasStartTime ? `${note} Also omit the option startTime.` : note,
+      ),
+      this.contacts.noteOnFailure() ?? [],
+    ].flat();
+    return lines.length === 0 ? null : lines.join('\n');
+  }
+
+  /** One note for each kind of program that the present test has used, and whose clock differs from its own. */
+  notesOnClocks(): string[] {
+    return [this.#databases, this.remoteClients].flatMap((part) => part.noteOnFailure() ?? []);
+  }
+
+  inspect(): SocketWork {
+    const result: SocketWork = { work: [], peers: [] };
+    const { clockInUse } = this.#databases;
+    if (this.rule === 'databases' && clockInUse !== null)
+      result.peers.push({ kind: 'database', what: clockInUse });
+    const abandoned = this.#databases.abandonedStatement();
+    if (this.rule === 'databases' && abandoned !== null)
+      result.peers.push({ kind: 'database', what: abandoned });
+    if (this.remoteClients.areConnected) result.peers.push({ ...REMOTE_CLIENT_CAUSE, isIdle: true });
+    if (this.#sockets.size === 0) return result;
+    for (const ends of this.#connections(result.work)) {
+      const [one] = ends as [TrackedEnd];
+      const accepted = ends.find(({ tracked }) => tracked.isAccepted);
+      const client = ends.find(({ tracked }) => !tracked.isAccepted);
+      // Check whether both ends of the connection are on this clock. An unref()ed server end does not
+      // qualify: it may belong to a node of another deployment, which has its own clock.
+      if (
+        accepted !== undefined &&
+        client !== undefined &&
+        (accepted.state.hasRef || accepted.tracked.isPaired)
+      ) {
+        for (const { socket, tracked } of ends) {
+          if (!tracked.isPaired) this.#application.work.forgetPipeOf(socket);
+          tracked.isPaired = true;
+        }
+        if (hasUnreadData(accepted.state, client.state) || hasUnreadData(client.state, accepted.state))
+          result.work.push(UNREAD);
+      } else if (one.tracked.isPaired) {
+        // The other end has closed.
+        if (one.state.awaitsEnd) result.work.push(UNREAD);
+      } else if (this.rule !== 'databases' || !this.#addDatabase(result, ends)) {
+        this.#addOutsidePeer(result, client ?? one, ends);
+      }
+    }
+    return result;
+  }
+
+  /**
+   * Adds the connection to `peers` if it leads to a database that may send something. The clock then runs at
+   * real speed. It does not stop for a pending reply, so that query timeouts and waits for locks end as they
+   * do in real time.
+   * @param ends a socket, and the TLS socket around it.
+   * @returns false if the peer is not a database.
+   */
+  #addDatabase({ peers }: SocketWork, ends: readonly TrackedEnd[]): boolean {
+    for (const { socket } of ends) {
+      const why = this.#databases.whyActive(socket);
+      if (why === undefined) continue;
+      if (why !== null) peers.push({ kind: 'database', what: why });
+      else if (ends.some((end) => end.socket.writableEnded))
+        peers.push({ kind: 'database', what: `a closing connection to ${nameOf(socket)}` });
+      return true;
+    }
+    return false;
+  }
+
+  #addOutsidePeer(
+    { work, peers }: SocketWork,
+    { socket, tracked, state }: TrackedEnd,
+    ends: readonly TrackedEnd[],
+  ): void {
+    const [isPipe, hasOwnClock] = [socket.remotePort === undefined, this.rule !== 'replies-only'];
+    const asks = !tracked.isAccepted && !tracked.isOneWay;
+    const isOwed = asks && (state.isOwed || (hasOwnClock && ends.some((end) => hasHttpRequest(end.socket))));
+    const cause = externalPeerCause({ ...state, isOwed }, this.rule);
+    if (cause !== null) {
+      // A pipe leads to a process or a worker, so its warning gives the advice for those.
+      const kind = isPipe ? 'worker' : cause.kind;
+      if (cause.kind === 'reply')
+        work.push({ kind, what: `a reply from ${cause.what}`, isSelfContained: false, hasOwnClock });
+      else
+        peers.push({
+          kind,
+          what: `an open connection to ${cause.what}`,
+          isIdle: !isOwed && !ends.some((end) => this.#needsRealTime(end.socket)),
+          isDormant: ends.every((end) => this.#dormant?.has(end.socket)),
+        });
+    }
+    if (
+      isPipe ||
+      tracked.contactBytes === state.read + state.written ||
+      ends.some((end) => end.tracked.isAccepted)
+    )
+      return;
+    tracked.contactBytes = state.read + state.written;
+    this.contacts.add(tracked, externalContactOf(state, this.rule, realMonotonicMs()));
+  }
+
+  /** Whether the peer is a Redis server, or a database that is active or whose clock is in use. */
+  #needsRealTime(socket: Socket): boolean {
+    const why = this.#databases.whyActive(socket);
+    if (why === undefined) return this.#speaksRedis.get(socket) === true;
+    return why !== null || this.#databases.clockInUse !== null;
+  }
+
+  /**
+   * Groups the tracked sockets by connection.
+   * @param work gets the sockets that are still connecting and have something to send.
+   */
+  #connections(work: PendingWork<SlowCauseKind>[]): Iterable<TrackedEnd[]> {
+    const byKey = new Map<unknown, TrackedEnd[]>();
+    const served: unknown[] = [];
+    for (const [socket, tracked] of this.#sockets) {
+      // A mock that lets a request through opens a second socket for it.
+      const state = isMocked(socket) ? null : socketIoStateOf(socket);
+      if (state === null && tracked.isAccepted) served.push(tracked.key);
+      if (state === null) this.#sockets.delete(socket);
+      else if (socket.connecting && tracked.readAtLastWrite !== null) work.push(CONNECTING);
+      if (state === null || socket.connecting) continue;
+      tracked.key ??= portsOf(socket);
+      const key = tracked.key ?? socket;
+      // No reply can come on the stdin of a child, which is not readable.
+      const isOwed = tracked.readAtLastWrite === state.bytesRead && socket.readable;
+      const end = describeOpenEnd(socket, state, { key: '', name: nameOf(socket), peer: 'unknown', isOwed });
+      byKey.set(key, [...(byKey.get(key) ?? []), { socket, tracked, state: end }]);
+    }
+    // Mark each client of a server in this thread as paired, even if the server's end has already closed. It
+    // would otherwise look like a connection to an external program.
+    for (const key of served)
+      for (const { tracked } of byKey.get(key) ?? []) tracked.isPaired ||= !tracked.isAccepted;
+    return byKey.values();
+  }
+}
+
+interface TrackedEnd {
+  readonly socket: Socket;
+  readonly tracked: Tracked;
+  readonly state: SocketEnd;
+}
+
+function portsOf({ localPort, remotePort }: Socket): string | null {
+  return remotePort === undefined ? null : [localPort, remotePort].sort().join();
+}
+
+function nameOf({ remoteAddress, remotePort }: Socket): string {
+  return remotePort === undefined ? 'a pipe' : `${remoteAddress}:${remotePort}`;
+}

@@ -1,0 +1,44 @@
+/**
+ * Limits how long advance() waits for other programs. A sleep may be a wait for such a program, but advance()
+ * asks for time to pass. So other programs and idle sockets get some real time, and the rest is skipped.
+ */
+import { realMonotonicMs } from '../../runtime/natives.js';
+import type { Kit } from '../testkit/kit.js';
+import { RealTimeClients } from './real-time-clients.js';
+
+/** The default of the option `maxHold`. */
+export const DEFAULT_MAX_HOLD_MS = 2000;
+
+export class AdvanceWaitLimit {
+  /** The real time at which each pending advance() call, child process or pipe was first seen. */
+  readonly #seenMs = new WeakMap<object, number>();
+  /** Watches the clients that run in real time, from the start of the latest advance(). */
+  #clients: RealTimeClients | null = null;
+
+  /**
+   * Whether the user's advance() or advanceTo() has been pending for `maxHoldMs`. Call it regularly, because
+   * the time counts from the first call that sees the advance.
+   */
+  isOverdue(kits: readonly Kit[], maxHoldMs: number): boolean {
+    return kits.some(({ calls }) =>
+      calls.some((call) => {
+        if (call.name !== 'advance()' && call.name !== 'advanceTo()') return false;
+        if (!this.#seenMs.has(call)) this.#clients = new RealTimeClients(kits);
+        return this.hasLasted(call, maxHoldMs);
+      }),
+    );
+  }
+
+  /** Whether a client outside virtual time has sent commands since the latest advance() began. */
+  leavesClientBehind(isOnClock: (port: number) => boolean): boolean {
+    return this.#clients?.haveSent(isOnClock) === true;
+  }
+
+  /** Whether the given real time has passed since this method was first called for `subject`. */
+  hasLasted(subject: object, durationMs: number): boolean {
+    const nowMs = realMonotonicMs();
+    const seenMs = this.#seenMs.get(subject) ?? nowMs;
+    this.#seenMs.set(subject, seenMs);
+    return nowMs - seenMs >= durationMs;
+  }
+}

@@ -1,0 +1,213 @@
+/** One run of a command as a process tree with common nodes and a common clock. */
+
+import type { ChildProcess } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { toMilliseconds } from '../../base/duration.js';
+import { exitCodeOf } from '../../cli/exec.js';
+import type { ExitWatcher } from '../../cli/exit-watcher.js';
+import { warmUp } from '../../cli/start.js';
+import { REDIS_PORT } from '../../kit/addresses/urls.js';
+import type { ExpectedTopology } from '../../kit/guard/expected-topology.js';
+import type { Kit } from '../../kit/testkit/kit.js';
+import { DEFAULT_MAX_HOLD_MS } from '../../kit/waiting/advance-limit.js';
+import { beforeAcceptListeners } from '../../runtime/natives.js';
+import { warmUpForSuite } from '../../server/io/warm-up.js';
+import { Journal } from '../member/journal.js';
+import { SkippedTimeFile } from '../member/offset-file.js';
+import { reportSpawnedProgram } from '../member/programs.js';
+import { machineClockMs } from '../member/protocol.js';
+import type { ComposeSetup } from '../stand-ins/compose/compose.js';
+import { StandIns } from '../stand-ins/launcher/stand-ins.js';
+import type { RunArguments } from './arguments.js';
+import { ChildProcessWatcher } from './children.js';
+import { COMMAND_TOKEN, startCommand, startWatchdog } from './command.js';
+import { RunClockDriver } from './driver.js';
+import { LauncherNodes } from './launcher-nodes.js';
+import { ConnectedThreads } from './members.js';
+import { LauncherNodeClock } from './node-time.js';
+import type { RunOptions } from './options.js';
+import { SocketTable } from './socket-table.js';
+import type { RunSummary } from './summary.js';
+
+/** The longest usable path of the temporary folder. A Unix socket's path has at most 103 bytes on macOS. */
+const LONGEST_TEMPORARY_FOLDER = 60;
+/** The interval at which the journal is checked for notices to print. */
+const NOTICE_MS = 250;
+/** Real time for which processes may go on handling a signal that has ended the command. */
+const CLEANUP_MS = 3000;
+
+export class LauncherRun {
+  readonly nodes: LauncherNodes;
+  readonly standIns: StandIns;
+  /** Whether a built-in node or a stand-in has accepted a connection while the command ran. */
+  hasHadClient = false;
+  readonly #options: RunOptions;
+  readonly #folder: string;
+  readonly #journal: Journal;
+  readonly #summary: RunSummary;
+  readonly #members = new ConnectedThreads();
+  readonly #expectations = new Map<string, ExpectedTopology>();
+  readonly #failedPorts = new Set<number>();
+  readonly #cleanups: (() => void)[] = [];
+
+  constructor(options: RunOptions, summary: RunSummary) {
+    const isTooLong = process.platform !== 'win32' && Buffer.byteLength(tmpdir()) > LONGEST_TEMPORARY_FOLDER;
+    this.#folder = mkdtempSync(join(isTooLong ? '/tmp' : tmpdir(), 'redis-test-cluster-run-'));
+    this.#journal = new Journal(this.#folder);
+    this.#options = options;
+    this.#summary = summary;
+    this.#journal.onEntry((entry) => summary.onEntry(entry));
+    this.#members.listeners.push(summary);
+    this.nodes = new LauncherNodes(this.#journal, options);
+    this.standIns = new StandIns(this.#folder, this.nodes, (text) => summary.notice(text));
+    this.#journal.onEntry((entry) => {
+      if (entry.kind === 'refused') this.#failedPorts.add(entry.port);
+      if (entry.kind === 'expected') this.#expectations.set(JSON.stringify(entry), entry.expectation);
+    });
+  }
+
+  /** The run's temporary folder, which all its processes share. close() removes it. */
+  get folder(): string {
+    return this.#folder;
+  }
+
+  /** @param maySkip false if the user has asked for real time. */
+  async start(maySkip: boolean): Promise<void> {
+    await this.nodes.start(maySkip, (cleanup) => this.#cleanups.push(cleanup));
+    if (this.nodes.services.hasStandIns) await this.standIns.start();
+    await this.#members.listen(this.#folder);
+  }
+
+  /**
+   * Runs the user's command. Call it once, after start().
+   * @param capture receives the child process, whose output is then piped instead of inherited.
+   * @returns the command's exit code, and the real time for which it ran.
+   */
+  async run(
+    command: RunArguments['command'],
+    exitWatcher: ExitWatcher,
+    capture?: (child: ChildProcess) => void,
+  ): Promise<{ code: number; realMs: number }> {
+    const { nodes } = this;
+    const journal = this.#journal;
+    const children = new ChildProcessWatcher(journal, this.#folder);
+    const driver = nodes.services.skips ? this.#createDriver(children) : null;
+    const onClient = (): void => {
+      this.hasHadClient = true;
+    };
+    beforeAcceptListeners.add(onClient);
+    this.#cleanups.push(() => beforeAcceptListeners.delete(onClient));
+    const startMs = machineClockMs();
+    const { child, program } = await this.standIns.withPrograms(() =>
+      startCommand(command, nodes, this.#folder, capture ? ['ignore', 'pipe', 'pipe'] : 'inherit'),
+    );
+    capture?.(child);
+    const pid = child.pid as number;
+    const exited = exitCodeOf(child, exitWatcher);
+    let isInterrupted = false;
+    exitWatcher.onEnding(() => {
+      isInterrupted = true;
+    });
+    const caFolders = Object.entries(nodes.services.variables).flatMap(([name, file]) =>
+      name.startsWith('REDIS_CA_FILE') && file !== undefined ? dirname(file) : [],
+    );
+    this.#cleanups.push(startWatchdog(pid, [this.#folder, ...caFolders]));
+    children.addCommand({ token: COMMAND_TOKEN, pid, name: program.name, waitsFor: program.waitsFor });
+    reportSpawnedProgram(journal, program);
+    // Warm up the nodes' code while the user's command starts, because tests expect even the first reply at
+    // once.
+    for (const handle of nodes.handles) warmUp(handle, warmUpForSuite);
+    const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
+    try {
+      // The race only propagates an error of the clock driver, which otherwise runs until the command exits.
+      const code = await (driver === null ? exited : Promise.race([exited, driver.run().then(() => exited)]));
+      const realMs = machineClockMs() - startMs;
+      driver?.stop();
+      // Check the command's exit signal too: after a signal to the whole process group, its exit can be
+      // reported before the launcher gets that signal.
+      isInterrupted ||= /^SIG(INT|TERM|HUP)$/.test(child.signalCode ?? '');
+      // After a signal, descendants get time to clean up. A shell exits at once, but the test runner below it
+      // still needs the nodes, and must not get a second signal.
+      if (isInterrupted) await this.#members.whenGone(CLEANUP_MS);
+      return { code, realMs };
+    } catch (error) {
+      child.kill();
+      throw error;
+    } finally {
+      driver?.stop();
+      clearInterval(timer);
+      journal.catchUp();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#members.close();
+    for (const { kit } of this.nodes.handles) kit.calls.cancelAll('the command has ended');
+    for (const cleanup of this.#cleanups.splice(0)) cleanup();
+    try {
+      // The nodes are stopped directly, because the public stop() would wait for commands such as an endless
+      // script.
+      await Promise.all([
+        this.standIns.close(),
+        ...this.nodes.handles.map(({ kit }) => kit.lifecycle.stop()),
+      ]);
+    } finally {
+      this.#journal.close();
+      removeFolder(this.#folder);
+    }
+  }
+
+  /**
+   * Prints advice on how to start the nodes that clients have missed during run(). Returns false if there is
+   * none.
+   */
+  async advise(given: RunArguments, hasFailed: boolean, composition?: ComposeSetup): Promise<boolean> {
+    if (!hasFailed && (composition !== undefined || this.#failedPorts.size === 0)) return false;
+    const { own } = this.nodes.redirector.book;
+    // Give no advice for a port at which the suite has run its own server. Connections to such a port fail
+    // because a test has stopped that server.
+    const ports = [...this.#failedPorts].filter(
+      (port) => port !== REDIS_PORT && !own.stateOf(`localhost:${port}`),
+    );
+    const attempts = [...this.#expectations.values()].flatMap((one) => this.nodes.attemptsOf(one, ports));
+    const { adviceFor, passwordAdviceFor, skippedServiceAdviceFor } = await import('./advice.js');
+    const advice =
+      composition !== undefined
+        ? skippedServiceAdviceFor(attempts, composition)
+        : ((await adviceFor(attempts, ports, given, hasFailed)) ??
+          (hasFailed ? passwordAdviceFor(this.nodes.lackingPassword) : null));
+    if (advice !== null) this.#summary.notice(advice);
+    return advice !== null;
+  }
+
+  #createDriver(children: ChildProcessWatcher): RunClockDriver {
+    const { outsidePeers, maxHold = DEFAULT_MAX_HOLD_MS } = this.#options;
+    const nodes = new LauncherNodeClock(
+      this.nodes.handles.map(({ kit }) => kit) as [Kit, ...Kit[]],
+      this.standIns,
+    );
+    this.#cleanups.push(() => nodes.release());
+    const connections = new SocketTable(outsidePeers, this.#journal);
+    this.#cleanups.push(() => connections.close());
+    return new RunClockDriver({
+      members: this.#members,
+      connections,
+      children,
+      nodes,
+      journal: this.#journal,
+      file: new SkippedTimeFile(this.#folder, 'launcher'),
+      summary: this.#summary,
+      maxHoldMs: toMilliseconds(maxHold, 'maxHold'),
+    });
+  }
+}
+
+function removeFolder(folder: string): void {
+  try {
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  } catch {
+    // On Windows, a process that is still ending keeps its files. That must not change the exit code.
+  }
+}

@@ -1,0 +1,236 @@
+/** Keeps a thread on the common clock, and tells the launcher whether it is idle. */
+import type { Socket } from 'node:net';
+import { DatabaseConnections } from '../../kit/waiting/databases/databases.js';
+import { SocketEnds } from '../../kit/waiting/socket-ends.js';
+import { ClockOffset } from '../../runtime/clocks/offset.js';
+import { shiftClocks, shiftRealm } from '../../runtime/clocks/shifted-clocks.js';
+import { timeoutExtenders } from '../../runtime/clocks/timeout-extenders.js';
+import { isStdio, localPortOf } from '../../runtime/internals/callbacks.js';
+import { TimerLists } from '../../runtime/internals/timer-lists.js';
+import { realSetImmediate } from '../../runtime/natives.js';
+import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
+import { Patches } from '../../runtime/patches.js';
+import { patchUntrackedWork, patchWasmCompilation } from '../../runtime/untracked-work.js';
+import { ThreadActivity } from './activity.js';
+import { type AtomicsWaitHost, patchAtomicsNotify, patchAtomicsWait } from './atomics.js';
+import type { ChildTracker } from './child-tracker.js';
+import { TestTimeoutExtender } from './held-timeouts.js';
+import type { Journal } from './journal.js';
+import type { LauncherConnection } from './launcher-connection.js';
+import { SkippedTimeFile } from './offset-file.js';
+import { machineClockMs, type SharedRunSettings, type ThreadStatus } from './protocol.js';
+
+/**
+ * A timer that is due within this time after a clock jump gets to run before the thread answers the launcher.
+ */
+const DUE_MS = 2;
+
+export interface ThreadClockOptions {
+  readonly id: string;
+  readonly folder: string;
+  readonly connection: LauncherConnection;
+  readonly journal: Journal;
+  readonly children: ChildTracker;
+  readonly services: SharedRunSettings;
+}
+
+export class ThreadClock implements AtomicsWaitHost {
+  readonly sockets: SocketEnds;
+  readonly #parts: ThreadClockOptions;
+  readonly #file: SkippedTimeFile;
+  readonly #offset: ClockOffset;
+  readonly #timers: TimerLists;
+  readonly #timeouts: TestTimeoutExtender;
+  readonly #activity: ThreadActivity;
+  readonly #databases: DatabaseConnections | null;
+  /** Whether a clock jump has moved the timers' due times, and libuv's timer has yet to be rescheduled. */
+  #needsRearming = false;
+  #isAsked = false;
+  #answers = 0;
+  #hasPrinted = false;
+  #wasHeld = false;
+
+  constructor(patches: Patches, parts: ThreadClockOptions) {
+    this.#parts = parts;
+    this.#file = new SkippedTimeFile(parts.folder, 'member');
+    this.#offset = new ClockOffset(this.#file.read());
+    this.#timers = new TimerLists(patches, machineClockMs);
+    shiftClocks(patches, this.#offset);
+    const activity = new ThreadActivity(patches, () => this.#catchUp());
+    activity.connection = parts.connection;
+    this.#timeouts = new TestTimeoutExtender(this.#timers, this.#offset);
+    activity.onTimer = (timer, hook) => this.#timeouts.onTimer(timer, hook);
+    timeoutExtenders.push(this.#timeouts);
+    this.#activity = activity;
+    const { now } = Date;
+    const clock = {
+      get dateMs() {
+        return now();
+      },
+    };
+    const hasDatabases = parts.services.outsidePeers === 'databases';
+    this.#databases = hasDatabases ? new DatabaseConnections({ activity: 0, clock, isActive: true }) : null;
+    this.sockets = new SocketEnds(parts.id, this.#databases);
+    for (const method of ['connect', 'connect6'] as const)
+      patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
+        const result = real.apply(self, args);
+        const key = `${localPortOf(self as object)}>${args[2]}`;
+        activity.unnoticed(() => parts.connection.send({ kind: 'connecting', key }));
+        return result;
+      });
+    patchTlsUpgrades(patches);
+    patchUntrackedWork(patches, () => activity);
+    patchAtomicsNotify(patches, () => activity.note(), Atomics);
+    if (parts.connection.worksWhileBlocked) patchAtomicsWait(patches, this);
+    patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
+      this.#hasPrinted ||= isStdio(self as Socket);
+      return real.apply(self, args);
+    });
+  }
+
+  get doubt(): TimerLists['doubt'] {
+    return this.#timers.doubt;
+  }
+
+  /** @param realm the globals of a new context of node:vm. */
+  onSandbox(realm: typeof globalThis): void {
+    // These patches are never undone, so no reference to them is kept that would hold the sandbox in memory.
+    const patches = new Patches();
+    shiftRealm(realm, this.#offset);
+    patchWasmCompilation(patches, () => this.#activity, realm);
+    patchAtomicsNotify(patches, () => this.#activity.note(), realm.Atomics ?? {});
+  }
+
+  /**
+   * Handles a poll by the launcher. The answer is sent after the event loop has read all data that arrived
+   * before the poll, and has run the due timers.
+   */
+  onQuestion(): void {
+    this.#isAsked = true;
+    this.#catchUp();
+    // Read the updates from the run's other processes. The suite may have started an emulated redis-server at
+    // an address that this thread is connected to.
+    this.#parts.journal.catchUp();
+    const turn = this.#answers;
+    const afterTurn = (run: () => void): void => this.#activity.unnoticed(() => realSetImmediate(run));
+    const answer = (): void => {
+      if (turn === this.#answers) this.#answer();
+    };
+    // If the process listens for signals, answer the launcher one event loop turn later. A signal that
+    // arrives together with the launcher's poll reaches its listeners only in that turn.
+    const answerSoon = (): void => afterTurn(this.#activity.hearsSignals ? () => afterTurn(answer) : answer);
+    const nextMs = this.#needsRearming ? this.#timers.outlook.nextMs : Number.POSITIVE_INFINITY;
+    const isDue = nextMs < machineClockMs() + DUE_MS;
+    // libuv needs no rescheduling if no timer is pending, because Node.js does that for each new timer.
+    this.#needsRearming = Number.isFinite(nextMs);
+    this.#rearm(isDue ? answerSoon : null);
+    if (!isDue) answerSoon();
+  }
+
+  /**
+   * Runs a synchronous spawn, and tells the launcher that the clock may jump without this thread's answers.
+   */
+  whileBlocked<Result>(wait: () => Result): Result {
+    const { connection } = this.#parts;
+    if (!connection.worksWhileBlocked) return wait();
+    this.#answer(Number.POSITIVE_INFINITY, true);
+    try {
+      return wait();
+    } finally {
+      connection.send({ kind: 'unblocked' });
+      this.onWake();
+    }
+  }
+
+  /** Runs `wait`, which blocks the thread. The real time that it takes does not count for the thread's timers. */
+  withTimersHeld<Result>(wait: () => Result): Result {
+    const startMs = machineClockMs();
+    try {
+      return wait();
+    } finally {
+      // Postpone all timers by the time for which the thread was blocked. libuv still wakes at the old due
+      // time. That is harmless, because Node.js then schedules the timers again.
+      if (this.doubt === null) this.#timers.age(-Math.floor(machineClockMs() - startMs));
+    }
+  }
+
+  // The following members implement the interface AtomicsWaitHost.
+
+  get nowMs(): number {
+    return machineClockMs() + this.#offset.ms;
+  }
+
+  isAsked(): boolean {
+    this.#isAsked ||= this.#parts.connection.takeQuestion();
+    if (this.#isAsked) this.#catchUp();
+    return this.#isAsked;
+  }
+
+  answerWhileWaiting(untilMs: number): void {
+    this.#answer(untilMs);
+  }
+
+  onWake(): void {
+    this.#activity.note();
+    if (this.#isAsked) this.onQuestion();
+    else this.#rearm(null);
+  }
+
+  #catchUp(): void {
+    const byMs = this.#file.read() - this.#offset.ms;
+    if (byMs <= 0) return;
+    this.#offset.add(byMs);
+    this.#timers.age(byMs);
+    this.#timeouts.onSkipped(byMs);
+    this.#needsRearming = true;
+  }
+
+  #rearm(then: (() => void) | null): void {
+    if (this.#needsRearming) this.#activity.unnoticed(() => this.#timers.rearm(then));
+    this.#needsRearming = false;
+  }
+
+  /**
+   * Sends this thread's status to the launcher.
+   * @param untilMs the end of a wait that blocks the thread. It is reported instead of the thread's timers.
+   */
+  #answer(untilMs?: number, isBlocked = false): void {
+    const { connection, children } = this.#parts;
+    if (!isBlocked) this.#isAsked = false;
+    this.#answers++;
+    const sockets = this.sockets.changes(untilMs !== undefined);
+    const hold = this.#hold();
+    const { nextMs, goalMs, isAwaited } = this.#timers.outlook;
+    const finite = (ms: number): number | null => (Number.isFinite(ms) ? ms : null);
+    const answer: ThreadStatus = {
+      kind: 'answer',
+      // The thread also counts as active if its background work has ended since the last answer. Such work
+      // can end without a callback that async hooks see.
+      isActive: this.#activity.take() || (this.#wasHeld && hold === null),
+      hold,
+      nextMs: finite(untilMs ?? nextMs + this.#offset.ms),
+      goalMs: finite(untilMs ?? goalMs + this.#offset.ms),
+      isAwaited: untilMs === undefined ? isAwaited : Number.isFinite(untilMs),
+      hasPrinted: this.#hasPrinted,
+      sockets,
+      offspring: children.tokens,
+      isBlocked,
+    };
+    this.#activity.unnoticed(() => connection.send(answer));
+    this.#wasHeld = hold !== null;
+    this.#hasPrinted = false;
+  }
+
+  #hold(): ThreadStatus['hold'] {
+    const { journal, children } = this.#parts;
+    const { clockInUse = null, lastUsed = null } = this.#databases ?? {};
+    if (lastUsed !== null) journal.appendOnce({ kind: 'database', name: lastUsed });
+    const database = clockInUse ?? this.#databases?.abandonedStatement() ?? this.sockets.activeDatabase;
+    const work =
+      this.#activity.pendingWork ??
+      (children.isImporting ? 'an import()' : null) ??
+      (this.sockets.isReceivingRequest ? 'the rest of an HTTP request' : null);
+    if (database !== null) return { kind: 'database', what: database };
+    return work === null ? null : { kind: 'work', what: work };
+  }
+}

@@ -1,0 +1,36 @@
+/** The interfaces through which commands reach a node's Pub/Sub, client tracking and MONITOR. */
+import type { ByteString } from '../resp/byte-string.js';
+import type { ClientTracking, Session } from './session.js';
+
+/** What a subscription names: a channel, a pattern of channels, or a channel that lives in one shard. */
+export type SubscriptionKind = 'channel' | 'pattern' | 'shard-channel';
+
+export interface PubSubApi {
+  /** The subscribers of each channel, in order of first subscription. */
+  readonly channels: ReadonlyMap<ByteString, ReadonlySet<Session>>;
+  readonly patterns: ReadonlyMap<ByteString, ReadonlySet<Session>>;
+  readonly shardChannels: ReadonlyMap<ByteString, ReadonlySet<Session>>;
+  /** While true, publishing counts the subscribers, but delivers neither to them nor to other nodes. */
+  readonly isMuted: boolean;
+  subscribe(session: Session, kind: SubscriptionKind, name: ByteString): void;
+  unsubscribe(session: Session, kind: SubscriptionKind, name: ByteString): void;
+  /** Ends every subscription without confirmations. */
+  unsubscribeAll(session: Session): void;
+  /** Delivers to the subscribers of this node. @returns how many subscriptions matched. */
+  publish(channel: ByteString, message: ByteString, sharded: boolean): number;
+}
+
+export interface TrackingApi {
+  /** INFO tracking_total_keys, tracking_total_items and tracking_total_prefixes. */
+  readonly keyCount: number;
+  readonly itemCount: number;
+  readonly prefixCount: number;
+  /** CLIENT TRACKING ON. If the session already tracks, this changes its options. */
+  enable(session: Session, tracking: ClientTracking): void;
+  disable(session: Session): void;
+}
+
+export interface MonitorApi {
+  add(session: Session): void;
+  remove(session: Session): void;
+}

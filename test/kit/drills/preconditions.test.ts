@@ -1,0 +1,122 @@
+/** A drill that could give no meaningful verdict is refused before it does any damage. */
+import { type Cluster, Redis } from 'ioredis';
+import { expect, it, onTestFinished } from 'vitest';
+import {
+  connectCluster,
+  type DrillName,
+  type SentinelGroup,
+  type Server,
+  shareCluster,
+  type TestCluster,
+} from '../../../src/index.js';
+import { errorMatching } from '../testkit/testkit.js';
+import { client, cluster, server } from '../virtual-time/helpers.js';
+import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
+
+type Handle = TestCluster | Server | SentinelGroup;
+type Request = (redis: Cluster | Redis) => unknown;
+
+function connect(handle: Handle) {
+  if ('seeds' in handle) return clusterClient(handle, RECOVERING);
+  if (!('sentinels' in handle)) return client(handle);
+  const redis = new Redis({ name: handle.name, sentinels: handle.sentinels }).on('error', () => undefined);
+  onTestFinished(() => redis.disconnect());
+  return redis;
+}
+
+async function expectRefusal(
+  handle: Handle,
+  name: string,
+  words: string,
+  { request = (redis) => redis.incr('visits'), options }: { request?: Request; options?: object } = {},
+) {
+  const states = handle.nodes.map(({ state }) => state);
+  const drilling = withoutHint(handle, () => {
+    const redis = connect(handle);
+    return handle.drill(name as DrillName, () => request(redis), options);
+  });
+  await expect(drilling).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', words));
+  expect(handle.nodes.map(({ state }) => state)).toEqual(states);
+  expect(handle.eventsWith({ kind: 'fault' })).toEqual([]);
+}
+
+it('refuses built-in nodes outside virtual time, without a call', async () => {
+  const handle = await server();
+  const drilling = handle.drill('disconnect', () => expect.unreachable());
+  await expect(drilling).rejects.toMatchObject(errorMatching('UNSUPPORTED', 'the option virtualTime: true'));
+});
+
+it('refuses nodes in another process', async () => {
+  await using shared = await shareCluster(await cluster());
+  await using remote = await connectCluster(shared.address);
+  await expect((remote as unknown as Handle).drill('crash', () => 1)).rejects.toMatchObject(
+    errorMatching('UNSUPPORTED', 'useCluster('),
+  );
+});
+
+it.each<[string, Request, string]>([
+  [
+    'fails',
+    (redis) => redis.lpush('visits', 1).then(() => redis.incr('visits')),
+    'call 1 of the request failed with: WRONGTYPE',
+  ],
+  [
+    'fails when it is repeated',
+    (redis) => redis.xgroup('CREATE', 's', 'g', 0, 'MKSTREAM'),
+    'call 2 of the request failed',
+  ],
+  ['answers 500', () => ({ status: 500 }), 'failed with: The response has the status 500.'],
+  ['hangs', (redis) => redis.blpop('jobs', 0), 'got no answer for 60 s'],
+  ['sends nothing', () => 1, 'sent these nodes no command'],
+  ['only pings', (redis) => redis.ping().then(() => redis.info()), 'sent these nodes no command'],
+  ['hides that its command fails', (redis) => redis.call('INCR').catch(() => 0), 'no command that succeeded'],
+])('refuses a request that %s', async (_, request, words) => {
+  await expectRefusal(await server({ replicas: 1 }), 'crash', words, { request });
+});
+
+it.each([
+  ['crsh', {}, "'crash'"],
+  ['scale-out', {}, "'scale-out' needs a cluster. For a standalone server, use the names in drills.server."],
+  ['crash', { every: 0 }, 'every must be at least 1 ms'],
+  ['crash', { every: '2m' }, 'within (60 s) must not be shorter than every (120 s)'],
+  ['crash', { timeout: '1s' }, 'timeout'],
+])('refuses %s with the options %j', async (name, options, words) => {
+  await expectRefusal(await server({ replicas: 1 }), name, words, { options });
+});
+
+it.each(['failover', 'crash', 'freeze', 'host-loss'])('refuses %s without a replica', async (name) => {
+  for (const handle of [await server(), await cluster({ replicas: 0 }), await group({ replicas: 0 })])
+    await expectRefusal(handle, name, 'Start the nodes with replicas: 1.');
+});
+
+it('refuses a crash if the replicas may not be promoted', async () => {
+  const barred = await cluster({ config: { 'cluster-replica-no-failover': 'yes' } });
+  await expectRefusal(barred, 'crash', 'cluster-replica-no-failover');
+  await expectRefusal(await group({ config: { 'replica-priority': 0 } }), 'crash', 'replica-priority 0');
+});
+
+it('refuses a second crash of a shard whose replica has been used up', async () => {
+  const handle = await server({ replicas: 1 });
+  await handle.failover({ mode: 'crash' });
+  await expectRefusal(handle, 'crash', 'reset() the nodes first');
+});
+
+it('refuses a crash without a majority of masters, but not a planned failover', async () => {
+  const handle = await cluster({ masters: 2 });
+  await expectRefusal(handle, 'crash', '(2 of 2), and 1 could vote. Start at least 3 masters');
+  const { failed } = await handle.inVirtualTime(() => {
+    const redis = connect(handle);
+    return handle.drill('failover', () => redis.incr('visits'));
+  });
+  expect(failed).toBe(0);
+});
+
+it('refuses a crash without a majority of Sentinels', async () => {
+  const handle = await group();
+  for (const sentinel of handle.sentinels.slice(1)) await sentinel.kill();
+  await expectRefusal(handle, 'crash', 'needs 2 Sentinels for the quorum and a majority, and 1 could vote');
+});
+
+it('refuses to scale in the last shard', async () => {
+  await expectRefusal(await cluster({ masters: 1 }), 'scale-in', 'Start at least 2 masters.');
+});
