@@ -5,7 +5,7 @@
  * Each Sentinel pings the data nodes, and considers a silent one subjectively down. A primary is objectively down once
  * a quorum of Sentinels agrees. They then elect a leader for a new epoch, which needs a majority, so a minority
  * partition cannot fail over. The leader promotes the best replica and points the others at it. Its hellos spread the
- * new address, and the greater epoch wins. "Sentinel" in src/DESIGN.md names the files.
+ * new address, and the greater epoch wins. See "Sentinel" in src/DESIGN.md.
  */
 import { ConfigError } from '../config/config-error.js';
 import type { Node } from '../node/node.js';
