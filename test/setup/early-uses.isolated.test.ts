@@ -25,9 +25,9 @@ const lastWarning = () => vi.mocked(process.emitWarning).mock.lastCall?.[0];
 const port = await freePort();
 
 function installationWith(passThrough?: string[]): Installation {
-  const boundary = new Redirector({ env: {} });
-  boundary.book.list(passThrough, PASS_THROUGH);
-  return { options: { passThrough }, boundary } as unknown as Installation;
+  const redirector = new Redirector({ env: {} });
+  redirector.book.list(passThrough, PASS_THROUGH);
+  return { options: { passThrough }, redirector } as unknown as Installation;
 }
 
 function folderWith(files: Record<string, string>): string {
@@ -205,9 +205,9 @@ it('names the options for Cluster and Sentinel clients at an unlisted address', 
 });
 
 it('names the setup entry for runners other than Jest when a file has no nodes', () => {
-  const boundary = new Redirector({ env: {} });
-  boundary.close();
-  boundary.route('localhost', 6379, false);
+  const redirector = new Redirector({ env: {} });
+  redirector.close();
+  redirector.route('localhost', 6379, false);
   expect(lastWarning()).toContain('In a runner other than Jest');
 });
 
