@@ -23,6 +23,11 @@ const DEFAULT_WITHIN_MS = 60_000;
 /** After this many calls that send the node nothing, the outage begins anyway. */
 const MOST_CALLS_BEFORE = 30;
 const TABLE = 'node_modules/redis-test-cluster/docs/clients.md#what-each-client-recovers-from';
+const STILL_BROKEN =
+  'The last drill on these nodes ended with NOT_RECOVERED. If the tests share a client or an application, it may still be broken, so correct that failure first.';
+
+/** The deployments on which no request has worked since a drill ended with NOT_RECOVERED. */
+const afterFailedDrill = new WeakSet<Kit>();
 
 export async function drill(
   handle: Deployment,
@@ -34,6 +39,10 @@ export async function drill(
   const run = new Drill(handle, name, request, options);
   try {
     return await run.run();
+  } catch (error) {
+    if (error instanceof RedisTestClusterError && error.code === 'NOT_RECOVERED')
+      afterFailedDrill.add(handle.kit);
+    throw error;
   } finally {
     run.end();
   }
@@ -130,31 +139,35 @@ class Drill {
     const { time } = this.#kit;
     const durations: number[] = [];
     for (let number = 1; number <= FIRST_CALLS; number++) {
-      const refuse = (problem: string, cause?: unknown): RedisTestClusterError =>
+      const refuse = (problem: string, remedy: string, cause?: unknown): RedisTestClusterError =>
         new RedisTestClusterError(
           'INVALID_ARGUMENT',
-          `${DRILL_CALL}: before any outage, call ${number} of the request ${problem}`,
+          `${DRILL_CALL}: before any outage, call ${number} of the request ${problem}\n${afterFailedDrill.has(this.#kit) ? STILL_BROKEN : remedy}`,
           cause === undefined ? {} : { cause },
         );
       const sentBefore = this.#commands.count;
       const call = this.#calls.start();
       if (!(await time.runUntil(() => call.endMs !== null, { timeout: this.#patienceMs })))
         throw refuse(
-          `got no answer for ${formatDuration(this.#patienceMs)}. Check that the client is connected, and that something answers each call, such as a worker.`,
+          `got no answer for ${formatDuration(this.#patienceMs)}.`,
+          'Check that the client is connected, and that something answers each call, such as a worker.',
         );
       if (call.failure !== null)
         throw refuse(
-          `failed with: ${formatErrorMessage(call.failure.message)}\nThe request must succeed each time on healthy nodes. Connect the client first, and write the data that it needs.`,
+          `failed with: ${formatErrorMessage(call.failure.message)}`,
+          'The request must succeed each time on healthy nodes. Connect the client first, and write the data that it needs.',
           call.failure.error,
         );
       // A request may resolve before its command has arrived.
       if (this.#commands.acceptedSince(sentBefore).length === 0) await time.settle();
       if (this.#commands.acceptedSince(sentBefore).length === 0)
         throw refuse(
-          'sent these nodes no command that succeeded, apart from handshakes, pings and topology queries. Check that the client uses their address, and that each call reads or writes a key instead of a cache in memory.',
+          'sent these nodes no command that succeeded, apart from handshakes, pings and topology queries.',
+          'Check that the client uses their address, and that each call reads or writes a key instead of a cache in memory.',
         );
       durations.push(this.#calls.durationOf(call));
     }
+    afterFailedDrill.delete(this.#kit);
     return Math.max(...durations.slice(1));
   }
 
@@ -240,7 +253,7 @@ class Drill {
 
 function outageOf(damage: DrillDamage): Outage {
   return {
-    description: 'was passed to your function',
+    description: 'was hit by your function',
     cause: ({ node }) => {
       const running = (async () => await damage(node))();
       refuseCallsAfterCancel(running);

@@ -17,7 +17,7 @@ async function expectNothingLeft(handle: Server, redis: Redis, callsSoFar: () =>
   expect(await redis.ping()).toBe('PONG');
 }
 
-it('makes no call after it has resolved, and has logged no command', async () => {
+it('a drill makes no call after it has resolved, and has logged no command', async () => {
   const handle = await server();
   await handle.inVirtualTime(async () => {
     const redis = client(handle);
@@ -28,7 +28,7 @@ it('makes no call after it has resolved, and has logged no command', async () =>
   });
 });
 
-it('ignores calls that fail after it has rejected', async () => {
+it('a drill ignores calls that fail after it has rejected', async () => {
   const handle = await server();
   await handle.inVirtualTime(async () => {
     const redis = client(handle);
@@ -47,7 +47,7 @@ it('ignores calls that fail after it has rejected', async () => {
 it.each([
   ['while it waits for a reply to hold', 10_000, 'running'],
   ['in the middle of the outage', 35_000, 'paused'],
-])('stops when its test ends %s', async (_, afterMs, state) => {
+])('a drill stops when its test ends %s', async (_, afterMs, state) => {
   const handle = await server({ replicas: 1 });
   const node = handle.replicas[0]!;
   await handle.inVirtualTime(async () => {
@@ -67,7 +67,7 @@ it.each([
   });
 });
 
-it('is not advised to shorten the node timeout if its test times out', async () => {
+it('a drill is not advised to shorten the node timeout if its test times out', async () => {
   const handle = await cluster();
   await handle.inVirtualTime(async () => {
     const redis = clusterClient(handle, RECOVERING);
@@ -79,7 +79,7 @@ it('is not advised to shorten the node timeout if its test times out', async () 
   });
 });
 
-it('rejects when the nodes are stopped', async () => {
+it('a drill rejects when the nodes are stopped', async () => {
   const handle = await server();
   const outcome = handle.inVirtualTime(() => {
     const redis = client(handle);

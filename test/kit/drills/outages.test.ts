@@ -34,7 +34,7 @@ const restartedNodes = (handle: Deployment, sentinels: readonly TestNode[] = [])
     ),
   );
 
-it('lists names that cannot be changed', () => {
+it('`drills` lists the names for each kind of deployment, and is frozen', () => {
   const everywhere = [
     'disconnect',
     'short-freeze',

@@ -40,13 +40,13 @@ async function expectRefusal(
   expect(handle.eventsWith({ kind: 'fault' })).toEqual([]);
 }
 
-it('refuses built-in nodes outside virtual time, without a call', async () => {
+it('a drill refuses built-in nodes outside virtual time, without a call', async () => {
   const handle = await server();
   const drilling = handle.drill('disconnect', () => expect.unreachable());
   await expect(drilling).rejects.toMatchObject(errorMatching('UNSUPPORTED', 'the option virtualTime: true'));
 });
 
-it('refuses nodes in another process', async () => {
+it('a drill refuses nodes in another process', async () => {
   await using shared = await shareCluster(await cluster());
   await using remote = await connectCluster(shared.address);
   await expect((remote as unknown as Handle).drill('crash', () => 1)).rejects.toMatchObject(
@@ -70,7 +70,7 @@ it.each<[string, Request, string]>([
   ['sends nothing', () => 1, 'sent these nodes no command'],
   ['only pings', (redis) => redis.ping().then(() => redis.info()), 'sent these nodes no command'],
   ['hides that its command fails', (redis) => redis.call('INCR').catch(() => 0), 'no command that succeeded'],
-])('refuses a request that %s', async (_, request, words) => {
+])('a drill refuses a request that %s', async (_, request, words) => {
   await expectRefusal(await server({ replicas: 1 }), 'crash', words, { request });
 });
 
@@ -80,28 +80,31 @@ it.each([
   ['crash', { every: 0 }, 'every must be at least 1 ms'],
   ['crash', { every: '2m' }, 'within (60 s) must not be shorter than every (120 s)'],
   ['crash', { timeout: '1s' }, 'timeout'],
-])('refuses %s with the options %j', async (name, options, words) => {
+])('a drill refuses %s with the options %j', async (name, options, words) => {
   await expectRefusal(await server({ replicas: 1 }), name, words, { options });
 });
 
-it.each(['failover', 'crash', 'freeze', 'host-loss'])('refuses %s without a replica', async (name) => {
-  for (const handle of [await server(), await cluster({ replicas: 0 }), await group({ replicas: 0 })])
-    await expectRefusal(handle, name, 'Start the nodes with replicas: 1.');
-});
+it.each(['failover', 'crash', 'freeze', 'host-loss'])(
+  'a drill refuses %s without a replica',
+  async (name) => {
+    for (const handle of [await server(), await cluster({ replicas: 0 }), await group({ replicas: 0 })])
+      await expectRefusal(handle, name, 'Start the nodes with replicas: 1.');
+  },
+);
 
-it('refuses a crash if the replicas may not be promoted', async () => {
+it('a drill refuses a crash if the replicas may not be promoted', async () => {
   const barred = await cluster({ config: { 'cluster-replica-no-failover': 'yes' } });
   await expectRefusal(barred, 'crash', 'cluster-replica-no-failover');
   await expectRefusal(await group({ config: { 'replica-priority': 0 } }), 'crash', 'replica-priority 0');
 });
 
-it('refuses a second crash of a shard whose replica has been used up', async () => {
+it('a drill refuses a second crash of a shard whose replica has been used up', async () => {
   const handle = await server({ replicas: 1 });
   await handle.failover({ mode: 'crash' });
   await expectRefusal(handle, 'crash', 'reset() the nodes first');
 });
 
-it('refuses a crash without a majority of masters, but not a planned failover', async () => {
+it('a drill refuses a crash without a majority of masters, but not a planned failover', async () => {
   const handle = await cluster({ masters: 2 });
   await expectRefusal(handle, 'crash', '(2 of 2), and 1 could vote. Start at least 3 masters');
   const { failed } = await handle.inVirtualTime(() => {
@@ -111,12 +114,26 @@ it('refuses a crash without a majority of masters, but not a planned failover', 
   expect(failed).toBe(0);
 });
 
-it('refuses a crash without a majority of Sentinels', async () => {
+it('a drill refuses a crash without a majority of Sentinels', async () => {
   const handle = await group();
   for (const sentinel of handle.sentinels.slice(1)) await sentinel.kill();
   await expectRefusal(handle, 'crash', 'needs 2 Sentinels for the quorum and a majority, and 1 could vote');
 });
 
-it('refuses to scale in the last shard', async () => {
+it('a drill refuses to scale in the last shard', async () => {
   await expectRefusal(await cluster({ masters: 1 }), 'scale-in', 'Start at least 2 masters.');
+});
+
+it('a drill names the last drill if a kept client is still broken from it', async () => {
+  const handle = await server({ replicas: 1 });
+  await handle.inVirtualTime(async () => {
+    const kept = client(handle);
+    const drill = (name: DrillName, redis: Redis) => handle.drill(name, () => redis.incr('visits'));
+    await expect(drill('failover', kept)).rejects.toMatchObject(failure('NOT_RECOVERED'));
+    await expect(drill('disconnect', kept)).rejects.toThrow(
+      /READONLY.*\nThe last drill on these nodes ended/,
+    );
+    await drill('disconnect', client(handle));
+    await expect(drill('disconnect', kept)).rejects.toThrow(/READONLY.*\nThe request must succeed/);
+  });
 });

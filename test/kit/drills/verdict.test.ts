@@ -36,7 +36,7 @@ const failsUntil =
   (redis, number) =>
     number <= last ? Promise.reject(new Error(`error ${number % 2}`)) : redis.incr('visits');
 
-describe('code has recovered', () => {
+describe('a drill finds that the code has recovered', () => {
   it('when five calls in a row succeed, and the result counts the failed ones', async () => {
     expect(await drillWith(failsUntil(3))).toMatchObject({
       calls: 3 + 3 + 3 + 5,
@@ -48,7 +48,7 @@ describe('code has recovered', () => {
     });
   });
 
-  it('if the first of them starts within the limit, although the others start later', async () => {
+  it('if the first of five good calls starts within the limit, although the others start later', async () => {
     expect(await drillWith(failsUntil(9), { within: 9500 })).toMatchObject({ recoveryMs: 9500 });
     await expect(drillWith(failsUntil(9), { within: 9499 })).rejects.toMatchObject(
       errorMatching('NOT_RECOVERED'),
@@ -78,7 +78,7 @@ describe('code has recovered', () => {
   });
 });
 
-describe('a call fails', () => {
+describe('a drill counts a call', () => {
   class TimeoutError extends Error {}
   const throwing = (error: unknown) => () => {
     throw error;
@@ -91,22 +91,25 @@ describe('a call fails', () => {
     ['throws one with only a code', throwing({ message: '', code: 'EPIPE' }), ['EPIPE']],
     ['has the status 503', () => new Response(null, { status: 503 }), ['The response has the status 503.']],
     ['has the statusCode 500', () => ({ statusCode: 500 }), ['The response has the status 500.']],
-  ])('if it %s', async (_, outcome, errors) => {
+  ])('as failed if it %s', async (_, outcome, errors) => {
     const result = await drillWith((redis, number) => (number === 1 ? outcome() : redis.incr('visits')));
     expect(result).toMatchObject({ failed: 1, errors });
   });
 
-  it.each([{ status: 404 }, { status: 'shipped' }, null, 500])('not if it resolves to %j', async (value) => {
-    expect(await drillWith((redis) => redis.incr('visits').then(() => value))).toMatchObject({ failed: 0 });
-  });
+  it.each([{ status: 404 }, { status: 'shipped' }, null, 500])(
+    'as successful if it resolves to %j',
+    async (value) => {
+      expect(await drillWith((redis) => redis.incr('visits').then(() => value))).toMatchObject({ failed: 0 });
+    },
+  );
 
-  it('not if it returns an assertion that has passed', async () => {
+  it('as successful if it returns an assertion that has passed', async () => {
     const request = async (redis: Redis) => expect(await redis.incr('visits')).toBeGreaterThan(0);
     expect(await drillWith(request)).toMatchObject({ failed: 0 });
   });
 });
 
-describe('code has not recovered', () => {
+describe('a drill rejects with NOT_RECOVERED', () => {
   it.each<[string, Request, string]>([
     ['calls fail', failsUntil(1000), 'Calls fail with: error 0'],
     [
