@@ -13,6 +13,6 @@ export const fileTimeOptions = () => ({
 });
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
-export function checkFileTime(call: string, given: unknown): void {
+export function checkVirtualTimeOption(call: string, given: unknown): void {
   checkValue(call, v.union([flag(), v.strictObject(fileTimeOptions())]), given, 'virtualTime');
 }

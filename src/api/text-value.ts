@@ -26,7 +26,7 @@ export function parseTextValues(
     if (new Set(texts).size > 1) throwInvalidArgument(call, `${name} is given more than once`);
     return fromText(call, name, schema, text);
   }
-  const isData = isArbitraryDataList(schema);
+  const isData = isRedisDataSchema(schema);
   if (texts.length === 1 && isJson(text)) {
     const value = parseJson(call, name, text);
     return isData ? parseJson(call, name, tagLongIntegers(text)) : value;
@@ -44,7 +44,7 @@ export function parseTextValues(
  * Whether it describes command arguments, push items or the values of keys: arbitrary data, whose integers
  * keep all their digits.
  */
-export function isArbitraryDataList(schema: Schema): boolean {
+export function isRedisDataSchema(schema: Schema): boolean {
   if (metadataOf(schema).kind === 'data') return true;
   return alternativesOf(schema).some(
     ({ item }) => item !== undefined && (item.type === 'unknown' || metadataOf(item).kind === 'argument'),

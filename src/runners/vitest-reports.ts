@@ -38,7 +38,7 @@ export function watchArtifactsOf(runner: object): void {
   new Patches().replace('TestRunner.onTestArtifactRecord', { get }, runner);
 }
 
-export function mayVitestAwaitReports(): boolean {
+export function mightVitestBeAwaitingReports(): boolean {
   if (artifacts.openReads > 0) return true;
   const isWaiting = ({ result, tasks, promises = [] }: WaitingTask): boolean =>
     tasks === undefined ? promises.length > 0 : result?.state === 'run' && tasks.some(isWaiting);

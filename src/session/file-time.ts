@@ -2,7 +2,7 @@
  * Runs a file's hooks and tests in virtual time, for the setup entry and for hooks with `virtualTime: true`.
  */
 
-import { checkFileTime } from '../api/file-time-options.js';
+import { checkVirtualTimeOption } from '../api/file-time-options.js';
 import type { OutsidePeers } from '../api/types/time.js';
 import type { Duration } from '../base/duration.js';
 import type { Kit } from '../kit/testkit/kit.js';
@@ -55,7 +55,7 @@ export class FileVirtualTime {
    * @throws RedisTestClusterError INVALID_ARGUMENT
    */
   static of(call: string, given: boolean | FileTimeOptions = false): FileVirtualTime | null {
-    if (typeof given !== 'boolean') checkFileTime(call, given);
+    if (typeof given !== 'boolean') checkVirtualTimeOption(call, given);
     return given === false ? null : new FileVirtualTime(given === true ? {} : given);
   }
 

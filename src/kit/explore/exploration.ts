@@ -6,7 +6,6 @@ import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { keepProcessAliveUntil, realNowMs } from '../../runtime/natives.js';
 import { isAccepted } from './accept.js';
-import { CommandIndex } from './command-index.js';
 import { Diagnoser, type Diagnosis } from './diagnosis/diagnose.js';
 import type { ResolvedExploreOptions } from './explore-options.js';
 import { type FailureGroup, FailureGroups } from './failures.js';
@@ -24,6 +23,7 @@ import type { FaultSchedule } from './schedule.js';
 import { CoverageCounter, searchSchedules } from './search.js';
 import { failsAgainOnReplay, shrink, shrinkLostWrites } from './shrink.js';
 import type { RunTrace } from './trace.js';
+import { TracedCommandLookup } from './traced-command-lookup.js';
 import type { ExploreResult } from './types.js';
 import { exploreUnderSetup } from './under-setup.js';
 
@@ -240,7 +240,7 @@ class Exploration {
     this.#commands = commandCountOf(baseline);
     this.#tally.hasUnseenCommands = baseline.hasUnseenCommands;
     if (this.#commands === 0) throw this.#reporter.noCommands(baseline);
-    this.#hasConflicts = new CommandIndex(faultTargetsOf(baseline)).hasConflicts;
+    this.#hasConflicts = new TracedCommandLookup(faultTargetsOf(baseline)).hasConflicts;
     this.#runner.addBaseline(baseline);
     return baseline;
   }

@@ -1,6 +1,5 @@
 /** Derives schedules from a run that passed: its own faults, plus one more at a later command. */
 
-import { CommandIndex, OVERTAKE_LOOKAHEAD } from './command-index.js';
 import { commandHistoryOf, groupedBy, wasExecuted } from './diagnosis/history.js';
 import { hasEffect } from './diagnosis/retry-rules.js';
 import { FAULTS, needsSerialRun } from './faults.js';
@@ -22,6 +21,7 @@ import {
   type RunTrace,
   type TracedCommand,
 } from './trace.js';
+import { OVERTAKE_LOOKAHEAD, TracedCommandLookup } from './traced-command-lookup.js';
 
 /** A delayed command waits as long as the competing command took to arrive, plus twice this margin. */
 const WAIT_MARGIN_MS = 50;
@@ -106,7 +106,7 @@ export function candidateFaultsOf(
   if (run.triggered.some(({ fault }) => fault.kind === 'app-crash'))
     return { candidates: [], equivalent: 0, dropped: 0 };
   const targets = targetsAfterFaults(run);
-  const commandIndex = new CommandIndex(targets);
+  const commandIndex = new TracedCommandLookup(targets);
   const polls = excessPolls(targets, sites);
   const isBeforeRetry = kinds.includes('key-expiry') ? untilRetries(run) : () => false;
   const candidates: CandidateFault[] = [];
@@ -182,7 +182,7 @@ function fitsHolds(
   kind: ExploreFaultKind,
   target: TracedCommand,
   run: RunTrace,
-  commandIndex: CommandIndex,
+  commandIndex: TracedCommandLookup,
 ): boolean {
   const held = run.triggered.flatMap(({ tracedCommand, heldAfter }) =>
     heldAfter === undefined ? [] : tracedCommand,
@@ -321,7 +321,7 @@ function hasEquivalent(
   );
 }
 
-function canHit(kind: ExploreFaultKind, target: TracedCommand, commandIndex: CommandIndex): boolean {
+function canHit(kind: ExploreFaultKind, target: TracedCommand, commandIndex: TracedCommandLookup): boolean {
   const { when, needsRequest, atSentinel, changesPrimary } = FAULTS[kind];
   if (target.role === 'housekeeping')
     return kind === 'lost-request' && commandIndex.isUsed(target.connection);
@@ -335,7 +335,7 @@ function canHit(kind: ExploreFaultKind, target: TracedCommand, commandIndex: Com
 function variantsOf(
   kind: ExploreFaultKind,
   target: Target,
-  commandIndex: CommandIndex,
+  commandIndex: TracedCommandLookup,
   {
     addsMasters,
     movesUnnamed,
@@ -470,7 +470,7 @@ function waitsFor(
 function multiClientWaits(
   target: TracedCommand,
   rivals: readonly TracedCommand[],
-  commandIndex: CommandIndex,
+  commandIndex: TracedCommandLookup,
   polls: ReadonlySet<TracedCommand>,
   signature?: string,
 ): Variant[] {
@@ -491,7 +491,7 @@ function multiClientWaits(
 function waitsBySignature(
   target: TracedCommand,
   rivals: readonly TracedCommand[],
-  commandIndex: CommandIndex,
+  commandIndex: TracedCommandLookup,
   polls: ReadonlySet<TracedCommand>,
 ): Variant[] {
   return rivals

@@ -57,7 +57,7 @@ const storage = new AsyncLocalStorage<ApplicationApi | null>();
  */
 export const fileApplications: ApplicationApi[] = [];
 /** The applications that are on a virtual clock now. */
-export const activeApplications = new Set<ApplicationApi>();
+export const applicationsInVirtualTime = new Set<ApplicationApi>();
 /**
  * The applications that are on a virtual clock now, or are kept for a later period of virtual time, such as
  * the next inVirtualTime() call.
@@ -134,9 +134,9 @@ function onInit(id: number, type: string, _trigger: number, resource: object): v
   if (
     application === undefined
       ? isOutsideAnyApplication()
-      : application.policy.ownsThread && activeApplications.size > 1
+      : application.policy.ownsThread && applicationsInVirtualTime.size > 1
   )
-    for (const { wokenClients } of activeApplications) {
+    for (const { wokenClients } of applicationsInVirtualTime) {
       if (type === 'Timeout') wokenClients.onOutsideTimer(resource, onInit, application?.timers);
       else wokenClients.onOutsideResource(id, type, resource);
     }

@@ -37,7 +37,7 @@ import { runBeforeSleep } from './periodic/before-sleep.js';
 import { runCron } from './periodic/cron.js';
 import { clusterCronDeadline, cronDeadlineRevision } from './periodic/cron-deadline.js';
 import { broadcastsRoleChanges, setMyMaster } from './shards/roles.js';
-import { verifyKeysAfterLoad } from './slots/dataset-check.js';
+import { reconcileSlotsWithLoadedKeys } from './slots/dataset-check.js';
 import { isSlot } from './slots/slot-assignment.js';
 import {
   addSlotsToMyself,
@@ -247,7 +247,7 @@ export class ClusterStateMachine {
 
   /** Call this once the dataset is loaded, before the cron starts. */
   verifyKeysAfterLoad(): void {
-    verifyKeysAfterLoad(this.state);
+    reconcileSlotsWithLoadedKeys(this.state);
   }
 
   /** Call this before a command lists or counts keys. */

@@ -3,7 +3,7 @@
 import { constants } from 'node:buffer';
 import type { ServerResponse } from 'node:http';
 import { ENDPOINT_NAMES, endpointOf, type MethodEndpoint } from '../../../api/endpoints.js';
-import { isArbitraryDataList, parseTextValues } from '../../../api/text-value.js';
+import { isRedisDataSchema, parseTextValues } from '../../../api/text-value.js';
 import type { Control, ControlOptions } from '../../../api/types/control.js';
 import { didYouMean, isPlainObject, throwInvalidArgument } from '../../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../../base/error.js';
@@ -125,9 +125,7 @@ async function paramsOf(
  * JavaScript number.
  */
 function exactDataOf(call: string, entries: MethodEndpoint['entries'], body: string): object {
-  const names = Object.entries(entries).flatMap(([name, schema]) =>
-    isArbitraryDataList(schema) ? name : [],
-  );
+  const names = Object.entries(entries).flatMap(([name, schema]) => (isRedisDataSchema(schema) ? name : []));
   const tagged = names.length === 0 ? body : tagLongIntegers(body);
   if (tagged === body) return {};
   const params = Object.entries(parseJson(call, 'the body', tagged) as object);

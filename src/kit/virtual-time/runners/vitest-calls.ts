@@ -2,7 +2,7 @@
  * Holds the clock during vitest's RPC calls. vi.importActual(), file snapshots and annotations wait for
  * vitest's main process, which no async resource shows.
  */
-import { mayVitestAwaitReports } from '../../../runners/vitest-reports.js';
+import { mightVitestBeAwaitingReports } from '../../../runners/vitest-reports.js';
 import { vitestWorker } from '../../../runners/vitest-worker.js';
 import { realMonotonicMs } from '../../../runtime/natives.js';
 import type { Patches } from '../../../runtime/patches.js';
@@ -52,6 +52,11 @@ function holdForReport(reply: unknown): Promise<unknown> | undefined {
   if (reports.count++ === 0) reports.sinceMs = realMonotonicMs();
   const isPending = (): boolean => reports.count > 0;
   const isRecent = (): boolean => realMonotonicMs() - reports.sinceMs < REPORT_HOLD_MS;
-  work.holdWhenever(reports, CALL, () => isPending() && (isRecent() || mayVitestAwaitReports()), isPending);
+  work.holdWhenever(
+    reports,
+    CALL,
+    () => isPending() && (isRecent() || mightVitestBeAwaitingReports()),
+    isPending,
+  );
   return Promise.resolve(reply).finally(() => reports.count--);
 }

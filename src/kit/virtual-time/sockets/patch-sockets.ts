@@ -14,7 +14,7 @@ import { emitFailedLookup, emitLookupAndAttempt } from '../../routing/socket-eve
 import { DIALED_ADDRESS_KEY } from '../../routing/socket-options.js';
 import {
   type ApplicationApi,
-  activeApplications,
+  applicationsInVirtualTime,
   currentApplication,
   fileApplications,
   isOutsideAnyApplication,
@@ -108,7 +108,7 @@ function targetOf({ host, port, path, localPort }: ConnectOptions): Target | nul
   const adopters =
     own?.policy.ownsThread === false
       ? []
-      : [...activeApplications].filter(({ policy }) => policy.adoptsConnections);
+      : [...applicationsInVirtualTime].filter(({ policy }) => policy.adoptsConnections);
   for (const application of [own, lingeringApplication(), ...adopters, ...keptClientOwners(Number(port))]) {
     if (application === undefined) continue;
     const destination = application.destinationAt(Number(port));

@@ -22,7 +22,7 @@ import {
   IN_FLIGHT_CAUSE,
   type SocketEnd,
 } from '../../waiting/socket-end.js';
-import { REMOTE_CLIENT_CAUSE, type SlowCause, type SlowCauseKind } from '../speed/causes.js';
+import { CHILD_OR_WORKER_CLIENT_CAUSE, type SlowCause, type SlowCauseKind } from '../speed/causes.js';
 import { DormantSockets } from './dormant-sockets.js';
 import { ExternalServiceHints } from './external-service-hints.js';
 import { IgnoredSocketHints } from './ignored-socket-hints.js';
@@ -260,7 +260,7 @@ export class RealSockets {
     const abandoned = this.#databases.abandonedStatement();
     if (this.rule === 'databases' && abandoned !== null)
       result.peers.push({ kind: 'database', what: abandoned });
-    if (this.remoteClients.areConnected) result.peers.push({ ...REMOTE_CLIENT_CAUSE, isIdle: true });
+    if (this.remoteClients.areConnected) result.peers.push({ ...CHILD_OR_WORKER_CLIENT_CAUSE, isIdle: true });
     if (this.#sockets.size === 0) return result;
     for (const ends of this.#connections(result.work)) {
       const [one] = ends as [TrackedEnd];

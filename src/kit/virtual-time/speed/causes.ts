@@ -51,7 +51,7 @@ export const CROWDED_TIMERS_CAUSE = cause('crowded-timers', 'short sleeps with m
 export const LONG_COMPUTATION_CAUSE = cause('computation', 'a long computation that reads the clock');
 export const LONG_SCRIPT_CAUSE = cause('work', 'a Lua script that is still running');
 export const USED_UP_TIMEOUT_CAUSE = cause('used-up-timeout', 'a test that has used up the option timeout');
-export const REMOTE_CLIENT_CAUSE = cause(
+export const CHILD_OR_WORKER_CLIENT_CAUSE = cause(
   'remote-client',
   'a child process or a worker thread that is connected to the nodes',
 );

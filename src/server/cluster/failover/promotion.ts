@@ -7,7 +7,7 @@ import { updateClusterState } from '../health.js';
 import { nodeNameForLog } from '../log/logged-name.js';
 import { saveConfigOrDie } from '../nodes-conf/saving.js';
 import { setNodeAsMaster } from '../shards/roles.js';
-import { verifyKeysAfterLoad } from '../slots/dataset-check.js';
+import { reconcileSlotsWithLoadedKeys } from '../slots/dataset-check.js';
 import { addSlotRange, deleteSlotRange } from '../slots/slot-assignment.js';
 import { broadcastsNewEpoch } from './epochs.js';
 import { resetManualFailover } from './manual-failover.js';
@@ -63,6 +63,6 @@ export function replaceMyMaster(state: ClusterState): void {
   }
   resetManualFailover(state);
   host.slotMigrations?.onOwnershipChanged();
-  if (dropsForeignKeys(state.version)) verifyKeysAfterLoad(state);
+  if (dropsForeignKeys(state.version)) reconcileSlotsWithLoadedKeys(state);
   if (defersSaveAfterPromotion(state.version)) state.election.timeMs = 0;
 }

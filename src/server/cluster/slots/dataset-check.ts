@@ -14,7 +14,7 @@ const deletesForeignKeys = since({ redis: '8.6.0', valkey: '8.0.0' });
  * Claims unassigned slots that have keys. If another node owns the slot, newer releases delete the keys, and older ones
  * mark it as importing for redis-cli to fix.
  */
-export function verifyKeysAfterLoad(state: ClusterState): void {
+export function reconcileSlotsWithLoadedKeys(state: ClusterState): void {
   const { host, myself, slots } = state;
   // A replica keeps whatever keys its master sends.
   if (myself.isReplica || host.keys.totalKeys() === 0) return;

@@ -34,7 +34,7 @@ export async function cancelAtomicMigrations(kit: Kit, nodes: readonly TestNode[
  * Ends the key-by-key migrations of these slots. Each slot stays with its present owner, which gets the keys
  * that other masters have of it.
  */
-export async function finishOpenSlots(kit: Kit, slots: readonly number[]): Promise<void> {
+export async function closeOpenSlotsAtOwner(kit: Kit, slots: readonly number[]): Promise<void> {
   if (slots.length === 0) return;
   // Wait until the nodes agree on the slots' owners, because a migration's target may have just taken one.
   await untilSettled(kit);

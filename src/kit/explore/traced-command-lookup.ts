@@ -14,7 +14,7 @@ import { hasUndeclaredKeys, sharesUndeclaredKey } from './undeclared-keys.js';
 /** How many later commands of each other connection may overtake a delayed command. */
 export const OVERTAKE_LOOKAHEAD = 64;
 
-export class CommandIndex {
+export class TracedCommandLookup {
   readonly #tasks: readonly TracedCommand[];
   /** The commands that clients sent, without timers, pushes and commands that were already blocked. */
   readonly #commands: readonly TracedCommand[];
