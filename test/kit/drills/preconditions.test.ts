@@ -129,7 +129,7 @@ it('a drill names the last drill if a kept client is still broken from it', asyn
   await handle.inVirtualTime(async () => {
     const kept = client(handle);
     const drill = (name: DrillName, redis: Redis) => handle.drill(name, () => redis.incr('visits'));
-    await expect(drill('failover', kept)).rejects.toMatchObject(failure('NOT_RECOVERED'));
+    await expect(drill('failover', kept)).rejects.toMatchObject(errorMatching('NOT_RECOVERED'));
     await expect(drill('disconnect', kept)).rejects.toThrow(
       /READONLY.*\nThe last drill on these nodes ended/,
     );
