@@ -1,4 +1,7 @@
-/** State that every copy of this package in one thread shares. Jest and vitest's vm pools evaluate a copy for each test file. */
+/**
+ * State that every copy of this package in one thread shares. Jest and vitest's vm pools evaluate a copy for each test file.
+ * The copies can be of different versions, so the keys and the members of this state must keep their names.
+ */
 import { runInThisContext } from 'node:vm';
 import { perRealm } from './realm-state.js';
 

@@ -50,10 +50,13 @@ interface Guard {
   readonly patches: Patches;
 }
 
-/** The redirects and callbacks of a thread that runs under `redis-test-cluster run`. */
+/**
+ * The redirects and callbacks of a thread that runs under `redis-test-cluster run`. The tests may load another
+ * version of this package than the launcher's, so the members must keep their names.
+ */
 export interface RunMemberHooks {
   /** The launcher's redirects, which apply unless a test file has its own. */
-  readonly redirector: Redirector;
+  readonly boundary: Redirector;
   readonly linkOf: LauncherLinkSource;
   refusalOf(address: Address, expected?: ExpectedTopology, compose?: ComposeTargets): Error | null;
   /** Has the launcher print a text, once for the whole run. */
@@ -115,7 +118,7 @@ export function inheritRedirects(join?: (link: LauncherLink) => void): boolean |
   const { files, patches } = installed();
   const shared =
     inheritance.launcher?.usesItsNodes === true
-      ? (state.membership as RunMemberHooks | null)?.redirector
+      ? (state.membership as RunMemberHooks | null)?.boundary
       : undefined;
   const redirector = shared ?? new Redirector(process, inheritance);
   if (shared === undefined) files.add(globalThis, redirector);
@@ -150,7 +153,7 @@ function refusalOf(address: Address, expected?: ExpectedTopology): ReturnType<Un
 }
 
 function currentRedirector(): Redirector | undefined {
-  return state.guard?.files.latest ?? state.membership?.redirector;
+  return state.guard?.files.latest ?? state.membership?.boundary;
 }
 
 /**
@@ -185,7 +188,7 @@ function installed(): Guard {
   state.guard = { files, patches };
   patches.apply(() => {
     const redirectorOf = (args: readonly unknown[]): Redirector | undefined =>
-      files.ofCaller(args) ?? state.membership?.redirector;
+      files.ofCaller(args) ?? state.membership?.boundary;
     const linkOf: LauncherLinkSource = (redirector, environment) =>
       state.membership?.linkOf(redirector, environment);
     // The address is checked again at the first write, because a test may create its client first and then

@@ -230,7 +230,7 @@ function carrierFor(
   options: ConnectOptions,
 ): InMemoryConnector | null {
   for (const participant of participants) {
-    const connector = participant.connectorFor?.(options) ?? null;
+    const connector = participant.carrierFor?.(options) ?? null;
     if (connector !== null) return connector;
   }
   return null;

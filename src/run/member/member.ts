@@ -70,7 +70,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
           () => leave(children),
         );
   const patches = guardThread({
-    get redirector() {
+    get boundary() {
       return redirects.redirector;
     },
     linkOf(redirector, environment) {

@@ -32,7 +32,7 @@ interface Target {
 
 const inVirtualTime: RouterParticipant = {
   rulesFor: () => [...(currentApplication()?.rules ?? []), ...(lingeringApplication()?.rules ?? [])],
-  connectorFor: carrierFor,
+  carrierFor,
   onRouted: () => {
     const application = currentApplication();
     if (application !== undefined) application.connections.routed++;
