@@ -68,17 +68,20 @@ describe.each([
   ['ioredis', withIoredis],
   ['node-redis', withNodeRedis],
 ])('INCR and EXPIRE with %s', { timeout: 120_000 }, (_, connect) => {
-  it('get the advice to join them, after the remedy of the cause', async () => {
+  it('explore() advises making the two writes atomic, after the remedy for the fault itself', async () => {
     const remedies = await remediesOf(search(connect, countThenExpire));
     expect(remedies.filter((remedy) => remedy.endsWith(`. ${JOIN}`))).not.toEqual([]);
   });
 
-  it.each(['inScript', 'inMulti'] as const)('have no finding when joined by %s()', async (joined) => {
-    expect((await search(connect, (redis) => redis[joined]())).coverage.complete).toBe(true);
-  });
+  it.each(['inScript', 'inMulti'] as const)(
+    'explore() finds no failure when the helper %s() sends both atomically',
+    async (joined) => {
+      expect((await search(connect, (redis) => redis[joined]())).coverage.complete).toBe(true);
+    },
+  );
 });
 
-it('gives the advice in a replay that loses the EXPIRE', async () => {
+it('explore() advises making INCR and EXPIRE atomic in a replay that loses the EXPIRE', async () => {
   const { findings } = await failureOf(search(withNodeRedis, countThenExpire, { faults: ['lost-request'] }));
   const replay = findings[0]?.replay ?? '';
   expect(await remediesOf(search(withNodeRedis, countThenExpire, { replay }))).toEqual([
@@ -93,12 +96,12 @@ it.each<[string, (redis: Client) => Promise<unknown>, ExploreFaultKind]>([
     'lost-request',
   ],
   ['a crash, whose remedy has that advice already', countThenExpire, 'app-crash'],
-])('adds no advice to join writes for %s', async (_, action, fault) => {
+])('explore() adds no advice to make writes atomic for %s', async (_, action, fault) => {
   const remedies = await remediesOf(search(withNodeRedis, action, { faults: [fault] }));
   expect(remedies.filter((remedy) => remedy.includes('never ran after'))).toEqual([]);
 });
 
-it('adds no advice to join writes if the missing write has another key', async () => {
+it('explore() adds no advice to make writes atomic if the write that never ran is to another key', async () => {
   const exploration = explore({ virtualTime: true, faults: ['lost-request'] }, async (context) => {
     const redis = await withNodeRedis(context);
     await context.withFaults(() => redis.incr(KEY).then(() => redis.set('seen', 'ada')));

@@ -20,23 +20,27 @@ function noteOn(cluster: Cluster, error: unknown): string {
   return note;
 }
 
-it('names the restart of a real master only while it causes CLUSTERDOWN', needs(server), async () => {
-  const cluster = await startCluster(3, 0, { engine: server.path });
-  onTestFinished(() => cluster.stop());
-  const master = cluster.nodeForKey('cart');
-  const redis = createCluster({ rootNodes: cluster.rootNodes }).on('error', () => undefined);
-  onTestFinished(() => redis.destroy());
-  await redis.connect();
+it(
+  "a failure's note mentions a real master's restart only while the restart causes CLUSTERDOWN",
+  needs(server),
+  async () => {
+    const cluster = await startCluster(3, 0, { engine: server.path });
+    onTestFinished(() => cluster.stop());
+    const master = cluster.nodeForKey('cart');
+    const redis = createCluster({ rootNodes: cluster.rootNodes }).on('error', () => undefined);
+    onTestFinished(() => redis.destroy());
+    await redis.connect();
 
-  await master.restart();
-  const refusal = await vi.waitUntil(() =>
-    redis.get('cart').catch((error: Error) => error.message.includes('CLUSTERDOWN') && error),
-  );
-  expect(noteOn(cluster, refusal)).toContain(`The master ${master.name} has just restarted`);
+    await master.restart();
+    const refusal = await vi.waitUntil(() =>
+      redis.get('cart').catch((error: Error) => error.message.includes('CLUSTERDOWN') && error),
+    );
+    expect(noteOn(cluster, refusal)).toContain(`The master ${master.name} has just restarted`);
 
-  await cluster.waitFor('ok');
-  expect(await redis.get('cart')).toBeNull();
-  master.inject({ error: 'CLUSTERDOWN' }, { command: 'GET' });
-  const injected = await redis.get('cart').catch(String);
-  expect([injected, noteOn(cluster, injected)]).toEqual([expect.stringContaining('CLUSTERDOWN'), '']);
-});
+    await cluster.waitFor('ok');
+    expect(await redis.get('cart')).toBeNull();
+    master.inject({ error: 'CLUSTERDOWN' }, { command: 'GET' });
+    const injected = await redis.get('cart').catch(String);
+    expect([injected, noteOn(cluster, injected)]).toEqual([expect.stringContaining('CLUSTERDOWN'), '']);
+  },
+);

@@ -277,7 +277,7 @@ const start = (clients: readonly string[], settings: RunSettings) =>
   project.start([process.execPath, project.path('clients.cjs'), ...clients], settings).outcome;
 
 it.each(Object.entries(ROWS))(
-  'the printed setting makes the suite pass for %s',
+  'a failing suite passes with the options that run suggests for %s',
   { timeout: 120_000 },
   async (_, rowAt) => {
     const { clients, advice, pasted, paste = fieldOf, code = 1, ...settings } = await rowAt(await freePort());
@@ -291,7 +291,9 @@ it.each(Object.entries(ROWS))(
   },
 );
 
-it('the printed command that starts a Compose file makes the suite pass', { timeout: 120_000 }, async () => {
+it('a failing suite passes with the run --compose command that run suggests', {
+  timeout: 120_000,
+}, async () => {
   const port = await freePort();
   const clients = [`cluster@127.0.0.1:${port}`];
   const files = {
@@ -303,7 +305,7 @@ it('the printed command that starts a Compose file makes the suite pass', { time
   expect(await start(clients, { files, flags })).toMatchObject({ code: 0 });
 });
 
-it('the printed advice gives replicas to Compose nodes that no service joins into a cluster', {
+it('run suggests a Compose service that gives replicas to cluster nodes that the file never joins', {
   timeout: 120_000,
 }, async () => {
   const advice = /All 6 nodes of the cluster are masters, .* and the command: (.*)/;
@@ -329,7 +331,7 @@ it.each([
   ['Sentinels beside a cluster', 'sentinel', { ...SENTINEL, ...CLUSTER }],
   ['a primary with Sentinels', 'server', SENTINEL],
 ])(
-  'advises the address of a Compose service if no option leads to %s',
+  "run --compose suggests a service's address, not package.json options, to a client that needs %s",
   { timeout: 120_000 },
   async (_, kind, services) => {
     const { code, stderr } = await start([`${kind}@127.0.0.1:${await freePort()}`], withServices(services));
@@ -339,7 +341,7 @@ it.each([
   },
 );
 
-it('advises leaving out --compose if the file has no cluster for a Cluster', {
+it('run suggests leaving out --compose if a cluster client finds no cluster in the Compose file', {
   timeout: 120_000,
 }, async () => {
   const clients = [`cluster@127.0.0.1:${await freePort()}`];
@@ -353,30 +355,34 @@ it.each([
   ['a Cluster that has reached a server', 'cluster', 6379],
   ['a Sentinel client that has reached a server', 'sentinel', 6379],
   ['a client of missing Sentinels', 'sentinel', 26_379],
-])('advises what applies under --compose for %s', { timeout: 120_000 }, async (_, kind, port) => {
-  const address = `${HOST}:${port}`;
-  const clients = [`${kind}@${address}`];
-  const options = port === 6379 ? { addresses: [address] } : {};
-  const pasted = { [kind]: { addresses: [address] } };
+])(
+  'run --compose suggests options that fix the connection for %s',
+  { timeout: 120_000 },
+  async (_, kind, port) => {
+    const address = `${HOST}:${port}`;
+    const clients = [`${kind}@${address}`];
+    const options = port === 6379 ? { addresses: [address] } : {};
+    const pasted = { [kind]: { addresses: [address] } };
 
-  const lacking = await start(clients, { ...withServices(SERVER), options });
-  expect(lacking.stderr).toMatch(inline('The Compose file has no \\w+\\. Leave out --compose, and set'));
-  expect(await start(clients, { options: pasted })).toMatchObject({ code: 0 });
+    const lacking = await start(clients, { ...withServices(SERVER), options });
+    expect(lacking.stderr).toMatch(inline('The Compose file has no \\w+\\. Leave out --compose, and set'));
+    expect(await start(clients, { options: pasted })).toMatchObject({ code: 0 });
 
-  const skipped = await start(clients, { ...withSkippedService(), options });
-  expect(skipped.stderr).toContain(`list the client's addresses in the option ${kind}.addresses.`);
-  expect(skipped.stderr).not.toContain(`"${kind}": {}`);
-  expect(await start(clients, { ...withSkippedService(), options: pasted })).toMatchObject({
-    code: 0,
-    stderr: expect.not.stringContaining('not applied'),
-  });
-});
+    const skipped = await start(clients, { ...withSkippedService(), options });
+    expect(skipped.stderr).toContain(`list the client's addresses in the option ${kind}.addresses.`);
+    expect(skipped.stderr).not.toContain(`"${kind}": {}`);
+    expect(await start(clients, { ...withSkippedService(), options: pasted })).toMatchObject({
+      code: 0,
+      stderr: expect.not.stringContaining('not applied'),
+    });
+  },
+);
 
 it.each([
   ['cluster', { ...SERVER, ...CLUSTER }],
   ['sentinel', SENTINEL],
 ])(
-  'advises the right Compose service to a %s client that has reached a server',
+  "run --compose suggests the right service's address to a %s client that has reached a standalone server",
   { timeout: 120_000 },
   async (kind, services) => {
     const { stderr } = await start([`${kind}@primary:6379`], withServices(services));
@@ -386,7 +392,7 @@ it.each([
   },
 );
 
-it('advises the name in the Compose file to a client that asks its Sentinels for another', {
+it("run --compose suggests the Compose file's master name to a Sentinel client that asks for another name", {
   timeout: 120_000,
 }, async () => {
   const monitoring = (name: string) => {
@@ -399,7 +405,7 @@ it('advises the name in the Compose file to a client that asks its Sentinels for
   expect(await start(clients, monitoring('mymaster'))).toMatchObject({ code: 0 });
 });
 
-it('prints no setting for a Cluster at the address of a started Compose service', {
+it('run suggests no options for a cluster client that connects to a started Compose service', {
   timeout: 120_000,
 }, async () => {
   expect(await start(['cluster@primary:6379'], withSkippedService())).toMatchObject({

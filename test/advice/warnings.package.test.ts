@@ -235,7 +235,8 @@ beforeAll(() => {
 }, 300_000);
 
 describe.each(ROWS)('$name', ({ warning, mistake, remedies, nearMisses }) => {
-  it('gets the warning', () => expect(warningsOf(mistake)).toEqual([expect.stringMatching(warning)]));
+  it('a test with this mistake gets the warning', () =>
+    expect(warningsOf(mistake)).toEqual([expect.stringMatching(warning)]));
   for (const [name, source] of Object.entries(remedies))
     it(`gets no warning with ${name}`, () => expect(warningsOf(source)).toEqual([]));
   for (const [name, source] of Object.entries(nearMisses))

@@ -19,7 +19,7 @@ it('methods accept null in place of an omitted argument', async () => {
   expect(partition.description).toContain('from the others (bus)');
 });
 
-it('a message filter with an empty array of types or scopes matches nothing', async () => {
+it('holdMessages() matches no message if its filter has an empty array as type or scope', async () => {
   const cluster = await startWithManualClock({ masters: 1 });
   const faults = [cluster.holdMessages({ type: [] }), cluster.holdMessages({ scope: [] })];
   await cluster.advance('3s');

@@ -8,7 +8,7 @@ const messageOf = (call: Promise<unknown>) =>
     ({ message }: Error) => message,
   );
 
-it("the error for a bare value names the method's option for it, and the call passes with that option", async () => {
+it("setData() with '30m' in place of its options suggests { ttl: '30m' }, which then works", async () => {
   await using server = await startServer({ clock: 'manual' });
   expect(await messageOf(server.setData({ cart: 'book' }, '30m' as never))).toBe(
     "setData(): takes an options object, got '30m'; write { ttl: '30m' }",
@@ -17,7 +17,7 @@ it("the error for a bare value names the method's option for it, and the call pa
   expect(await server.primary.command('TTL', 'cart')).toBe(1800);
 });
 
-it('the error for a bare value names no option that would refuse the value', async () => {
+it('the error for a value in place of an options object suggests no option if none accepts that value', async () => {
   await using server = await startServer({ clock: 'manual' });
   expect(await messageOf(server.setData({ cart: 'book' }, 'book' as never))).toBe(
     "setData(): takes an options object, got 'book'",
@@ -28,7 +28,7 @@ it('the error for a bare value names no option that would refuse the value', asy
 });
 
 it.each(['book', '30m', 5])(
-  'the error of setData() names its first argument if it gets a key and %j',
+  'setData() called with a key and the value %j says that data must be an object',
   async (value) => {
     await using server = await startServer({ clock: 'manual' });
     expect(await messageOf(server.setData('cart' as never, value as never))).toBe(

@@ -143,7 +143,7 @@ export type Checked = [
   None<Problems<Of<'node'>, kit.TestNode & { extra(): void }, kit.RemoteNode>>,
 ];
 
-it('every declared method has a doc comment on its handle', () => {
+it('every public method of a cluster, server, group or node has a doc comment', () => {
   const source = new URL('../../src/', import.meta.url);
   const onHandles = Object.keys(METHODS).filter((name) => (methodOf(name)?.only ?? 'process') === 'process');
   const names = new Set(onHandles.map(unprefixedMethodName));

@@ -19,14 +19,14 @@ it.each([
     { command: ['server'], image: 'redis', env: { PORT: 1 } },
     { command: ['server'], env: { PORT: 1 } },
   ],
-])('the engine may be %j', (engine, resolved) => {
+])('the option engine accepts %j', (engine, resolved) => {
   vi.stubEnv('REDIS_TEST_CLUSTER_ENGINE', '');
   onTestFinished(() => void vi.unstubAllEnvs());
   checkFields('startCluster()', startOptions(), { engine });
   expect(engineOf(engine as never)).toEqual(resolved);
 });
 
-it('an accepted hazard may be an entry of clusterHazards(), or have no command', () => {
+it('the option accept takes an entry of clusterHazards(), or a rule without a command', () => {
   const hazard = { kind: 'database', command: 'SELECT', count: 1, keys: [], remedy: '' } as const;
   for (const rule of [hazard, { kind: 'database', command: null as never } as const, { command: 'select' }])
     expect(unacceptedHazardFilter('call()', [rule])(hazard)).toBe(false);

@@ -10,7 +10,7 @@ it.each([
   [{ command: [] }, 'engine.command must be a non-empty array'],
   [{ command: ['redis-server'], env: 'KEY=secret' }, /engine.env must be an object .*, got a string$/],
   [{ imag: 'redis' }, 'did you mean image?'],
-])('refuses the engine %j', async (engine, message) => {
+])('the option engine refuses %j', async (engine, message) => {
   const start = startCluster({ engine: engine as never });
   await expect(start).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', ''));
   await expect(start).rejects.toThrow(message);

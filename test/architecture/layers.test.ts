@@ -29,7 +29,7 @@ it.each([
   ['src/kit/testkit/a.ts', `export * from '../backends/process/any.js';`],
   ['src/cli/a.ts', `await import('../run/any.js');`],
   ['src/unknown/a.ts', ''],
-])('the layer rules refuse that %s contains: %s', (path, code) => {
+])('the import rules between layers reject the file %s if it contains: %s', (path, code) => {
   expect(forbiddenImports(path, code)).toHaveLength(1);
 });
 

@@ -29,7 +29,7 @@ it('every message that is a heading of the troubleshooting page occurs in the so
   expect(messages.filter((message) => !occurs(message))).toEqual([]);
 });
 
-it('a message that advises setupFilesAfterEnv names the release of Jest, since Jest 29 needs setupFiles', () => {
+it('every message that suggests setupFilesAfterEnv names the Jest version, since Jest 29 needs setupFiles', () => {
   const lines = ['src/setup/set-up.ts', 'src/kit/start/current-deployment.ts']
     .flatMap((file) => read(file).split('\n'))
     .filter((line) => line.includes('setupFilesAfterEnv'));

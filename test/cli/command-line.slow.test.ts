@@ -25,7 +25,7 @@ function ownList(): { readonly TMPDIR: string; readonly REDIS_TEST_CLUSTER_CONTR
 }
 
 describe('redis-test-cluster start', () => {
-  it('--json prints one line with seeds, nodes and the control address, and a signal ends it', async () => {
+  it('--json prints one line with the seeds, nodes and control address, and the program exits with 0 on SIGTERM', async () => {
     const child = startProgram(['start', '2', '1', '--json', '--control'], ownList());
     const { seeds, nodes, control } = JSON.parse(await firstLine(child)) as Started;
     expect(nodes.map(({ role }) => role)).toEqual(['master', 'master', 'replica', 'replica']);
@@ -37,7 +37,7 @@ describe('redis-test-cluster start', () => {
     expect(await isListening(seeds[0]?.port as number)).toBe(false);
   });
 
-  it('--exec runs a command with the cluster in its environment, and ends with its exit code', async () => {
+  it("--exec passes the cluster's addresses to a command in environment variables, and exits with the command's code", async () => {
     const script = `const { REDIS_URL, REDIS_CLUSTER_NODES, REDIS_TEST_CLUSTER_CONTROL } = process.env;
       console.log(JSON.stringify([REDIS_URL, REDIS_CLUSTER_NODES, REDIS_TEST_CLUSTER_CONTROL])); process.exit(7)`;
     const quoted = `"${process.execPath}" -e '${script}'`;
@@ -211,7 +211,7 @@ describe('redis-test-cluster start', () => {
 });
 
 describe('subcommands', () => {
-  it('control the running cluster', async () => {
+  it('inspect and control a cluster that was started with --control', async () => {
     const env = ownList();
     const child = startProgram(['start', '3', '1', '--json', '--control', '--seed', '1'], env);
     const { seeds } = JSON.parse(await firstLine(child)) as Started;

@@ -31,16 +31,19 @@ async function started(...flags: string[]) {
   return { ask, nodes };
 }
 
-it.each(['SIGTERM', 'SIGINT'] as const)("%s reaches the children of --exec's command", async (signal) => {
-  const script = `process.on("${signal}", () => { console.log("signalled"); process.exit() }); console.log("up"); setTimeout(() => {}, 20000)`;
-  const child = startProgram(['start', '1', '0', '--exec', `${node(script)}; true`], env);
-  const outcome = resultOfProcess(child);
-  await firstLine(child);
-  child.kill(signal);
-  expect((await outcome).stdout).toBe('up\nsignalled\n');
-});
+it.each(['SIGTERM', 'SIGINT'] as const)(
+  'start --exec forwards %s to the child processes of its command',
+  async (signal) => {
+    const script = `process.on("${signal}", () => { console.log("signalled"); process.exit() }); console.log("up"); setTimeout(() => {}, 20000)`;
+    const child = startProgram(['start', '1', '0', '--exec', `${node(script)}; true`], env);
+    const outcome = resultOfProcess(child);
+    await firstLine(child);
+    child.kill(signal);
+    expect((await outcome).stdout).toBe('up\nsignalled\n');
+  },
+);
 
-it('a signal during the start is not lost', async () => {
+it('start exits on a SIGTERM that arrives while the nodes are starting', async () => {
   const child = startProgram(['start', '30', '1', '--bus', 'tcp'], {
     ...env,
     REDIS_TEST_CLUSTER_LOG: 'notice',
@@ -51,7 +54,7 @@ it('a signal during the start is not lost', async () => {
   expect([0, 'SIGTERM']).toContain(code ?? signal);
 });
 
-it('exits when the control port is taken', async () => {
+it('start exits when the control port is taken', async () => {
   const outcome = await runProgram(['start', '1', '0', '--control', String(await occupyPort(0))], env);
   expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('cannot listen') });
 });
@@ -81,7 +84,7 @@ it('--layout names a missing file, and the line of a damaged one', async () => {
   expect(await start()).toContain("line 3 of layout is damaged: '0-' is no slot");
 });
 
-it('start leaves no connection of its own open on the node whose table it prints', async () => {
+it('start leaves no client connection open after it has printed the table of nodes', async () => {
   const line = await firstLine(startProgram(['start', '1', '0'], env));
   const socket = await openSocket(Number(/127\.0\.0\.1:(\d+)/.exec(line)?.[1]));
   socket.write('INFO clients\r\nCLIENT LIST\r\nQUIT\r\n');
@@ -111,7 +114,7 @@ it('subcommands send and print binary values, follow redirects, and restore a sn
   expect(JSON.parse(String(ask(['keys', '{a}*'])))).toEqual(['{a}cart']);
 });
 
-it('triggers a failover of a Sentinel group', async () => {
+it('the subcommand failover works on a Sentinel group', async () => {
   const { ask, nodes } = await started(
     '--sentinel',
     '--down-after',
@@ -133,7 +136,7 @@ it('triggers a failover of a Sentinel group', async () => {
   );
 });
 
-it('tells the command of --exec where the Sentinels are', async () => {
+it("start --sentinel --exec passes the master name and the Sentinels' addresses in environment variables", async () => {
   const script = node(
     'console.log(process.env.REDIS_SENTINEL_NAME, process.env.REDIS_SENTINELS, process.env.OWN)',
   );
@@ -155,12 +158,14 @@ it('tells the command of --exec where the Sentinels are', async () => {
   expect(stdout).toMatch(/^orders (127\.0\.0\.1:\d+,127\.0\.0\.1:\d+) \1\n$/);
 });
 
-it('triggers a failover of a standalone server', async () => {
+it('the subcommand failover works on a standalone server', async () => {
   const { ask, nodes } = await started('--standalone', '--replicas', '2');
   expect(JSON.parse(String(ask(['failover', nodes[2].name]))).promoted).toBe(nodes[2].name);
 });
 
-it('reports the hazards of a suite that connects with TLS and a password', { timeout: 90_000 }, async () => {
+it('start --hazards reports the hazards of a suite that connects with TLS and a password', {
+  timeout: 90_000,
+}, async () => {
   const suite = node(`const { REDIS_URL, REDIS_CA_FILE } = process.env;
     const redis = new (require("ioredis"))(REDIS_URL, { tls: { ca: fs.readFileSync(REDIS_CA_FILE) } });
     redis.mset("a", 1, "b", 2).finally(() => redis.disconnect())`);

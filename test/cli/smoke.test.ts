@@ -11,9 +11,13 @@ it('start --exec runs a command beside a cluster, and exits with its code', asyn
   expect(code).toBe(7);
 });
 
-it('server answers in place of redis-server, and exits on SIGTERM', needs(posix()), async () => {
-  await using server = await ServerProcess.create([]);
-  await server.start();
-  expect(await server.ask('PING')).toBe('PONG');
-  expect(await server.stop('SIGTERM')).toBe(0);
-});
+it(
+  'the subcommand server answers PING in place of redis-server, and exits on SIGTERM',
+  needs(posix()),
+  async () => {
+    await using server = await ServerProcess.create([]);
+    await server.start();
+    expect(await server.ask('PING')).toBe('PONG');
+    expect(await server.stop('SIGTERM')).toBe(0);
+  },
+);

@@ -19,7 +19,7 @@ async function startAndKillStarter(...args: string[]) {
   return { closed, pid: Number(String(pid)), port: Number(/127\.0\.0\.1:(\d+)/.exec(line)?.[1]) };
 }
 
-it('a plain start keeps running after its parent is killed, and start --json exits, even through npx', async () => {
+it('start outlives its killed parent process, but start --json exits, even when launched through npx', async () => {
   const start = [COMMAND_LINE, 'start', '1', '0'];
   const plain = await startAndKillStarter(...start);
   onTestFinished(() => void process.kill(plain.pid));
@@ -28,7 +28,7 @@ it('a plain start keeps running after its parent is killed, and start --json exi
   expect([await isListening(plain.port), await isListening(json.port)]).toEqual([true, false]);
 });
 
-it('runs under a user id without a passwd entry', async () => {
+it('the command line works under a user id without a passwd entry', async () => {
   const preload = `import os from 'os'; import module from 'module';
     os.userInfo = () => { throw new Error('ENOENT'); }; module.syncBuiltinESMExports();`;
   const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(preload)}` };

@@ -82,7 +82,7 @@ describe.each(['flowing', 'manual'] as const)('advance() with commands in flight
     expect(await writing).toBe('OK');
   });
 
-  it("a blocked command times out at its virtual time, and the client's next command runs then", async () => {
+  it("a blocking WAIT times out during advance(), and the client's next command runs before advance() ends", async () => {
     const [master] = cluster.masters;
     const node = redis.nodes('master').find(({ options }) => options.port === master!.port)!;
     await redis.set(keyForNode(master!), 'value');
@@ -105,7 +105,7 @@ describe.each(['flowing', 'manual'] as const)('advance() with commands in flight
     expect(cluster.now() - before).toBeLessThan(31_000);
   });
 
-  it('a client sees a failover that advance() ran to its end', async () => {
+  it('a write to a killed master succeeds after waitFor() has skipped to the end of the failover', async () => {
     await using other = await startCluster({ masters: 3, replicas: 1, clock });
     const client = new IoRedis(other.seeds);
     onTestFinished(() => client.disconnect());

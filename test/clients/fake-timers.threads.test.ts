@@ -156,7 +156,7 @@ describe('with everything faked that vitest fakes by default', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('the package finds the real timers when it is loaded under fakes', async () => {
+  it('the package uses the real timers even if it is imported while timers are faked', async () => {
     vi.resetModules();
     const late = await import('../../src/index.js');
     expect(late.startCluster).not.toBe(startCluster);
@@ -172,7 +172,7 @@ describe('with everything faked that vitest fakes by default', () => {
   });
 });
 
-it('the repair reconnects a client whose retry timer is fake, and fires no other timer', async () => {
+it("the repair between tests fires a client's faked reconnect timer, but no other fake timer", async () => {
   await using own = await startServer();
   const redis = new Redis(own.url).on('error', () => undefined);
   onTestFinished(() => redis.disconnect());
@@ -199,24 +199,27 @@ describe('with process.nextTick faked', () => {
     expect(own.problem('ok')).toBeNull();
   });
 
-  it.each(['repair', 'heal'])('a port that has refused connections opens after a %s', async (how) => {
-    await using own = await startCluster(3);
-    const [repair, node] = [repairerOf(own), own.nodeForKey('cart')];
-    node.refuseConnections();
-    vi.useFakeTimers({ toFake: ['nextTick'] });
-    await (how === 'repair' ? repair() : own.heal());
-    vi.useRealTimers();
-    expect(await connectIoRedis(own).get('cart')).toBeNull();
-  });
+  it.each(['repair', 'heal'])(
+    'a node accepts connections again after refuseConnections() and a %s',
+    async (how) => {
+      await using own = await startCluster(3);
+      const [repair, node] = [repairerOf(own), own.nodeForKey('cart')];
+      node.refuseConnections();
+      vi.useFakeTimers({ toFake: ['nextTick'] });
+      await (how === 'repair' ? repair() : own.heal());
+      vi.useRealTimers();
+      expect(await connectIoRedis(own).get('cart')).toBeNull();
+    },
+  );
 
-  it('nodes stop, and a port that no node has taken is released', async () => {
+  it('stop() and the release of a reserved port still resolve', async () => {
     const [own, reserved] = [await startCluster(3), await reservePort('127.0.0.1')];
     vi.useFakeTimers({ toFake: ['nextTick'] });
     await expect(own.stop()).resolves.toBeUndefined();
     await expect(releasePort(reserved)).resolves.toBeUndefined();
   });
 
-  it("a timeout's note says not to fake nextTick once a callback is stuck, but not if nextTick is only spied on", async () => {
+  it("a timeout's note advises against faking nextTick only once a faked callback is pending", async () => {
     await using server = await startServer();
     const note = () => server.kit.calls.describe();
     vi.useFakeTimers({ toFake: ['nextTick'] });
@@ -249,7 +252,7 @@ describe('with process.nextTick faked', () => {
     });
   });
 
-  it('startCluster() also refuses when the package is loaded under fakes', async () => {
+  it('startCluster() also rejects if the package was imported while nextTick was faked', async () => {
     vi.useFakeTimers({ toFake: ['nextTick'] });
     vi.resetModules();
     const late = await import('../../src/index.js');

@@ -167,7 +167,7 @@ describe('a cluster that was stopped', () => {
     expect(await refusal(node!.busPort)).toBe('ECONNREFUSED');
   });
 
-  it('ends pending waitFor() and advance() calls', async () => {
+  it('rejects pending waitFor() and advance() calls with STOPPED', async () => {
     const cluster = await startCluster(3, 1);
     const waiting = expect(cluster.waitFor(() => false)).rejects.toMatchObject({ code: 'STOPPED' });
     const advancing = expect(cluster.advance('1d')).rejects.toMatchObject({ code: 'STOPPED' });

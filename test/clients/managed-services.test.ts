@@ -26,7 +26,7 @@ it('node-redis accepts certificates without IP addresses if the nodes announce a
   expect(await writeWithNodeRedis(cluster)).toBe('OK');
 });
 
-it('node-redis needs servername if the nodes announce addresses', async () => {
+it('node-redis needs the TLS option servername if the nodes announce IP addresses', async () => {
   await using cluster = await startCluster(1, 0, { tls: true });
   await expect(writeWithNodeRedis(cluster)).rejects.toThrow('All the root nodes are unavailable');
   expect(await writeWithNodeRedis(cluster, { servername: 'localhost' })).toBe('OK');
@@ -42,7 +42,7 @@ it('a restricted user gets NOPERM for a command and for a subcommand', async () 
   expect(await redis.client('ID')).toBeGreaterThan(0);
 });
 
-it('ioredis needs a new cluster client for a new token', async () => {
+it('after a password change, a reconnecting ioredis Cluster gets WRONGPASS, while a new one works', async () => {
   await using cluster = await startCluster(3, 0, { config: { user: ['app on >first ~* &* +@all'] } });
   const redis = ioredis(cluster, { username: 'app', password: 'first' });
   await redis.set('cart', 'book');

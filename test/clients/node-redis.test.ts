@@ -234,7 +234,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i during a failover', (prot
     expect(values).toEqual(keys.map((key) => (key === keyForNode(replica!) ? again : `value of ${key}`)));
   });
 
-  it('fails commands for a dead master on its timeout, or when it learns of the new master', async () => {
+  it('rejects a command to a killed master at the command timeout, or on learning of the new master', async () => {
     vi.spyOn(process, 'emitWarning').mockReturnValue();
     await using cluster = await startCluster(3, 1);
     const [victim] = cluster.masters;

@@ -21,23 +21,26 @@ const CLIENTS: Record<string, (master: TestNode) => Write | Promise<Write>> = {
 };
 
 describe('a master that was replaced while it was paused', () => {
-  it.each(Object.keys(CLIENTS))('acknowledges and loses the write of %s', async (client) => {
-    const cluster = await startCluster({ clock: 'manual' });
-    onTestFinished(() => cluster.stop());
-    const master = cluster.nodeForKey('cart');
-    const replica = master.replicas[0]!;
-    const write = await CLIENTS[client]!(master);
-    await write('book');
-    master.pause();
-    await cluster.waitFor(() => replica.role === 'master');
-    const late = write('late');
-    master.resume();
-    expect(master.state).toBe('running');
-    await cluster.advance('5s');
-    expect(await late).toBe('OK');
-    expect(await replica.command('GET', 'cart')).toBe('book');
-    expect(cluster.lostWrites()).toMatchObject([{ args: ['cart', 'late'], reason: 'stale-master' }]);
-  });
+  it.each(Object.keys(CLIENTS))(
+    'acknowledges a write that %s sent during the pause, and then loses it',
+    async (client) => {
+      const cluster = await startCluster({ clock: 'manual' });
+      onTestFinished(() => cluster.stop());
+      const master = cluster.nodeForKey('cart');
+      const replica = master.replicas[0]!;
+      const write = await CLIENTS[client]!(master);
+      await write('book');
+      master.pause();
+      await cluster.waitFor(() => replica.role === 'master');
+      const late = write('late');
+      master.resume();
+      expect(master.state).toBe('running');
+      await cluster.advance('5s');
+      expect(await late).toBe('OK');
+      expect(await replica.command('GET', 'cart')).toBe('book');
+      expect(cluster.lostWrites()).toMatchObject([{ args: ['cart', 'late'], reason: 'stale-master' }]);
+    },
+  );
 
   it('acknowledges and loses a write on a standalone server too', async () => {
     await using server = await startServer({ replicas: 1, clock: 'manual' });

@@ -101,12 +101,12 @@ describe('a cluster with TLS', () => {
   });
 });
 
-it('forms when its bus ports use TLS', SLOW, async () => {
+it('a cluster forms when its bus ports use TLS', SLOW, async () => {
   const cluster = await startWithTls({ masters: 3, replicas: 1, bus: 'tcp', clock: 'manual' });
   expect(cluster.replicas).toHaveLength(3);
 });
 
-it('requires client certificates according to tls-auth-clients', async () => {
+it('a node requires client certificates according to tls-auth-clients', async () => {
   const cluster = await startWithTls({ masters: 1, replicas: 0, config: { 'tls-auth-clients': 'yes' } });
   const { ca, cert, key } = cluster.tls!;
   const options = { clusterRetryStrategy: () => null };
@@ -119,7 +119,7 @@ it('requires client certificates according to tls-auth-clients', async () => {
   known.disconnect();
 });
 
-it('uses the certificate files that the config option names', async () => {
+it('a node uses the certificate files given in the option config', async () => {
   const identity = createCertificate(['127.0.0.1', '::1', 'localhost'], Date.now());
   const { certFile, keyFile } = filesOf(identity);
   const cluster = await startWithTls({
@@ -132,7 +132,7 @@ it('uses the certificate files that the config option names', async () => {
   redis.disconnect();
 });
 
-it('names the certificate file that it cannot read', async () => {
+it('the start error names a certificate file that cannot be read', async () => {
   const config = { 'tls-cert-file': '/nowhere/cert.pem' };
   await expect(startCluster({ tls: true, config })).rejects.toThrow(
     /startCluster\(\): config: .*\/nowhere\/cert\.pem/,

@@ -17,12 +17,12 @@ type Step = () => unknown;
 /** Declares a block with its hooks and tests, and then a test that checks what the block has left. */
 function block(title: string, steps: { seed?: Step; tests: Step[]; cleanUp: Step; check: Step }): void {
   describe(title, () => {
-    describe('a block whose afterAll a rollback repeats', () => {
+    describe('a describe block whose afterAll commands are replayed on the data that a rollback restores', () => {
       beforeAll(async () => void (await steps.seed?.()));
       afterAll(async () => void (await steps.cleanUp()));
       it.for(steps.tests)('runs test %$', async (run) => void (await run()));
     });
-    it('the next test checks the saved data', async () => void (await steps.check()));
+    it('the test after the block finds the expected data', async () => void (await steps.check()));
   });
 }
 
@@ -39,7 +39,7 @@ function collectWarnings(): unknown[] {
   return warnings;
 }
 
-describe('beside a BullMQ worker', IN_ORDER, () => {
+describe('afterAll commands replayed by a rollback, beside a BullMQ worker', IN_ORDER, () => {
   const server = useServer({ ...options, startTime });
   const warnings = collectWarnings();
   let queue: Queue;
@@ -80,117 +80,129 @@ describe('beside a BullMQ worker', IN_ORDER, () => {
   });
 });
 
-describe('beside a BullMQ worker, without startTime', IN_ORDER, () => {
-  const server = useServer(options);
-  const warnings = collectWarnings();
-  let queue: Queue;
-  let reading: Promise<unknown>;
-  beforeAll(async () => {
-    const connection = { host: server.host, port: server.port };
-    const [worker, reader] = [
-      new Worker('mail', async () => undefined, { connection }),
-      new Redis(connection),
-    ];
-    queue = new Queue('mail', { connection });
-    await queue.add('report', {}, { delay: MINUTE });
-    await reader.xgroup('CREATE', 'feed', 'mail', '$', 'MKSTREAM');
-    reading = reader.xreadgroup('GROUP', 'mail', 'ada', 'BLOCK', 0, 'STREAMS', 'feed', '>').catch(String);
-    return async () => void (await Promise.all([worker.close(), queue.close(), reader.disconnect()]));
-  });
-  it('a test moves the date past a saved job', async () => {
-    await server.advance('65s');
-    expect(await queue.getCompletedCount()).toBe(1);
-  });
+describe(
+  'afterAll commands replayed by a rollback, beside a BullMQ worker and without startTime',
+  IN_ORDER,
+  () => {
+    const server = useServer(options);
+    const warnings = collectWarnings();
+    let queue: Queue;
+    let reading: Promise<unknown>;
+    beforeAll(async () => {
+      const connection = { host: server.host, port: server.port };
+      const [worker, reader] = [
+        new Worker('mail', async () => undefined, { connection }),
+        new Redis(connection),
+      ];
+      queue = new Queue('mail', { connection });
+      await queue.add('report', {}, { delay: MINUTE });
+      await reader.xgroup('CREATE', 'feed', 'mail', '$', 'MKSTREAM');
+      reading = reader.xreadgroup('GROUP', 'mail', 'ada', 'BLOCK', 0, 'STREAMS', 'feed', '>').catch(String);
+      return async () => void (await Promise.all([worker.close(), queue.close(), reader.disconnect()]));
+    });
+    it('a delayed job from beforeAll completes when a test advances past its due time', async () => {
+      await server.advance('65s');
+      expect(await queue.getCompletedCount()).toBe(1);
+    });
 
-  block("a poll leaves that overdue job, and the hook's own commands take effect once", {
-    tests: [() => server.advance('15s')],
-    cleanUp: () => server.primary.command('INCR', 'cleanups').then(() => sleep(11_000)),
-    async check() {
-      expect([await queue.getJobCounts('delayed', 'active'), warnings]).toEqual([
-        { delayed: 1, active: 0 },
-        [],
-      ]);
-      expect(await server.primary.command('GET', 'cleanups')).toBe('1');
-      await server.primary.command('XADD', 'feed', '1-1', 'name', 'welcome');
-      expect(JSON.stringify(await reading)).toContain('welcome');
-    },
-  });
-});
+    block("a poll leaves that overdue job, and the hook's own commands take effect once", {
+      tests: [() => server.advance('15s')],
+      cleanUp: () => server.primary.command('INCR', 'cleanups').then(() => sleep(11_000)),
+      async check() {
+        expect([await queue.getJobCounts('delayed', 'active'), warnings]).toEqual([
+          { delayed: 1, active: 0 },
+          [],
+        ]);
+        expect(await server.primary.command('GET', 'cleanups')).toBe('1');
+        await server.primary.command('XADD', 'feed', '1-1', 'name', 'welcome');
+        expect(JSON.stringify(await reading)).toContain('welcome');
+      },
+    });
+  },
+);
 
 describe.each([
   [['RPUSH', 'jobs'], ['LMOVE', 'jobs', 'active', 'LEFT', 'RIGHT'], 1],
   [['XADD', 'feed', '*', 'name'], ['XREADGROUP', 'GROUP', 'mail', 'ada', 'STREAMS', 'feed', '>'], 1],
   [['RPUSH', 'jobs'], ['LPOP', 'jobs'], 0],
-])('a job from %j that %j gets only when a rollback repeats the afterAll', IN_ORDER, (add, take, count) => {
-  const server = useServer(options);
-  const warnings = collectWarnings();
-  const run = (...words: string[]) => server.primary.command(...words);
-  block(`causes ${count} warnings`, {
-    seed: () => run('XGROUP', 'CREATE', 'feed', 'mail', '$', 'MKSTREAM').then(() => run(...add, 'welcome')),
-    tests: [() => run(...take)],
-    cleanUp: () => run(...take),
-    check: () => expect(warnings).toHaveLength(count),
-  });
-});
+])(
+  'a job added by %j that %j in afterAll takes only when a rollback replays that command',
+  IN_ORDER,
+  (add, take, count) => {
+    const server = useServer(options);
+    const warnings = collectWarnings();
+    const run = (...words: string[]) => server.primary.command(...words);
+    block(`causes ${count} warnings`, {
+      seed: () => run('XGROUP', 'CREATE', 'feed', 'mail', '$', 'MKSTREAM').then(() => run(...add, 'welcome')),
+      tests: [() => run(...take)],
+      cleanUp: () => run(...take),
+      check: () => expect(warnings).toHaveLength(count),
+    });
+  },
+);
 
-describe.each([1, 1000])('beside a poller with timestamps in units of %i ms', IN_ORDER, (unitMs) => {
-  const server = useServer(options);
-  let redis: Redis;
-  let dueAt = 0;
-  const inMs = (ms: number) => Math.floor((Date.now() + ms) / unitMs);
-  const sweep = (key = 'due') => redis.zremrangebyscore(key, `(${inMs(-60 * MINUTE)}`, inMs(0));
-  const trim = (until = inMs(0)) => redis.zremrangebyscore('old', 0, until);
-  const add = (key: string, delayMs: number) => () => {
-    dueAt = inMs(delayMs);
-    return redis.zadd(key, dueAt, 'job');
-  };
-  const holds = (key: string, count: number) => async () => expect(await redis.zcard(key)).toBe(count);
-  const skip = () => server.advance('2m');
-  beforeAll(async () => {
-    redis = new Redis(server.url);
-    await redis.ping();
-    const timer = setInterval(() => Promise.all([sweep(), trim()]), 10_000);
-    return () => {
-      clearInterval(timer);
-      redis.disconnect();
+describe.each([1, 1000])(
+  'afterAll commands replayed by a rollback, beside a poller with timestamps in units of %i ms',
+  IN_ORDER,
+  (unitMs) => {
+    const server = useServer(options);
+    let redis: Redis;
+    let dueAt = 0;
+    const inMs = (ms: number) => Math.floor((Date.now() + ms) / unitMs);
+    const sweep = (key = 'due') => redis.zremrangebyscore(key, `(${inMs(-60 * MINUTE)}`, inMs(0));
+    const trim = (until = inMs(0)) => redis.zremrangebyscore('old', 0, until);
+    const add = (key: string, delayMs: number) => () => {
+      dueAt = inMs(delayMs);
+      return redis.zadd(key, dueAt, 'job');
     };
-  });
-
-  block('a poll leaves a job that only the tests have made due, also after a short last test', {
-    seed: add('due', MINUTE),
-    tests: [skip, () => sleep(11_000)],
-    cleanUp: () => sleep(11_000),
-    check: holds('due', 1),
-  });
-
-  block("the poller's own sweep removes what was due before the tests", {
-    seed: add('due', 0),
-    tests: [skip],
-    cleanUp: sweep,
-    check: holds('due', 0),
-  });
-
-  for (const minutes of [1, 5])
-    block(`the poller's command with the job's own date, in ${minutes} minutes, removes it`, {
-      seed: add('old', minutes * MINUTE),
-      tests: [() => redis.del('old').then(skip)],
-      cleanUp: () => trim(dueAt),
-      check: holds('old', 0),
+    const holds = (key: string, count: number) => async () => expect(await redis.zcard(key)).toBe(count);
+    const skip = () => server.advance('2m');
+    beforeAll(async () => {
+      redis = new Redis(server.url);
+      await redis.ping();
+      const timer = setInterval(() => Promise.all([sweep(), trim()]), 10_000);
+      return () => {
+        clearInterval(timer);
+        redis.disconnect();
+      };
     });
 
-  const sweepTwice = async () => {
-    await redis.del('other');
-    for (const _ of [1, 2]) await skip().then(() => sweep('other'));
-  };
-  block('a cleanup that each test has called twice keeps its date', {
-    seed: add('other', MINUTE),
-    tests: [sweepTwice, sweepTwice],
-    cleanUp: () => sweep('other'),
-    check: holds('other', 0),
-  });
-});
+    block('a poll leaves a job that only the tests have made due, also after a short last test', {
+      seed: add('due', MINUTE),
+      tests: [skip, () => sleep(11_000)],
+      cleanUp: () => sleep(11_000),
+      check: holds('due', 1),
+    });
 
-describe('beside subscribers on every node', IN_ORDER, () => {
+    block("the poller's own sweep removes what was due before the tests", {
+      seed: add('due', 0),
+      tests: [skip],
+      cleanUp: sweep,
+      check: holds('due', 0),
+    });
+
+    for (const minutes of [1, 5])
+      block(`the poller's command with the job's own date, in ${minutes} minutes, removes it`, {
+        seed: add('old', minutes * MINUTE),
+        tests: [() => redis.del('old').then(skip)],
+        cleanUp: () => trim(dueAt),
+        check: holds('old', 0),
+      });
+
+    const sweepTwice = async () => {
+      await redis.del('other');
+      for (const _ of [1, 2]) await skip().then(() => sweep('other'));
+    };
+    block('a cleanup that each test has called twice keeps its date', {
+      seed: add('other', MINUTE),
+      tests: [sweepTwice, sweepTwice],
+      cleanUp: () => sweep('other'),
+      check: holds('other', 0),
+    });
+  },
+);
+
+describe('afterAll commands replayed by a rollback, beside subscribers on every node', IN_ORDER, () => {
   const cluster = useCluster(2, 1, { ...options, config: { 'notify-keyspace-events': 'Eg' } });
   const run = (...words: string[]) => cluster.nodeForKey('a').command(...words);
   const heard: string[] = [];
@@ -220,7 +232,7 @@ describe('beside subscribers on every node', IN_ORDER, () => {
   });
 });
 
-describe('in a second database', IN_ORDER, () => {
+describe('afterAll commands replayed by a rollback in database 1', IN_ORDER, () => {
   const server = useServer(options);
   let redis: Redis;
   beforeAll(async () => {
@@ -269,7 +281,7 @@ describe('in a second database', IN_ORDER, () => {
   );
 });
 
-describe('on a cluster that has failed over', IN_ORDER, () => {
+describe('afterAll commands replayed by a rollback after a cluster failover', IN_ORDER, () => {
   const cluster = useCluster(3, 1, options);
   const KEYS = ['{a}1', '{a}2', 'b'];
   const run = (name: string, key: string) => cluster.nodeForKey(key).command(name, key);

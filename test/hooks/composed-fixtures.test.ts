@@ -58,12 +58,15 @@ describe('with virtualTime', () => {
     });
 
     describe.concurrent('in a nested suite', () => {
-      test.for([2, 5])('follows the clock of its own test for %i minutes', async (minutes, { server }) => {
-        await server.primary.restart();
-        await server.primary.command('LPUSH', 'jobs', 'job');
-        await sleep(minutes * 60_000 + 1);
-        expect(await server.primary.command('MGET', 'beats', 'done')).toEqual([String(minutes), 'yes']);
-      });
+      test.for([2, 5])(
+        "runs its timers in the current test's virtual time during a sleep of %i minutes",
+        async (minutes, { server }) => {
+          await server.primary.restart();
+          await server.primary.command('LPUSH', 'jobs', 'job');
+          await sleep(minutes * 60_000 + 1);
+          expect(await server.primary.command('MGET', 'beats', 'done')).toEqual([String(minutes), 'yes']);
+        },
+      );
     });
   });
 });
@@ -84,7 +87,7 @@ for (const options of [{}, { scope: 'worker' }, { virtualTime: true }] as const)
     ],
   });
 
-  describe(`an application that starts once, with ${JSON.stringify(options)}`, () => {
+  describe(`a client fixture that starts once for several tests, with ${JSON.stringify(options)}`, () => {
     test('is connected again after a test with a failover', { repeats: 1 }, async ({ app, cluster }) => {
       expect(await app.incr('visits')).toBe(1);
       await cluster.failover(cluster.nodeForKey('visits'));
@@ -101,7 +104,7 @@ for (const options of [{}, { scope: 'worker' }, { virtualTime: true }] as const)
 
 const ofFile = serverTest();
 
-it('refuses a worker-scoped fixture that would outlive its server', () => {
+it('test.extend() refuses a worker-scoped fixture that depends on a file-scoped server', () => {
   const extend = () =>
     ofFile.extend<{ url: string }>({ url: [({ server }, use) => use(server.url), { scope: 'worker' }] });
   expect(extend).toThrow("Pass scope: 'worker'");

@@ -54,7 +54,7 @@ describe('a fixture whose server a test stops', () => {
 
 describe('a fixture with a fixed port', () => {
   fixedPortTest.concurrent.for([1, 2, 3])(
-    'is used by concurrent test %i alone, until its onTestFinished callback has run',
+    "serves concurrent test %i exclusively until that test's onTestFinished callback has run",
     async (_, { server, onTestFinished }) => {
       expect([server.port, await server.primary.command('INCR', 'visits')]).toEqual([port, 1]);
       onTestFinished(async () => expect(await server.primary.command('INCR', 'visits')).toBe(2));
@@ -65,7 +65,7 @@ describe('a fixture with a fixed port', () => {
 describe('a fixture with fixed ports for its Sentinels', async () => {
   const sentinelPort = await freePorts(3);
   sentinelTest({ sentinelPort }).concurrent.for([1, 2])(
-    'is used by concurrent test %i only when it has its turn',
+    'serves concurrent test %i exclusively, on those ports',
     async (_, { group }) => {
       expect([group.sentinels[0]?.port, await group.primary.command('INCR', 'visits')]).toEqual([
         sentinelPort,
@@ -146,7 +146,7 @@ describe('useServer()', () => {
 
     describe('a later test', () => {
       beforeAll(hasWritten);
-      test('causes one warning that names the alternatives', async () => {
+      test('causes one warning that recommends a fixture for concurrent tests', async () => {
         await otherHasBegun();
         expect(warnings).toEqual([
           [expect.stringMatching(/^useServer\(\): concurrent tests.*fixture/), 'RedisTestClusterWarning'],

@@ -16,7 +16,9 @@ describe.for(['an automatic fixture', 'an aroundEach hook'])('%s', (kind) => {
     seeded: [({ task: _ }, use) => seed(() => use(null)), { auto: !isHook }],
   });
 
-  test('stores keys that the test finds on each server', { repeats: 1 }, async () => {
+  test('runs after the reset of useServer(), so the test finds the keys that it wrote', {
+    repeats: 1,
+  }, async () => {
     expect(await onAll('GET')).toEqual(['1', '1']);
   });
 });

@@ -4,7 +4,7 @@ import { openSocket, readFromSocket } from '../kit/testkit/testkit.js';
 import { asJestHooks, ManualHooks } from './manual-hooks.js';
 
 it.each([false, true])(
-  'refused logins are reported only if no test has begun (begun: %s)',
+  'useServer() warns of NOAUTH replies at afterAll only if no test has begun (begun: %s)',
   async (hasBegun) => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     const hooks = new ManualHooks();

@@ -65,14 +65,14 @@ for (const [isFirst, setter, options] of [
     .extend('port', FILE, () => Number(new URL(url).port))
     .extend('app', FILE, ({ server, port }) => log(server, 'app').then(() => ({ port })));
 
-  describe(`a fixture of ${isFirst ? 'the first' : 'a later'} test that needs ${setter}`, () => {
+  describe(`a file-scoped fixture of ${isFirst ? 'the first' : 'a later'} test that depends on the set-up in ${setter}`, () => {
     if (!isFirst) base('an earlier test runs without the fixture', ({ server }) => log(server, 'test'));
 
-    describe('starts after that set-up', () => {
+    describe('when it starts after that set-up', () => {
       const expected = ['set-up app', 'app set-up', 'app set-up'];
       if (setter === 'a beforeEach hook') beforeEach<ServerFixtures>(setUp);
       test.for([1, 2, 3])(
-        "and a rollback keeps the fixture's data, but not that of the set-up (test %i)",
+        "a rollback keeps the fixture's writes and undoes those of the set-up (test %i)",
         async (_, { server, app }) => {
           expect(app.port).toBe(server.port);
           expect(await entriesOf(server)).toEqual(expected.shift()?.split(' '));
@@ -86,7 +86,7 @@ for (const [isFirst, setter, options] of [
 const plain = create();
 const extended = plain.extend('app', FILE, ({ server }) => log(server, 'app'));
 
-describe('a fixture of a later test that does not fail', () => {
+describe('a working fixture that only a later test uses', () => {
   beforeEach<ServerFixtures>(({ server }) => log(server, 'set-up'));
   plain('an earlier test runs without the fixture', ({ server }) => log(server, 'test'));
   extended('starts before the beforeEach hooks', async ({ server, app: _ }) => {

@@ -156,7 +156,7 @@ it.each([
     [],
   ],
 ])(
-  'in %s, the warning about undone faults lists those of a later beforeAll, and none of a test or an afterAll',
+  'in %s, the warning about undone faults lists those of a later beforeAll, but not those of a test or an afterAll',
   (name, names, command) => {
     const code = `${REQUIRES} ${names} const cluster = kit.useCluster(3, 1, ${name === 'Mocha' ? '{}' : 'hooks'}); ${LATER_BLOCK_SOURCE}`;
     const { status, output } = run({ 'blocks.cjs': code }, [...command, 'blocks.cjs']);

@@ -30,7 +30,7 @@ describe('a migration of many slots beside an idle client', SLOW, () => {
     expect(mostOpen).toBe(16);
   });
 
-  it('lasts long enough for a timer that crashes its source after 200 steps', async () => {
+  it('is still running after 200 ms, so a timer that kills the source node makes it fail', async () => {
     const { from, move } = await prepareMove(cluster);
     const crash = sleep(200).then(() => from.kill());
     await expect(move()).rejects.toMatchObject({ code: 'STOPPED' });

@@ -51,8 +51,8 @@ async function warningsOfSuite(run: (server: Server) => Promise<unknown>) {
   return takeWarnings();
 }
 
-describe('a hook', () => {
-  it('warns once of a client that connected elsewhere before the nodes started', async () => {
+describe('useServer()', () => {
+  it('warns once of a client that connected to another server before the nodes started', async () => {
     const { port } = await otherServer();
     const early = connect(port, '127.0.0.1');
     await once(early, 'connect');
@@ -95,7 +95,7 @@ describe.each([false, true])('a fixture with virtualTime: %s', (virtualTime) => 
   afterAll(() => expect(takeWarnings()).toEqual([warningOf('the fixture', port)]));
 
   describe('whose clients all connect to another server', () => {
-    serverTest({ virtualTime })('warns after its suite', async ({ server }) => {
+    serverTest({ virtualTime })('prints a warning at the end of its suite', async ({ server }) => {
       ({ port } = await otherServer());
       await send(port);
       expect(server.counters.commands()).toBe(0);

@@ -24,7 +24,7 @@ describe.each<[string, (cluster: Cluster) => unknown]>([
     };
   });
 
-  it('the cleanup of beforeAll can read the data of the last test', async () => {
+  it("the teardown function that beforeAll returns can read the last test's data", async () => {
     expect(await cluster.nodeForKey('cart').command('SET', 'cart', 'book')).toBe('OK');
     await disturb(cluster);
     endMs = Date.now();
@@ -85,7 +85,7 @@ describe('a migration that its test has left paused', () => {
       await move.continue();
       expect(await move.target.command('MGET', ...KEYS)).toEqual(KEYS);
     });
-    it('is finished by an afterAll', async () => {
+    it('can be finished in an afterAll hook', async () => {
       const ends = await prepare(cluster);
       move = await ('how' in options
         ? cluster.migrateSlot({ ...ends, ...options })
@@ -108,14 +108,14 @@ describe('a migration that its test has left paused', () => {
     });
   });
 
-  describe('and that an afterAll aborts', () => {
+  describe('when an afterAll hook aborts it', () => {
     const cluster = useCluster(2, 0, { version: 'valkey-9.0' });
     let move: AtomicMove;
     afterAll(async () => {
       await move.abort();
       await expect(move.continue()).rejects.toThrow('did not move');
     });
-    it('does not begin again at continue()', async () => {
+    it('rejects a later continue() instead of starting again', async () => {
       move = await cluster.migrateSlot({
         ...(await prepare(cluster)),
         how: 'atomic',

@@ -16,7 +16,7 @@ const notesOf = ({ context }: TestContext['task']) => vitestTestOf(context).note
 const noteWith = (rule: string) =>
   new RegExp(`skipped 60000 ms .* to 127.0.0.1:${port}, .* outsidePeers: '${rule}'`);
 
-describe.shuffle('a socket of a beforeEach hook', () => {
+describe.shuffle('a socket to an outside service, opened in beforeEach', () => {
   const test = serverTest({ virtualTime: true, strict: 'latest' });
   let socket: Socket;
   test.beforeEach(async () => {
@@ -37,7 +37,9 @@ describe.shuffle('a socket of a beforeEach hook', () => {
     expect(await server.primary.command('EXISTS', 'lock')).toBe(1);
   });
 
-  test("gets the advice outsidePeers: 'always-real-time' after unref()", async ({ task }) => {
+  test("makes a failure's note suggest outsidePeers: 'always-real-time' if it is unref()ed", async ({
+    task,
+  }) => {
     socket.unref();
     await sleep(60_000);
     expect(notesOf(task)).toMatch(noteWith('always-real-time'));
@@ -52,11 +54,14 @@ describe.shuffle('a socket of a beforeEach hook', () => {
   test.for([
     ['expected [] to have a length of 1', true],
     ['WRONGTYPE Operation against a key holding the wrong kind of value', false],
-  ] as const)('for the failure "%s", is named in the note: %s', async ([message, isNamed], { task }) => {
-    const running = Object.assign(vitestTestOf(task.context), { expectsFailure: true });
-    await sleep(60_000);
-    expect(noteWith('real-time').test(running.fail(false, new Error(message)))).toBe(isNamed);
-  });
+  ] as const)(
+    'with the failure "%s", is named in the failure\'s note: %s',
+    async ([message, isNamed], { task }) => {
+      const running = Object.assign(vitestTestOf(task.context), { expectsFailure: true });
+      await sleep(60_000);
+      expect(noteWith('real-time').test(running.fail(false, new Error(message)))).toBe(isNamed);
+    },
+  );
 
   test("is not named in the failure's note if it was closed before the clock jumped", async ({ task }) => {
     socket.destroy();

@@ -33,18 +33,21 @@ describe.each([false, true, 'latest'] as const)('the set-up of a fixture with st
   testAfter((redis) => {
     compute(20);
     return redis.pttl('key');
-  })('takes no time for commands and computations', { repeats: 3 }, ({ result }) => {
+  })('takes no virtual time for its commands and computations', { repeats: 3 }, ({ result }) => {
     expect([Date.now(), result]).toEqual([startTime, 10]);
   });
 
-  testAfter((redis) => sleep(20).then(() => redis.get('key')))('expires a key in a sleep', ({ result }) => {
-    expect(result).toBe(null);
-  });
+  testAfter((redis) => sleep(20).then(() => redis.get('key')))(
+    'sees a key expire while it sleeps',
+    ({ result }) => {
+      expect(result).toBe(null);
+    },
+  );
 
   // Node.js as the child could start so slowly that the idle time alone would count as a wait.
   testAfter((redis) => once(spawn('sleep', ['0.02']), 'exit').then(() => redis.get('key'))).skipIf(
     strict === 'latest',
-  )('expires a key while a child process runs in real time', needs(program('sleep')), ({ result }) => {
+  )('sees a key expire while it waits for a child process', needs(program('sleep')), ({ result }) => {
     expect(result).toBe(null);
   });
 
@@ -65,7 +68,7 @@ describe("with strict: 'latest'", () => {
       expect(Math.random).toBe(random);
     });
 
-    describe.each([1, 2])('draws from the seed', () => {
+    describe.each([1, 2])('gets the same randomUUID() values from the same seed', () => {
       const test = serverTest(options);
       let setUpMs = 0;
       test.beforeEach(() => {
@@ -73,7 +76,7 @@ describe("with strict: 'latest'", () => {
         setUpMs = Date.now();
         compute(5);
       });
-      test.for([1, 2])('and has the date of test %i', () => expect(Date.now()).toBe(setUpMs));
+      test.for([1, 2])('sees the same Date.now() as test %i', () => expect(Date.now()).toBe(setUpMs));
     });
   });
 
@@ -96,10 +99,10 @@ describe("with strict: 'latest'", () => {
     test.beforeEach(async () => {
       isReady = await new Promise((resolve) => startRealTimer(1200, () => resolve(true)));
     });
-    test('continues in real time', SLOW, () => expect(isReady).toBe(true));
+    test('finishes when that timer fires in real time', SLOW, () => expect(isReady).toBe(true));
   });
 
-  describe.each(['reset', 'nothing'] as const)("a hook with betweenTests: '%s'", (betweenTests) => {
+  describe.each(['reset', 'nothing'] as const)("useServer() with betweenTests: '%s'", (betweenTests) => {
     const runs: number[][] = [];
     const timesOfReplies = async (server: Server): Promise<number[]> => {
       const [redis, startMs, times] = [new Redis(server.url), Date.now(), [] as number[]];
@@ -110,7 +113,7 @@ describe("with strict: 'latest'", () => {
     afterAll(() => expect(runs[1]).toEqual(runs[0]));
 
     describe.each([['earlier', 'measured'], ['measured']])(
-      'gives a test the same delays when it is alone',
+      'gives a test the same reply latencies alone as after another test',
       (...names) => {
         const server = useServer({ ...options, betweenTests });
         it.each(names)('%s', async (name) => {
@@ -137,7 +140,8 @@ describe("a fixture without strict: 'latest', in a run that REDIS_TEST_CLUSTER_S
       await Promise.race([outside, once(AbortSignal.timeout(60_000), 'abort')]),
     ];
   });
-  test('runs the set-up on the earlier date, at real speed', () => expect(setUp).toEqual([2020, 'ready']));
+  test('runs beforeEach at real speed, on the date of the repeated run', () =>
+    expect(setUp).toEqual([2020, 'ready']));
 });
 
 describe('advanceTo() beside a kept client', () => {
@@ -151,7 +155,7 @@ describe('advanceTo() beside a kept client', () => {
     return () => redis.disconnect();
   });
 
-  it('does not blame an earlier test in its error if the test itself has advanced past the date', async () => {
+  it('does not blame an earlier test for a past date if the current test has advanced past it', async () => {
     await server.advance('2h');
     await expect(server.advanceTo(deadlineMs)).rejects.toThrow(/got \d+$/);
   });

@@ -8,39 +8,43 @@ const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true 
 /** These blocks test what one block leaves for the next, so they must not be shuffled. */
 const IN_ORDER: object = { shuffle: false };
 
-describe.each([true, false])('with virtualTime: %s, a later block', IN_ORDER, (virtualTime) => {
-  const server = useServer({ ...options, virtualTime });
-  const run = (...words: string[]) => server.primary.command(...words);
-  let kept: Redis;
-  beforeAll(async () => {
-    kept = new Redis(server.url).on('error', () => undefined);
-    await kept.ping();
-    return () => kept.disconnect();
-  });
-
-  describe.for(['admin', 'guest', 'clerk'])('for the role %s', (role) => {
+describe.each([true, false])(
+  'a rollback with virtualTime: %s, in a later describe block',
+  IN_ORDER,
+  (virtualTime) => {
+    const server = useServer({ ...options, virtualTime });
+    const run = (...words: string[]) => server.primary.command(...words);
+    let kept: Redis;
     beforeAll(async () => {
-      expect(await run('KEYS', '*')).toEqual([]);
-      void kept.rpush('roles', role);
-      const application = new Redis(server.url).on('error', () => undefined);
-      setTimeout(() => application.incr('starts'), 5);
-      return async () => {
-        await application.del('starts');
-        application.disconnect();
-      };
-    });
-    afterAll(async () => {
-      expect(await run('XGROUP', 'DESTROY', 'orders', 'billing')).toBe(1);
-      void kept.del('roles');
+      kept = new Redis(server.url).on('error', () => undefined);
+      await kept.ping();
+      return () => kept.disconnect();
     });
 
-    it.for([1, 2])('has only the data of its own hook, in test %i', async () => {
-      expect([await run('LPOP', 'roles', '9'), await run('INCR', 'starts')]).toEqual([[role], 2]);
-      await run('XGROUP', 'CREATE', 'orders', 'billing', '$', 'MKSTREAM');
-      await server.primary.kill();
+    describe.for(['admin', 'guest', 'clerk'])('whose beforeAll stores the role %s', (role) => {
+      beforeAll(async () => {
+        expect(await run('KEYS', '*')).toEqual([]);
+        void kept.rpush('roles', role);
+        const application = new Redis(server.url).on('error', () => undefined);
+        setTimeout(() => application.incr('starts'), 5);
+        return async () => {
+          await application.del('starts');
+          application.disconnect();
+        };
+      });
+      afterAll(async () => {
+        expect(await run('XGROUP', 'DESTROY', 'orders', 'billing')).toBe(1);
+        void kept.del('roles');
+      });
+
+      it.for([1, 2])("restores only the data of that block's beforeAll, in test %i", async () => {
+        expect([await run('LPOP', 'roles', '9'), await run('INCR', 'starts')]).toEqual([[role], 2]);
+        await run('XGROUP', 'CREATE', 'orders', 'billing', '$', 'MKSTREAM');
+        await server.primary.kill();
+      });
     });
-  });
-});
+  },
+);
 
 describe('the commands of an afterAll hook', IN_ORDER, () => {
   const cluster = useCluster(3, 1, { ...options, version: '8.8', modules: true });
@@ -72,7 +76,7 @@ describe('the commands of an afterAll hook', IN_ORDER, () => {
     });
   });
 
-  it.for([1, 2])('are repeated once on the data that the rollback restores, as test %i sees', async () => {
+  it.for([1, 2])('are replayed once on the data that the rollback restores (test %i)', async () => {
     expect(await run('GET', 'a')).toBe('2');
     expect(await run('LLEN', '{a}jobs')).toBe(1);
     expect(await run('ACL', 'USERS')).toEqual(['default']);
@@ -94,12 +98,12 @@ describe('the keys of setData()', IN_ORDER, () => {
     });
   });
 
-  it('stay if a suite hook has written them', async () => {
+  it('survive a rollback if a suite hook has written them', async () => {
     expect(await cluster.getData()).toEqual({ cart: ['book'], tags: new Set(['new']), visits: '2' });
   });
 });
 
-describe('the writes of a worker between the blocks', () => {
+describe('the writes of a background worker between describe blocks', () => {
   const server = useServer(options);
   beforeAll(async () => {
     const redis = new Redis(server.url).on('error', () => undefined);
@@ -123,26 +127,29 @@ describe('the writes of a worker between the blocks', () => {
   });
 });
 
-describe.each([true, false])("with virtualTime: %s, the job of a block's last test", (virtualTime) => {
-  const server = useServer({ ...options, virtualTime });
-  beforeAll(async () => {
-    const redis = new Redis(server.url);
-    const work = async () => {
-      while (await redis.blpop('jobs', 0)) for (let step = 0; step < 5; step++) await redis.incr('steps');
-    };
-    work().catch(() => undefined);
-    await server.whenBlocked();
-    return () => redis.disconnect();
-  });
-
-  describe.for([1, 2, 3])('block %i', () => {
-    afterAll(() => server.primary.command('DEL', 'other'));
-    it('leaves no writes of its worker in the next block', async () => {
-      expect(await server.primary.command('GET', 'steps')).toBeNull();
-      await server.primary.command('RPUSH', 'jobs', 'mail');
+describe.each([true, false])(
+  'with virtualTime: %s, a job queued by the last test of a describe block',
+  (virtualTime) => {
+    const server = useServer({ ...options, virtualTime });
+    beforeAll(async () => {
+      const redis = new Redis(server.url);
+      const work = async () => {
+        while (await redis.blpop('jobs', 0)) for (let step = 0; step < 5; step++) await redis.incr('steps');
+      };
+      work().catch(() => undefined);
+      await server.whenBlocked();
+      return () => redis.disconnect();
     });
-  });
-});
+
+    describe.for([1, 2, 3])('block %i', () => {
+      afterAll(() => server.primary.command('DEL', 'other'));
+      it("leaves none of the worker's writes in the next block's data", async () => {
+        expect(await server.primary.command('GET', 'steps')).toBeNull();
+        await server.primary.command('RPUSH', 'jobs', 'mail');
+      });
+    });
+  },
+);
 
 describe.for([
   [true, null],
@@ -163,7 +170,7 @@ describe.for([
   });
 });
 
-describe.each(['a client that polls', 'a silent socket'])('beside %s', IN_ORDER, (neighbour) => {
+describe.each(['a client that polls', 'a silent socket'])('a rollback beside %s', IN_ORDER, (neighbour) => {
   const server = useServer(options);
   beforeAll(() => {
     const socket = connect(server.port, server.host).resume();
@@ -185,14 +192,14 @@ describe.each(['a client that polls', 'a silent socket'])('beside %s', IN_ORDER,
       expect(Date.now() - hookEndMs).toBeLessThan(50));
   });
 
-  describe.for([0, 15])('a block whose application connects after %i ms', (delayMs) => {
+  describe.for([0, 15])('a describe block whose client connects after %i ms', (delayMs) => {
     beforeAll(async () => {
       await server.primary.command('DEL', 'steps');
       const redis = new Redis(server.url, { lazyConnect: delayMs > 0 });
       for (const step of [0, 1, 2, 3]) setTimeout(() => redis.incr('steps'), delayMs + 50 * step);
       return () => redis.disconnect();
     });
-    it("starts its test after the application's first writes", async () =>
+    it("starts its test only after that client's first writes", async () =>
       expect(await server.primary.command('GET', 'steps')).toBe('4'));
   });
 });

@@ -98,7 +98,9 @@ describe('a rollback', () => {
     return () => subscriber.disconnect();
   });
 
-  it('restores indexes without keyspace events, also if writes are refused', { repeats: 1 }, async () => {
+  it('restores search indexes without keyspace events, even while the server refuses writes', {
+    repeats: 1,
+  }, async () => {
     expect(await server.primary.command('FT.SEARCH', 'books', 'dune', 'NOCONTENT')).toEqual([1, 'book']);
     await server.advance('1s');
     expect(events).toEqual([]);
@@ -140,7 +142,7 @@ describe('a snapshot between tests', () => {
     return { hooks, server, redis, [Symbol.asyncDispose]: end };
   };
 
-  it('keeps a blocked consumer waiting until its own deadline', async () => {
+  it('leaves a blocked XREADGROUP waiting until its original timeout', async () => {
     await using file = await start('XGROUP', 'CREATE', 'orders', 'billing', '$', 'MKSTREAM');
     await file.hooks.run('beforeEach');
     const reading = file.redis.xreadgroup(
@@ -177,7 +179,7 @@ describe('a snapshot between tests', () => {
     expect(encodings).toEqual(['listpack', 'hashtable']);
   });
 
-  it('still serves the clients if the version cannot restore the snapshot', async () => {
+  it('that the Redis version cannot restore fails the hook, but clients still get replies', async () => {
     await using file = await start('HSETEX', 'cart', 'EX', '600', 'FIELDS', '1', 'item', 'book');
     await expect(file.hooks.run('beforeEach')).rejects.toThrow('has hash fields with a TTL');
     expect(await file.redis.ping()).toBe('PONG');
@@ -193,7 +195,7 @@ const test = serverTest({ betweenTests: 'rollback' })
   .extend('app', { scope: 'file' }, log('app'))
   .extend('unused', { scope: 'file' }, log('unused'));
 
-describe("a fixture's rollback keeps the data of file-scoped fixtures, and not that of beforeEach", () => {
+describe('a rollback under the fixture server keeps the writes of file-scoped fixtures, but not those of beforeEach', () => {
   beforeEach<ServerFixtures>(log('hook'));
 
   test('in a test that does not ask for those fixtures', async ({ server }) => {

@@ -29,7 +29,7 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
     let runs = 0;
     test.beforeEach(({ server }) => count('each')({ server }));
 
-    test('starts the fixtures that the file uses, and no other', async ({ server }) => {
+    test('starts only the scoped fixtures that the test file uses', async ({ server }) => {
       await server.primary.command('SET', 'job', JSON.stringify({ worker: 'mail' }));
       expect(await counts(server, 'commented', 'ofHook', 'ofAround', 'inherited')).toEqual([1, 1, 1, 1]);
       expect(await counts(server, 'worker', 'ofSuite', 'each')).toEqual([0, 1, 1]);

@@ -33,7 +33,7 @@ async function skippedMs({ kit }: Server): Promise<number> {
   return clock.skippedMs - beforeMs;
 }
 
-describe('a connection that has sent LISTEN before the nodes started', () => {
+describe('a PostgreSQL connection that has sent LISTEN before the nodes started', () => {
   const test = serverTest({ virtualTime: true, strict: 'latest' });
   let db: Socket;
   beforeAll(async () => {
@@ -45,7 +45,7 @@ describe('a connection that has sent LISTEN before the nodes started', () => {
   test('keeps the clock at real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
 });
 
-describe("a kept connection on which only the first test's set-up uses the database's clock", () => {
+describe("a kept database connection on which only the first test's set-up reads the database's clock", () => {
   const test = serverTest({ virtualTime: true, strict: 'latest' });
   let db: Socket;
   let setUps = 0;
@@ -61,60 +61,63 @@ describe("a kept connection on which only the first test's set-up uses the datab
   });
 });
 
-describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened in %s', (hook) => {
-  const base = serverTest({ virtualTime: true, strict: 'latest' });
-  let db: Socket;
-  const prepare = (setUp: () => unknown, test = base): void => {
-    (hook === 'beforeAll' ? beforeAll : test.beforeEach)(async () => {
-      db = await open();
-      return () => void db.destroy();
+describe.shuffle.each(['beforeAll', 'beforeEach'])(
+  'a connection to an outside service that was opened in %s',
+  (hook) => {
+    const base = serverTest({ virtualTime: true, strict: 'latest' });
+    let db: Socket;
+    const prepare = (setUp: () => unknown, test = base): void => {
+      (hook === 'beforeAll' ? beforeAll : test.beforeEach)(async () => {
+        db = await open();
+        return () => void db.destroy();
+      });
+      test.beforeEach(async () => void (await setUp()));
+    };
+
+    describe('whose set-up query has been answered', () => {
+      prepare(() => query(db, "insert into words values ('listen')"));
+
+      base('lets the clock jump', { repeats: 1 }, async ({ server }) => {
+        expect(await measureMs(() => sleep(HOUR))).toBe(HOUR);
+        expect(await skippedMs(server)).toBeGreaterThan(0);
+      });
+
+      base.for([
+        ['queries it', () => query(db)],
+        ['listens to it', () => db.once('data', () => undefined)],
+      ] as const)('keeps the clock at real speed once the test %s', async ([, use], { server }) => {
+        await use();
+        expect(await skippedMs(server)).toBe(0);
+      });
     });
-    test.beforeEach(async () => void (await setUp()));
-  };
 
-  describe('and has answered the set-up', () => {
-    prepare(() => query(db, "insert into words values ('listen')"));
-
-    base('lets the clock jump', { repeats: 1 }, async ({ server }) => {
-      expect(await measureMs(() => sleep(HOUR))).toBe(HOUR);
-      expect(await skippedMs(server)).toBeGreaterThan(0);
+    describe.each([
+      ['a pending reply', () => db.write(postgresMessages('Q', 'select pg_sleep(60)'))],
+      ['LISTEN', () => query(db, 'LISTEN jobs').then(() => query(db))],
+      ['SUBSCRIBE', () => sendRequest(db, Buffer.from('*2\r\n$9\r\nsubscribe\r\n$4\r\njobs\r\n'))],
+      ['a WebSocket', () => sendRequest(db, Buffer.from('GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'))],
+      ['an event stream', () => sendRequest(db, Buffer.from('GET /events HTTP/1.1\r\n\r\n'))],
+      ["the database's clock", () => query(db, "insert into holds values (now() + interval '1 s')")],
+      ['a session timeout', () => query(db, 'set idle_session_timeout = 500')],
+      ['AMQP', () => sendRequest(db, Buffer.from('AMQP\0\0\x09\x01'))],
+      ['MQTT', () => sendRequest(db, Buffer.from('\x10\x0c\0\x04MQTT\x04\x02\0\x3c\0\0'))],
+      ['NATS', () => sendRequest(db, Buffer.from('CONNECT {}\r\n'))],
+    ])('whose set-up involves %s', (_, setUp) => {
+      prepare(setUp);
+      base('keeps the clock at real speed', async ({ server }) => {
+        expect(await skippedMs(server)).toBe(0);
+        // SUBSCRIBE goes to another server, so the fixture would rightly warn that its nodes are unused.
+        await client(server).ping();
+      });
     });
 
-    base.for([
-      ['queries it', () => query(db)],
-      ['listens to it', () => db.once('data', () => undefined)],
-    ] as const)('keeps the clock at real speed once the test %s', async ([, use], { server }) => {
-      await use();
-      expect(await skippedMs(server)).toBe(0);
+    describe('with an explicit outsidePeers', () => {
+      const test = serverTest({ virtualTime: { outsidePeers: 'real-time' }, strict: 'latest' });
+      prepare(() => query(db), test);
+      test('keeps the clock at real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
     });
-  });
-
-  describe.each([
-    ['a pending reply', () => db.write(postgresMessages('Q', 'select pg_sleep(60)'))],
-    ['LISTEN', () => query(db, 'LISTEN jobs').then(() => query(db))],
-    ['SUBSCRIBE', () => sendRequest(db, Buffer.from('*2\r\n$9\r\nsubscribe\r\n$4\r\njobs\r\n'))],
-    ['a WebSocket', () => sendRequest(db, Buffer.from('GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'))],
-    ['an event stream', () => sendRequest(db, Buffer.from('GET /events HTTP/1.1\r\n\r\n'))],
-    ["the database's clock", () => query(db, "insert into holds values (now() + interval '1 s')")],
-    ['a session timeout', () => query(db, 'set idle_session_timeout = 500')],
-    ['AMQP', () => sendRequest(db, Buffer.from('AMQP\0\0\x09\x01'))],
-    ['MQTT', () => sendRequest(db, Buffer.from('\x10\x0c\0\x04MQTT\x04\x02\0\x3c\0\0'))],
-    ['NATS', () => sendRequest(db, Buffer.from('CONNECT {}\r\n'))],
-  ])('with %s', (_, setUp) => {
-    prepare(setUp);
-    base('keeps the clock at real speed', async ({ server }) => {
-      expect(await skippedMs(server)).toBe(0);
-      // SUBSCRIBE goes to another server, so the fixture would rightly warn that its nodes are unused.
-      await client(server).ping();
-    });
-  });
-
-  describe('with an explicit outsidePeers', () => {
-    const test = serverTest({ virtualTime: { outsidePeers: 'real-time' }, strict: 'latest' });
-    prepare(() => query(db), test);
-    test('keeps the clock at real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
-  });
-});
+  },
+);
 
 const test = serverTest({ virtualTime: true, strict: 'latest' }).extend<{ db: Socket }>({
   db: async ({ server: _ }, use) => {

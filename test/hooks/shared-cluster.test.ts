@@ -18,7 +18,7 @@ function file(options: UseSharedClusterOptions = {}): { hooks: ManualHooks; shar
   return { hooks, shared: useSharedCluster(asJestHooks(hooks), options) };
 }
 
-it('a shared cluster returns to its layout at a remote reset', async () => {
+it("reset() through connectCluster() restores a shared cluster's layout after a failover", async () => {
   const { setup, teardown } = sharedCluster({ layout: UNEVEN_LAYOUT, clock: 'manual' });
   vi.stubEnv(VARIABLE, '');
   await setup();
@@ -44,7 +44,7 @@ describe('a shared cluster', () => {
     vi.unstubAllEnvs();
   });
 
-  it("is also passed to vitest's provide(), and is started only once", async () => {
+  it("is not started again by a second setup, which passes its address to vitest's provide()", async () => {
     const provided: string[] = [];
     vi.spyOn(process, 'emitWarning').mockReturnValue();
     const again = sharedCluster(1, 0);
@@ -110,7 +110,7 @@ describe('a shared cluster', () => {
     expect(await other.faults).toEqual([]);
   });
 
-  it('has one lease for all files of a process, whose hooks all begin before the first test', async () => {
+  it('shares one lease among the files of a process whose beforeAll hooks all run before the first test', async () => {
     const files = [file(), file()] as const;
     for (const { hooks } of files) await hooks.run('beforeAll');
     await files[0].shared.advance('1h');
@@ -184,7 +184,7 @@ describe('the handover of a lease', () => {
       );
   });
 
-  it('cleans up for a suite that joins the lease of another in its process', async () => {
+  it("restarts killed nodes for a suite that joins another suite's lease in the same process", async () => {
     const outer = file();
     await outer.hooks.run('beforeAll');
     await outer.hooks.run('beforeEach');
@@ -193,7 +193,7 @@ describe('the handover of a lease', () => {
     await outer.hooks.run('afterAll');
   });
 
-  it('passes the lease on if it arrives after the hook has timed out', async () => {
+  it('releases a lease that is granted only after beforeAll has timed out', async () => {
     await using holder = await connectCluster();
     const lease = await holder.exclusive();
     const { hooks } = file();
@@ -231,7 +231,7 @@ describe('several global setups', () => {
     expect(shared.nodes[0]!.version).toBe('8.6');
   });
 
-  it('warn in other runners that the later options are ignored', async () => {
+  it('warn that different options of a later setup are ignored, in runners other than vitest', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     await setUp('7.0', undefined);
     await setUp('7.0', undefined);

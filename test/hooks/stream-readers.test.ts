@@ -74,7 +74,7 @@ describe.shuffle.each([
     });
   });
 
-  describe('a stream keeps its exact ids', () => {
+  describe('stream ids restart at startTime in each test', () => {
     let shared: Redis;
     beforeAll(async () => {
       shared = connect();
@@ -82,14 +82,14 @@ describe.shuffle.each([
       return () => shared.disconnect();
     });
 
-    it('after single reads of a kept client', { repeats: 2 }, async () => {
+    it("after a kept client's one-off XRANGE and XREAD calls", { repeats: 2 }, async () => {
       expect(await add('feed')).toBe(EXACT);
       await shared.xrange('feed', '-', '+');
       await shared.xread('BLOCK', 10, 'STREAMS', 'feed', 0);
       await shared.xread('BLOCK', 10, 'STREAMS', 'feed', EXACT);
     });
 
-    it("after a test's own reader", { repeats: 2 }, async () => {
+    it('after a reader that the previous test itself created', { repeats: 2 }, async () => {
       const ids = follow(client(server), 'feed');
       await server.advance(0);
       await add('feed');
@@ -125,7 +125,7 @@ it.each([
   { streams: 1001, dates: { startTime }, warnings: 1 },
   { streams: 1001, dates: {}, warnings: 0 },
 ])(
-  'a kept reader of $streams streams with $dates causes $warnings warnings',
+  'a kept client blocked in XREAD on $streams streams, with the options $dates, causes $warnings warnings at reset',
   async ({ streams, dates, warnings }) => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     const server = await newServer({ strict: 'latest', clock: 'manual', ...dates });

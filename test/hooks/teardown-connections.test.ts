@@ -19,7 +19,9 @@ for (const strict of [true, 'latest'] as const) {
     const keys = ['a', 'b', 'c'];
     let runs = 0;
     test.afterEach(({ redis }) => Promise.all(keys.map((key) => redis.del(key))));
-    test("a test can use a connection from the last test's afterEach", { repeats: 1 }, async ({ redis }) => {
+    test("a test can use a connection that the previous test's afterEach has opened", { repeats: 1 }, async ({
+      redis,
+    }) => {
       for (const key of runs++ === 0 ? ['a'] : keys) expect(await redis.incr(key)).toBe(1);
     });
   });

@@ -17,7 +17,7 @@ it.each([
   { how: 'startTime', client: 'stays', keepsDate: false, keepsIds: false },
   { how: 'a direct reset()', client: 'stays', keepsDate: false, keepsIds: false },
 ])(
-  'a reset keeps the skipped date and stream ids only where needed, with $how and a client that $client',
+  'with $how and a client that $client, a reset keeps the advanced date and stream ids only if the client needs them',
   async ({ how, client, keepsDate, keepsIds }) => {
     await using server = await startServer(how === 'startTime' ? { startTime: new Date('2040-01-01') } : {});
     const plan = betweenTestsPlanOf('reset', 1000, how !== 'real time');
@@ -49,7 +49,7 @@ it.each([
   ['XLEN events', false],
   ['XRANGE other - +', false],
 ])(
-  "after a client's %s, new ids of the stream events stay ahead of the date after a reset: %s",
+  "after a client's %s and a reset, XADD to 'events' gives ids ahead of the rewound clock: %s",
   async (command, staysAhead) => {
     await using server = await startServer();
     const { primary } = server;
@@ -72,7 +72,7 @@ it.each([
   },
 );
 
-it('a reset restores an expired key of dump.rdb if the last client has just closed', async () => {
+it('a reset rewinds the clock and restores an expired key from dump.rdb if the last client has just closed', async () => {
   const expiry = Buffer.alloc(8);
   expiry.writeBigUInt64LE(BigInt(Date.now() + HALF_AN_HOUR));
   const rdb = `REDIS0009\xfe\0\xfc${expiry.toString('latin1')}\0\x04cart\x04book\xff${'\0'.repeat(8)}`;
@@ -85,7 +85,7 @@ it('a reset restores an expired key of dump.rdb if the last client has just clos
   expect(await server.primary.command('GET', 'cart')).toBe('book');
 });
 
-it('the date is not rewound for a connected client if the hook overlaps with a reset() that was not awaited', async () => {
+it('the reset between tests keeps the date for a connected client, even while another reset() is pending', async () => {
   await using server = await startServer();
   const laterMs = server.now() + HALF_AN_HOUR;
   await openSocket(server.port);

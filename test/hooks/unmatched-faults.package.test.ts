@@ -164,7 +164,7 @@ it('a fault of beforeEach gets no warning if it matches on the server of any con
   expect(run(VITEST, code)).toMatchObject({ status: 0, warnings: 0 });
 });
 
-it('a fault on new nodes for each test gets no warning if it has matched once, and otherwise only one', {
+it('a fault injected on new nodes for each test gets one warning if it never matches, and none if it matches once', {
   timeout: 120_000,
 }, () => {
   const code = `${NODE_TEST}

@@ -31,7 +31,7 @@ describe('useCluster', () => {
     await stop();
   });
 
-  it('takes the hooks of mocha and node:test, and one object of options', async () => {
+  it('accepts a single options object, with hooks named before and after as in Mocha and node:test', async () => {
     const hooks = new ManualHooks();
     const cluster = useCluster(
       { masters: 1, replicas: 0, betweenTests: 'flush' },
@@ -46,7 +46,7 @@ describe('useCluster', () => {
     expect(node!.isRunning).toBe(false);
   });
 
-  it('uses options that are written beside the hooks, and ignores other exports of a runner', async () => {
+  it("accepts options and hooks in one object, and ignores a runner's other exports in it", async () => {
     const hooks = new ManualHooks();
     const mixed = { ...asJestHooks(hooks), expect, masters: 1, replicas: 0, version: 'valkey-9.1' };
     const cluster = useCluster(mixed);

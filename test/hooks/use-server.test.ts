@@ -53,7 +53,7 @@ describe('useSharedServer()', () => {
   });
 });
 
-test("hazards imitate Azure's Enterprise policy, and reveal a script's undeclared keys", async () => {
+test('toBeClusterSafe() can accept the cross-slot commands that Azure Enterprise allows, and still finds other hazards', async () => {
   const server = await startServer({ hazards: true });
   const accept = ['DEL', 'UNLINK', 'EXISTS', 'TOUCH', 'MGET', 'MSET'].map((command) => ({ command }));
   const redis = clientOf(server);

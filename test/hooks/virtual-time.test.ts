@@ -40,10 +40,14 @@ describe('the option virtualTime of the fixtures', () => {
   test.concurrent.each([
     [1, 2],
     [3, 4],
-  ])('passes only the row %i, %i to test.concurrent.each()', { timeout: 20_000 }, async (...row) => {
-    expect(row).toEqual([row[0], row[0] + 1]);
-    await expectToSleep(row[0]);
-  });
+  ])(
+    'passes the arguments %i, %i of test.concurrent.each() without adding any',
+    { timeout: 20_000 },
+    async (...row) => {
+      expect(row).toEqual([row[0], row[0] + 1]);
+      await expectToSleep(row[0]);
+    },
+  );
 
   test.runIf(true).each`
     days | run

@@ -54,7 +54,7 @@ describe('startCluster', () => {
   });
 });
 
-describe('a layout', () => {
+describe('a long list of slot ranges', () => {
   const options = { layout: scatteredLayout(2, 42), replicas: 0 };
   const cluster = useCluster(options);
   const withFixture = clusterTest(options);
@@ -69,7 +69,7 @@ describe('a layout', () => {
     },
   );
 
-  test('is shortened in the message of a matcher', () => {
+  test('is shortened in the failure message of toOwnSlot()', () => {
     expect(() => expect(cluster.masters[0]).toOwnSlot(16_383)).toThrow(/it serves 0-389 .* and 1 more$/);
   });
 });

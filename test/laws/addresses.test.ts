@@ -4,7 +4,7 @@ import { connectInMemory } from './wire.js';
 
 const mapAddresses = (_node, index) => `node-${index}.invalid:6379`;
 
-it('never gives a mapped address to a second node before reset()', async () => {
+it("mapAddresses never gives a removed node's address to a new node before reset()", async () => {
   const cluster = await startWithManualClock({ masters: 1, replicas: 2, mapAddresses });
   const indexes = () => Object.keys(cluster.natMap).map((address) => Number(address[5]));
   await cluster.removeNode(cluster.nodes[1]);
@@ -15,7 +15,7 @@ it('never gives a mapped address to a second node before reset()', async () => {
   expect(indexes()).toEqual([0, 1, 2, 3]);
 });
 
-it('names nodes by their mapped addresses in notices and injected redirects', async () => {
+it('maintenance notifications and injected MOVED replies use the addresses from mapAddresses', async () => {
   const cluster = await startWithManualClock({ replicas: 0, mapAddresses });
   const [from, to] = cluster.nodes;
   cluster.offerMaintenanceNotices();
@@ -27,7 +27,7 @@ it('names nodes by their mapped addresses in notices and injected redirects', as
   expect(await client('GET b')).toBe('-MOVED 3300 node-1.invalid:6379');
 });
 
-it('spreads a shard over the zones, and keeps the zone of a node', async () => {
+it("addNode() spreads a shard's nodes over the zones, and a node keeps its zone when its address changes", async () => {
   const cluster = await startWithManualClock({
     version: 'valkey-9.1',
     masters: 2,

@@ -85,7 +85,7 @@ it('advance(a + b) equals advance(a) then advance(b), with or without skipIdle',
 });
 
 it.for(Object.entries(APPLICATIONS))(
-  "with strict: 'latest', %s behaves the same however the test waits",
+  "with strict: 'latest', %s behaves the same whichever way the test waits for time to pass",
   SLOW,
   async ([, application]) => {
     const [seeds, roundTrips] = [fc.noShrink(fc.nat()), fc.constantFrom(0.5, 0.1, 3)];

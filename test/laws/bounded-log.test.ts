@@ -4,7 +4,7 @@ import { BoundedLog, stringBytesIn } from '../../src/base/bounded-log.js';
 import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { connectInMemory } from './wire.js';
 
-it('keeps the newest entries, in order, within both limits', () => {
+it('a bounded log keeps the newest entries in order, within its limits on count and size', () => {
   const holds = fc.property(fc.array(fc.nat(3000), { size: 'medium' }), (lengths) => {
     const log = new BoundedLog({
       entries: 8,
@@ -22,7 +22,7 @@ it('keeps the newest entries, in order, within both limits', () => {
   expect(fc.check(holds).counterexample).toBeNull();
 });
 
-it("truncates values in a fault's log only when it is full", async () => {
+it("a fault's log truncates large arguments only when it reaches its size limit", async () => {
   const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const fault = cluster.inject({ error: 'LOADING' });
   const send = connectInMemory(cluster, cluster.nodes[0]);

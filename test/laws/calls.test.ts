@@ -34,7 +34,7 @@ const spoiledCalls = fc.oneof(
     }),
 );
 
-describe.each(Object.keys(CALL_PATHS))('%s', (path) => {
+describe.each(Object.keys(CALL_PATHS))('method calls (%s)', (path) => {
   function expectNamed(error, name) {
     expect(error.message).toMatch(new RegExp(`^${unprefixedMethodName(name)}\\(\\)`));
     if (path !== 'HTTP') expect(error.stack.split('\n    at ')[1]).toContain('lineOfTheUser');
@@ -57,7 +57,7 @@ describe.each(Object.keys(CALL_PATHS))('%s', (path) => {
     });
   });
 
-  it('a wait ends by its timeout, or when the cluster stops', async () => {
+  it('waitFor(), whenCommand() and the other waits reject at their timeout, or when the cluster stops', async () => {
     const waits = fc.array(fc.constantFrom('waitFor', 'whenCommand', 'whenBlocked', 'fault.whenHit'), {
       minLength: 1,
       maxLength: 3,
@@ -106,7 +106,7 @@ it('an abandoned blocking command neither holds up later commands nor takes thei
   });
 });
 
-it('a failed start names its line and leaves nothing listening', async () => {
+it('a failed startCluster() has the caller in its stack trace, and leaves no port listening', async () => {
   const listening = () =>
     process.report
       .getReport()

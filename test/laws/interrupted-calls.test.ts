@@ -4,7 +4,7 @@ import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
 
 const start = (options = {}) => startWithManualClock({ masters: 2, replicas: 0, ...options });
 
-it('flush() outlasts a short CLIENT PAUSE on a manual clock, and times out in a long one', async () => {
+it('flush() waits out a short CLIENT PAUSE on a manual clock, and times out during a long one', async () => {
   const cluster = await start({ masters: 1 });
   await cluster.nodes[0].command('CLIENT', 'PAUSE', 1000);
   await cluster.flush();
@@ -12,7 +12,7 @@ it('flush() outlasts a short CLIENT PAUSE on a manual clock, and times out in a 
   await expect(cluster.flush()).rejects.toMatchObject(errorMatching('TIMEOUT', 'CLIENT PAUSE'));
 });
 
-it('a paused migration ends with reset(), also with two resets at once', async () => {
+it('reset() aborts a paused slot migration, even when it is called twice concurrently', async () => {
   const cluster = await start();
   const move = await cluster.migrateSlot({ slot: 0, to: cluster.nodes[1], pauseAt: 'node-dst' });
   await Promise.all([cluster.reset(), cluster.reset()]);
@@ -21,7 +21,7 @@ it('a paused migration ends with reset(), also with two resets at once', async (
   expect(cluster.nodeForSlot(0)).toBe(cluster.nodes[0]);
 });
 
-it('an atomic migration says that its source has stopped', async () => {
+it('continue() of an atomic slot migration rejects if the source node has been killed', async () => {
   const cluster = await start({ version: 'valkey-9.1' });
   const move = await cluster.migrateSlot({
     how: 'atomic',
@@ -33,7 +33,7 @@ it('an atomic migration says that its source has stopped', async () => {
   await expect(move.continue()).rejects.toMatchObject(errorMatching('COMMAND_FAILED', 'is stopped'));
 });
 
-it('reshard() counts a source that is named twice once', async () => {
+it('reshard() ignores a duplicate node in the option from', async () => {
   const cluster = await start();
   const [from, to] = cluster.nodes;
   await cluster.reshard({ from: [from, from], to, slots: 4 });

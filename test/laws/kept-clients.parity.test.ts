@@ -36,7 +36,7 @@ it('scripts, caches and stalled connections work after reset() on an engine', ne
 });
 
 it(
-  'a held command is answered before reset() stops real servers whose roles have changed',
+  'on an engine, a command that a fault holds gets its reply before reset() restarts the servers',
   needs(real),
   async () => {
     await using server = await startServer({ engine: real.path, replicas: 1 });
@@ -52,7 +52,7 @@ it(
 );
 
 it(
-  'reset({ rewind: true }) on an engine takes back skipped time, and the replication backlog shrinks',
+  'reset({ rewind: true }) on an engine undoes skipped time and discards the old replication backlog',
   needs(real),
   async () => {
     await using server = await startServer({ engine: real.path, replicas: 1 });
@@ -68,7 +68,7 @@ it(
   },
 );
 
-it('cancels the pending calls of an abandoned test on an engine', needs(real), async () => {
+it('a reset on an engine cancels the pending calls of an abandoned test', needs(real), async () => {
   await using file = await openFile({ topology: 'standalone', replicas: 1, engine: real.path });
   const steps = [
     ['ioredis INCR', 'a'],

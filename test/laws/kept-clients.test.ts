@@ -34,7 +34,7 @@ const stepsOf = (names) =>
   });
 
 it(
-  'a random test gets the same replies after another random test and a reset as when it runs alone',
+  'a random command sequence gets the same replies after another test and a reset as when it runs alone',
   LONG,
   async () => {
     const steps = stepsOf(Object.keys(STEPS));
@@ -111,7 +111,7 @@ describe.each(Object.keys(TOPOLOGY_ENDINGS))(
 );
 
 it(
-  'a random test gets the same replies after another one was abandoned at a random await',
+  'a random command sequence gets the same replies after the previous test was abandoned at a random await',
   LONG,
   async () => {
     const scenario = fc.constantFrom(...TOPOLOGIES).chain((topology) =>
@@ -160,7 +160,7 @@ it(
   },
 );
 
-it('the list of abandoned calls covers every asynchronous method', () => {
+it('the tests of abandoned calls cover every asynchronous method', () => {
   const names = Object.entries(METHODS)
     .filter(([, { form, only = 'process' }]) => form === undefined && only === 'process')
     .map(([name]) => name);

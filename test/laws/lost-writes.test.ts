@@ -41,7 +41,7 @@ function lawsOf(seed: number): void {
     expect(await run((cluster, master) => cluster.failover(master, { mode: 'crash' }))).toEqual(byHand);
   });
 
-  it('lostWrites() follows values that are moved, consumed, expired, evicted or never acknowledged', async () => {
+  it('lostWrites() stays exact when values are moved, consumed, expired, evicted or never acknowledged', async () => {
     const random = new Random(seed);
     const options = { ...STILL, seed, version: '8.8', replicas: 1 } as const;
     await using handle = await pick(random, [
@@ -91,7 +91,7 @@ function lawsOf(seed: number): void {
   });
 
   it.each(['standalone', 'cluster', 'sentinel'])(
-    'lostWrites() of a %s is what a client finds missing',
+    'lostWrites() of a %s deployment lists exactly the writes that a client finds missing',
     SLOW,
     async (kind) => {
       const random = new Random(seed);

@@ -90,7 +90,7 @@ async function migrateUnderFaults(cluster: Cluster, client: ModelClient, random:
 }
 
 it.each([...new Set([...SEEDS, ...RARE_SEEDS])])(
-  'lostWrites() has the keys that a migration has lost with seed %i',
+  'lostWrites() lists the keys lost in a slot migration under random faults (seed %i)',
   async (seed) => {
     const random = new Random(seed);
     const version = pick(random, ['7.2', '8.8', 'valkey-9.0'] as const);

@@ -40,7 +40,7 @@ for (const program of [redisServer(), downloadedServer('valkey-server-9.1')])
   });
 
 for (const program of [redisServer(), downloadedServer('redis-server-8.6')])
-  it(`waits only for healthy replicas of ${program.name}`, {
+  it(`setData() on ${program.name} waits for healthy replicas, but not for one whose replication is held`, {
     ...needs(program),
     timeout: 60_000,
   }, async () => {

@@ -80,29 +80,33 @@ for (const [release, version, newerTypes] of [
 ] as const) {
   const program = downloadedServer(release);
 
-  it(`a dump of ${release} reads back equal on a cluster of ${version}`, needs(program), async () => {
-    await using real = await startRealRedis({ path: program.path });
-    const send: Send = (_key, words) => real.command(...words);
-    const keys = [...CORE_TYPES, ...newerTypes];
-    await write(send, keys);
-    await real.command('SAVE');
-    const saved = await readSnapshot(join(real.directory, 'dump.rdb'));
-    expect(saved.keys).toHaveLength(keys.length);
-    const expected = await contentOf(send, keys);
+  it(
+    `an RDB file of ${release} gives the same data after readSnapshot() and restore() on a cluster of ${version}`,
+    needs(program),
+    async () => {
+      await using real = await startRealRedis({ path: program.path });
+      const send: Send = (_key, words) => real.command(...words);
+      const keys = [...CORE_TYPES, ...newerTypes];
+      await write(send, keys);
+      await real.command('SAVE');
+      const saved = await readSnapshot(join(real.directory, 'dump.rdb'));
+      expect(saved.keys).toHaveLength(keys.length);
+      const expected = await contentOf(send, keys);
 
-    const cluster = await startWithManualClock({ version });
-    await cluster.restore(saved);
-    expect(await contentOf(senderOf(cluster), keys)).toEqual(expected);
-    for (const master of cluster.masters) await cluster.failover(master);
-    expect(await contentOf(senderOf(cluster), keys)).toEqual(expected);
-  });
+      const cluster = await startWithManualClock({ version });
+      await cluster.restore(saved);
+      expect(await contentOf(senderOf(cluster), keys)).toEqual(expected);
+      for (const master of cluster.masters) await cluster.failover(master);
+      expect(await contentOf(senderOf(cluster), keys)).toEqual(expected);
+    },
+  );
 }
 
 const redis = redisServer();
 
 for (const program of [downloadedServer('redis-server-8.8'), downloadedServer('valkey-server-9.1')]) {
   it(
-    `three shards of ${program.name} read back equal on built-in and real clusters`,
+    `the RDB files of three ${program.name} shards restore the same data on built-in and real clusters`,
     needs(program, redis),
     async () => {
       const [source, ...targets] = await Promise.all([

@@ -5,20 +5,23 @@ import { DUMPED_AT_MS, dumpAfter, dumpOf, expectRefusal } from '../kit/testkit/d
 import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { functionLibrary, readKeys, readLibraries, sendForKey, WRITES } from './data.js';
 
-it.each(REDIS_VERSIONS)('keeps the values, TTLs and idle times in an old dump of %s', async (version) => {
-  await using server = await startServer({ version, clock: 'manual', startTime: DUMPED_AT_MS });
-  for (const [key, writes] of Object.entries(WRITES))
-    await sendForKey(server, 0, key, [...writes, 'EXPIRE K 9000']);
-  await server.advance('5s');
-  const cluster = await startWithManualClock({ version: '8.8', replicas: 0 });
-  await cluster.restore(await readSnapshot(await dumpOf(server.primary)));
-  const keys = Object.keys(WRITES).map((key) => `0 ${key}`);
-  const content = await readKeys(cluster, keys);
-  expect(content['0 counter']).toEqual(['string', 8_995_000, '7']);
-  expect(content).toEqual(await readKeys(server, keys));
-});
+it.each(REDIS_VERSIONS)(
+  'readSnapshot() keeps the values, TTLs and idle times of an RDB file that %s wrote long ago',
+  async (version) => {
+    await using server = await startServer({ version, clock: 'manual', startTime: DUMPED_AT_MS });
+    for (const [key, writes] of Object.entries(WRITES))
+      await sendForKey(server, 0, key, [...writes, 'EXPIRE K 9000']);
+    await server.advance('5s');
+    const cluster = await startWithManualClock({ version: '8.8', replicas: 0 });
+    await cluster.restore(await readSnapshot(await dumpOf(server.primary)));
+    const keys = Object.keys(WRITES).map((key) => `0 ${key}`);
+    const content = await readKeys(cluster, keys);
+    expect(content['0 counter']).toEqual(['string', 8_995_000, '7']);
+    expect(content).toEqual(await readKeys(server, keys));
+  },
+);
 
-it('merges the libraries, indexes and module values of shards', async () => {
+it('readSnapshot() merges the function libraries, search indexes and module values of several shards', async () => {
   const source = await startWithManualClock({ version: '8.8', modules: true, masters: 2, replicas: 0 });
   for (const master of source.masters) await master.command('FUNCTION', 'LOAD', functionLibrary('all'));
   await source.masters[0].command('FUNCTION', 'LOAD', functionLibrary('one'));
@@ -39,7 +42,7 @@ it('merges the libraries, indexes and module values of shards', async () => {
   expect(await sendForKey(cluster, 0, 'c', ['BF.EXISTS K x', 'TS.GET {c}t'])).toEqual([1, [1, '2']]);
 });
 
-it('refuses a dump that is cut or changed at any byte', async () => {
+it('readSnapshot() refuses an RDB file that is truncated or corrupted at any byte', async () => {
   const writes = ['group', 'fieldTtl', 'zset', 'vectorset', 'array'].flatMap((key) =>
     WRITES[key].map((line) => line.replace(' K ', ` ${key} `)),
   );

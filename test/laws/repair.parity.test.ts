@@ -6,17 +6,21 @@ import { needs, redisServer } from '../support/needs.js';
 
 const redis = redisServer();
 
-it('repairs a real server whose exit after SHUTDOWN has yet to be reported', needs(redis), async () => {
-  await using server = await startServer({ engine: redis.path });
-  for (let attempt = 0; attempt < 8; attempt++) {
-    const repair = repairerOf(server);
-    await server.primary.command('SHUTDOWN', 'NOSAVE').catch(() => undefined);
-    await repair();
-    expect(await server.primary.command('PING')).toBe('PONG');
-  }
-});
+it(
+  'a repair restarts a real server after SHUTDOWN, even before its exit has been noticed',
+  needs(redis),
+  async () => {
+    await using server = await startServer({ engine: redis.path });
+    for (let attempt = 0; attempt < 8; attempt++) {
+      const repair = repairerOf(server);
+      await server.primary.command('SHUTDOWN', 'NOSAVE').catch(() => undefined);
+      await repair();
+      expect(await server.primary.command('PING')).toBe('PONG');
+    }
+  },
+);
 
-it('aborts the SHUTDOWN of a real server that waits for a replica', needs(redis), async () => {
+it("a repair aborts a real server's SHUTDOWN that is waiting for a replica", needs(redis), async () => {
   await using server = await startServer({ engine: redis.path, replicas: 1 });
   const client = new Redis(server.port, server.host, { retryStrategy: null });
   onTestFinished(() => client.disconnect());
@@ -30,7 +34,7 @@ it('aborts the SHUTDOWN of a real server that waits for a replica', needs(redis)
   expect(await server.primary.command('GETSET', 'cart', 'pen')).toBe('book');
 });
 
-it('restarts a real server that was killed while it was paused', needs(redis), async () => {
+it('a repair restarts a real server that was killed while it was paused', needs(redis), async () => {
   await using server = await startServer({ engine: redis.path });
   const repair = repairerOf(server);
   server.primary.pause();
@@ -39,17 +43,21 @@ it('restarts a real server that was killed while it was paused', needs(redis), a
   expect(await server.primary.command('PING')).toBe('PONG');
 });
 
-it('ends the slow load of a real server', needs(redis), async () => {
-  await using server = await startServer({ engine: redis.path });
-  const repair = repairerOf(server);
-  await server.primary.command('SET', 'cart', 'book');
-  await server.primary.restart({ data: 'kept', loadingFor: '2m' });
-  await repair();
-  expect(await server.primary.command('GET', 'cart')).toBe('book');
-});
+it(
+  'a repair ends the LOADING state of a real server that was restarted with loadingFor',
+  needs(redis),
+  async () => {
+    await using server = await startServer({ engine: redis.path });
+    const repair = repairerOf(server);
+    await server.primary.command('SET', 'cart', 'book');
+    await server.primary.restart({ data: 'kept', loadingFor: '2m' });
+    await repair();
+    expect(await server.primary.command('GET', 'cart')).toBe('book');
+  },
+);
 
 it(
-  'the repair waits for a replica that lacked the last write when the test began',
+  'a repair makes real servers healthy even if a replica lacked the last write when the test began',
   needs(redis),
   async () => {
     await using server = await startServer({ engine: redis.path, replicas: 1 });
@@ -64,7 +72,7 @@ it(
   },
 );
 
-it('waits for the CLUSTER FAILOVER of a real server', needs(redis), async () => {
+it("a repair waits for a real server's CLUSTER FAILOVER to finish", needs(redis), async () => {
   await using cluster = await startCluster({ engine: redis.path, masters: 3, replicas: 1 });
   const [replica] = cluster.nodeForKey('cart').replicas;
   const repair = repairerOf(cluster);

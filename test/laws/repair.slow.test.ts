@@ -143,19 +143,22 @@ it('a repair keeps a paused migration and a clock skew from before the test', as
 });
 
 describe("betweenTests: 'repair' beside a client that stays connected", () => {
-  it.for(['command', 'reply'] as const)('continues a connection that stalled at its %s', async (stall) => {
-    await using server = await startServer({ seed: 1 });
-    const redis = client(server);
-    await redis.set('cart', 'book');
-    const repair = repairerOf(server);
-    const fault = server.inject({ stall }, { times: 1 });
-    const reading = redis.get('cart');
-    await fault.whenHit();
-    await repair();
-    expect([await reading, await redis.ping()]).toEqual(['book', 'PONG']);
-  });
+  it.for(['command', 'reply'] as const)(
+    'resumes a connection that a fault has stalled at a %s',
+    async (stall) => {
+      await using server = await startServer({ seed: 1 });
+      const redis = client(server);
+      await redis.set('cart', 'book');
+      const repair = repairerOf(server);
+      const fault = server.inject({ stall }, { times: 1 });
+      const reading = redis.get('cart');
+      await fault.whenHit();
+      await repair();
+      expect([await reading, await redis.ping()]).toEqual(['book', 'PONG']);
+    },
+  );
 
-  it('closes a connection that was never accepted', async () => {
+  it('closes a connection that refuseConnections() has left hanging', async () => {
     await using server = await startServer({ seed: 1 });
     const repair = repairerOf(server);
     const fault = await server.primary.refuseConnections({ how: 'stall' });
@@ -176,7 +179,7 @@ describe("betweenTests: 'repair' beside a client that stays connected", () => {
     expect(await redis.set('cart', 'book')).toBe('OK');
   });
 
-  it('puts back a CLIENT PAUSE from before the test', async () => {
+  it('restores a CLIENT PAUSE that was in force before the test', async () => {
     await using server = await startServer({ seed: 1, clock: 'manual' });
     await server.primary.command('CLIENT', 'PAUSE', 5000, 'WRITE');
     const repair = repairerOf(server);

@@ -22,7 +22,7 @@ it('a repair waits until no node flags a restarted replica as failed', async () 
   }
 });
 
-it('a repair reports nodes that stay unhealthy, only after the test that has caused that', async () => {
+it('a repair reports nodes that it cannot make healthy once, after the test that broke them', async () => {
   await using cluster = await startCluster({ masters: 3, replicas: 0, clock: 'manual' });
   const problems: string[] = [];
   for (const nodesConf of ['kept', 'lost', 'lost'] as const) {
@@ -140,30 +140,33 @@ it('a repair waits for a CLUSTER FAILOVER to finish', async () => {
   expect(replica?.role).toBe('master');
 });
 
-it.for([0, 40_000])('a repair closes a migration %i ms after its source has crashed', async (downMs) => {
-  await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
-  const problems: string[] = [];
-  const repair = repairerOf(cluster, (problem) => problems.push(problem));
-  const keys = ['{k}1', '{k}2', '{k}3', '{k}4'];
-  const source = cluster.nodeForKey('k');
-  for (const key of keys) await source.command('SET', key, 'v');
-  await cluster.migrateSlot({
-    key: 'k',
-    to: cluster.masters.find((node) => node !== source)!,
-    pauseAt: { keys: 2 },
-  });
-  await cluster.advance(100);
-  await source.kill();
-  await cluster.advance(downMs);
-  const startMs = cluster.now();
-  await repair();
-  expect([problems, cluster.problem('ok')]).toEqual([[], null]);
-  expect(await cluster.nodeForKey('k').command('MGET', ...keys)).toEqual(['v', 'v', 'v', 'v']);
-  expect(cluster.now() - startMs).toBeLessThan(120_000);
-});
+it.for([0, 40_000])(
+  'a repair ends a paused slot migration without losing keys, %i ms after the source node crashed',
+  async (downMs) => {
+    await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
+    const problems: string[] = [];
+    const repair = repairerOf(cluster, (problem) => problems.push(problem));
+    const keys = ['{k}1', '{k}2', '{k}3', '{k}4'];
+    const source = cluster.nodeForKey('k');
+    for (const key of keys) await source.command('SET', key, 'v');
+    await cluster.migrateSlot({
+      key: 'k',
+      to: cluster.masters.find((node) => node !== source)!,
+      pauseAt: { keys: 2 },
+    });
+    await cluster.advance(100);
+    await source.kill();
+    await cluster.advance(downMs);
+    const startMs = cluster.now();
+    await repair();
+    expect([problems, cluster.problem('ok')]).toEqual([[], null]);
+    expect(await cluster.nodeForKey('k').command('MGET', ...keys)).toEqual(['v', 'v', 'v', 'v']);
+    expect(cluster.now() - startMs).toBeLessThan(120_000);
+  },
+);
 
 it.each(['lag', 'restart', 'failover'] as const)(
-  'a repair waits for a killed master although the nodes were unhealthy after an earlier %s',
+  'a repair recovers from a killed master even if the test began with nodes still unsettled by a %s',
   async (change) => {
     await using cluster = await startCluster({ masters: 3, replicas: 1, clock: 'manual', seed: 1 });
     const other = cluster.nodeForKey('b');

@@ -116,7 +116,7 @@ it('reset() restarts the idle time of a connected client', async () => {
   expect(await client('PING')).toBe('+PONG');
 });
 
-it('reset() keeps only scripts that ioredis sent on the same connection, until SCRIPT FLUSH', async () => {
+it('after reset(), EVALSHA works only on an ioredis connection that had sent the script, until SCRIPT FLUSH', async () => {
   const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const [node] = cluster.nodes;
   const [ioredis, other] = [connectInMemory(cluster, node), connectInMemory(cluster, node)];

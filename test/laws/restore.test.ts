@@ -17,7 +17,7 @@ function countBypasses(): () => number {
 
 describe.each(Object.entries<RestoreSetup>(SETUPS))('restore() on %s', (_name, setup) => {
   it.for(seeds(1))(
-    'gives the same results as replicating every key through the replication stream (seed %i)',
+    'leaves replicas in the same state as sending every key through the replication stream (seed %i)',
     { timeout: 120_000 },
     async (seed) => {
       const dump = await sampleDump(library, setup, seed);
@@ -39,7 +39,7 @@ describe.each(Object.entries<RestoreSetup>(SETUPS))('restore() on %s', (_name, s
 });
 
 describe('restore()', () => {
-  it('decodes a value at its first use, unless it is large', async () => {
+  it('decodes small values lazily at their first use, and large values at once', async () => {
     await using server = await library.startServer({ clock: 'manual' });
     const { primary } = server;
     await primary.command('HSET', 'small', 'f', 'v');
@@ -52,7 +52,7 @@ describe('restore()', () => {
     expect(await primary.command('HGET', 'small', 'f')).toBe('v');
   });
 
-  it('checks a snapshot of readSnapshot() again after it has been changed', async () => {
+  it('validates a snapshot from readSnapshot() again if the caller has edited it', async () => {
     await using server = await library.startServer({ clock: 'manual' });
     const { primary } = server;
     await primary.command('HSET', 'a', 'f', 'v');

@@ -211,7 +211,7 @@ async function rolledBack(options = {}) {
 }
 
 describe('a rollback', () => {
-  it('decodes only the values that are used, also after another save', async () => {
+  it('decodes only the values that commands use, even after the snapshot is taken again', async () => {
     const { nodes, master } = await rolledBack();
     const [unpack, measure] = [vi.spyOn(SavedValue.prototype, 'unpack'), vi.spyOn(SavedValue, 'of')];
     onTestFinished(() => void vi.restoreAllMocks());
@@ -228,7 +228,7 @@ describe('a rollback', () => {
     expect(await master.command('HTTL', '{t}fieldTtl', 'FIELDS', 1, 'f')).toEqual([2999]);
   });
 
-  it('keeps settings, users and scripts through another save', async () => {
+  it('keeps CONFIG values, ACL users and scripts when the snapshot is taken and restored repeatedly', async () => {
     const nodes = await server();
     const [sha] = await send(nodes, [
       ['SCRIPT', 'LOAD', 'return 2'],
@@ -257,7 +257,7 @@ describe('a rollback', () => {
     );
   });
 
-  it('gives its keys to a replica that continues from an earlier offset', async () => {
+  it('leaves a restarted replica with all restored keys after a partial resync', async () => {
     // With a save point, the flush of the rollback writes an empty RDB file.
     const { nodes, master, replica } = await rolledBack({ config: { save: '3600 1' } });
     await master.command('RPUSH', '{t}list', 'later');
@@ -268,26 +268,29 @@ describe('a rollback', () => {
     expect(keysOf(replica).sort()).toEqual(keysOf(master).sort());
   });
 
-  it.for(['AOF', 'RDB'])('survives a promotion and a restart from the %s', async (file) => {
-    const { nodes, master, replica } = await rolledBack({
-      config: { appendonly: file === 'AOF' ? 'yes' : 'no' },
-    });
-    const before = keysOf(master).sort();
-    // A replica has no AOF until the rewrite after its first sync has ended.
-    await nodes.advance(2000);
-    await replica.command('REPLICAOF', 'NO', 'ONE');
-    expect(keysOf(replica).sort()).toEqual(before);
-    for (const node of [master, replica]) {
-      if (file === 'RDB') await node.command('SAVE');
-      await node.kill();
-    }
-    for (const node of [replica, master]) {
-      await node.restart();
-      expect(keysOf(node).sort()).toEqual(before);
-    }
-  });
+  it.for(['AOF', 'RDB'])(
+    "restores keys that survive a replica's promotion and a restart from the %s file",
+    async (file) => {
+      const { nodes, master, replica } = await rolledBack({
+        config: { appendonly: file === 'AOF' ? 'yes' : 'no' },
+      });
+      const before = keysOf(master).sort();
+      // A replica has no AOF until the rewrite after its first sync has ended.
+      await nodes.advance(2000);
+      await replica.command('REPLICAOF', 'NO', 'ONE');
+      expect(keysOf(replica).sort()).toEqual(before);
+      for (const node of [master, replica]) {
+        if (file === 'RDB') await node.command('SAVE');
+        await node.kill();
+      }
+      for (const node of [replica, master]) {
+        await node.restart();
+        expect(keysOf(node).sort()).toEqual(before);
+      }
+    },
+  );
 
-  it('lets a replica with other limits choose its own encoding', async () => {
+  it("gives a hash the OBJECT ENCODING that each node's own hash-max-listpack-entries implies", async () => {
     const { nodes, master, replica } = await rolledBack();
     await replica.command('CONFIG', 'SET', 'hash-max-listpack-entries', 1);
     await reset(nodes, saveCurrentData(nodes.kit));
@@ -295,7 +298,7 @@ describe('a rollback', () => {
     expect(await replica.command('OBJECT', 'ENCODING', '{t}hash')).toBe('hashtable');
   });
 
-  it('wakes consumers and invalidates caches, on the replica too', async () => {
+  it('wakes blocked BLPOP and XREAD clients and sends tracking invalidations for the restored keys', async () => {
     // With only plain data, the reset keeps the nodes. A new replica would disconnect its blocked clients.
     const nodes = await server();
     await send(

@@ -15,7 +15,7 @@ import { COMMANDS_WITH_SECRETS, PLANTED_SECRET } from './commands.js';
 import { connectInMemory } from './wire.js';
 
 it.each([[[]], [['AUTH login', 'CONFIG setup']]])(
-  'keeps secrets out of reports, logs and errors (renamed: %j)',
+  'reports, logs and errors contain no passwords (commands renamed: %j)',
   async (renamed) => {
     const report = mkdtempSync(join(tmpdir(), 'report-'));
     onTestFinished(() => rmSync(report, { recursive: true }));
@@ -58,7 +58,7 @@ it.each([[[]], [['AUTH login', 'CONFIG setup']]])(
   },
 );
 
-it('keeps secrets out of errors and reports when arguments are joined to a name', async () => {
+it('errors and reports contain no passwords when several words of a command are passed as one argument', async () => {
   const report = mkdtempSync(join(tmpdir(), 'report-'));
   onTestFinished(() => rmSync(report, { recursive: true }));
   const cluster = await startWithManualClock({ masters: 1, replicas: 0, report, hazards: true });
@@ -96,7 +96,7 @@ it.each([
   { host: `redis://app:${PLANTED_SECRET}@` },
   { password: [PLANTED_SECRET] },
   { password: PLANTED_SECRET, config: { requirepass: PLANTED_SECRET } },
-])('keeps secrets out of the error for %j', async (options) => {
+])('the error for %j contains no password', async (options) => {
   const error = await startWithManualClock({ masters: 1, replicas: 0, ...options }).catch((thrown) => thrown);
   expect(error.code).toBe('INVALID_ARGUMENT');
   expect(inspect(error)).not.toContain(PLANTED_SECRET);
@@ -106,12 +106,12 @@ it.each([
   `requirepass=${PLANTED_SECRET}`,
   `requirepass "${PLANTED_SECRET}`,
   `port 1 requirepass ${PLANTED_SECRET}`,
-])('redacts the bad config line %s', (line) => {
+])('the error for the bad config line %s hides its password', (line) => {
   expect(() => new Config(parseConfigFile(line))).toThrow(/requirepass \(redacted\)'\)$/);
   expect(redactText(`>>> '${line}'`)).not.toContain(PLANTED_SECRET);
 });
 
-it('treats only the four password directives as secrets', () => {
+it('only the four password directives are redacted as secrets', () => {
   expect(DIRECTIVE_NAMES.filter(isSecretName).sort()).toEqual([
     'masterauth',
     'requirepass',
@@ -120,7 +120,7 @@ it('treats only the four password directives as secrets', () => {
   ]);
 });
 
-it('keeps the text of redis.log() on its line', async () => {
+it('line breaks and control characters from redis.log() are escaped in the log', async () => {
   const lines: string[] = [];
   const cluster = await startWithManualClock({
     masters: 1,

@@ -5,7 +5,7 @@ import { dumpAfter } from '../kit/testkit/dump-files.js';
 import { WRITES } from './data.js';
 
 it.each(['6.2', '7.0', '7.2', '7.4', '8.6', '8.8', 'valkey-9.0'])(
-  'readSnapshot() with selected keys skips the values of every other type of %s',
+  'readSnapshot() with the option match reads one key and skips values of every other type in an RDB file of %s',
   async (version) => {
     const lacks = {
       '8.8': [],

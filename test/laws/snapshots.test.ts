@@ -11,7 +11,7 @@ const FORMAT_1 = JSON.parse(readFileSync('test/laws/files/snapshot-format-1.json
 const DATABASES = { version: 'valkey-9.1', config: { 'cluster-databases': 4 } };
 const start = (options = {}) => startWithManualClock({ replicas: 0, ...options });
 
-it('refuses a snapshot with functions on Redis 6.2', async () => {
+it('restore() on Redis 6.2 refuses a snapshot that has functions', async () => {
   const cluster = await start({ version: '6.2', masters: 1 });
   await expect(cluster.restore(FORMAT_1)).rejects.toMatchObject(
     errorMatching('COMMAND_FAILED', 'use 7.0 or later'),
@@ -19,7 +19,7 @@ it('refuses a snapshot with functions on Redis 6.2', async () => {
 });
 
 it.each(REDIS_VERSIONS.filter(since('7.0')))(
-  'restores a snapshot file of format 1 on %s',
+  'restore() accepts a snapshot file of format 1 on %s',
   async (version) => {
     const cluster = await start({ version, masters: 1 });
     await cluster.restore(FORMAT_1);
@@ -41,7 +41,7 @@ it.each(REDIS_VERSIONS.filter(since('7.0')))(
   },
 );
 
-it('restores other databases, field TTLs, idle times and the functions of one master', async () => {
+it('restore() brings back non-zero databases, hash field TTLs, idle times and functions loaded on only one master', async () => {
   const cluster = await start(DATABASES);
   await sendForKey(cluster, 3, 'a', WRITES.fieldTtl);
   await sendForKey(cluster, 0, 'b', WRITES.group);
@@ -68,7 +68,7 @@ it.each(['continue', 'abort'])(
   },
 );
 
-it('refuses a snapshot that would lack the keys of a dead master', async () => {
+it('snapshot() refuses to run if the keys of a dead master would be missing', async () => {
   const cluster = await start();
   await cluster.nodeForSlot(0).kill();
   await expect(cluster.snapshot()).rejects.toMatchObject(
@@ -113,7 +113,7 @@ describe('a refused restore() changes nothing', () => {
   });
 });
 
-it('notices a snapshot that was edited between two restores', async () => {
+it('restore() uses the new content of a snapshot that was edited since the last restore()', async () => {
   const cluster = await start({ masters: 1 });
   await cluster.nodes[0].command('MSET', '{a}1', 'one', '{a}2', 'two');
   const saved = await cluster.snapshot();

@@ -21,13 +21,13 @@ function project() {
   return { sources, folder, write, run };
 }
 
-it('compiles each file once, and leaves no temporary files', () => {
+it('the code cache compiles each file once, and leaves no temporary files', () => {
   const { folder, run } = project();
   expect([run(), run()]).toEqual([['é1', 'a.cjs', 'b.cjs'], ['é1']]);
   expect(readdirSync(folder)).toEqual(['a.cjs.bin', 'b.cjs.bin']);
 });
 
-it('compiles the files again after the project has moved', () => {
+it('the code cache compiles the files again after the project has moved', () => {
   const { folder, run } = project();
   run();
   const moved = new CodeCache(project().sources, folder);
@@ -35,7 +35,7 @@ it('compiles the files again after the project has moved', () => {
   expect(moved.misses).toEqual(['a.cjs', 'b.cjs']);
 });
 
-it('keeps the files of dist/src/thread in a separate cache, and saves that too', () => {
+it('the code cache saves the files of dist/src/thread in a separate folder', () => {
   const { sources, folder, write } = project();
   write('c.cjs', "module.exports = require('../thread/b.cjs').value();");
   const cache = new CodeCache(sources, folder);
@@ -45,13 +45,13 @@ it('keeps the files of dist/src/thread in a separate cache, and saves that too',
   expect(readdirSync(join(folder, 'thread'))).toEqual(['b.cjs.bin']);
 });
 
-it('rewrites a cache entry only for a kind of use, such as a cluster, that it does not cover yet', () => {
+it('the code cache rewrites an entry only the first time that each topology (server, cluster) is used', () => {
   const { run } = project();
   const runs = [run('server'), run('cluster'), run('server'), run('cluster', 'server'), run()];
   expect(runs.map((outcome) => outcome.length - 1)).toEqual([2, 2, 0, 0, 0]);
 });
 
-it('adds the compiled functions of a new kind of use to the cache entry', () => {
+it('the code cache adds newly compiled functions to an entry when another topology is first used', () => {
   const { sources, folder, write } = project();
   const body = (name: string) => `exports.${name} = (n) => { ${'n = n * 3 + 1;'.repeat(500)} return n; };`;
   write('c.cjs', body('server') + body('cluster'));
@@ -66,7 +66,7 @@ it('adds the compiled functions of a new kind of use to the cache entry', () => 
   expect(sizeAfter('cluster')).toBeGreaterThan(1.5 * first);
 });
 
-it('notices an edit that keeps the length of the source', () => {
+it('the code cache recompiles a file after an edit that keeps its length', () => {
   const { write, run } = project();
   run();
   write('b.cjs', 'exports.value = () => 2;');
@@ -77,7 +77,7 @@ it.each([
   ['empty', (entry: Buffer) => entry.subarray(0, 0)],
   ['truncated', (entry: Buffer) => entry.subarray(0, -9)],
   ['overwritten', (entry: Buffer) => entry.fill(255, 100, 120)],
-])('replaces a cache entry that is %s', (_, damage) => {
+])('the code cache replaces an entry that is %s', (_, damage) => {
   const { folder, run } = project();
   run();
   const file = join(folder, 'b.cjs.bin');
@@ -85,7 +85,7 @@ it.each([
   expect([run(), run()]).toEqual([['é1', 'b.cjs'], ['é1']]);
 });
 
-it('loads the code even if the cache cannot be written', () => {
+it('the code still loads if the code cache cannot be written', () => {
   const { write, run } = project();
   write('cache', 'a file in place of the folder');
   run();

@@ -6,7 +6,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, it, onTestFinished } from 'vitest';
 import { CodeCache } from '../../src/loading/code-cache.js';
 
-it('does not overwrite a cache entry after V8 has flushed unused bytecode, and leaves the update to a later process', () => {
+it('the code cache does not overwrite an entry after V8 has flushed unused bytecode', () => {
   // Our test processes start with --no-flush-bytecode.
   setFlagsFromString('--flush-bytecode');
   setFlagsFromString('--expose-gc');

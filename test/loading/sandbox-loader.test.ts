@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { SandboxLoader } from '../../src/loading/sandbox-loader.js';
 
-it('leaves a third-party package to Node.js, with its JSON files and require.resolve()', () => {
+it('the sandbox loader lets Node.js load a third-party package, which can use JSON files and require.resolve()', () => {
   const project = mkdtempSync(join(tmpdir(), 'sandbox-loader-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
   const files = {

@@ -64,9 +64,10 @@ export function describeSetupEntry(packed: () => string): void {
           const program = join(await folderWith([`${NODE}@${version}`]), 'node_modules', NODE, 'bin/node');
           await passes({ ...runner, program }, packages);
         };
-        it('runs the shop', () => onNode(run(shop)));
-        it('runs the bookings', () => onNode(run(bookings(database.url))));
-        it('passes the scenario of its default behaviour', () => onNode(run(defaults)));
+        it('runs the shop example suite', () => onNode(run(shop)));
+        it('runs the bookings example suite, which uses PostgreSQL', () =>
+          onNode(run(bookings(database.url))));
+        it('passes the suite that checks its default options', () => onNode(run(defaults)));
         if (run === vitest && version === versions[0])
           it('keeps a timer in virtual time under a spy on setTimeout()', () => onNode(run(spiedTimer)));
       });
@@ -74,13 +75,15 @@ export function describeSetupEntry(packed: () => string): void {
     it('refuses setupFilesAfterEnv of Jest@29', () =>
       passes(expectedToFail(jest(defaults), /Move this entry to setupFiles/), OLDEST));
 
-    it('blames no hook in Jest@29 for a timeout after an uncaught error', () =>
+    it('does not report a hook timeout in Jest@29 when a test times out after an uncaught error', () =>
       passes(
         expectedToFail(olderJest(errorBeforeTimeout), /^(?!.*a hook timed out).*pending timers/s),
         OLDEST,
       ));
 
-    it('redirects to a real server', needs(redisServer()), () => passes(mocha(onEngine), NEWEST));
+    it('redirects clients to a real redis-server that is given as the engine', needs(redisServer()), () =>
+      passes(mocha(onEngine), NEWEST),
+    );
 
     it.each([...setupEntryProjectsInOtherModes, ...setupClockProjectsInOtherModes])('runs $name', (runner) =>
       passes(runner, NEWEST),

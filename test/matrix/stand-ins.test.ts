@@ -83,12 +83,12 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
     expect(stderr).toContain("goes to Docker, because it loads the module '/cell.so'.");
   });
 
-  it('are off with --no-stand-ins, and the real container is reached', async () => {
+  it('are disabled by --no-stand-ins, so clients reach the Docker container', async () => {
     const { stdout, stderr } = await run('real', ['--no-stand-ins']);
     expect(stdout, stderr).toBe('["Docker"]\n');
   });
 
-  it('leave an image of another name to Docker, and its port 6379 is reached', async () => {
+  it("do not replace an image with an unknown name, so clients reach the Docker container's port 6379", async () => {
     const { stdout, stderr } = await run('otherImage');
     expect(stdout, stderr).toBe('["Docker"]\n');
   });

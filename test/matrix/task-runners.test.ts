@@ -126,7 +126,7 @@ async function runBehind(
   return { skippedSeconds, output };
 }
 
-describe('run spares a real server and skips a sleep behind a task runner', {
+describe('behind a task runner, run keeps clients away from a real Redis and still skips a sleep', {
   ...needs(registry(), redisServer(), program('make'), program('script'), program('ps')),
   timeout: 600_000,
 }, () => {

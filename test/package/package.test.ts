@@ -218,7 +218,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(run('use.cjs', code)).toBe('PONG true\n');
   });
 
-  it('puts TLS around a socket that is already connected in memory', () => {
+  it('supports tls.connect({ socket }) on a socket that is already connected to a node in virtual time', () => {
     const code = `
       import { once } from 'node:events';
       import net from 'node:net';
@@ -301,7 +301,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     ]);
   });
 
-  it('loads a limited amount of code on import, and no costly module on start (scripts/build/lazy-parts.js)', () => {
+  it('loads under 290 kB of code on import, and none of node:crypto, node:tls and node:http on start', () => {
     const code = `
       process.env.REDIS_TEST_CLUSTER_CODE_CACHE = 'off';
       const bytes = () => Object.keys(require.cache).reduce((sum, path) => sum + require('node:fs').statSync(path).size, 0);
@@ -399,7 +399,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(run('client.mjs', code)).toBe('remote\n');
   });
 
-  it('keeps one copy of its classes without the code cache, when require.cache is emptied', () => {
+  it('keeps instanceof working after require.cache is emptied, with the code cache off', () => {
     const code = `
       process.env.REDIS_TEST_CLUSTER_CODE_CACHE = 'off';
       require('redis-test-cluster').startServer().then(async (server) => {
@@ -411,7 +411,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(run('emptied.cjs', code)).toBe('a,b true\n');
   });
 
-  it('has no file that fails to initialize its exports when it is loaded first', () => {
+  it('defines all exports of each bundled file, whichever file is loaded first', () => {
     const files = packed.filter((path) => /shared\/(?!cli\.).*\.cjs$/.test(path));
     expect(files.length).toBeGreaterThan(20);
     const code = `
@@ -500,7 +500,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(uncommentedOptions(declarations)).toEqual([]);
   });
 
-  it('has doc comments that say that a start leaves the timers real, and that a reset deletes the data of beforeAll', () => {
+  it('says in its doc comments that start functions leave timers real, and that hooks delete the data of beforeAll', () => {
     const without = (functions: RegExp, words: string) => {
       const chosen = declarations.exports.filter(({ name }) => functions.test(name));
       expect(chosen).toHaveLength(6);
@@ -637,7 +637,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
       expect(output).not.toMatch(/Warning|\[ioredis\]/);
     });
 
-    it("fail with ioredis's default options as README shows, and no note guesses a cause", () => {
+    it("fail with ioredis's default options, with README's message and without a 'likely cause' note", () => {
       const defaults = code.replace(/cluster\.seeds, \{.*?\}/s, 'cluster.seeds');
       const output = outputOf(defaults.replace('drills.cluster', "['crash', 'freeze']"));
       expect(output).toMatch(/Tests +2 failed/);
@@ -762,7 +762,7 @@ describe.each([5, 7])(
     });
 
     it.each(Object.entries(WITH_ONE_ENTRY))(
-      'can export the values that %s gets from a single entry',
+      'compiles %s, which exports values obtained from only one entry point',
       (name, code) => {
         expect(errorsIn({ [name]: code }, AFTER_INIT)).toBe('');
       },

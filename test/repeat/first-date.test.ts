@@ -8,7 +8,7 @@ it.each([
   [250, 251],
   [999, 999],
 ])(
-  'a test file that is loaded at millisecond %i starts its clock at %i, and restores the date afterwards',
+  'a test file loaded at millisecond %i of a second starts its clock at millisecond %i, and gets the real date back',
   (realMs, firstMs) => {
     const clock = new VirtualClock(1e12 + realMs);
     const dates = TestStartDates.of(clock);

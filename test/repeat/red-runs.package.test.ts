@@ -113,7 +113,7 @@ describe.each<{ way: string; args: string[]; files: Record<string, string> }>([
 ])('a failed run with $way', { timeout: 240_000 }, ({ args, files }) => {
   const seeds = Array.from({ length: RED_RUNS }, (_, index) => SEED + index);
 
-  it.each(seeds)('fails again with the same replies under the printed seed, seed %i', (seed) => {
+  it.each(seeds)('fails again with the same replies when rerun with the printed seed (seed %i)', (seed) => {
     const all = { ...files, 'shop.cjs': readFileSync(project.path('red-shop.cjs'), 'utf8') };
     // A long run leaves the seed to chance, as a user does.
     const red = run(folderWith(all), args, RED_RUNS > 1 ? '' : seed);
@@ -158,7 +158,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
     expect(run(folder, args, red.printed[0]).replies).toBe(red.replies);
   });
 
-  it('repeats a file on its own that Mocha has run after another file', () => {
+  it("reproduces the seeds of Mocha's second file when that file is run alone", () => {
     const file = `${RECORD}
       describe(__filename, () => {
         const group = require('redis-test-cluster/hooks').useSentinel({ strict: true });
@@ -179,7 +179,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
     ).toEqual(seeds.slice(2));
   });
 
-  it('repeats the seed of shared nodes', () => {
+  it('reproduces the seed of a server from sharedServer()', () => {
     const folder = folderWith({
       'vitest.config.mjs': "export default { test: { globalSetup: './global.mjs' } };",
       'global.mjs': `
@@ -194,7 +194,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
     expect(run(folder, VITEST, red.printed[0]).replies).toBe(red.replies);
   });
 
-  it('repeats the date after a sleep on import, and tells what earlier tests have skipped', () => {
+  it('reproduces Date.now() after a sleep on import, and comes with the time that earlier tests have skipped', () => {
     const folder = folderWith({
       'date.test.mjs': `${RECORD}
         import { setTimeout as sleep } from 'node:timers/promises';
@@ -210,7 +210,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
   });
 
   it.each([{ server: { version: '8.0' } }, { cluster: { version: '8.0', nodeTimeout: 200 } }])(
-    'repeats a date that has caught up after slow imports, in which timers and TTLs stood still, with %j',
+    'reproduces a run whose date jumped forward after slow imports without affecting timers or TTLs, with %j',
     (nodes) => {
       const folder = folderWith({
         'slow.test.mjs': `${RECORD}
@@ -266,7 +266,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
       'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest' } }),
     };
 
-    it("repeats a run in which a scheduler's timer keeps its date, and a plain one its delay", () => {
+    it('reproduces a run in which an on-the-hour timer keeps its due date and a plain timer keeps its delay', () => {
       const folder = folderWith(files);
       const red = run(folder, args, SEED);
       const { hourly, plain, hook } = JSON.parse(red.replies);
@@ -277,7 +277,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
     it.each([
       ['an uneven date', 123, { hourly: 2 * HOUR, overdue: 5000, plain: 6423, interval: HOUR + 4300 }],
       ['a round date, as 0.8.0 could print it', 0, { plain: 6300, interval: HOUR + 4300 }],
-    ])('fires them on time in a replay from %s', (_, offsetMs, expected) => {
+    ])('makes those timers fire on time in a rerun that starts at %s', (_, offsetMs, expected) => {
       const startMs = Date.UTC(2025, 0);
       const { replies } = run(folderWith(files), args, `${SEED}-${startMs + offsetMs}-00000000-0-4300`);
       const elapsed = JSON.parse(replies, (name, value) => (name === '' ? value : value - startMs));
@@ -290,7 +290,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
     ['rollback', true],
     ['flush', false],
   ])(
-    "after skipped time with betweenTests: '%s', comes with the advice to rewind: %s",
+    "after skipped time with betweenTests: '%s', is followed by the advice rewind: true: %s",
     (betweenTests, namesRewind) => {
       const folder = folderWith({
         'skip.js': `
@@ -304,7 +304,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
     },
   );
 
-  it('has no date with startTime, at which the first test begins however slow the imports are', () => {
+  it('contains no date if the option startTime fixes the date of the first test', () => {
     const folder = folderWith({
       'slow.js': `${RECORD}
         require('node:child_process').execFileSync(process.execPath, ['-e', '']);
@@ -326,7 +326,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
     expect(run(folder, VITEST, 3).printed).toEqual(['3']);
   });
 
-  it('ends the output of `run` only after a failure, and does not change the real date', () => {
+  it('is printed last by `run`, only after a failure, and a date in it does not change the clock of `run`', () => {
     const folder = folderWith({
       'keys.cjs': `${RECORD}
         const redis = new (require('ioredis'))();

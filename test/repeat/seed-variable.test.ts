@@ -51,7 +51,7 @@ describe('REDIS_TEST_CLUSTER_SEED', () => {
     });
   });
 
-  it('sets the date only in virtual time, also after a rewind, and keeps the TTLs', async () => {
+  it('applies its date only inside inVirtualTime(), without changing TTLs, also after a rewind', async () => {
     setVariable(`1-${PAST_MS}-00000000-0`);
     await using server = await startServer({ clock: 'manual' });
     for (const _test of [1, 2]) {

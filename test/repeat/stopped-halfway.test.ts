@@ -38,7 +38,7 @@ describe.each([1, 2, 3])('with seed %i', (seed) => {
     ['after the job', (server) => server.advance(5001).then(() => server.advance(1000)), true, false],
     ['by completing the job', (server) => server.advance(5070).then(() => server.advance(0)), true, false],
   ])(
-    'a failure suggests waitFor() only if work is unfinished, when the latest advance() ends %s',
+    "a failure's note suggests waitFor() only if a job is still running, when the last advance() ends %s",
     async (_, wait, isDone, hasHint) => {
       expect(await failAfter(await newServer({ strict: 'latest', seed }), wait)).toEqual({ isDone, hasHint });
     },

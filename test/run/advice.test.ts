@@ -17,7 +17,7 @@ const visit = (
 });
 const isFree = () => true;
 
-it('the advised setting treats the ports after the first seed as nodes of the cluster', () => {
+it("the options that run suggests treat the ports after a cluster client's first seed as nodes of that cluster", () => {
   const visits = [
     visit('server', 7002),
     visit('cluster', 7001),
@@ -31,13 +31,13 @@ it('the advised setting treats the ports after the first seed as nodes of the cl
   });
 });
 
-it('the advised setting redirects the ports of a cluster if they are in use', () => {
+it('the options that run suggests use cluster.addresses instead of cluster.port if one of the ports is in use', () => {
   expect(suggestedOptionsFor([visit('cluster', 7000)], {}, (port) => port !== 7001).cluster).toEqual({
     addresses: [7000, 7001, 7002, 7003, 7004, 7005].map((port) => `localhost:${port}`),
   });
 });
 
-it('the advised setting keeps the present options, and moves an address to the topology that its client expects', () => {
+it('the options that run suggests reassign an address from the server to the cluster, and keep unrelated options', () => {
   const present = { strict: true, addresses: ['127.0.0.1:7000'] };
   expect(suggestedOptionsFor([visit('cluster', 7000, 'server')], present, isFree)).toEqual({
     strict: true,
@@ -49,18 +49,21 @@ it.each([
   ['a cluster and Sentinels', [visit('cluster', 7000), visit('sentinel', 5000)], {}],
   ['a cluster beside present Sentinels', [visit('cluster', 7000)], { sentinel: {} }],
   ['Sentinels beside its listed address', [visit('sentinel', 5000)], { addresses: ['localhost:6380'] }],
-])('the advised setting keeps a server for a plain client when it adds %s', (_, unmet, present) => {
-  expect(suggestedOptionsFor([visit('server', 6380, 'server'), ...unmet], present, isFree).server).toEqual(
-    {},
-  );
-});
+])(
+  'the options that run suggests still include a standalone server for a standalone client when they add %s',
+  (_, unmet, present) => {
+    expect(suggestedOptionsFor([visit('server', 6380, 'server'), ...unmet], present, isFree).server).toEqual(
+      {},
+    );
+  },
+);
 
 it.each([
   ['$CACHE_REDIS_IMAGE', { CACHE_REDIS_IMAGE: 'redis' }],
   ['redis:$CACHE_TAG', { CACHE_TAG: 'latest' }],
   ['redis', {}],
 ])(
-  'the advice finds a Compose file with the image %s in a subfolder, with its override file',
+  'run finds a Compose file to suggest in a subfolder, with the image %s and an override file',
   async (image, variables) => {
     const root = mkdtempSync(join(tmpdir(), 'rtc-advice-'));
     onTestFinished(() => rmSync(root, { recursive: true }));

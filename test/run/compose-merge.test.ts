@@ -104,19 +104,22 @@ async function serversIn(paths: string[]) {
   }));
 }
 
-describe.each(PROJECTS)('%s', (_, files, hz, ports) => {
-  it('gives one merged server', async () => {
+describe.each(PROJECTS)('merging Compose files: %s', (_, files, hz, ports) => {
+  it('gives one server with the merged settings', async () => {
     expect(await serversIn(write(files))).toEqual([{ hz, ports }]);
   });
 
-  it('gives the same server after docker-compose config', needs(compose), async () => {
+  it('gives the same server as the output of docker-compose config', needs(compose), async () => {
     const flags = write(files).flatMap((path) => ['-f', path]);
     const merged = execFileSync(compose.path, ['-p', 'shop', ...flags, 'config'], { env: {}, stdio: 'pipe' });
     expect(await serversIn(write({ 'a.yml': merged }))).toEqual([{ hz, ports }]);
   });
 });
 
-it.each(['missing', 'constructor', '__proto__'])('cannot extend the undefined service %s', async (name) => {
-  const paths = write({ 'a.yml': cache(`image: redis, extends: ${name}`) });
-  await expect(readCompose(paths, {})).rejects.toThrow(`${name}' has no definition`);
-});
+it.each(['missing', 'constructor', '__proto__'])(
+  'a Compose file that extends the undefined service %s is refused',
+  async (name) => {
+    const paths = write({ 'a.yml': cache(`image: redis, extends: ${name}`) });
+    await expect(readCompose(paths, {})).rejects.toThrow(`${name}' has no definition`);
+  },
+);

@@ -22,7 +22,7 @@ function read(text: string | Buffer, files: Record<string, string> = {}, environ
 const service = (fields: string): string => `services:\n  cache:\n    image: redis:7.2\n    ${fields}`;
 
 describe('a Compose service', () => {
-  it('gets a stand-in with a directive of Redis 8.12, and is skipped if the directive is misspelt', async () => {
+  it('gets a stand-in if it uses a directive of Redis 8.12, but is skipped if the directive is misspelt', async () => {
     const node = (name: string): string =>
       `{ image: "redis:8.12", command: --cluster-enabled yes --${name} no }`;
     const { options, report } = await read(
@@ -41,7 +41,7 @@ replica: { image: "redis:8.8", command: --replicaof primary 6379 }`,
     expect(options.servers).toMatchObject([{ replicas: 1 }]);
   });
 
-  it('is not in the network Object if its own is named constructor', async () => {
+  it('in a network named constructor is skipped as a replica of a primary in a network named Object', async () => {
     const { report } = await read(
       `primary: { image: redis, networks: [Object] }
 replica: { image: redis, command: --replicaof primary 6379, networks: [constructor] }`,
@@ -58,7 +58,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     expect(JSON.stringify(options.servers)).toMatch(/hz\W+20/);
   });
 
-  it('is in the warnings only if it is skipped or gets another release', async () => {
+  it('causes a warning only if it is skipped or its stand-in is another Redis version', async () => {
     expect((await read('cache: { image: redis, restart: always }')).warnings).toBeNull();
     const { warnings } = await read('cache: { image: "redis:5" }\nstore: { build: ., ports: [6385:6379] }');
     expect(warnings?.split('\n').slice(1)).toEqual([
@@ -72,7 +72,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     expect(report).toContain('skipped store, because it is built from a Dockerfile.');
   });
 
-  it('is named in the report if it has a Unix socket, is built with the port of Redis, or has no image', async () => {
+  it('gets a line in the startup report if it has a Unix socket, is built from a Dockerfile, or has no image', async () => {
     const { report } = await read(
       service(
         'command: --unixsocket /tmp/r.sock\n  store: { build: ., ports: [6385:6379] }\n  redis: { command: x }',
@@ -288,7 +288,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     },
   );
 
-  it('keeps its cluster beside a skipped grokzen/redis-cluster', async () => {
+  it('in cluster mode still joins the cluster when a grokzen/redis-cluster service in the file is skipped', async () => {
     const all = 'all: { image: grokzen/redis-cluster, environment: [SENTINEL=true] }';
     const nodes = [...'abcdef'].map((name) => `${name}: { image: redis, command: --cluster-enabled yes }`);
     const { options } = await read(`services: { ${all}, ${nodes.join(', ')} }`);
@@ -304,7 +304,7 @@ replica: { image: redis, command: --replicaof primary 6379, networks: [construct
     expect(unreachable()).toEqual([]);
   });
 
-  it('treats no client as local, so enable-debug-command local becomes no', async () => {
+  it('gets enable-debug-command no in place of local, because no client is inside its container', async () => {
     const { options } = await read(service('command: --enable-debug-command local'));
     expect(options.servers).toMatchObject([{ config: { 'enable-debug-command': 'no' } }]);
   });
@@ -400,12 +400,12 @@ describe('a replication group, Sentinel group or cluster of services', () => {
     expect(await reportOf(primary, other, image)).toContain('took r:'),
   );
 
-  it('reports a password that only its first node has as not applied', async () =>
+  it('reports requirepass as not applied if only the primary sets it', async () =>
     expect(await reportOf('--requirepass p', replica('--masterauth p'))).toContain(
       'are not applied: requirepass.',
     ));
 
-  it('does not report a default value that a replica spells out', async () =>
+  it('does not report a directive as not applied if a replica only sets it to its default', async () =>
     expect(await reportOf('', replica('--slave-read-only yes'))).not.toContain('are not applied'));
 
   const clusterWith = (create: string) => {
@@ -497,7 +497,7 @@ describe('a service that is built on an image of Redis', () => {
 
 const readServices = (services: object) => read(JSON.stringify({ services }));
 
-describe('services that share a network', () => {
+describe('Compose services that share a network namespace through network_mode', () => {
   const sharing = (command: string, network_mode = 'service:a') => ({
     image: 'redis',
     command,
@@ -559,14 +559,17 @@ describe('services that share a network', () => {
     ['service:a', { ports: ['${UNSET:?}:3000'] }, ['cache:6379']],
     ['service:a', { network_mode: 'service:cache' }, ['cache:6379']],
     ['service:missing', {}, ['cache:6379']],
-  ])('with %s beside the application %j have the addresses %j', async (mode, fields, addresses) => {
-    const { seats, options } = await readServices({
-      cache: sharing('redis-server', mode),
-      a: { image: 'node', ...fields },
-    });
-    expect(seats).toMatchObject([{ addresses }]);
-    expect(options.unreachable).toEqual([]);
-  });
+  ])(
+    'with network_mode %s and the non-Redis service %j have the addresses %j',
+    async (mode, fields, addresses) => {
+      const { seats, options } = await readServices({
+        cache: sharing('redis-server', mode),
+        a: { image: 'node', ...fields },
+      });
+      expect(seats).toMatchObject([{ addresses }]);
+      expect(options.unreachable).toEqual([]);
+    },
+  );
 
   it.each([
     ['--port 6379', '--port 6380 --replicaof 127.0.0.1 6379', ['localhost:7000', 'localhost:7001']],
@@ -591,21 +594,24 @@ describe('a node that --cluster create does not list', () => {
     [[add('e:6379'), CREATE], ['e']],
     [[`${CREATE}; for n in d e; do ${add('$$n:6379')}; done`], ['d', 'e']],
     [[`${CREATE}; for n in $$(cat /nodes); do ${add('$$n')}; done`], ['d', 'e']],
-  ])('is skipped after %j, with add-node as the reason for %j', async (scripts, added: string[]) => {
-    const { warnings } = await readServices(
-      Object.fromEntries([
-        ...[...'abcde'].map((name) => [name, { image: 'redis', command: '--cluster-enabled yes' }]),
-        ...scripts.map((script, index) => [
-          `init${index}`,
-          { image: 'redis', command: ['sh', '-c', script] },
+  ])(
+    'is skipped after the scripts %j, and the warning blames --cluster add-node for the nodes %j',
+    async (scripts, added: string[]) => {
+      const { warnings } = await readServices(
+        Object.fromEntries([
+          ...[...'abcde'].map((name) => [name, { image: 'redis', command: '--cluster-enabled yes' }]),
+          ...scripts.map((script, index) => [
+            `init${index}`,
+            { image: 'redis', command: ['sh', '-c', script] },
+          ]),
         ]),
-      ]),
-    );
-    for (const name of 'de') {
-      const reason = added.includes(name) ? 'add-node is not run' : 'the launcher has only one';
-      expect(warnings).toMatch(new RegExp(`skipped ${name}, because .*${reason}`));
-    }
-  });
+      );
+      for (const name of 'de') {
+        const reason = added.includes(name) ? 'add-node is not run' : 'the launcher has only one';
+        expect(warnings).toMatch(new RegExp(`skipped ${name}, because .*${reason}`));
+      }
+    },
+  );
 });
 
 describe('a data file of a service', () => {
@@ -655,7 +661,7 @@ describe('the flag --compose', () => {
       'b.yml',
     ]));
 
-  it('warns of the deployments in the options that it replaces', async () => {
+  it('warns that the configured option server is not applied, because the Compose file replaces it', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{"server":{"replicas":2}}');
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     onTestFinished(() => {
@@ -668,7 +674,7 @@ describe('the flag --compose', () => {
 });
 
 describe('a Compose file', () => {
-  it('gives a Sentinel group', async () => {
+  it('with Bitnami primary, replica and Sentinel services starts a Sentinel group', async () => {
     const { options, seats, report } = await read(`services:
       primary: { image: bitnami/redis:7.4, environment: { REDIS_PASSWORD: p } }
       replica:
@@ -696,7 +702,7 @@ describe('a Compose file', () => {
     expect(report).toContain('their own are not applied: appendonly.');
   });
 
-  it('gives the first cluster that it creates, and refuses the addresses of other nodes', async () => {
+  it('starts the cluster that its --cluster create lists, and makes unlisted nodes unreachable', async () => {
     const nodes = [...'abcdefg'].map((name) => `${name}: { image: redis, command: --cluster-enabled yes }`);
     const create =
       'redis-cli --cluster create a:6379 b:6379 c:6379 d:6379 e:6379 f:6379 --cluster-replicas 1 --cluster-yes';
@@ -714,7 +720,7 @@ describe('a Compose file', () => {
     ['{ path: sub/a.yml, env_file: other.env }', 'other'],
     ['{ path: sub/a.yml, project_directory: third }', 'third'],
     ['{ path: [sub/a.yml, override.yml] }', 'overridden'],
-  ])('includes %s with its variables', async (entry, requirepass) => {
+  ])('resolves include: %s with the variables of the included project', async (entry, requirepass) => {
     const { options } = await read(`include: [${entry}]`, {
       'sub/a.yml': service('command: --requirepass "$P"'),
       'sub/.env': 'P=beside it',
@@ -725,7 +731,7 @@ describe('a Compose file', () => {
     expect(options.servers).toMatchObject([{ config: { requirepass } }]);
   });
 
-  it('gives the cluster that a mounted script creates', async () => {
+  it('starts the cluster that --cluster create in a mounted script describes', async () => {
     const nodes = [...'abcdef'].map((name) => `${name}: { image: redis, command: --cluster-enabled yes }`);
     const script =
       'for i in 1 2; do sleep $i; done\nredis-cli --cluster create a:6379 b:6379 c:6379 d:6379 e:6379 f:6379 \\\n --cluster-replicas 1 --cluster-yes\necho see web:80';
@@ -741,7 +747,7 @@ describe('a Compose file', () => {
       'compose.override.yaml is not read.',
     ));
 
-  it('may be in UTF-16, and needs no variables of other services', async () => {
+  it('is read even if it is in UTF-16 and a non-Redis service needs an unset variable', async () => {
     const text = `\uFEFF${service('restart: always')}\n  web: { image: nginx, command: '\${KEY:?}' }`;
     expect((await read(Buffer.from(text, 'utf16le'))).report).toContain(
       'skipped web, which is not a Redis server.',

@@ -30,7 +30,7 @@ const id = () => require('node:crypto').randomUUID();
 const shop = { 'shop.cjs': SHOP, 'shop.test.cjs': SHOP_TEST };
 
 describe('run --explore', { timeout: 180_000 }, () => {
-  it('reports the line of the application, leaves out the test file, and prints a working replay command and accept entry', async () => {
+  it('reports a repeated write at its source line outside the test file, with a working --replay command and accept entry', async () => {
     const start = (flags: string[], options = {}) =>
       project.start([node, 'shop.test.cjs'], { flags: ['--explore', ...flags], files: shop, options })
         .outcome;
@@ -55,7 +55,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     ['at once', '{}'],
     ['later', '{ enableAutoPipelining: true }'],
   ])(
-    "tells the application's lines apart when the tests change their order, with a client that writes %s",
+    'attributes writes to the right source lines when the test order changes, with a client that writes %s',
     async (_, options) => {
       const files = {
         'shop.cjs': SHOP.replace('Redis()', `Redis(${options})`),
@@ -74,7 +74,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     },
   );
 
-  it('does not count a line as tried if the lost reply belonged to another line', async () => {
+  it('does not count a source line as tried if the dropped reply belonged to a command from another line', async () => {
     const files = {
       'app.cjs': `const [fs, redis] = [require('node:fs'), new (require('ioredis').Redis)()];
         const one = redis.pipeline().incr('n');
@@ -87,7 +87,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     expect(stdout).toMatch(/could not decide 2 places.*Tried 0 of 2.*told from those of another line/s);
   });
 
-  it('treats an equal write from another line as a retry only if the run without faults has not sent it', async () => {
+  it('treats an identical write from another source line as a retry only if the run without faults did not send it', async () => {
     const files = {
       'app.cjs': `const connect = () => new (require('ioredis').Redis)({ retryStrategy: null });
         (async () => {
@@ -102,7 +102,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     expect(stdout).toMatch(/RPUSH list a ran twice.*Tried 3 of 3.*the write again:\n {2}app\.cjs:3/s);
   });
 
-  it('reports a moved item that the application deletes, but not one that a test cleans up', async () => {
+  it('reports an item of RPOPLPUSH that the code under test then deletes, but not one that a test cleans up', async () => {
     const files = {
       'queue.cjs': `exports.reserve = (redis) => redis.rpoplpush('jobs', 'active');
         exports.clear = (redis) => redis.del('active');
@@ -125,7 +125,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     );
   });
 
-  it('loses the replies of back-to-back commands both together and one at a time', async () => {
+  it('drops the replies of back-to-back commands both together and one at a time', async () => {
     const files = {
       'app.cjs': `const [assert, redis] = [require('node:assert'), new (require('ioredis').Redis)()];
         (async () => {
@@ -142,7 +142,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     expect(stdout).toMatch(/found 2 problems.*Sent at: app\.cjs:6\n.*Sent at: app\.cjs:9\n.*:alone -- /s);
   });
 
-  it("finds a missing TTL and its lines with node-redis in Jest's sandbox, and none for writes that are sent together", async () => {
+  it('finds a TTL that is lost between SET and EXPIRE with node-redis in Jest, but not if both are sent together', async () => {
     const files = {
       'cache.js': `exports.put = async (client) => {
         await Promise.all([client.set('b', 1), client.expire('b', 60)]);
@@ -165,7 +165,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     ]);
   });
 
-  it('names the line that has called a library, on a cluster, and the lines that it had no time to try', async () => {
+  it('reports the source line that called BullMQ on a cluster, and lists the lines left untried at --timeout', async () => {
     const files = {
       'jobs.cjs': `const redis = new (require('ioredis').Cluster)([{ host: 'localhost', port: 6379 }]);
         const queue = new (require('bullmq').Queue)('{mails}', { connection: redis });
@@ -180,7 +180,7 @@ describe('run --explore', { timeout: 180_000 }, () => {
     expect(stdout).toMatch(/Sent at: jobs\.cjs:5\n.*the time was up.*\n {2}jobs\.cjs:4: EVAL/s);
   });
 
-  it('names the caller of a script that the client has sent by itself after NOSCRIPT', async () => {
+  it('reports the calling line of a script that node-redis has resent after NOSCRIPT', async () => {
     const files = {
       'hits.cjs': `const client = require('redis').createClient({ scripts: { hit: require('redis').defineScript({
           SCRIPT: "return redis.call('INCR', 'hits')", NUMBER_OF_KEYS: 0, parseCommand() {} }) } });

@@ -13,7 +13,7 @@ async function unlistedPort(): Promise<number> {
   return server.port;
 }
 
-describe('a first run that fails for lack of the right nodes', { timeout: 120_000 }, () => {
+describe('run, when a suite fails because its clients need other nodes', { timeout: 120_000 }, () => {
   it.each([
     ['cluster sentinel server:6379'],
     ['cluster server:6379'],
@@ -21,7 +21,7 @@ describe('a first run that fails for lack of the right nodes', { timeout: 120_00
     ['node-redis'],
     ['server sentinel'],
     ['sentinel:26379'],
-  ])('prints a setting that works for the clients %s', async (kinds) => {
+  ])('suggests package.json options that make the clients %s work', async (kinds) => {
     const clients = await Promise.all(
       kinds.split(' ').map(async (kind) => (kind.includes(':') ? kind : `${kind}:${await unlistedPort()}`)),
     );
@@ -32,7 +32,7 @@ describe('a first run that fails for lack of the right nodes', { timeout: 120_00
     expect(await project.start(suite(clients), { files }).outcome).toMatchObject({ code: 0 });
   });
 
-  it('prints the command for the Compose file that has the right topology, whatever its name', async () => {
+  it("suggests run --compose with the file that has the needed topology, whatever the file's name", async () => {
     const port = await unlistedPort();
     const files = {
       'compose.yml': `services: { one: { image: redis, ports: ['${port}:6379'] } }`,
@@ -48,7 +48,7 @@ describe('a first run that fails for lack of the right nodes', { timeout: 120_00
     expect(await project.start(command, { files, flags }).outcome).toMatchObject({ code: 0 });
   });
 
-  it('prints a setting for a skipped Compose service that keeps the other services', async () => {
+  it('suggests options that replace a skipped Compose service and keep the other services', async () => {
     const [seed, sentinel] = [await unlistedPort(), await unlistedPort()];
     const files = {
       'sentinel.conf': 'sentinel resolve-hostnames yes\nsentinel monitor orders primary 6379 1',
@@ -72,7 +72,7 @@ describe('a first run that fails for lack of the right nodes', { timeout: 120_00
     expect(await project.start(command, { files, flags, options }).outcome).toMatchObject({ code: 0 });
   });
 
-  it('prints the setting for a password that a client has in its code', async () => {
+  it('suggests an option for a password that is hard-coded in a client, without printing the password', async () => {
     const command = suite(['password:6379']);
     const { code, stderr } = await project.start(command, { options: { server: { version: '7.4' } } })
       .outcome;
@@ -85,7 +85,7 @@ describe('a first run that fails for lack of the right nodes', { timeout: 120_00
     expect(await project.start(command, { files }).outcome).toMatchObject({ code: 0 });
   });
 
-  it('gets no advice for an address that is meant to fail', async () => {
+  it('suggests no options for an address that is listed in unreachable', async () => {
     const options = { unreachable: ['localhost:6379'] };
     const { code, stderr } = await project.start(suite(['cluster:6379']), { options }).outcome;
     expect(code).toBe(1);
@@ -93,7 +93,7 @@ describe('a first run that fails for lack of the right nodes', { timeout: 120_00
   });
 });
 
-it("the launcher's warm-up leaves no trace on the server", async () => {
+it("the launcher's warm-up commands leave no keys or EVAL statistics on the server", async () => {
   const script = `const redis = new (require('ioredis'))();
     Promise.all([redis.dbsize(), redis.info('commandstats')])
       .then(([size, info]) => console.log(size, /eval/.test(info))).finally(() => redis.disconnect())`;

@@ -17,11 +17,11 @@ function fastJumps(
   return Number.POSITIVE_INFINITY;
 }
 
-it("slows down the clock's jumps in a run that has only an interval, or a timer that restarts itself", () => {
+it('the hang detector slows down clock jumps if only an interval or a self-restarting timer is firing', () => {
   expect([fastJumps(() => null), fastJumps((nowMs) => nowMs + 1000)]).toEqual([10_001, 10_001]);
 });
 
-it('keeps the clock jumping at full speed while one long timer is awaited, or while the run makes progress', () => {
+it('the hang detector does not slow down clock jumps while one long timer is awaited, or the run makes progress', () => {
   expect(fastJumps(() => 1e9)).toBe(Number.POSITIVE_INFINITY);
   expect(
     fastJumps(
@@ -31,7 +31,7 @@ it('keeps the clock jumping at full speed while one long timer is awaited, or wh
   ).toBe(Number.POSITIVE_INFINITY);
 });
 
-it("stops the clock's jumps after a day without a Redis command, and resumes them at the next command", () => {
+it('the hang detector stops clock jumps after a day without a Redis command, until the next command', () => {
   const detector = new HangDetector();
   const prospect = { gapMs: 3_600_000, isAwaited: true, goalMs: null };
   for (let hours = 0; hours < 25; hours++) detector.onJump(3_600_000);

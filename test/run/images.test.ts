@@ -9,7 +9,7 @@ import { needs, program } from '../support/needs.js';
 
 const DIGEST = `@sha256:${'ab'.repeat(32)}`;
 
-describe('the name of an image', () => {
+describe('the name of a Docker image', () => {
   it.each([
     ['redis', '8.8', true, false],
     ['redis:alpine', '8.8', true, false],
@@ -35,7 +35,7 @@ describe('the name of an image', () => {
     ['valkey/valkey:7.2', 'valkey-7.2', false, false],
     ['valkey/valkey-bundle:9.1', 'valkey-9.1', false, true],
     ['bitnami/redis:7.4.1-debian-12-r0', '7.4', false, false],
-  ])('%s is release %s, with modules: %s, with a notice: %s', (name, ...expected) => {
+  ])('%s maps to version %s (has modules: %s, prints a notice: %s)', (name, ...expected) => {
     const { version, modules, notice, mistake } = imageOf(name) as Image;
     expect(mistake).toBeUndefined();
     expect([version, modules.length > 0, notice !== null]).toEqual(expected);
@@ -46,7 +46,7 @@ describe('the name of an image', () => {
     (name) => expect(imageOf(name)?.mistake).toBeTypeOf('string'),
   );
 
-  it('tells whether it has RedisInsight', () => {
+  it('shows that redis-stack has RedisInsight and redis-stack-server does not', () => {
     expect(imageOf('redis/redis-stack')?.hasInsight).toBe(true);
     expect(imageOf('redis/redis-stack-server')?.hasInsight).toBeUndefined();
   });
@@ -109,13 +109,13 @@ describe('the command of a container', () => {
     expect(argvOf(name, command)).rejects.toThrow(cause),
   );
 
-  it('may remove files first', async () => {
+  it('may run rm before it starts redis-server', async () => {
     const script =
       'echo a > /data/a; rm -f /data/a /data/b && redis-server $(cat /data/a) $(rm /data/a || echo gone)';
     expect(await argvOf('redis', ['sh', '-c', script])).toEqual(['gone']);
   });
 
-  it('may use the tests and braces of bash', async () => {
+  it("may use bash's [[ ]] conditions and brace expansion", async () => {
     const script = '[[ -z $A && ! ab != a* ]] && redis-server {1..2} x{a,b}';
     expect(await argvOf('redis', ['bash', '-c', script])).toEqual(['1', '2', 'xa', 'xb']);
   });
@@ -124,7 +124,7 @@ describe('the command of a container', () => {
     expect(await argvOf('example.com/redis:prod')).toEqual([]));
 });
 
-describe('the shell of a container', () => {
+describe("the built-in shell that interprets a container's command", () => {
   // biome-ignore-start lint/suspicious/noTemplateCurlyInString: these are variables of the shell.
   const SCRIPTS = [
     `A="x  y"; printf '[%s]' $A "$A" '$A' a\\ b "" \${B:-"$A"z} \${A:+set}`,
@@ -171,7 +171,7 @@ describe('the shell of a container', () => {
     await expect(shell.run(['sh', '-c', script], streams)).rejects.toThrow(words);
   });
 
-  it('prints and returns what dash does', programs, async () => {
+  it('gives the same output and exit status as dash', programs, async () => {
     for (const script of SCRIPTS) {
       let output = '';
       const print = (text: string): void => {

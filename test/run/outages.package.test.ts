@@ -29,7 +29,7 @@ async function node(args: readonly string[], variables: Record<string, string>):
   return (await promisify(execFile)(process.execPath, args, { cwd: dirname(REPLAY), env })).stdout;
 }
 
-describe('the fault matrix, recorded from Redis on Linux', LONG, () => {
+describe('the socket errors recorded from real Redis on Linux for each fault', LONG, () => {
   const strict = { REDIS_TEST_CLUSTER_STRICT: '1' };
   const ofEntry = { REDIS_TEST_CLUSTER_SETUP: '{"strict":true,"timeout":"100h"}' };
   const underRun = async () =>
@@ -40,7 +40,7 @@ describe('the fault matrix, recorded from Redis on Linux', LONG, () => {
     ['through Connector', () => node([REPLAY, 'connector'], strict)],
     ['under the setup entry', () => node([...ENTRY, REPLAY, 'setup'], ofEntry)],
     ['under run', underRun],
-  ])('agrees with strict nodes %s', async (_, replay) => {
+  ])('are reproduced by nodes with the option strict %s', async (_, replay) => {
     const { cells, differing } = JSON.parse(/^\{.*/m.exec(await replay())?.[0] ?? '{}');
     expect(cells).toBe(154);
     expect(Object.entries(differing).filter(([name]) => !KNOWN_DIFFERENCES.includes(name))).toEqual([]);
@@ -48,12 +48,12 @@ describe('the fault matrix, recorded from Redis on Linux', LONG, () => {
 });
 
 describe('an outage of nodes in another process', LONG, () => {
-  it('triggers the connect timeout and keep-alive without strict, and the half-open connection loses a job', async () => {
+  it("triggers the client's connect timeout and TCP keep-alive timeout, and loses a job sent to a half-open connection", async () => {
     const { result } = await project.run('outages.cjs', 'worker');
     expect(result).toEqual(['Connection timeout', 'ETIMEDOUT', 'second']);
   });
 
-  it('has the same effects over TLS', async () => {
+  it('triggers the same client timeouts over TLS', async () => {
     const options = { strict: true, server: { tls: true } };
     expect((await project.run('outages.cjs', 'secure', { options })).result).toEqual({
       errors: ['read ETIMEDOUT', 'read ETIMEDOUT'],
@@ -63,7 +63,7 @@ describe('an outage of nodes in another process', LONG, () => {
     });
   });
 
-  it('applies at the address that a cluster node announces', async () => {
+  it('also times out connections to the address that a cluster node announces', async () => {
     const { result } = await project.run('outages.cjs', 'announcedAddress', { options: { cluster: {} } });
     expect(result).toEqual(['read ETIMEDOUT', expect.stringMatching(/^connect ETIMEDOUT 127.0.0.1:/)]);
   });

@@ -25,7 +25,7 @@ async function statesIn(rows: readonly string[], environments = ''): Promise<unk
     : Object.fromEntries(reading.map(({ name, state }) => [name, state]));
 }
 
-it('reads the process states of macOS', async () => {
+it('the parser of ps output understands the process states of macOS', async () => {
   const rows = ['U    cc', 'SE+  zsh', 'Ss   bash', 'S    gtimeout', 'Z    git'].map((rest, index) =>
     row(3 + index, own + 1, own, `00:01 ${rest}`),
   );
@@ -39,7 +39,7 @@ it('reads the process states of macOS', async () => {
   });
 });
 
-it('finds orphans by their process group or environment, unless they are older than the launcher', async () => {
+it("the parser of ps output finds the run's orphaned processes by group or environment, but none older than the launcher", async () => {
   const rows = [
     row(3, 1, own, '00:02 S    sleep'),
     row(4, 1, own + 4, '00:02 Ss   daemon'),
@@ -54,7 +54,7 @@ it('finds orphans by their process group or environment, unless they are older t
   });
 });
 
-it('finds an orphan so young that the ps of Linux computes a negative age', async () => {
+it('the parser of ps output finds an orphaned process so young that Linux reports a negative age', async () => {
   expect(await statesIn([row(3, 1, own, '441077234-00:18:40 R    job')])).toHaveProperty('job', 'running');
 });
 
@@ -64,7 +64,7 @@ it.each([
   ['after the launcher, when pids have wrapped around', 32_760, 305, true],
   ['before the launcher, when pids have wrapped around', 305, 32_760, false],
 ])(
-  'uses the pid to tell that an orphan as old as the launcher has started %s',
+  "the parser of ps output uses the pid to tell that an orphaned process of the launcher's age started %s",
   async (_, launcher, orphan, isOurs) => {
     vi.spyOn(process, 'pid', 'get').mockReturnValue(launcher);
     const table = new PsTable('MARK', async () => `${launcher} 9 9 00:00 S node\n${orphan} 1 9 00:00 R job`);
@@ -74,7 +74,7 @@ it.each([
   },
 );
 
-it('reads again when a shell has fallen asleep, because its new child may be missing from the list', async () => {
+it('ps is run again when a shell has just gone to sleep, because its new child may be missing from the output', async () => {
   const states = ['R', 'S', 'S'];
   const table = new PsTable('MARK', async () =>
     [...ROWS, row(3, 1, own, `00:00 ${states.shift()} sh`)].join('\n'),
@@ -84,6 +84,6 @@ it('reads again when a shell has fallen asleep, because its new child may be mis
   expect(await table.read(known)).toContainEqual(expect.objectContaining({ name: 'sh', state: 'passive' }));
 });
 
-it('reports that there is no process table if ps fails', async () => {
+it('the process table is reported as unavailable if ps fails', async () => {
   expect(await new PsTable('MARK', async () => '').read(known)).toBe('unavailable');
 });

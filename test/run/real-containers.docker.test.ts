@@ -26,11 +26,11 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
     },
   );
 
-  it('is recognised by port 6379, and its keys expire in step with the test', async () => {
+  it("is recognised as Redis by port 6379, and its keys expire in step with the test's clock", async () => {
     expect(await resultOf('built')).toEqual({ owner: 'Docker', session: null, stopped: 'refused' });
   });
 
-  it('is recognised by port 26379', async () => {
+  it('is recognised as a Sentinel by port 26379', async () => {
     expect(await resultOf('sentinel')).toEqual(['sentinel', []]);
   });
 
@@ -39,22 +39,26 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
   });
 
   it(
-    'lets time be skipped if it is another service, or a Redis that no client uses',
+    'does not stop clock jumps if it is not Redis, or is a Redis that no client uses',
     needs(compose()),
     async () => {
       expect(await resultOf('besideService')).toEqual([200, 'an hour later']);
     },
   );
 
-  it('lets time be skipped if it is a tool of Compose with redis in its name', needs(compose()), async () => {
-    expect(await resultOf('besideTool')).toEqual([200, 'an hour later']);
-  });
+  it(
+    'does not stop clock jumps if it is a Compose service that only has redis in its name',
+    needs(compose()),
+    async () => {
+      expect(await resultOf('besideTool')).toEqual([200, 'an hour later']);
+    },
+  );
 
-  it("is recognised by its image's name at port 6380, if it only has a label of Compose", async () => {
+  it('is recognised as Redis by its image name at port 6380, if the image carries a Compose label', async () => {
     expect(await resultOf('labelled')).toEqual({ started: 'Docker', restarted: 'Docker' });
   });
 
-  it('lets time be skipped if it is redis_exporter with a label of Compose', async () => {
+  it('does not stop clock jumps if it is redis_exporter with a Compose label', async () => {
     expect(await resultOf('besideLabelledTool')).toEqual([200, 'an hour later']);
   });
 
@@ -62,7 +66,7 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
     expect(await resultOf('oneAddress')).toEqual(['Docker', 'the launcher']);
   });
 
-  it('lets time be skipped if only another port than its 6379 is used', async () => {
+  it('does not stop clock jumps if clients use only a port other than its 6379', async () => {
     expect(await resultOf('besideOtherPort')).toEqual([200, 'an hour later']);
   });
 });

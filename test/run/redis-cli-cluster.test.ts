@@ -67,7 +67,7 @@ describe('--cluster create', () => {
     });
   });
 
-  it('puts no replica on the host of its master if an exchange avoids that', () => {
+  it('swaps replicas so that none shares a host with its master, where possible', () => {
     const { pairs } = assignRoles(
       [...'aaabbb'].map((host) => ({ host })),
       1,

@@ -80,7 +80,7 @@ it.each([
   ['the setup entry', 'Jest', 'http', 'UPSTASH_REDIS_REST_URL'],
   ['the setup entry', 'Jest', 'fetch', 'KV_REST_API_URL'],
 ])(
-  'under %s, %s warns once of %s to the address in %s, until passThrough lists it',
+  'under %s in %s, a %s request to the Redis REST address in %s causes one warning unless passThrough lists it',
   TIMEOUT,
   async (entry, runner, client, variable) => {
     const scheme = client === 'https' ? 'https' : 'http';
@@ -100,7 +100,7 @@ it.each([
 );
 
 it.each(['run', 'the setup entry'])(
-  'under %s, another port of that host gets no warning',
+  'under %s, a request to another port of the Redis REST host causes no warning',
   TIMEOUT,
   async (entry) => {
     const { port } = await startDatabase('http');
@@ -113,7 +113,7 @@ it.each(['run', 'the setup entry'])(
 );
 
 it.each(['run', 'the setup entry'])(
-  "under %s, the suite's own mock gets no warning",
+  "under %s, a request to the suite's own mock of a Redis REST service causes no warning",
   TIMEOUT,
   async (entry) => {
     const file = `require('node:test').test('flushes', async () => {

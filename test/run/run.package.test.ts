@@ -29,43 +29,43 @@ async function firstOutput({ launcher }: RunningLauncher): Promise<string> {
   return String((await once(launcher.stdout as Readable, 'data'))[0]);
 }
 
-describe('the nodes of run', LONG, () => {
-  it('are found by a lookup in the thread pool, as a real server is', async () => {
+describe('the run command', LONG, () => {
+  it('resolves a redirected hostname through the libuv thread pool, as for a real server', async () => {
     const { result } = await project.run('nodes.cjs', 'lookupOrder', { env: { UV_THREADPOOL_SIZE: '1' } });
     expect(result).toEqual(['earlier work', 'lookup']);
   });
 
-  it('follow the faults and the moves of a hostname', async () => {
+  it('applies DNS faults and address changes of a hostname to its clients', async () => {
     const { result } = await project.run('nodes.cjs', 'hostnames');
     expect(result).toEqual(['ENOTFOUND', 'no error', 'ETIMEDOUT', 'no error']);
   });
 
-  it('leave nothing in the temporary folder', async () => {
+  it('leaves nothing in the temporary folder', async () => {
     const { temporary, outcome } = project.start([node, '-e', '']);
     expect([(await outcome).code, readdirSync(temporary)]).toEqual([0, []]);
   });
 
-  it("keep the process alive until a handle's close() has resolved, even if a reply arrives meanwhile", async () => {
+  it("keeps a process alive until a handle's close() has resolved, even if a reply arrives meanwhile", async () => {
     expect((await project.run('nodes.cjs', 'closeDuringCall')).result).toEqual(['closed']);
   });
 
-  it('let time be skipped after a TLS client has left a frozen node', async () => {
+  it('resumes clock jumps after a TLS client has disconnected from a frozen node', async () => {
     const { result } = await project.run('nodes.cjs', 'leftFrozenNode', {
       options: { server: { tls: true } },
     });
     expect(result).toEqual(['skipped']);
   });
 
-  it('are reached beside a stub of dns.lookup(), which sees no call', async () => {
+  it("redirects a client without calling the test's stub of dns.lookup()", async () => {
     expect((await project.run('nodes.cjs', 'stubbedLookup')).result).toEqual(['PONG', []]);
   });
 
-  it('start where Node.js does not know its own path, as on Linux without /proc', async () => {
+  it('works if process.execPath is not a full path, as on Linux without /proc', async () => {
     const env = { NODE_OPTIONS: `--import "data:text/javascript,process.execPath='node'"` };
     expect((await project.run('nodes.cjs', 'dotenv', { env })).result).toEqual(['the child']);
   });
 
-  it('are by default one server of the newest Redis with modules, shared by all processes and threads without REDIS_URL', async () => {
+  it('starts one server of the newest Redis by default, which all processes and threads reach without REDIS_URL', async () => {
     const { result } = await project.run('nodes.cjs', 'shared');
     expect(result).toEqual({
       visits: '4',
@@ -75,7 +75,7 @@ describe('the nodes of run', LONG, () => {
   });
 
   it(
-    'are in REDIS_URL for a program in another language, which is named as not covered',
+    'sets REDIS_URL for a program that is not Node.js, and says once that the program is not covered',
     needs(program('printenv')),
     async () => {
       const { result, stderr } = await project.run('nodes.cjs', 'variables');
@@ -84,17 +84,17 @@ describe('the nodes of run', LONG, () => {
     },
   );
 
-  it('accept an address and a login that only one process has loaded from a .env file', async () => {
+  it('accepts an address and a login that only one process has loaded from a .env file', async () => {
     expect((await project.run('nodes.cjs', 'dotenv')).result).toEqual(['the child']);
   });
 
-  it('leave a server alone that another process of the suite has started, and the summary names both', async () => {
+  it('does not redirect clients of a server that the suite has started itself, and says so in the summary', async () => {
     const { result, stderr } = await project.run('nodes.cjs', 'ownServer');
     expect(result).toEqual(['its own']);
     expect(stderr).toContain('Test files in nodes.cjs have started nodes of their own');
   });
 
-  it('and their handle add no global, which the runner lab would report as a leak', async () => {
+  it('adds no global variable that a test runner could report as a leak, even after connectServer()', async () => {
     const script = `require('redis-test-cluster').connectServer().then(async (server) => {
       await server.close();
       console.log(Reflect.ownKeys(globalThis).filter((key) => String(key).includes('redis')));
@@ -102,13 +102,13 @@ describe('the nodes of run', LONG, () => {
     expect((await project.start([node, '-e', script]).outcome).stdout).toBe('[]\n');
   });
 
-  it('fail over while a test waits on the common clock', async () => {
+  it('completes a cluster failover while a test waits on the common clock', async () => {
     const options = { cluster: { masters: 3, replicas: 1 } };
     const { result } = await project.run('nodes.cjs', 'failover', { options });
     expect(result).toEqual({ hasWaited: true, value: 'kept', address: null });
   });
 
-  it('fail over in a cluster with a layout', async () => {
+  it('completes a failover in a cluster with the option layout', async () => {
     const layout = [
       {
         slots: [
@@ -124,45 +124,45 @@ describe('the nodes of run', LONG, () => {
     expect(result).toEqual({ hasWaited: true, value: 'kept', address: null });
   });
 
-  it('move all timers with advance(), stay on the common clock after a rewind, and refuse pause()', async () => {
+  it('moves all timers at advance(), keeps the nodes on the common clock after a rewind, and refuses pause()', async () => {
     const { result } = await project.run('nodes.cjs', 'handle');
     expect(result).toEqual({ early: true, session: null, lagHours: 0, pause: 'UNSUPPORTED' });
   });
 
-  it('suspend every process, and fire each overdue timer once', async () => {
+  it('fires each overdue timer only once after advance() with suspend: true, which suspends every process', async () => {
     const { result, stderr } = await project.run('nodes.cjs', 'suspension');
     expect(result).toEqual({ hours: [720], job: 'mail', session: null });
     expect(stderr).not.toContain('still sending commands');
   });
 
-  it('do not interrupt clock jumps for the periodic connection checks of an HTTP server', async () => {
+  it('does not interrupt clock jumps for the periodic connection checks of an HTTP server', async () => {
     const { stderr } = await project.run('nodes.cjs', 'idleHttpServer');
     expect(Number(/skipped 24 h in (\d+) jumps/.exec(stderr)?.[1])).toBeLessThan(100);
   });
 
-  it('suggest the option suspend when the command fails during a long advance()', async () => {
+  it('suggests { suspend: true } when the suite fails during a long advance()', async () => {
     const { stderr } = await project.run('nodes.cjs', 'abandonedAdvance');
     expect(stderr).toContain('pass { suspend: true }');
   });
 
-  it('count the time that a condition of waitFor() takes, and check the condition while they are killed', async () => {
+  it('applies the timeout of waitFor() to a slow condition, and still checks a condition while the server is killed', async () => {
     expect((await project.run('nodes.cjs', 'conditions')).result).toEqual(['TIMEOUT', true]);
   });
 
-  it('skip the time for which a blocking node.command() waits', async () => {
+  it('skips the time for which a blocking node.command() waits', async () => {
     expect((await project.run('nodes.cjs', 'blockingCommand')).result).toEqual([null, 'jobs,one', 120]);
   });
 
-  it('leave an expired key to the next expiry cycle as Redis does, except during advance()', async () => {
+  it('deletes an expired key only at the next expiry cycle as Redis does, except during advance()', async () => {
     const { result } = await project.run('nodes.cjs', 'expiryCycle');
     expect(result).toEqual({ afterAdvance: false, afterCycle: false, beforeCycle: true });
   });
 
-  it('skip to the end of CLIENT PAUSE and WAIT, and to an expiry that a subscriber waits for', async () => {
+  it('jumps the clock to the end of CLIENT PAUSE and WAIT, and to a key expiry that a subscriber waits for', async () => {
     expect((await project.run('nodes.cjs', 'serverWaits')).result).toEqual([0, 'session']);
   });
 
-  it('are reached by a hostname only after a turn of the event loop, as a real server is', async () => {
+  it('connects a client to a hostname only after a turn of the event loop, as with a real server', async () => {
     // The lookup runs on another thread, so plain Node.js has both orders too.
     expect((await project.run('nodes.cjs', 'connectSteps')).result).toBeOneOf([
       ['lookup', 'immediate', 'connect'],
@@ -170,28 +170,32 @@ describe('the nodes of run', LONG, () => {
     ]);
   });
 
-  it('move the clock by the whole duration of advance() after they have been idle', async () => {
+  it('moves the clock by the whole duration of advance() after the nodes have been idle', async () => {
     const { result } = await project.run('nodes.cjs', 'firstAdvance');
     expect(result).toEqual([true]);
   });
 
-  it("hold the clock during a delay with clock: 'real', and name the client's own address in a refused connection", async () => {
+  it("does not skip an injected delay with clock: 'real', and reports port 6379 when a killed node refuses a client", async () => {
     expect((await project.run('nodes.cjs', 'realFaults')).result).toEqual(['reply', 6379, true]);
   });
 
-  it('stop on an engine although a waitFor() is pending', needs(program('redis-server')), async () => {
-    const options = { server: { engine: 'redis-server' } };
-    expect((await project.run('nodes.cjs', 'realFaults', { options })).code).toBe(0);
-  });
+  it(
+    'exits with 0 on an engine although a waitFor() is pending',
+    needs(program('redis-server')),
+    async () => {
+      const options = { server: { engine: 'redis-server' } };
+      expect((await project.run('nodes.cjs', 'realFaults', { options })).code).toBe(0);
+    },
+  );
 
-  it('make the run exit with 3 for a hazard, with a report', async () => {
+  it('exits with 3 and writes a report when --hazards finds a hazard', async () => {
     const { code, stderr } = await project.run('nodes.cjs', 'hazard', {
       flags: ['--hazards', '--report', 'reports'],
     });
     expect([code, stderr]).toEqual([3, expect.stringMatching(/MGET.*report: \S+\.html/s)]);
   });
 
-  it('answer for any host, so the summary of a failure names the option unreachable', async () => {
+  it('suggests the option unreachable after a failure if it has redirected an unknown host', async () => {
     const { stderr } = await project.run('nodes.cjs', 'wrongHost');
     expect(stderr).toContain('"unreachable": ["wrong-host.invalid:6379"]');
   });
@@ -221,7 +225,7 @@ describe('behind a task runner', LONG, () => {
     },
   );
 
-  it('a process that cannot reach its launcher runs, and sends no command to Redis', async () => {
+  it('a process that cannot reach the launcher gets a warning and ECONNREFUSED instead of reaching a real Redis', async () => {
     await using other = await startServer();
     const { stdout } = await project.start([node, '-p', 'process.env.NODE_OPTIONS']).outcome;
     for (const named of [{}, { REDIS_URL: other.url }]) {
@@ -286,11 +290,15 @@ describe.each(SYSTEMS)(
       expect((await run('watchInBackground')).result).toEqual([1]);
     });
 
-    it('does not jump while the program timeout counts real time', needs(program('timeout')), async () => {
-      expect((await run('timeout')).result).toEqual([124, null]);
-    });
+    it(
+      'does not jump while a command runs under timeout(1), which counts real time',
+      needs(program('timeout')),
+      async () => {
+        expect((await run('timeout')).result).toEqual([124, null]);
+      },
+    );
 
-    it('loses no race between a message and a timeout', async () => {
+    it('never fires a timeout before a message that would arrive first in real time', async () => {
       const { result } = await project.run('races.cjs', process.env['RUN_RACES'] ?? '40', { system });
       expect(result).toEqual({
         races: expect.toSatisfy((count: number) => count > 250),
@@ -304,7 +312,7 @@ describe.each(SYSTEMS)(
     });
 
     it(
-      'does not jump while a script works beside its idle Node.js child',
+      'does not jump while a shell script is busy and its Node.js child is idle',
       needs(program('mkfifo')),
       async () => {
         expect((await run('script')).result).toEqual([0]);
@@ -333,7 +341,7 @@ describe.each(SYSTEMS)(
     );
 
     it.skipIf(isWindows)(
-      'jumps beside a program that waits for its input, but not before its reply',
+      "jumps while another program waits for input, but not while that program's reply is pending",
       async () => {
         expect((await run('reader')).result).toEqual([]);
       },
@@ -359,7 +367,7 @@ describe.each(SYSTEMS)(
 );
 
 describe('the common clock', LONG, () => {
-  it('is shown by every clock of a process, its sandboxes, its children and the nodes', async () => {
+  it('moves Date, performance.now(), hrtime() and other time sources alike in processes, vm contexts and the nodes', async () => {
     const { result } = await project.run('clock.cjs', 'clocks');
     const clocks =
       'now date performance timing mark hrtime bigint uptime intl sandbox newContext script sandboxIntl event file idle child redis header'.split(
@@ -368,12 +376,12 @@ describe('the common clock', LONG, () => {
     expect(result).toEqual(Object.fromEntries(clocks.map((name) => [name, 2])));
   });
 
-  it('gives monitorEventLoopDelay() the samples of an idle loop, and adds no active resource', async () => {
+  it('makes a jump look like an idle event loop to monitorEventLoopDelay()', async () => {
     const { result } = await project.run('clock.cjs', 'loopDelay');
     expect(result).toEqual({ hours: 2, delays: [10, 10, 10], hasSeenBlock: true, hasImmediate: false });
   });
 
-  it('is seen by performance measurements, and skipped time counts as idle', async () => {
+  it('includes skipped time in perf_hooks measurements, as idle time', async () => {
     const { result } = await project.run('clock.cjs', 'measurements');
     const spans = 'request HttpClient HttpRequest measure histogram event file'.split(' ');
     expect(result).toEqual({
@@ -395,7 +403,7 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'datagram', { env })).result).toEqual([0]);
   });
 
-  it('does not jump while an HTTP server times a request', async () => {
+  it("does not jump past an HTTP server's request timeout, so a slow request gets 408", async () => {
     expect((await project.run('clock.cjs', 'slowRequest')).result).toEqual(['408']);
   });
 
@@ -406,7 +414,7 @@ describe('the common clock', LONG, () => {
   });
 
   it.skipIf(isWindows)(
-    'does not mistake a new Unix socket of the command for a program outside the run',
+    'does not mistake a new Unix socket connection within the run for a program outside the run',
     async () => {
       expect((await project.run('clock.cjs', 'earlyUnixClient')).result).toEqual([1]);
     },
@@ -420,7 +428,7 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'blocked')).result).toEqual(['timed-out', 'timed-out', 3]);
   });
 
-  it('fires the timers of other processes while a process that a jump has woken is computing', async () => {
+  it('fires the timers of other processes while one process is busy computing after a jump', async () => {
     expect((await project.run('clock.cjs', 'busyAfterJump')).result).toEqual([true]);
   });
 
@@ -428,7 +436,7 @@ describe('the common clock', LONG, () => {
     expect((await project.run('clock.cjs', 'week')).result).toEqual([168]);
   });
 
-  it('does not jump while the thread of module hooks loads a module, or its own hooks', async () => {
+  it('does not jump while a module.register() hook is being loaded or is loading a module', async () => {
     expect((await project.run('clock.cjs', 'moduleHooks')).result).toEqual([0, 0]);
   });
 
@@ -453,7 +461,7 @@ describe('the common clock', LONG, () => {
     expect((await project.run('nodes.cjs', 'mockedPeer')).result).toEqual(['slept']);
   });
 
-  it('is held by a thread, and by a process up to its exit, and the summary names both', async () => {
+  it('does not jump while a worker thread or a process is computing, and the summary names both', async () => {
     const job = `const { Worker, isMainThread } = require('node:worker_threads');
       const compute = () => { for (const end = Date.now() + 500; Date.now() < end; ); process.exit(); };
       if (isMainThread) new Worker(__filename).on('exit', () => setTimeout(compute, 1000));
@@ -500,7 +508,7 @@ describe('the common clock', LONG, () => {
   });
 });
 
-describe('advance() after maxHold', LONG, () => {
+describe('advance() under run, once real work has held the clock for maxHold', LONG, () => {
   const beside = async (port: number, scenario: string, options = {}) => {
     const settings = { env: { OTHER: String(port) }, options: { maxHold: 50, ...options } };
     return (await project.run('nodes.cjs', scenario, settings)).result;
@@ -512,30 +520,34 @@ describe('advance() after maxHold', LONG, () => {
       ),
     );
 
-  it.each(SYSTEMS)('skips time beside another program on %s', needs(program('sleep')), async (system) => {
-    const { result } = await project.run('nodes.cjs', 'advanceBesideProgram', {
-      system,
-      options: { maxHold: 50 },
-    });
-    expect(result).toEqual([null, true]);
-  });
+  it.each(SYSTEMS)(
+    'skips time although another program is still running, on %s',
+    needs(program('sleep')),
+    async (system) => {
+      const { result } = await project.run('nodes.cjs', 'advanceBesideProgram', {
+        system,
+        options: { maxHold: 50 },
+      });
+      expect(result).toEqual([null, true]);
+    },
+  );
 
   it('warns once of a program that is sending commands', needs(program('bash')), async () => {
     const { stderr } = await project.run('nodes.cjs', 'advanceBesideClient', { options: { maxHold: 50 } });
     expect(stderr.match(/still sending commands/g)).toHaveLength(1);
   });
 
-  it('skips time beside an idle socket, but waits for a reply', async () => {
+  it('skips time despite an idle socket to an outside service, but waits for a pending reply', async () => {
     expect(await beside(await slowService(), 'advanceBesideService')).toEqual(['reply']);
   });
 
-  it('follows an explicit option outsidePeers', async () => {
+  it('takes real time if an explicit option outsidePeers requires it', async () => {
     expect(await beside(await slowService(), 'advanceInRealTime', { outsidePeers: 'databases' })).toEqual([
       true,
     ]);
   });
 
-  it('takes real time beside another Redis', async () => {
+  it('takes real time while a client is connected to a Redis in passThrough', async () => {
     await using other = await startServer();
     expect(
       await beside(other.port, 'advanceInRealTime', { passThrough: [`127.0.0.1:${other.port}`] }),
@@ -543,8 +555,8 @@ describe('advance() after maxHold', LONG, () => {
   });
 });
 
-describe('PostgreSQL', { ...needs(postgres()), timeout: 600_000 }, () => {
-  it('is never overtaken by a timeout, and the clock jumps after each reply', async () => {
+describe('a real PostgreSQL server under run', { ...needs(postgres()), timeout: 600_000 }, () => {
+  it("always replies before a client's timeout fires, and the clock jumps after each reply", async () => {
     const database = await startPostgres();
     onTestFinished(() => database.stop());
     const file = project.path('database-races.mjs');
@@ -571,7 +583,7 @@ describe('a test runner', LONG, () => {
   const expires = `${connect} await redis.set('session', 'open', 'EX', 3600); ${sleep}
     const session = await redis.get('session'); redis.disconnect(); require('node:assert').equal(session, null);`;
 
-  it('fails a test by its own timeout, as in real time', async () => {
+  it('still fails a test that sleeps longer than its timeout, although the sleep is skipped', async () => {
     const files = {
       'a.cjs': `it('expires', async () => { ${expires} }).timeout(7_200_000); it('hangs', async () => { ${sleep} }).timeout(600_000);`,
     };
@@ -609,7 +621,7 @@ describe('a test runner', LONG, () => {
     expect([code, stdout]).toEqual([0, expect.stringContaining('1 passing')]);
   });
 
-  it("has the shared clock in Jest's sandbox and beside its fake timers, and redirects the sandbox's variables", async () => {
+  it("sees the jumping clock and the redirects inside Jest's sandbox, where fake timers start at the skipped date", async () => {
     const files = {
       'a.test.js': `process.env.CACHE_URL = 'redis://:secret@jest.invalid:7124';
         it('expires', async () => { const start = Date.now(); ${expires} expect(new Date() - start).toBeGreaterThan(3_600_000); }, 7_200_000);
@@ -646,7 +658,7 @@ describe('a test runner', LONG, () => {
 });
 
 describe('the launcher', LONG, () => {
-  it('prints one line after a success', async () => {
+  it('prints a one-line summary after a successful run', async () => {
     const code = `child_process.spawnSync('tput', ['cols']); new (require('ioredis'))().ping(() => process.exit())`;
     const files = { 'compose.yml': 'services: { cache: { image: redis, restart: always } }' };
     const { stderr } = await project.start([node, '-e', code], { files, flags: ['--compose', 'compose.yml'] })
@@ -660,20 +672,24 @@ describe('the launcher', LONG, () => {
     expect((await outcome).code).toBe(0);
   });
 
-  it('keeps the NODE_OPTIONS of an --env-file, or warns', needs(program('sh')), async () => {
-    const show =
-      '[process.noDeprecation, process.env.NODE_OPTIONS.replace(/--require=[^ ]+ ?/, String())].join()';
-    const call = `"${node}" --env-file .env -p "${show}"`;
-    const files = { '.env': 'NODE_OPTIONS="--no-deprecation"', 'job.sh': call };
-    const direct = await project.start([node, '--env-file=.env', '-p', show], { files }).outcome;
-    expect(direct.stdout).toBe('true,--no-deprecation\n');
-    const { stdout, stderr } = await project.start(['sh', '-c', `A=1 ${call} && sh job.sh`], { files })
-      .outcome;
-    expect(stdout).toBe('true,--no-deprecation\n,\n');
-    expect(stderr.match(/has ignored the NODE_OPTIONS/g)).toHaveLength(1);
-  });
+  it(
+    'keeps the NODE_OPTIONS from node --env-file, and warns where it cannot',
+    needs(program('sh')),
+    async () => {
+      const show =
+        '[process.noDeprecation, process.env.NODE_OPTIONS.replace(/--require=[^ ]+ ?/, String())].join()';
+      const call = `"${node}" --env-file .env -p "${show}"`;
+      const files = { '.env': 'NODE_OPTIONS="--no-deprecation"', 'job.sh': call };
+      const direct = await project.start([node, '--env-file=.env', '-p', show], { files }).outcome;
+      expect(direct.stdout).toBe('true,--no-deprecation\n');
+      const { stdout, stderr } = await project.start(['sh', '-c', `A=1 ${call} && sh job.sh`], { files })
+        .outcome;
+      expect(stdout).toBe('true,--no-deprecation\n,\n');
+      expect(stderr.match(/has ignored the NODE_OPTIONS/g)).toHaveLength(1);
+    },
+  );
 
-  it('exits as the command did, and names --real-time after a failure', async () => {
+  it("exits with the command's exit code, and suggests --real-time after a failure", async () => {
     const running = project.start([node, project.path('clock.cjs'), 'fails']);
     const { code, stderr } = await running.outcome;
     expect(code).toBe(7);
@@ -714,7 +730,7 @@ describe('the launcher', LONG, () => {
     expect(await running.outcome).toMatchObject({ code: 143, stdout: 'PONG\nOK\n' });
   });
 
-  it("adds no active resource to a process, and does not use an argument of node -e as the process's name", async () => {
+  it("adds nothing to getActiveResourcesInfo(), and calls a node -e process 'node' in the summary", async () => {
     const code = `console.log(process.getActiveResourcesInfo());
       net.connect(6379, function () { this.destroy(); });
       import('redis-test-cluster').then((all) => all.startServer()).then((server) => server.stop());`;
@@ -723,7 +739,7 @@ describe('the launcher', LONG, () => {
     expect(stderr).toContain('Test files in node have');
   });
 
-  it('refuses a command to another server that is written byte by byte', async () => {
+  it('blocks a Redis command to an unlisted server even if the client writes it byte by byte', async () => {
     await using real = await startServer();
     const code = `const socket = net.connect(${real.port}, '127.0.0.1', () => {
         for (const byte of process.argv[1]) socket.write(byte);

@@ -22,225 +22,234 @@ async function runSpawned(scenario: string, settings: RunSettings) {
   return await project.run('spawned.cjs', scenario, { ...settings, env: variables });
 }
 
-describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, () => {
-  it('is checked by --hazards', async () => {
-    const port = await closedPort();
-    const script = `const server = child_process.spawn('redis-server', ['--port', '${port}', '--save', '']);
+describe.skipIf(process.platform === 'win32')(
+  'the stand-in for redis-server that run puts on the PATH',
+  LONG,
+  () => {
+    it('is checked by --hazards', async () => {
+      const port = await closedPort();
+      const script = `const server = child_process.spawn('redis-server', ['--port', '${port}', '--save', '']);
       child_process.execFileSync('redis-cli', '-p ${port} MSET a 1 b 2'.split(' '));
       server.kill();`;
-    const { outcome } = project.start([process.execPath, '-e', script], { env, flags: ['--hazards'] });
-    expect(await outcome).toMatchObject({ code: 3, stderr: expect.stringMatching(/cross-slot.+MSET/) });
-  });
-
-  it('is ready when spawn() returns, has the common clock and its own data, and ends with its process', async () => {
-    const { result, stderr } = await runSpawned('life', {
-      env,
-      flags: ['--verbose'],
+      const { outcome } = project.start([process.execPath, '-e', script], { env, flags: ['--hazards'] });
+      expect(await outcome).toMatchObject({ code: 3, stderr: expect.stringMatching(/cross-slot.+MSET/) });
     });
-    expect(result).toEqual({
-      sessions: ['open', null],
-      popped: null,
-      version: '8.8',
-      hasItsPid: true,
-      ofLauncher: null,
-      second: { code: 1, output: expect.stringContaining('Address already in use') },
-      first: {
-        code: 0,
-        output: expect.stringMatching(/Ready to accept connections tcp.*ready to exit, bye bye/s),
-      },
-      kept: 'yes',
-      afterKill: 'refused',
-      bad: { code: 1, output: expect.stringContaining('FATAL CONFIG FILE ERROR') },
-    });
-    expect(stderr).toContain(
-      'stand-ins were used for redis-server (Redis 8.8) 3 times, valkey-server (Valkey 9.1).',
-    );
-  });
 
-  it('skips to the timeout of WAIT, although the client has no timer', async () => {
-    const port = await closedPort();
-    const job = `const server = require('node:child_process').spawn('redis-server', ['--port', '${port}', '--save', '']);
+    it("is ready when spawn() returns, shares the run's clock, has its own data, and stops when its process is killed", async () => {
+      const { result, stderr } = await runSpawned('life', {
+        env,
+        flags: ['--verbose'],
+      });
+      expect(result).toEqual({
+        sessions: ['open', null],
+        popped: null,
+        version: '8.8',
+        hasItsPid: true,
+        ofLauncher: null,
+        second: { code: 1, output: expect.stringContaining('Address already in use') },
+        first: {
+          code: 0,
+          output: expect.stringMatching(/Ready to accept connections tcp.*ready to exit, bye bye/s),
+        },
+        kept: 'yes',
+        afterKill: 'refused',
+        bad: { code: 1, output: expect.stringContaining('FATAL CONFIG FILE ERROR') },
+      });
+      expect(stderr).toContain(
+        'stand-ins were used for redis-server (Redis 8.8) 3 times, valkey-server (Valkey 9.1).',
+      );
+    });
+
+    it('lets the clock jump to the timeout of WAIT, although the client has no timer', async () => {
+      const port = await closedPort();
+      const job = `const server = require('node:child_process').spawn('redis-server', ['--port', '${port}', '--save', '']);
       const socket = require('node:net').connect(${port});
       socket.on('data', (reply) => { console.error('WAIT' + reply); server.kill(); }).write('WAIT 1 180000\\r\\n');`;
-    const { stderr } = await project.start([process.execPath, '-e', job], { env }).outcome;
-    expect(stderr).toContain('WAIT:0');
-  });
-
-  it('replicates to another one, hangs after SIGSTOP, and is failed over by a Sentinel', async () => {
-    const { result } = await runSpawned('failover', { env });
-    expect(result).toEqual({ hung: 'no reply', isPromoted: true, cart: 'full' });
-  });
-
-  it('daemonizes for a script, whose redis-cli reaches it and the nodes of the launcher', async () => {
-    const { result, stderr } = await runSpawned('script', { env, flags: ['--verbose'] });
-    expect(stderr).toContain('stand-ins were used for redis-server (Redis 8.8), redis-cli');
-    expect(result).toEqual({
-      output: ['2\n', 'a\nb\n', 'OK\n', 'yes'],
-      refused: [1, 'Could not connect to Redis at 127.0.0.1:PORT: Connection refused\n'],
+      const { stderr } = await project.start([process.execPath, '-e', job], { env }).outcome;
+      expect(stderr).toContain('WAIT:0');
     });
-  });
 
-  it('forms a cluster with replicas for a script whose answers to redis-cli have no end', async () => {
-    const ports: number[] = [];
-    while (ports.length < 12) ports.push(await freePorts(1));
-    const [first, ...others] = ports.slice(0, 6);
-    const servers = [first, ...others].map(
-      (port, index) =>
-        `redis-server --port ${port} --cluster-port ${ports[6 + index]} --cluster-enabled yes --cluster-config-file ${port}.conf --dbfilename ${port}.rdb --requirepass secret --masterauth secret --daemonize yes`,
-    );
-    const addresses = [first, ...others].map((port) => `localhost:${port}`).join(' ');
-    const script = `set -e
+    it('is failed over to its replica by a Sentinel after SIGSTOP', async () => {
+      const { result } = await runSpawned('failover', { env });
+      expect(result).toEqual({ hung: 'no reply', isPromoted: true, cart: 'full' });
+    });
+
+    it("supports --daemonize in a shell script, where redis-cli reaches both it and the launcher's nodes", async () => {
+      const { result, stderr } = await runSpawned('script', { env, flags: ['--verbose'] });
+      expect(stderr).toContain('stand-ins were used for redis-server (Redis 8.8), redis-cli');
+      expect(result).toEqual({
+        output: ['2\n', 'a\nb\n', 'OK\n', 'yes'],
+        refused: [1, 'Could not connect to Redis at 127.0.0.1:PORT: Connection refused\n'],
+      });
+    });
+
+    it("forms a cluster with replicas when a script pipes an endless 'yes' into redis-cli --cluster create", async () => {
+      const ports: number[] = [];
+      while (ports.length < 12) ports.push(await freePorts(1));
+      const [first, ...others] = ports.slice(0, 6);
+      const servers = [first, ...others].map(
+        (port, index) =>
+          `redis-server --port ${port} --cluster-port ${ports[6 + index]} --cluster-enabled yes --cluster-config-file ${port}.conf --dbfilename ${port}.rdb --requirepass secret --masterauth secret --daemonize yes`,
+      );
+      const addresses = [first, ...others].map((port) => `localhost:${port}`).join(' ');
+      const script = `set -e
       ${servers.join('\n')}
       while echo yes; do :; done | redis-cli -a secret --cluster create ${addresses} --cluster-replicas 1 >&2
       export REDISCLI_AUTH=secret
       until [ "$(redis-cli -c -p ${first} set cart book)" = OK ]; do :; done`;
-    const { code, stderr } = await project.start(['/bin/sh', 'cluster.sh'], {
-      env,
-      files: { 'cluster.sh': script },
-    }).outcome;
-    expect(stderr).toContain('[OK] All 16384 slots covered.');
-    expect(stderr.match(/1 additional replica/g)).toHaveLength(3);
-    expect(code).toBe(0);
-  });
-
-  it('names the address that the redis-cli of a script file cannot reach', async () => {
-    const port = await closedPort();
-    const { code, stderr } = await project.start(['/bin/sh', 'ping.sh'], {
-      env,
-      files: { 'ping.sh': `redis-cli -p ${port} PING` },
-      options: { unreachable: [`localhost:${port}`] },
-    }).outcome;
-    expect(code).toBe(1);
-    expect(stderr).toMatch(new RegExp(`localhost:${port} is unreachable.*\\nCould not connect to Redis`));
-  });
-
-  it('takes over a redirected address from the moment at which a script file is about to start it', async () => {
-    const port = await closedPort();
-    const { result } = await runSpawned('scriptFile', {
-      env: { ...env, REDIRECTED: port },
-      options: { addresses: [`localhost:${port}`] },
+      const { code, stderr } = await project.start(['/bin/sh', 'cluster.sh'], {
+        env,
+        files: { 'cluster.sh': script },
+      }).outcome;
+      expect(stderr).toContain('[OK] All 16384 slots covered.');
+      expect(stderr.match(/1 additional replica/g)).toHaveLength(3);
+      expect(code).toBe(0);
     });
-    expect(result).toEqual({ before: null, after: ['maxmemory', '7340032'] });
-  });
 
-  it.runIf(process.platform === 'linux')(
-    'is reached at each loopback address, takes bytes from redis-cli, and is silent after SIGKILL',
-    async () => {
-      const { result } = await runSpawned('linux', {
-        env: { ...env, CLOSED: await closedPort() },
-      });
-      expect(result).toEqual({
-        pongs: ['PONG', 'PONG'],
-        bytes: 'fffe',
-        afterKill: 'no reply',
-        closed: 'Could not connect to Redis at 127.0.0.1:PORT: Connection refused\n',
-      });
-    },
-  );
-
-  it.runIf(process.platform === 'linux')(
-    'is ready when its input ends, closes earlier connections to its address, and has the title of Redis',
-    async () => {
+    it('comes with a redis-cli that says when an address is listed as unreachable', async () => {
       const port = await closedPort();
-      const { result, stderr } = await runSpawned('late', {
-        flags: ['--verbose'],
+      const { code, stderr } = await project.start(['/bin/sh', 'ping.sh'], {
+        env,
+        files: { 'ping.sh': `redis-cli -p ${port} PING` },
+        options: { unreachable: [`localhost:${port}`] },
+      }).outcome;
+      expect(code).toBe(1);
+      expect(stderr).toMatch(new RegExp(`localhost:${port} is unreachable.*\\nCould not connect to Redis`));
+    });
+
+    it('takes over a redirected address once a shell script starts it on that port', async () => {
+      const port = await closedPort();
+      const { result } = await runSpawned('scriptFile', {
         env: { ...env, REDIRECTED: port },
         options: { addresses: [`localhost:${port}`] },
       });
-      expect(result).toEqual({
-        setting: ['maxmemory', '7340032'],
-        names: ['redis-server\n', `redis-server *:${port}`],
-      });
-      expect(stderr).toContain(`A client had connected to localhost:${port} before`);
-      expect(stderr).not.toContain('not Node.js');
-    },
-  );
-
-  it('closes earlier connections also if it is installed, and another process starts it', async () => {
-    const port = await closedPort();
-    const { result, stderr } = await runSpawned('installed', {
-      env: { ...env, REDIRECTED: port },
-      options: { addresses: [`localhost:${port}`] },
+      expect(result).toEqual({ before: null, after: ['maxmemory', '7340032'] });
     });
-    expect([result, stderr]).toEqual([['closed'], expect.stringContaining('A client had connected')]);
-  });
 
-  it('gets the clients of its address if it is installed, and only if a script takes the branch that starts it', async () => {
-    const port = await closedPort();
-    const { result } = await runSpawned('conditional', {
-      env: { ...env, REDIRECTED: port },
-      options: { addresses: [`localhost:${port}`] },
-    });
-    expect(result).toEqual(['+PONG', '+OWN']);
-  });
-
-  it('has the umask of its process, follows CONFIG SET port, and leaves its socket after SIGKILL', async () => {
-    expect((await runSpawned('files', { env })).result).toEqual({
-      output: expect.stringMatching(/^\d+:C .* \* Reading config from stdin\n$/),
-      modes: [0o700, 0o600, 0o600, 0o600],
-    });
-  });
-
-  it('pauses the timers of the process that waits for its start', async () => {
-    expect((await runSpawned('timers', { env })).result).toEqual(['held', 'held']);
-  });
-
-  for (const [tool, ...scripts] of [
-    [
-      program('lsof'),
-      'kill -9 $(lsof -ti:PORT)',
-      'lsof -i tcp:PORT | { read head; read name pid rest; kill $pid; }',
-    ],
-    [program('fuser'), 'fuser -k PORT/tcp', 'fuser -sk -TERM -n tcp PORT'],
-  ] as const)
     it.runIf(process.platform === 'linux')(
-      `is listed as listening on its port by ${tool.name}`,
-      needs(tool),
+      'listens on every loopback address, accepts binary values from redis-cli, and stops replying after SIGKILL',
       async () => {
-        const folder = project.path(`only-${tool.name}`);
-        mkdirSync(folder);
-        symlinkSync(tool.path, join(folder, tool.name));
-        const { result } = await runSpawned('holder', {
-          env: { PATH: folder, SCRIPTS: JSON.stringify(scripts) },
+        const { result } = await runSpawned('linux', {
+          env: { ...env, CLOSED: await closedPort() },
         });
-        expect(result).toEqual({ signals: ['SIGKILL', 0], pong: 'PONG' });
+        expect(result).toEqual({
+          pongs: ['PONG', 'PONG'],
+          bytes: 'fffe',
+          afterKill: 'no reply',
+          closed: 'Could not connect to Redis at 127.0.0.1:PORT: Connection refused\n',
+        });
       },
     );
 
-  it.runIf(process.platform === 'linux')(
-    'wraps lsof also if the machine has all programs of Redis and Valkey',
-    async () => {
-      const folder = project.path('all-installed');
-      mkdirSync(folder);
-      const names = ['redis', 'valkey'].flatMap((one) => [`${one}-server`, `${one}-sentinel`, `${one}-cli`]);
-      for (const name of [...names, 'lsof'])
-        writeFileSync(join(folder, name), '#!/bin/sh\n', { mode: 0o755 });
-      const { stdout } = await project.start(['/bin/sh', '-c', 'command -v lsof'], { env: { PATH: folder } })
-        .outcome;
-      expect(stdout).toMatch(/programs\/first\/lsof\n$/);
-    },
-  );
-
-  it('ends a jump of the clock when it exits without output', async () => {
-    expect((await runSpawned('silentEnd', { env })).result).toEqual({ code: 0 });
-  });
-
-  it('cannot serve as the option engine, and is missing with --no-stand-ins', async () => {
-    const outcomes = await Promise.all(
-      [[], ['--no-stand-ins']].map((flags) => runSpawned('engine', { env, flags })),
-    );
-    expect(outcomes.map(({ result }) => result)).toEqual([
-      {
-        message: expect.stringMatching(/cannot run the engine.*this machine has no redis-server/s),
-        spawned: 'found',
+    it.runIf(process.platform === 'linux')(
+      "starts once its config on stdin ends, closes earlier connections to its port, and has Redis's process title",
+      async () => {
+        const port = await closedPort();
+        const { result, stderr } = await runSpawned('late', {
+          flags: ['--verbose'],
+          env: { ...env, REDIRECTED: port },
+          options: { addresses: [`localhost:${port}`] },
+        });
+        expect(result).toEqual({
+          setting: ['maxmemory', '7340032'],
+          names: ['redis-server\n', `redis-server *:${port}`],
+        });
+        expect(stderr).toContain(`A client had connected to localhost:${port} before`);
+        expect(stderr).not.toContain('not Node.js');
       },
-      { message: expect.stringContaining('ENOENT'), spawned: 'ENOENT' },
-    ]);
-  });
-});
+    );
+
+    it('gives way to an installed redis-server, whose start by another process closes earlier redirected connections', async () => {
+      const port = await closedPort();
+      const { result, stderr } = await runSpawned('installed', {
+        env: { ...env, REDIRECTED: port },
+        options: { addresses: [`localhost:${port}`] },
+      });
+      expect([result, stderr]).toEqual([['closed'], expect.stringContaining('A client had connected')]);
+    });
+
+    it("gives way to an installed redis-server, which gets the port's clients only once a script really starts it", async () => {
+      const port = await closedPort();
+      const { result } = await runSpawned('conditional', {
+        env: { ...env, REDIRECTED: port },
+        options: { addresses: [`localhost:${port}`] },
+      });
+      expect(result).toEqual(['+PONG', '+OWN']);
+    });
+
+    it("creates files with its process's umask, follows CONFIG SET port, and leaves its Unix socket after SIGKILL", async () => {
+      expect((await runSpawned('files', { env })).result).toEqual({
+        output: expect.stringMatching(/^\d+:C .* \* Reading config from stdin\n$/),
+        modes: [0o700, 0o600, 0o600, 0o600],
+      });
+    });
+
+    it("keeps the parent process's timers from firing while it starts", async () => {
+      expect((await runSpawned('timers', { env })).result).toEqual(['held', 'held']);
+    });
+
+    for (const [tool, ...scripts] of [
+      [
+        program('lsof'),
+        'kill -9 $(lsof -ti:PORT)',
+        'lsof -i tcp:PORT | { read head; read name pid rest; kill $pid; }',
+      ],
+      [program('fuser'), 'fuser -k PORT/tcp', 'fuser -sk -TERM -n tcp PORT'],
+    ] as const)
+      it.runIf(process.platform === 'linux')(
+        `is listed as listening on its port by ${tool.name}`,
+        needs(tool),
+        async () => {
+          const folder = project.path(`only-${tool.name}`);
+          mkdirSync(folder);
+          symlinkSync(tool.path, join(folder, tool.name));
+          const { result } = await runSpawned('holder', {
+            env: { PATH: folder, SCRIPTS: JSON.stringify(scripts) },
+          });
+          expect(result).toEqual({ signals: ['SIGKILL', 0], pong: 'PONG' });
+        },
+      );
+
+    it.runIf(process.platform === 'linux')(
+      'comes with a wrapper for lsof even if all Redis and Valkey programs are installed',
+      async () => {
+        const folder = project.path('all-installed');
+        mkdirSync(folder);
+        const names = ['redis', 'valkey'].flatMap((one) => [
+          `${one}-server`,
+          `${one}-sentinel`,
+          `${one}-cli`,
+        ]);
+        for (const name of [...names, 'lsof'])
+          writeFileSync(join(folder, name), '#!/bin/sh\n', { mode: 0o755 });
+        const { stdout } = await project.start(['/bin/sh', '-c', 'command -v lsof'], {
+          env: { PATH: folder },
+        }).outcome;
+        expect(stdout).toMatch(/programs\/first\/lsof\n$/);
+      },
+    );
+
+    it('interrupts a clock jump when it exits without output, so its parent sees the exit', async () => {
+      expect((await runSpawned('silentEnd', { env })).result).toEqual({ code: 0 });
+    });
+
+    it('is refused as the option engine, and is not on the PATH with --no-stand-ins', async () => {
+      const outcomes = await Promise.all(
+        [[], ['--no-stand-ins']].map((flags) => runSpawned('engine', { env, flags })),
+      );
+      expect(outcomes.map(({ result }) => result)).toEqual([
+        {
+          message: expect.stringMatching(/cannot run the engine.*this machine has no redis-server/s),
+          spawned: 'found',
+        },
+        { message: expect.stringContaining('ENOENT'), spawned: 'ENOENT' },
+      ]);
+    });
+  },
+);
 
 it.each(['dist/src/generic-container', 'dist/generic-container'])(
-  'says that an older Testcontainers, with its code in %s, gets no stand-ins',
+  'run warns that an older Testcontainers, with its code in %s, gets no stand-ins',
   LONG,
   async (folder) => {
     const script = `fs.mkdirSync('${folder}', { recursive: true });
@@ -251,8 +260,8 @@ it.each(['dist/src/generic-container', 'dist/generic-container'])(
   },
 );
 
-describe('a Compose file', LONG, () => {
-  it('gives its servers and Sentinels at their ports and names, with handles for faults', async () => {
+describe('run with a Compose file', LONG, () => {
+  it("serves the file's servers and Sentinels at their ports and service names, with handles for faults", async () => {
     const compose = `services:
       sessions: { image: 'redis:6-alpine', command: --requirepass secret, ports: ['16380:6379'] }
       primary: { image: 'valkey/valkey:9' }
@@ -278,7 +287,7 @@ describe('a Compose file', LONG, () => {
     expect(stderr).toContain('stand-ins were used for the services sessions, primary, replica, watcher');
   });
 
-  it("does not lead a crashed primary's address to its successor", async () => {
+  it("does not redirect a crashed primary's service name to the promoted replica", async () => {
     const compose = `services:
       primary: { image: 'redis:7' }
       replica: { image: 'redis:7', command: --replicaof primary 6379 }`;
@@ -288,7 +297,7 @@ describe('a Compose file', LONG, () => {
     ]);
   });
 
-  it('lets REPLICAOF and MIGRATE name a service', async () => {
+  it('lets REPLICAOF and MIGRATE use a service name as the host', async () => {
     const compose = `services:
       primary: { image: 'redis:7' }
       replica: { image: 'redis:7', command: --replicaof primary 6379 }
@@ -297,7 +306,7 @@ describe('a Compose file', LONG, () => {
     expect((await project.run('composed.cjs', 'links', settings)).result).toEqual(['full', 'full', 'full']);
   });
 
-  it('gives a service no password from the environment of the tests', async () => {
+  it("does not apply the password in the tests' REDIS_URL to a service", async () => {
     const { result } = await project.run('composed.cjs', 'logins', {
       files: { 'compose.yml': 'services: { cache: { image: redis } }' },
       flags: ['--compose', 'compose.yml'],
@@ -307,7 +316,7 @@ describe('a Compose file', LONG, () => {
   });
 
   it.skipIf(process.platform === 'win32')(
-    'listens at its published ports until the suite starts a server there',
+    'listens at the published ports until the suite starts its own server there',
     async () => {
       const ports = await Promise.all([closedPort(), closedPort()]);
       const { result } = await project.run('composed.cjs', 'published', {
@@ -322,7 +331,7 @@ describe('a Compose file', LONG, () => {
   );
 
   it(
-    'keeps a published port until a script takes the branch that starts a server',
+    'keeps listening at a published port until a shell script really starts redis-server there',
     needs(program('redis-server')),
     async () => {
       const port = await closedPort();
@@ -342,7 +351,7 @@ describe('a Compose file', LONG, () => {
   );
 
   it.skipIf(process.platform === 'win32')(
-    'warns that other programs reach the server that already has a published port',
+    'warns if another server already listens at a published port',
     async () => {
       await using other = await startServer();
       const files = {
@@ -357,7 +366,7 @@ describe('a Compose file', LONG, () => {
     },
   );
 
-  it('is named when a connection to one of its ports is refused', async () => {
+  it('suggests --compose, if that flag is missing, when a connection to a published port is refused', async () => {
     await using other = await startServer();
     const files = {
       'docker-compose.yml': `services: { cache: { image: redis, ports: ['${other.port}:6379'] } }`,

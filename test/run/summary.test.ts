@@ -22,7 +22,7 @@ it.each([
   [{ cluster: {} }, undefined],
   [{ addresses: ['*:7000'] }, undefined],
 ])(
-  'the summary suggests the option port only for a seed address that the cluster does not announce: %j',
+  'the summary suggests cluster.port only if a seed address is not one that the cluster announces: %j',
   (options, port) => {
     const printed: string[] = [];
     new RunSummary((text) => printed.push(text)).noteUnannouncedSeed(options);
@@ -34,7 +34,7 @@ it.each([
   ['redis-server', 'a PATH that lacks the real program'],
   ['valkey-sentinel', 'a PATH that lacks the real program'],
   ['ruby', 'Start it outside the command'],
-])('the summary says how to avoid the real time during which %s has run', (what, remedy) => {
+])('the summary suggests a remedy when the program %s has kept the clock at real speed', (what, remedy) => {
   const printed: string[] = [];
   const summary = new RunSummary((text) => printed.push(text));
   summary.addRealTime({ kind: 'child', what }, 5000);
@@ -47,7 +47,7 @@ it.each([
   { hasFailed: false, isVerbose: true, lines: 2 },
   { hasFailed: true, isVerbose: false, lines: 2 },
 ])(
-  'the summary lists where the time went only after a failure or on request: %j',
+  'the summary lists what took real time only after a failure or with --verbose: %j',
   ({ hasFailed, isVerbose, lines }) => {
     const printed: string[] = [];
     const summary = new RunSummary((text) => printed.push(text));

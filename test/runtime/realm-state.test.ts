@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { perRealm } from '../../src/runtime/realm-state.js';
 
-it('keeps the state of each realm when their globals get a common prototype', () => {
+it('perRealm() keeps separate state for two vm contexts whose globals share a prototype', () => {
   const realms = [runInNewContext('globalThis'), runInNewContext('globalThis')];
   const prototype = {};
   for (const [index, globals] of realms.entries()) {
@@ -12,7 +12,7 @@ it('keeps the state of each realm when their globals get a common prototype', ()
   expect(realms.map((globals) => perRealm(globals, 'test', () => -1))).toEqual([0, 1]);
 });
 
-it('keeps state from before and after the intrinsics are frozen', () => {
+it('perRealm() keeps state stored before and after the built-in Reflect object is frozen', () => {
   const globals = runInNewContext('globalThis');
   perRealm(globals, 'before', () => 1);
   Object.freeze(globals.Reflect);

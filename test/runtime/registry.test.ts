@@ -10,8 +10,8 @@ const marking = (owner: object, mark: unknown) =>
   addPatchHandler(owner, 'run', (next, self, args) => `${mark}${next.apply(self, args)}`);
 const orders = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
 
-describe('the registry of replaced functions', () => {
-  it('has one wrapper for all handlers of a function, which can be removed in any order', () => {
+describe('the registry of patched Node.js functions', () => {
+  it('installs one wrapper for all patches of a function, and lets them be removed in any order', () => {
     fc.assert(
       fc.property(orders, fc.boolean(), (order, isInherited) => {
         const owner: { run(): string } = isInherited ? Object.create({ run: plain }) : { run: plain };
@@ -29,7 +29,7 @@ describe('the registry of replaced functions', () => {
     );
   });
 
-  it('shows the newest value of a property, and restores it after replacements that end in any order', () => {
+  it('gives a property its newest replacement, and restores the original after removals in any order', () => {
     fc.assert(
       fc.property(orders, (order) => {
         const owner = { value: -1 };
@@ -42,7 +42,7 @@ describe('the registry of replaced functions', () => {
     );
   });
 
-  it('keeps the last handler in a wrapper that a module has saved', () => {
+  it('keeps the last patch working in a saved reference to the wrapper, after that patch is removed', () => {
     const owner = { run: plain };
     const leave = marking(owner, 'a');
     const saved = owner.run;
@@ -50,7 +50,7 @@ describe('the registry of replaced functions', () => {
     expect([saved(), owner.run()]).toEqual(['a', '']);
   });
 
-  it('leaves a spy in place, and drops the wrapper that the spy puts back', () => {
+  it("leaves a test's spy in place when a patch is removed, and later removes the wrapper that the spy restores", () => {
     const owner = { run: plain };
     const leave = marking(owner, 'a');
     const found = owner.run;
@@ -62,7 +62,7 @@ describe('the registry of replaced functions', () => {
     expect(owner.run).toBe(plain);
   });
 
-  it('wraps again when other code has put back the original', () => {
+  it('patches a function again after other code has restored the original', () => {
     const owner = { run: plain };
     marking(owner, 'a');
     owner.run = plain;

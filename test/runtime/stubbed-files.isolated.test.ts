@@ -31,7 +31,7 @@ it('the package bypasses the file system of mock-fs, and restores it even after 
   expect(files._mockedBinding).toBe(mock);
 });
 
-it('the package loads its code under mock-fs, which it detects by a missing file', () => {
+it('the package detects mock-fs by a file that seems missing, and bypasses it to load its own code', () => {
   const files = Object.assign(binding('fs') as object, { _mockedBinding: {} });
   onTestFinished(() => void Reflect.deleteProperty(files, '_mockedBinding'));
   const mocked = { ...fs, existsSync: () => files._mockedBinding === undefined };

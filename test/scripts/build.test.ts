@@ -42,7 +42,7 @@ describe('the build cache', () => {
     'scripts/build/code.js',
     'package.json',
     'node_modules/.package-lock.json',
-  ])('builds again after a change to %s, and keeps the result that is in use', async (path) => {
+  ])('builds again after a change to %s, and keeps the earlier build that is still in use', async (path) => {
     const first = await copySource();
     write(path, 'other');
     expect(await copySource()).not.toBe(first);
@@ -64,7 +64,7 @@ describe('the build cache', () => {
     expect((await Promise.all([copySource(), copySource()])).map(resultIn)).toEqual(['first', 'first']);
   });
 
-  it('deletes an outdated result after its process has ended', async () => {
+  it('deletes an outdated build once the process that used it has ended', async () => {
     const results = dirname(await copySource());
     renameSync(`${results}.${process.pid}`, `${results}.${2 ** 30}`);
     write('src/a.ts', 'other');
@@ -73,7 +73,7 @@ describe('the build cache', () => {
   });
 });
 
-it('keeps the location of a node_modules outside the project out of the bundle', async () => {
+it('the bundle does not contain the path of a node_modules folder outside the project', async () => {
   write('elsewhere/node_modules/library/index.js', 'console.log(1);');
   write('src/a.ts', "import '../elsewhere/node_modules/library/index.js';");
   const { output } = await build({

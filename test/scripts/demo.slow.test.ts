@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-describe('the demonstration', () => {
+describe('the demo script', () => {
   it('shows a failover and ends by itself, without an error', { timeout: 30_000 }, () => {
     const { status, stdout, stderr } = runNode('scripts/build/run.js', 'scripts/demo/failover.ts');
     expect(stderr).toBe('');

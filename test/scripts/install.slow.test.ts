@@ -83,7 +83,7 @@ it("a failed install gives npm's reason, even with --silent, and runs nothing el
   expect(output).not.toMatch(/the tests ran|not found/);
 });
 
-it('npm run build names npm ci instead of printing a stack trace', () => {
+it('npm run build without dependencies says to run npm ci, instead of printing a stack trace', () => {
   expect(npm(clone, 'run --silent build')).toEqual({
     status: 1,
     output: 'The dependencies are not installed. Run "npm ci" first.\n',

@@ -21,7 +21,7 @@ function prepare(tag: string, section = '1.2.3') {
   return { status, stderr, read: (path: string) => readFileSync(join(cwd, path), 'utf8') };
 }
 
-it('puts the address of the repository into the manifest and the links of a release', () => {
+it("the release script writes the repository's URL into package.json and the links of the docs", () => {
   const { status, read } = prepare('v1.2.3');
   expect(status).toBe(0);
   expect(JSON.parse(read('package.json')).repository.url).toBe(`git+${REPOSITORY}.git`);
@@ -34,25 +34,25 @@ it('puts the address of the repository into the manifest and the links of a rele
   );
 });
 
-it('builds a release when it is packed, and runs no script when it is installed', () => {
+it('a release is built when it is packed, and runs no script when it is installed', () => {
   expect(JSON.parse(prepare('v1.2.3').read('package.json')).scripts).toEqual({ prepack: 'build' });
 });
 
 it.each([
   ['v1.2.4', '1.2.3', 'package.json has version 1.2.3'],
   ['v1.2.3', 'Unreleased', 'CHANGELOG.md must be "## 1.2.3"'],
-])('refuses the tag %s with the changelog section %s', (tag, section, message) => {
+])('the release script refuses the tag %s with the changelog section %s', (tag, section, message) => {
   expect(prepare(tag, section)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) });
 });
 
-it('publishes no page that installs the package from a clone', () => {
+it('no page of a release tells users to install the package from a clone', () => {
   const outdated = [...publishedPages(root)].filter(([, text]) =>
     /not on npm|\.tgz|PATH\/TO\/CLONE/.test(text),
   );
   expect(outdated.map(([page]) => page)).toEqual([]);
 });
 
-it('has a job in the workflow for each part of .ci/run', () => {
+it('the CI workflow has a job for each stage of .ci/run', () => {
   const [, parts] = /^all_parts='(.+)'/m.exec(readFileSync(join(root, '.ci/run'), 'utf8'))!;
   const workflow = readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8');
   const jobs = [...workflow.matchAll(/(?:part: \[|run: \.ci\/run )([a-z, -]+)/g)];

@@ -37,7 +37,7 @@ const site = createServer((_, response) => response.end('web'))
 const web = site.address() as net.AddressInfo;
 afterAll(() => outside.stop());
 
-it('gives the Sentinels only the users that their variables name', async () => {
+it('the setup entry gives Sentinels the logins from REDIS_SENTINEL_* variables, but not that from REDIS_USER', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   vi.stubEnv('REDIS_SENTINEL_URL', 'redis://first:one@localhost:26379');
   vi.stubEnv('REDIS_SENTINEL_USER', 'second');
@@ -54,7 +54,7 @@ it('gives the Sentinels only the users that their variables name', async () => {
   await expect(sentinel.auth('app', 'three')).rejects.toThrow('WRONGPASS');
 });
 
-it('names the option to set when a client expects another topology than the setup entry has started', async () => {
+it('the setup entry names the option to set when a client expects another topology than it has started', async () => {
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warning.mockRestore());
   const installation = new Installation({ virtualTime: false });
@@ -70,31 +70,39 @@ it('names the option to set when a client expects another topology than the setu
   expect(options).toEqual(['cluster', 'sentinel', 'sentinel']);
 });
 
-it('redirects the target of MIGRATE on an engine', needs(redisServer()), async () => {
-  const servers = [{ engine: redisServer().path }, { addresses: [`localhost:${outside.port}`] }];
-  const installation = new Installation({ servers, virtualTime: false });
-  await installation.start();
-  onTestFinished(() => installation.close());
-  const source = ioredis('redis://cache.test');
-  await source.set('moved', 'value');
-  expect(await source.call('MIGRATE', '127.0.0.1', outside.port, 'moved', 0, 5000)).toBe('OK');
-  expect(await outside.primary.command('EXISTS', 'moved')).toBe(0);
-  const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  onTestFinished(() => warning.mockRestore());
-  await source.script('LOAD', 'return 1 -- migrate later');
-  expect(warning).not.toHaveBeenCalled();
-  await source.script('LOAD', "return redis.call('MIGRATE', unpack(ARGV))");
-  expect(warning.mock.lastCall?.[0]).toContain('may call MIGRATE');
-});
+it(
+  'the setup entry redirects the target address of a MIGRATE that an engine runs',
+  needs(redisServer()),
+  async () => {
+    const servers = [{ engine: redisServer().path }, { addresses: [`localhost:${outside.port}`] }];
+    const installation = new Installation({ servers, virtualTime: false });
+    await installation.start();
+    onTestFinished(() => installation.close());
+    const source = ioredis('redis://cache.test');
+    await source.set('moved', 'value');
+    expect(await source.call('MIGRATE', '127.0.0.1', outside.port, 'moved', 0, 5000)).toBe('OK');
+    expect(await outside.primary.command('EXISTS', 'moved')).toBe(0);
+    const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warning.mockRestore());
+    await source.script('LOAD', 'return 1 -- migrate later');
+    expect(warning).not.toHaveBeenCalled();
+    await source.script('LOAD', "return redis.call('MIGRATE', unpack(ARGV))");
+    expect(warning.mock.lastCall?.[0]).toContain('may call MIGRATE');
+  },
+);
 
-it('ignores replicaof in a file that an engine includes', needs(redisServer()), async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'included-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const include = join(folder, 'redis.conf');
-  writeFileSync(include, `replicaof 127.0.0.1 ${outside.port}\n`);
-  await using own = await startServer({ engine: redisServer().path, config: { include } });
-  expect(await own.primary.command('ROLE')).toContain('master');
-});
+it(
+  'an engine stays a master although a file in its include directive has replicaof',
+  needs(redisServer()),
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'included-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const include = join(folder, 'redis.conf');
+    writeFileSync(include, `replicaof 127.0.0.1 ${outside.port}\n`);
+    await using own = await startServer({ engine: redisServer().path, config: { include } });
+    expect(await own.primary.command('ROLE')).toContain('master');
+  },
+);
 
 for (const virtualTime of [true, false])
   describe(`the setup entry with virtualTime: ${virtualTime}`, () => {
@@ -116,7 +124,7 @@ for (const virtualTime of [true, false])
       expect(await errorAt(6379, 'wrong.test')).toBe('ECONNREFUSED');
     });
 
-    it('creates the user of a URL without a password, unless a variable has one', async () => {
+    it('creates the ACL user named in a URL, without a password unless REDIS_PASSWORD gives one', async () => {
       await install();
       const url = 'redis://bob@cache.test';
       vi.stubEnv('REDIS_URL', url);
@@ -135,14 +143,14 @@ for (const virtualTime of [true, false])
       'cache.test?password=secret',
       ':secret@cache.test:6380',
       '/missing/redis.sock?password=secret',
-    ])('requires the password of %s', async (url) => {
+    ])('requires the password given in REDIS_URL=%s', async (url) => {
       await install();
       vi.stubEnv('REDIS_URL', url);
       expect(await ioredis(url).ping()).toBe('PONG');
       await expect(ioredis(url.replace(/\?.*|.*@/, '')).ping()).rejects.toThrow('NOAUTH');
     });
 
-    it("accepts a URL's login at the handle's address, also after a restart", async () => {
+    it("accepts the login from REDIS_URL at the server's own port too, even after a restart", async () => {
       await install();
       vi.stubEnv('REDIS_URL', 'redis://app:secret@cache.test');
       const { url, primary } = currentDeployment('server');
@@ -152,7 +160,7 @@ for (const virtualTime of [true, false])
       expect(await redis.auth('app', 'secret')).toBe('OK');
     });
 
-    it("accepts a URL's login at another address, and leaves a test its own users", async () => {
+    it("accepts an environment URL's login at another redirected host, and does not override a test's ACL changes", async () => {
       await install({ unreachable: ['gone.test:6379'] });
       for (const name of ['app', 'reader', 'gone']) vi.stubEnv(name, `redis://${name}:secret@${name}.test`);
       const redis = ioredis('redis://app:secret@other.test');
@@ -164,7 +172,7 @@ for (const virtualTime of [true, false])
         await expect(redis.auth(name, 'secret')).rejects.toThrow('WRONGPASS');
     });
 
-    it('keeps its own password when a child gets a wrong one before any connection', async () => {
+    it('keeps the password from REDIS_URL when a child process is spawned with a different one', async () => {
       await install();
       vi.stubEnv('REDIS_URL', 'redis://:secret@cache.test');
       await once(
@@ -176,22 +184,25 @@ for (const virtualTime of [true, false])
       await expect(redis.auth('wrong')).rejects.toThrow('WRONGPASS');
     });
 
-    it.runIf(virtualTime)('shows a leak detector a connection only while it is open', async () => {
-      await install();
-      const resources: { hasRef?(): boolean }[] = [];
-      const hook = createHook({
-        init: (_id, type, _trigger, resource) => type === 'RedisTestCluster' && resources.push(resource),
-      }).enable();
-      onTestFinished(() => void hook.disable());
-      const open = () => resources.filter((one) => one.hasRef?.() ?? true).length;
-      const socket = net.connect(6379, 'cache.test');
-      await once(socket, 'connect');
-      expect(open()).toBe(1);
-      await once(socket.destroy(), 'close');
-      expect(open()).toBe(0);
-    });
+    it.runIf(virtualTime)(
+      'exposes a connection to async_hooks leak detectors only while it is open',
+      async () => {
+        await install();
+        const resources: { hasRef?(): boolean }[] = [];
+        const hook = createHook({
+          init: (_id, type, _trigger, resource) => type === 'RedisTestCluster' && resources.push(resource),
+        }).enable();
+        onTestFinished(() => void hook.disable());
+        const open = () => resources.filter((one) => one.hasRef?.() ?? true).length;
+        const socket = net.connect(6379, 'cache.test');
+        await once(socket, 'connect');
+        expect(open()).toBe(1);
+        await once(socket.destroy(), 'close');
+        expect(open()).toBe(0);
+      },
+    );
 
-    it('advises on the login when a test fails with a login error', async () => {
+    it('suggests requirepass when a test fails with an AUTH error', async () => {
       const test = new RunningTest();
       await (await install()).beginTest(test, true);
       const error = await ioredis('redis://cache.test')
@@ -201,7 +212,7 @@ for (const virtualTime of [true, false])
       await test.end();
     });
 
-    it('does not report a redirect for a host that was not found', async () => {
+    it("does not mention a redirect in a failure's note for a host that gave ENOTFOUND", async () => {
       const test = new RunningTest();
       await (await install()).beginTest(test, true);
       expect(await errorAt(6379, '127.0.0.1:6379')).toBe('ENOTFOUND');
@@ -209,7 +220,7 @@ for (const virtualTime of [true, false])
       await test.end();
     });
 
-    it('keeps reading after a listener has thrown', async () => {
+    it("keeps delivering replies to a socket after its 'data' listener has thrown", async () => {
       await install();
       const caught = new Promise((resolve) => process.setUncaughtExceptionCaptureCallback(resolve));
       onTestFinished(() => process.setUncaughtExceptionCaptureCallback(null));
@@ -236,7 +247,7 @@ for (const virtualTime of [true, false])
       expect(warning).not.toHaveBeenCalled();
     });
 
-    it('redirects the target of MIGRATE, which has the password of its URL', async () => {
+    it('redirects the target of MIGRATE to a second server, which takes the password from its URL variable', async () => {
       await install({ servers: 2 });
       vi.stubEnv('TARGET_URL', 'redis://:secret@b.test');
       const source = ioredis('redis://a.test');
@@ -247,7 +258,7 @@ for (const virtualTime of [true, false])
       expect(await source.exists('key')).toBe(0);
     });
 
-    it('fails the lookup of a host that is a URL, or has a port, white space, quotes, brackets or a number out of range', async () => {
+    it('gives ENOTFOUND for a malformed host, such as a URL or a name with a port, spaces or quotes', async () => {
       await install();
       for (const host of [
         'redis://localhost',
@@ -273,17 +284,20 @@ for (const virtualTime of [true, false])
     it.each([
       [false, 'app'],
       [true, ''],
-    ])('follows a rediss:// URL that is set later, with its login (tls: %s)', async (tls, user) => {
-      await install({ server: { tls } });
-      const url = `rediss://${user}:secret@cache.test:6380/2`;
-      vi.stubEnv('CACHE', url);
-      const redis = await createClient({ url }).connect();
-      onTestFinished(() => redis.destroy());
-      expect(await redis.clientInfo()).toMatchObject({ db: 2, user: user || 'default' });
-      await expect(redis.sendCommand(['AUTH', user || 'default', 'wrong'])).rejects.toThrow('WRONGPASS');
-    });
+    ])(
+      'redirects a rediss:// URL that is put into the environment after the start, with its login (tls: %s)',
+      async (tls, user) => {
+        await install({ server: { tls } });
+        const url = `rediss://${user}:secret@cache.test:6380/2`;
+        vi.stubEnv('CACHE', url);
+        const redis = await createClient({ url }).connect();
+        onTestFinished(() => redis.destroy());
+        expect(await redis.clientInfo()).toMatchObject({ db: 2, user: user || 'default' });
+        await expect(redis.sendCommand(['AUTH', user || 'default', 'wrong'])).rejects.toThrow('WRONGPASS');
+      },
+    );
 
-    it('keeps the names and made-up addresses of several deployments apart', async () => {
+    it('routes the hostnames and simulated IP addresses of a server and a cluster to the right deployment', async () => {
       await install({ server: {}, cluster: { replicas: 0, ownAddresses: true } });
       const [one, cluster] = [currentDeployment('server'), currentDeployment('cluster')];
       one.pointHostname('cache.test', one.primary);
@@ -293,7 +307,7 @@ for (const virtualTime of [true, false])
       expect(await Promise.all(ports)).toEqual([one.port, cluster.nodes[0]!.port, cluster.nodes[0]!.port]);
     });
 
-    it('moves a redirected name with its node after the delay, and never localhost', async () => {
+    it('points a redirected hostname to a rescheduled node only after the delay, while localhost always reaches the node', async () => {
       await install({ server: { replicas: 1 } });
       vi.stubEnv('CACHE', 'redis://cache.test:6380');
       const one = currentDeployment('server');
@@ -324,7 +338,7 @@ for (const virtualTime of [true, false])
       expect([await answers(address), await answers(old)]).toEqual([true, false]);
     });
 
-    it("leads a redirected address to its node whatever a socket's lookup and family say", async () => {
+    it('redirects a socket regardless of its options lookup and family', async () => {
       await install();
       const one = currentDeployment('server');
       one.pointHostname('named.test', one.primary);
@@ -350,14 +364,14 @@ for (const virtualTime of [true, false])
       expect(connect('127.0.0.1', { family: '4', lookup: 1 })).not.toThrow();
     });
 
-    it('gives a redirected name an IPv6 address that leads to its node', async () => {
+    it('resolves a redirected hostname to an IPv6 address that reaches its node', async () => {
       await install({ addresses: ['cache.test:7000'] });
       const { address, family } = await dns.promises.lookup('cache.test', 6);
       expect(family).toBe(6);
       expect(await portAt(`redis://[${address}]:7000`)).toBe(currentDeployment('server').primary.port);
     });
 
-    it('lets a TLS client wait for its handshake while a node without TLS is frozen', async () => {
+    it("delays a TLS client's 'secureConnect' while the node, which has no TLS, is frozen", async () => {
       await install();
       const { primary } = currentDeployment('server');
       primary.pause();
@@ -373,7 +387,7 @@ for (const virtualTime of [true, false])
       socket.destroy();
     });
 
-    it('completes no handshake for a TLS client if the frozen node without TLS is killed', async () => {
+    it("emits no 'secureConnect' for a TLS client if the frozen node, which has no TLS, is killed", async () => {
       await install();
       const { primary } = currentDeployment('server');
       primary.pause();
@@ -386,7 +400,7 @@ for (const virtualTime of [true, false])
       expect(onSecure).not.toHaveBeenCalled();
     });
 
-    it('serves a TLS client with its own lookup on a node without TLS', async () => {
+    it('connects a TLS client with a custom lookup function to a node without TLS', async () => {
       await install();
       const one = currentDeployment('server');
       one.pointHostname('named.test', one.primary);
@@ -402,7 +416,7 @@ for (const virtualTime of [true, false])
       }
     });
 
-    it('checks the name in a certificate only after setCertificateNames()', async () => {
+    it('rejects a hostname that is not in the certificate after setCertificateNames()', async () => {
       await install({ server: { tls: true } });
       const one = currentDeployment('server');
       one.setCertificateNames(one.primary, ['right.test']);
@@ -411,7 +425,7 @@ for (const virtualTime of [true, false])
       expect(error.code).toBe('ERR_TLS_CERT_ALTNAME_INVALID');
     });
 
-    it('accepts two users at one address, and REDIS_PASSWORD without requiring it', async () => {
+    it('accepts the logins of two URLs with the same host, and accepts REDIS_PASSWORD without requiring it', async () => {
       await install();
       vi.stubEnv('READER', 'redis://reader:one@cache.test');
       vi.stubEnv('WRITER', 'redis://writer:two@cache.test');
@@ -423,7 +437,7 @@ for (const virtualTime of [true, false])
       await expect(redis.auth('wrong')).rejects.toThrow('without any password configured');
     });
 
-    it('keeps the client of a user in the environment logged in through reset()', async () => {
+    it('keeps a client logged in through reset() if its ACL user comes from an environment variable', async () => {
       await install();
       vi.stubEnv('CACHE', 'redis://app:one@cache.test');
       vi.stubEnv('QUEUE', 'redis://app:two@queue.test');
@@ -437,7 +451,7 @@ for (const virtualTime of [true, false])
     });
 
     it.each([false, true])(
-      'fills the buffer of the option onread, and pauses when told to (tls: %s)',
+      'supports the socket option onread, and pauses when its callback returns false (tls: %s)',
       async (isSecure) => {
         await install();
         const pieces: string[] = [];
@@ -455,7 +469,7 @@ for (const virtualTime of [true, false])
       },
     );
 
-    it('accepts the passwords of two addresses at one server, and warns of a third that has none', async () => {
+    it('accepts the passwords of two URLs on one server, and warns of a third URL without a password', async () => {
       await install();
       const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
       onTestFinished(() => warning.mockRestore());
@@ -475,21 +489,24 @@ for (const virtualTime of [true, false])
       );
     });
 
-    it.each([false, true])('lets a client put TLS around a socket of its own (tls: %s)', async (isSecure) => {
-      await install({ server: { tls: isSecure } });
-      for (const isConnected of [true, false]) {
-        const socket = net.connect(6379, 'cache.test');
-        if (isConnected) await once(socket, 'connect');
-        const secure = tls.connect({ socket, servername: 'cache.test' });
-        await once(secure, 'secureConnect');
-        secure.write('PING\r\n');
-        expect(String(await once(secure, 'data'))).toBe('+PONG\r\n');
-        secure.destroy();
-      }
-    });
+    it.each([false, true])(
+      'supports tls.connect({ socket }) on a redirected socket (tls: %s)',
+      async (isSecure) => {
+        await install({ server: { tls: isSecure } });
+        for (const isConnected of [true, false]) {
+          const socket = net.connect(6379, 'cache.test');
+          if (isConnected) await once(socket, 'connect');
+          const secure = tls.connect({ socket, servername: 'cache.test' });
+          await once(secure, 'secureConnect');
+          secure.write('PING\r\n');
+          expect(String(await once(secure, 'data'))).toBe('+PONG\r\n');
+          secure.destroy();
+        }
+      },
+    );
 
     it.each([false, true])(
-      'lets a connection wait for the nodes, and refuses one after their stop (tls: %s)',
+      'holds a connection until the nodes have started, and refuses one after they have stopped (tls: %s)',
       async (tls) => {
         const installation = new Installation({ server: { tls }, virtualTime });
         const early = ioredis('rediss://cache.test');
@@ -505,14 +522,14 @@ for (const virtualTime of [true, false])
       },
     );
 
-    it('redirects a Unix socket by a relative path, and one that the options list', async () => {
+    it('redirects a Unix socket path from REDIS_SOCKET or from the option addresses', async () => {
       await install({ addresses: ['/no/such/redis.sock'] });
       vi.stubEnv('REDIS_SOCKET', 'tmp/redis.sock');
       for (const path of ['tmp/redis.sock', `${process.cwd()}/tmp/redis.sock`, '/no/such/redis.sock'])
         expect(await closed(new Redis({ path })).ping()).toBe('PONG');
     });
 
-    it('leaves an HTTP request alone whose port is in a variable of Redis', async () => {
+    it('does not redirect an HTTP request to a port that a REDIS_* variable names', async () => {
       await install();
       vi.stubEnv('REDIS_ADMIN_PORT', String(web.port));
       expect(
@@ -522,7 +539,7 @@ for (const virtualTime of [true, false])
       expect((await once(request, 'response'))[0].resume().statusCode).toBe(200);
     });
 
-    it('gives the logins to a restarted node and to an added one', async () => {
+    it('applies the logins from REDIS_URL to restarted and added nodes', async () => {
       await install({ cluster: { masters: 3, replicas: 1 } });
       for (const url of ['redis://:one@a.test', 'redis://app:two@b.test']) {
         vi.stubEnv('REDIS_URL', url);
@@ -552,7 +569,7 @@ for (const virtualTime of [true, false])
       expect(warning).not.toHaveBeenCalled();
     });
 
-    it("reaches the test's own server right after listen()", async () => {
+    it("does not redirect a client of the test's own server, even right after listen()", async () => {
       const own = net.createServer((socket) => socket.resume().end('mine'));
       const port = await freePort();
       await install({ addresses: [`*:${port}`] });
@@ -568,7 +585,7 @@ for (const virtualTime of [true, false])
       await expect(ioredis('redis://cache.test').get('key')).rejects.toThrow('NOAUTH');
     });
 
-    it('redirects an address of the environment after a check that its port is free', async () => {
+    it('still redirects REDIS_PORT after a test has briefly listened on that port to check that it is free', async () => {
       const port = await freePort();
       vi.stubEnv('REDIS_PORT', String(port));
       await install();
@@ -578,7 +595,7 @@ for (const virtualTime of [true, false])
       expect(await portAt(`redis://localhost:${port}`)).toBe(currentDeployment('server').port);
     });
 
-    it('remembers an address whose variable a test has removed', async () => {
+    it('still redirects the address from REDIS_URL after a test has removed the variable', async () => {
       vi.stubEnv('REDIS_URL', 'redis://cache.test:6380');
       await install();
       vi.unstubAllEnvs();
@@ -592,7 +609,7 @@ for (const virtualTime of [true, false])
       expect(await portAt(`redis://cache.test:${outside.port}`)).toBe(currentDeployment('server').port);
     });
 
-    it("leaves the URL of the test's own server alone", async () => {
+    it('does not redirect REDIS_URL if it points to a server that the test has started', async () => {
       await install();
       const own = await server();
       vi.stubEnv('REDIS_URL', own.url);
@@ -613,7 +630,7 @@ for (const virtualTime of [true, false])
       expect(asked).toEqual(['both.test']);
     });
 
-    it("leaves a redirected host's name alone for UDP, for a server, and for a lookup at another port", async () => {
+    it('resolves a redirected hostname normally for UDP, for listen(), and for connections to other ports', async () => {
       // The resolver of the system reads this name as 127.0.0.1, without DNS.
       await install({ addresses: ['127.1:7000'] });
       expect((await dns.promises.lookup('127.1')).address).not.toBe('127.0.0.1');
@@ -632,7 +649,7 @@ for (const virtualTime of [true, false])
       }
     });
 
-    it('gives independent servers and replicas their addresses', async () => {
+    it('routes addresses and replicaAddresses to the right nodes of several servers', async () => {
       const first = { replicas: 1, addresses: ['main.test:1'], replicaAddresses: ['read.test:1'] };
       await install({ servers: [first, {}, {}], addresses: ['*:6001'] });
       const [main, one, two] = [0, 1, 2].map((index) => currentDeployment('server', index));
@@ -643,7 +660,7 @@ for (const virtualTime of [true, false])
       expect(() => currentDeployment('cluster')).toThrow('has started no cluster');
     });
 
-    it('serves a cluster by an unlisted name, over TLS and at the addresses that it announces', async () => {
+    it('serves a cluster client over TLS at an unlisted seed hostname and at the addresses from mapAddresses', async () => {
       const mapAddresses = ['a.test:6379', 'b.test:6379', 'c.test:7000'];
       await install({ cluster: { replicas: 0, mapAddresses } });
       // ioredis has saved the function before this test began.
@@ -665,7 +682,7 @@ for (const virtualTime of [true, false])
       expect(await portAt('redis://localhost')).toBe(group.primary.port);
     });
 
-    it('undoes the faults of overlapping tests after the last, and keeps those of a hook', async () => {
+    it('undoes the faults of concurrent tests when the last one ends, but keeps those of a suite hook', async () => {
       const installation = await install({ server: { replicas: 1 } });
       const handle = currentDeployment('server');
       await handle.primary.command('SET', 'key', 'value');
@@ -688,28 +705,31 @@ for (const virtualTime of [true, false])
       ['no password', 'redis://cache.test', 'redis://:brief@cache.test'],
       ['another password', 'redis://:usual@cache.test', 'redis://:brief@cache.test'],
       ['a user', 'redis://app:usual@cache.test', 'redis://app:brief@cache.test'],
-    ])('serves a URL with %s after a test that has replaced it for a while', async (_, usual, brief) => {
-      const installation = await install({ server: { replicas: 1 } });
-      const inTest = async (run: () => Promise<unknown>) => {
-        const test = new RunningTest();
-        await installation.beginTest(test, true);
-        await run();
-        await test.end();
-      };
-      const isServed = async (url: string) => expect(await ioredis(url).set('key', 'value')).toBe('OK');
-      for (const isRestoredInTest of [true, false]) {
-        await inTest(async () => {
-          vi.stubEnv('REDIS_URL', brief);
-          await isServed(brief);
-          if (isRestoredInTest) vi.stubEnv('REDIS_URL', usual);
-        });
-        vi.stubEnv('REDIS_URL', usual);
-        await inTest(async () => {
-          await isServed(usual);
-          vi.stubEnv('REDIS_URL', undefined);
-        });
-      }
-    });
+    ])(
+      'accepts the original REDIS_URL with %s again after a test has temporarily changed its password',
+      async (_, usual, brief) => {
+        const installation = await install({ server: { replicas: 1 } });
+        const inTest = async (run: () => Promise<unknown>) => {
+          const test = new RunningTest();
+          await installation.beginTest(test, true);
+          await run();
+          await test.end();
+        };
+        const isServed = async (url: string) => expect(await ioredis(url).set('key', 'value')).toBe('OK');
+        for (const isRestoredInTest of [true, false]) {
+          await inTest(async () => {
+            vi.stubEnv('REDIS_URL', brief);
+            await isServed(brief);
+            if (isRestoredInTest) vi.stubEnv('REDIS_URL', usual);
+          });
+          vi.stubEnv('REDIS_URL', usual);
+          await inTest(async () => {
+            await isServed(usual);
+            vi.stubEnv('REDIS_URL', undefined);
+          });
+        }
+      },
+    );
 
     it('still requires a password that a test has left in the environment', async () => {
       const installation = await install();
@@ -724,7 +744,7 @@ for (const virtualTime of [true, false])
       await second.end();
     });
 
-    it('lists what a test that timed out was waiting for once, with several deployments', async () => {
+    it('lists the pending calls of a timed-out test only once, even with several servers', async () => {
       const installation = await install({ servers: 3 });
       const test = new RunningTest();
       await installation.beginTest(test, true);

@@ -39,7 +39,7 @@ async function portAt(host: string): Promise<number> {
 const linkOf = async (node: TestNode) =>
   /master_link_status:(\w+)/.exec(String(await node.command('INFO', 'replication')))?.[1];
 
-it('lets a node reach every name and made-up address of another deployment', async () => {
+it('MIGRATE reaches another deployment by each of its hostnames and by its simulated IP address', async () => {
   const [source, target] = await twoServers();
   for (const name of ['w.test', 'x.test', 'y.test']) {
     target.pointHostname(name, target.primary);
@@ -61,7 +61,7 @@ it.for(['own.test', 'listed.test'])(
   },
 );
 
-it('connects a socket with a cached DNS result to the deployment that the hostname pointed to before', async () => {
+it('a socket with a cached DNS result connects to the deployment that the hostname pointed to before', async () => {
   const [blue, green] = await twoServers();
   blue.pointHostname('app.test', blue.primary);
   const cached = await lookup('app.test', { all: true });
@@ -77,7 +77,7 @@ it('connects a socket with a cached DNS result to the deployment that the hostna
   expect(String(reply)).toContain(String(blue.primary.port));
 });
 
-it('the former address of a redirected hostname stays unresponsive after its node has been removed', async () => {
+it("a redirected hostname keeps its last IP address after its node is removed, until a node's address changes", async () => {
   await install({ cluster: { ownAddresses: true, replicas: 0, addresses: ['seed.test:6379'] } });
   const cluster = currentDeployment('cluster');
   const node = cluster.nodes[0]!;
@@ -92,7 +92,7 @@ it('the former address of a redirected hostname stays unresponsive after its nod
   expect([before, after]).not.toContainEqual(await lookup('seed.test'));
 });
 
-it("the IPv4-mapped form of a node's former address stays unresponsive", async () => {
+it("a connection to the IPv4-mapped IPv6 form of a rescheduled node's old address times out", async () => {
   const [, server] = await twoServers();
   const { address } = await lookup('listed.test', { family: 6, hints: V4MAPPED });
   await server.reschedule(server.primary);
@@ -102,7 +102,7 @@ it("the IPv4-mapped form of a node's former address stays unresponsive", async (
   });
 });
 
-it('waits only once for a hanging DNS lookup of a redirected socket with its own lookup function', async () => {
+it('a redirected socket with a custom lookup function gets EAI_AGAIN after one DNS timeout, not two', async () => {
   const [, server] = await twoServers();
   server.failHostname('listed.test', { how: 'hang' });
   await server.inVirtualTime(async () => {
@@ -140,7 +140,7 @@ it('a replica cannot reach its rescheduled master by a redirected hostname until
 });
 
 it.for(['source', 'target'] as const)(
-  'times out a MIGRATE to another server if the %s is blackholed',
+  'a MIGRATE to another server times out if the %s is blackholed',
   async (dark) => {
     await using source = await startServer({ clock: 'manual' });
     await using target = await startServer({ clock: 'manual' });
@@ -158,7 +158,7 @@ it.for(['source', 'target'] as const)(
   },
 );
 
-it("holds back the stream of another server's master from a blackholed replica", async () => {
+it("a blackholed replica of another deployment's master gets no writes until the fault ends", async () => {
   await using master = await startServer({ config: { 'repl-diskless-sync-delay': 0 } });
   await using follower = await startServer();
   await follower.primary.command('REPLICAOF', master.host, master.port);
@@ -171,7 +171,7 @@ it("holds back the stream of another server's master from a blackholed replica",
   await expect.poll(() => follower.primary.command('GET', 'key')).toBe('new');
 });
 
-it('moves a hostname from one deployment to another, and back after a delay', async () => {
+it('pointHostname() moves a hostname from one deployment to another, and back after a delay', async () => {
   const [blue, green] = await twoServers();
   blue.pointHostname('db.test', blue.primary);
   expect(await portAt('db.test')).toBe(blue.port);
@@ -183,7 +183,7 @@ it('moves a hostname from one deployment to another, and back after a delay', as
   expect(await portAt('db.test')).toBe(blue.port);
 });
 
-it('resolves the hostnames of a server that a test has started, until the server stops', async () => {
+it("a hostname points to a test's own server until that stops, and then falls back to the setup entry's server", async () => {
   const [first] = await twoServers();
   const own = await startServer();
   onTestFinished(() => own.stop());
@@ -218,7 +218,7 @@ describe('a replica of another deployment', () => {
   }
 
   it.for(['own.test', 'listed.test'])(
-    'follows %s to an empty master within one long advance',
+    'reconnects by the hostname %s to its rescheduled, empty master during one long advance()',
     async (name) => {
       const [master, standby] = await replicating(name);
       await master.reschedule(master.primary, { delay: '3m' });
@@ -286,7 +286,7 @@ describe('a replica of another deployment', () => {
   });
 });
 
-it('a redirected hostname points to its node until the delay of its move has passed', async () => {
+it('pointHostname() with a delay leaves a redirected hostname at its old node until the delay has passed', async () => {
   const [green, blue] = await twoServers();
   green.pointHostname('listed.test', green.primary, { delay: '1h' });
   expect(await portAt('listed.test')).toBe(blue.port);
@@ -294,7 +294,7 @@ it('a redirected hostname points to its node until the delay of its move has pas
   expect(await portAt('listed.test')).toBe(green.port);
 });
 
-it('lets CLUSTER MEET reach the IP address of a redirected name', async () => {
+it('CLUSTER MEET reaches a node by the IP address of its redirected hostname', async () => {
   await install({
     cluster: { ownAddresses: true, replicas: 0, addresses: ['r0.test:6379', 'r1.test:6379'] },
   });

@@ -27,10 +27,10 @@ describe('a client that is created on import', () => {
   });
 });
 
-describe('a cluster of a hook', () => {
+describe('a cluster from useCluster()', () => {
   const cluster = useCluster(3, 1, { virtualTime: { timeouts: 'both' } }, hooks);
 
-  it("is not found again by ioredis's defaults after a freeze", async () => {
+  it("fails the drill 'freeze' with NOT_RECOVERED if ioredis has its default options", async () => {
     const redis = new Cluster(cluster.seeds).on('error', () => undefined);
     const drilling = cluster.drill('freeze', () => redis.incr('visits')).finally(() => redis.disconnect());
     await assert.rejects(drilling, { code: 'NOT_RECOVERED' });

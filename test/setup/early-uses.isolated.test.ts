@@ -38,7 +38,7 @@ function folderWith(files: Record<string, string>): string {
 }
 
 it.skipIf(process.platform === 'win32')(
-  'disconnects an already redirected client when the suite starts a server at its address',
+  'the setup entry disconnects a redirected client when the suite starts its own redis-server at that address',
   async () => {
     const installation = new Installation({ virtualTime: false, addresses: [`localhost:${port}`] });
     await installation.start();
@@ -60,7 +60,7 @@ it.each([
   ['vitest.config.js', 'setupFiles', /^vitest/],
   ['.mocharc.json', 'require', undefined],
 ])(
-  'warns of a client that a setup file before the entry imports through an alias, in %s',
+  'the setup entry warns if an earlier setup file imports a Redis client through a path alias, in %s',
   (config, setting, configFiles) => {
     const folder = folderWith({
       'package.json': '{}',
@@ -95,7 +95,7 @@ function warningFor(
   return lastWarning();
 }
 
-it("finds a setup file before the entry through Jest's rootDir", () => {
+it("the setup entry warns of a Redis client in an earlier setup file whose path uses Jest's <rootDir>", () => {
   const rootDir = folderWith({ 'rooted.js': "require('redis')" });
   const setupFiles = ['<rootDir>/rooted.js', 'redis-test-cluster/setup/jest'];
   const folder = folderWith({ 'package.json': JSON.stringify({ jest: { rootDir, setupFiles } }) });
@@ -105,7 +105,7 @@ it("finds a setup file before the entry through Jest's rootDir", () => {
 it.each([
   ['project', "projects: [{ setupFiles: [ENTRY] }, { setupFiles: ['./project.js', ENTRY] }]"],
   ['preset', "preset: './', setupFiles: [ENTRY]"],
-])('finds a setup file before the entry in a %s of Jest', (name, config) => {
+])('the setup entry warns of a Redis client in an earlier setup file of a Jest %s', (name, config) => {
   const folder = folderWith({
     'package.json': '{}',
     'jest.config.js': config.replaceAll('ENTRY', "'redis-test-cluster/setup/jest'"),
@@ -115,7 +115,7 @@ it.each([
   expect(warningFor(folder, { configFiles: /^jest\.config/ })).toContain(`${name}.js imports a Redis client`);
 });
 
-it("uses the setup files that vitest reports, and nothing from Jest's configuration", () => {
+it("under vitest, the setup entry checks vitest's setup files for Redis clients and ignores Jest's configuration", () => {
   const folder = folderWith({
     'package.json': '{}',
     'jest.config.js':
@@ -132,24 +132,30 @@ it.each([
   ['--import redis-test-cluster/setup --import ./a.js', undefined],
   ['--import ./a.js --import redis-test-cluster/setup', expect.stringMatching(/^a.js imports/)],
   ['--import redis-test-cluster/setup -r ./b.js', expect.stringMatching(/^b.js imports/)],
-])('follows the order in which Node.js loads %s', (flags, warning) => {
-  vi.stubEnv('NODE_OPTIONS', flags);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  expect(warningFor(folderWith({ 'a.js': "import 'redis'", 'b.js': "require('redis')" }), {})).toEqual(
-    warning,
-  );
-});
+])(
+  'the setup entry warns only of a Redis client that is preloaded before it, with NODE_OPTIONS=%s',
+  (flags, warning) => {
+    vi.stubEnv('NODE_OPTIONS', flags);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(warningFor(folderWith({ 'a.js': "import 'redis'", 'b.js': "require('redis')" }), {})).toEqual(
+      warning,
+    );
+  },
+);
 
 it.each([
   ['absolute.js', String, true],
   ['url.js', pathToFileURL, true],
   ['.pnp.cjs', String, false],
-])('searches the preloaded file %s for Redis clients, unless it belongs to a tool', (name, form, warns) => {
-  const folder = folderWith({ [name]: "require('redis')" });
-  vi.stubEnv('NODE_OPTIONS', `--import "${form(join(folder, name))}"`);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  expect(warningFor(folder, {}) !== undefined).toBe(warns);
-});
+])(
+  "the setup entry warns of a Redis client in the preloaded file %s, unless that file is Yarn's loader",
+  (name, form, warns) => {
+    const folder = folderWith({ [name]: "require('redis')" });
+    vi.stubEnv('NODE_OPTIONS', `--import "${form(join(folder, name))}"`);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(warningFor(folder, {}) !== undefined).toBe(warns);
+  },
+);
 
 /** Each message is given only once, so each case needs a file name of its own. */
 let cases = 0;
@@ -165,18 +171,21 @@ it.each([
   [false, "import Redis from 'ioredis';\nawait setUpTests();\nnew Redis();\nawait import('./seed.js');"],
   [false, "import type { A } from './seed.js';\nvi.mock('./seed.js');\nawait setUpTests();"],
   [false, "import './package.json';\nawait setUpTests();"],
-])("warns (%s) of a client that loads before the entry in the user's setup file %j", (warns, code) => {
-  const name = `own${cases++}.js`;
-  const folder = folderWith({
-    [name]: code,
-    'seed.js': "import 'redis'",
-    'seed.sh': 'redis-cli flushall',
-    'package.json': JSON.stringify({ scripts: { flush: 'redis-cli flushall' } }, null, 2),
-  });
-  expect(warningFor(folder, {}, undefined, join(folder, name))).toEqual(
-    warns ? expect.stringMatching(/before it starts the setup entry.*cluster run/) : undefined,
-  );
-});
+])(
+  'the setup entry warns (%s) of a Redis client that loads before it in the setup file %j',
+  (warns, code) => {
+    const name = `own${cases++}.js`;
+    const folder = folderWith({
+      [name]: code,
+      'seed.js': "import 'redis'",
+      'seed.sh': 'redis-cli flushall',
+      'package.json': JSON.stringify({ scripts: { flush: 'redis-cli flushall' } }, null, 2),
+    });
+    expect(warningFor(folder, {}, undefined, join(folder, name))).toEqual(
+      warns ? expect.stringMatching(/before it starts the setup entry.*cluster run/) : undefined,
+    );
+  },
+);
 
 it.each([
   [true, 'other:6380', "import 'redis'"],
@@ -185,26 +194,29 @@ it.each([
   [true, 'other:6380', "import 'ioredis'; new Redis('redis://other:6380'); new Redis()"],
   [true, 'localhost:6379', "execSync('redis-cli -p 6380 flushall')"],
   [false, '*:6380', "execSync('redis-cli -h other -p 6380 flushall')"],
-])('warns (%s), with passThrough %s, of the early setup file %j', (warns, address, code) => {
-  const name = `./early${cases++}.js`;
-  const jest = { globalSetup: name, setupFiles: [name, 'redis-test-cluster/setup/jest'] };
-  const folder = folderWith({ [name]: code, 'package.json': JSON.stringify({ jest }) });
-  warningFor(folder, { configFiles: /^package/ }, [address]);
-  expect(process.emitWarning).toHaveBeenCalledTimes(warns ? 2 : 0);
-});
+])(
+  'the setup entry warns (%s), with passThrough %s, of an earlier setup file that contains %j',
+  (warns, address, code) => {
+    const name = `./early${cases++}.js`;
+    const jest = { globalSetup: name, setupFiles: [name, 'redis-test-cluster/setup/jest'] };
+    const folder = folderWith({ [name]: code, 'package.json': JSON.stringify({ jest }) });
+    warningFor(folder, { configFiles: /^package/ }, [address]);
+    expect(process.emitWarning).toHaveBeenCalledTimes(warns ? 2 : 0);
+  },
+);
 
-it('names the option sentinel.name when a client asks for an unknown master name', () => {
+it('the warning suggests the option sentinel.name when a client asks for an unknown master name', () => {
   warnOfWrongTopology('sentinel|sentinels', 'ERR No such master with that name');
   expect(lastWarning()).toContain('sentinel.name');
 });
 
-it('names the options for Cluster and Sentinel clients at an unlisted address', () => {
+it('the warning about an unlisted address suggests the options for cluster and Sentinel clients', () => {
   refuseOrWarn({ host: 'localhost', port }, undefined);
   expect(lastWarning()).toMatch(/option cluster.*option sentinel/);
   expect(lastWarning()).toMatch(/"server": \{\}.*cluster\.addresses/);
 });
 
-it('names the setup entry for runners other than Jest when a file has no nodes', () => {
+it('the warning for a test file without nodes says how to load the setup entry in runners other than Jest', () => {
   const redirector = new Redirector({ env: {} });
   redirector.close();
   redirector.route('localhost', 6379, false);
@@ -220,7 +232,7 @@ it.each<[Record<string, string>, string]>([
   ],
   [{ 'other.yml': 'require:\n- b', '.mocharc.yml': 'require: c' }, '-r a spec.js --config other.yml'],
   [{ '.mocharc.yml': 'require: c' }, '--require=a,b --no-config'],
-])("reads Mocha's option require from %j and the flags %j", (files, flags) => {
+])("the setup entry reads Mocha's option require from the files %j and the flags %j", (files, flags) => {
   const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folderWith(files));
   onTestFinished(() => cwd.mockRestore());
   expect(requiredByMocha(flags.split(' '))).toEqual(['a', 'b']);

@@ -70,17 +70,17 @@ describe('the setup entry', () => {
     }
   });
 
-  it('leaves a fault and a dead server behind', async () => {
+  it('lets a test end with an injected LOADING error and a killed server', async () => {
     currentDeployment().inject({ error: 'LOADING' });
     await assert.rejects(redis.get('greeting'), /LOADING/);
     await currentDeployment('server').primary.kill();
   });
 
-  it('finds the server repaired, with its data', async () => {
+  it('restarts the server that the previous test killed, with its data', async () => {
     assert.equal(await redis.get('greeting'), 'hello');
   });
 
-  it("fails the application's own hostname, and leaves a silent connection behind", async () => {
+  it('makes a redirected hostname fail after failHostname(), and a connection hang after reschedule()', async () => {
     const server = currentDeployment('server');
     const outage = server.failHostname('cache.shop.test');
     await assert.rejects(dns.lookup('cache.shop.test'), /ENOTFOUND/);
@@ -89,7 +89,7 @@ describe('the setup entry', () => {
     assert.equal(await Promise.race([redis.ping(), sleep(1000)]), undefined);
   });
 
-  it('finds that connection closed, so that the client has reconnected', async () => {
+  it('closes the connection that the previous test left hanging, so that the client reconnects', async () => {
     assert.equal(await redis.get('greeting'), 'hello');
   });
 

@@ -41,7 +41,7 @@ test('finds a bug of a module-level client, and gives the file its data and its 
   await sleep(60_000);
 });
 
-test('passes correct code', async () => {
+test('explore() finds no failure in an idempotent SADD', async () => {
   await explore({ faults, requireComplete: true }, async ({ withFaults }) => {
     await withFaults(() => redis.sadd('orders', 7));
     assert.equal(await redis.scard('orders'), 1);

@@ -28,7 +28,7 @@ async function ask(...words: [string, ...string[]]): Promise<unknown> {
 }
 
 describe("the setup entry's server", () => {
-  it('is not started by a sleep or by another address, and then starts on the clock of the file', async () => {
+  it('starts only when it is needed, at the virtual time that the test file has reached', async () => {
     const { session } = await install();
     await session.beginTests();
     const startMs = Date.now();
@@ -51,7 +51,7 @@ describe("the setup entry's server", () => {
     expect(await ask('INFO', 'server')).toContain('redis_version:7.4');
   });
 
-  it("need not have started for a test's own server to follow the clock's jumps", async () => {
+  it('does not have to be running for a server from startServer() to follow clock jumps', async () => {
     await (await install()).session.beginTests();
     await sleep(HOUR_MS);
     const own = await startServer();
@@ -71,7 +71,7 @@ describe("the setup entry's server", () => {
     expect(await ask('EVAL', script, '0')).toBe(1);
   });
 
-  it('starts under fake timers, and whatever engine the environment names by then', async () => {
+  it('starts as a built-in server under fake timers, even if REDIS_TEST_CLUSTER_ENGINE is set after the setup', async () => {
     await install();
     vi.useFakeTimers();
     vi.stubEnv('REDIS_TEST_CLUSTER_ENGINE', 'no-such-server');
@@ -90,7 +90,7 @@ describe("the setup entry's server", () => {
     expect(nodes.deployments[0]?.ports).toContain(setupEntryDeployments[0]?.nodes[0]?.port);
   });
 
-  it('is repaired after the test that has started it, and attributes its calls to that test', async () => {
+  it('is repaired after the test that first used it, and its pending calls belong to that test', async () => {
     const installation = await install();
     await installation.session.beginTests();
     const test = new RunningTest();

@@ -20,8 +20,8 @@ async function errorOf(port: number, host: string): Promise<Error> {
   return (await once(net.connect(port, host), 'error'))[0];
 }
 
-describe('the name table inside inVirtualTime()', () => {
-  it('resolves a hostname to its node, with both kinds of DNS lookup', async () => {
+describe('hostnames of nodes inside inVirtualTime()', () => {
+  it('resolve to their node for clients and for DNS lookups', async () => {
     const handle = await server();
     const address = named(handle, 'cache.test');
     await handle.inVirtualTime(async () => {
@@ -39,7 +39,7 @@ describe('the name table inside inVirtualTime()', () => {
     expect(await handle.primary.command('GET', 'key')).toBe('value');
   });
 
-  it('gives ENOTFOUND, ECONNREFUSED and hanging connections as a network does', async () => {
+  it('give ENOTFOUND, ECONNREFUSED and hanging connections as a real network does', async () => {
     const handle = await server();
     const address = named(handle, 'cache.test');
     handle.kit.dnsTable.setRecord('gone.test', () => ({ error: 'ENOTFOUND' }));
@@ -56,7 +56,7 @@ describe('the name table inside inVirtualTime()', () => {
     });
   });
 
-  it('checks a certificate against the name that the client asked for', async () => {
+  it("are checked against the node's TLS certificate", async () => {
     const handle = await server({ tls: true });
     named(handle, 'cache.test');
     await handle.inVirtualTime(async () => {

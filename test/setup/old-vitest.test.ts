@@ -9,7 +9,7 @@ test.each([
   ['0.14.2', {}],
   ['0.34.6', { sequence: { hooks: 'parallel' } }],
   ['0.34.6', { sequence: { hooks: 'parallel' }, isolate: false }],
-])('vitest %s with %j gets the warning about its release', (version, config) => {
+])('the setup entry warns that vitest %s with %j is too old', (version, config) => {
   const root = mkdtempSync(join(tmpdir(), 'old-vitest-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   mkdirSync(join(root, 'node_modules/vitest'), { recursive: true });

@@ -90,7 +90,7 @@ function namedIn(output: string): string[] {
   return lines.match(/[^#\s].*/g)?.sort() ?? [];
 }
 
-describe.each(RUNNERS)('in %s', (_name, command) => {
+describe.each(RUNNERS)('the setup entry with clients left open, in %s', (_name, command) => {
   it.each([true, false])('exits despite idle clients, with virtualTime: %s', async (virtualTime) => {
     const { code, output, warnings } = await run(command, {
       tests: [BOTH_CLIENTS],
@@ -156,7 +156,7 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
     }
   });
 
-  it('names a consumer that goes on polling', async () => {
+  it('warns of a client that keeps polling with BLPOP', async () => {
     const polling = `
       it('polls', async () => {
         const consumer = new Redis();
@@ -169,7 +169,7 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
     ]);
   });
 
-  it('names the connections that are subscribed or blocked, and does not exit', async () => {
+  it('lists the subscribed and blocked connections in a warning, and does not exit', async () => {
     const waiting = `
       it('waits', async () => {
         await node.subscribe('news\\n', () => {});
@@ -306,7 +306,7 @@ describe.each([true, false])('after the runner has finished, with virtualTime: %
 });
 
 it.each(['hold', 'stall'])(
-  "warns instead of exiting if a client's reply is kept back by a %s",
+  "the setup entry warns instead of exiting if a %s fault keeps back a client's reply",
   async (fault) => {
     const held = `after(() => { currentDeployment().inject({ ${fault}: 'reply' }); void io.ping(); });`;
     const { output } = await run(mocha(), { tests: [BOTH_CLIENTS + held] });
@@ -314,19 +314,23 @@ it.each(['hold', 'stall'])(
   },
 );
 
-it('warns if a timer keeps the process alive', async () => {
+it('the setup entry warns if a timer keeps the process alive', async () => {
   const tests = [`${BOTH_CLIENTS} setInterval(() => {}, 60_000);`];
   const { output, warnings } = await run(jest('--runInBand'), { tests, until: /would hang.*\n/ });
   expect(warnings, output).toEqual(leftOpen(2));
 });
 
-it('warns instead of exiting if clients are connected to a real server', needs(redisServer()), async () => {
-  const options = { server: { engine: 'redis-server' } };
-  const { output } = await run(mocha(), { tests: [BOTH_CLIENTS], options });
-  expect(namedIn(output), output).toEqual(Array(2).fill('connected to a real server on NODE'));
-});
+it(
+  'the setup entry warns instead of exiting if clients are connected to a real server',
+  needs(redisServer()),
+  async () => {
+    const options = { server: { engine: 'redis-server' } };
+    const { output } = await run(mocha(), { tests: [BOTH_CLIENTS], options });
+    expect(namedIn(output), output).toEqual(Array(2).fill('connected to a real server on NODE'));
+  },
+);
 
-it('lets --detectOpenHandles of Jest report the client', async () => {
+it("Jest's --detectOpenHandles still reports an open client under the setup entry", async () => {
   const { code, output } = await run(jest('--detectOpenHandles'), { tests: [BOTH_CLIENTS] });
   expect(code, output).toBe(0);
   expect(output).toMatch(/Jest has detected the following \d open handles.*> +\d+ \| +const \[io, node\]/s);
@@ -337,7 +341,7 @@ it.each([
   ["Jest's workers", jest('--maxWorkers=2')],
   ['Mocha with --exit', mocha('--exit')],
   ['vitest', [project.path('vitest/vitest.mjs'), 'run', '--globals', '--testTimeout=60000']],
-])('does not warn of open clients in %s', async (_name, command) => {
+])('the setup entry does not warn of open clients in %s', async (_name, command) => {
   const files = { 'vitest.config.mjs': `export default { test: { setupFiles: ['${ENTRY}'] } };` };
   const { code, output, warnings } = await run(command, { tests: [BOTH_CLIENTS, BOTH_CLIENTS], files });
   expect({ code, warnings }, output).toEqual({ code: 0, warnings: [] });
@@ -347,7 +351,7 @@ it.each([
   ['Jest', jest('--runInBand', '--watchAll')],
   ['Mocha', mocha('--watch')],
   ['node:test', ['--watch', ...nodeTest()]],
-])('does not warn of open clients in the watch mode of %s', async (_name, command) => {
+])('the setup entry does not warn of open clients in the watch mode of %s', async (_name, command) => {
   const subscribes = `it('subscribes', () => io.subscribe('news'));
     after(() => void setTimeout(() => print('still watching'), 3000));`;
   const suite = {

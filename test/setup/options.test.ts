@@ -18,7 +18,7 @@ function workspace(redisTestCluster: unknown): string {
 }
 
 describe('the options of the setup entry', () => {
-  it('takes each field from the code, else the variable, else package.json', () => {
+  it('come from the code first, then from REDIS_TEST_CLUSTER_SETUP, then from package.json', () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{"roundTrip":2,"maxHold":2,"cluster":{}}');
     const folder = workspace({ timeouts: 'both', roundTrip: 1, servers: 3 });
     expect(readOptions({ maxHold: 3, roundTrip: undefined }, [folder])).toEqual({
@@ -44,25 +44,25 @@ describe('the options of the setup entry', () => {
     [{ rewind: true, betweenTests: 'reset' }, /startTime, which is missing in server/],
     [{ rewind: true, betweenTests: 'rollback', servers: [{ startTime: 1e12 }, {}] }, /missing in servers/],
     [null, /package\.json/],
-  ])('refuses %j, and names its source', (options, message) => {
+  ])('are refused if they are %j, with an error that names their source', (options, message) => {
     expect(() => readOptions({}, [workspace(options)])).toThrow(
       expect.objectContaining({ code: 'INVALID_ARGUMENT', message: expect.stringMatching(message) }),
     );
   });
 
-  it('does not quote a variable that is not JSON', () => {
+  it('are not printed in the error if REDIS_TEST_CLUSTER_SETUP is not valid JSON', () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SETUP', '{requirepass: secret}');
     expect(() => readOptions({}, [workspace({})])).toThrow(
       /^(?!.*secret)REDIS_TEST_CLUSTER_SETUP: is not valid JSON/,
     );
   });
 
-  it('says how to get a deployment when the entry is not running', () => {
+  it('currentDeployment() throws NOT_STARTED when the setup entry is not running', () => {
     expect(currentDeployment).toThrow(expect.objectContaining({ code: 'NOT_STARTED' }));
   });
 });
 
-describe('a file as the layout in package.json', () => {
+describe('a file that the option layout names in package.json', () => {
   const TABLE = `${'a'.repeat(40)} 192.0.2.1:6379@16379 myself,master - 0 0 1 connected 0-16383`;
   const cluster = { layout: 'prod nodes.txt', addresses: ['*:7000'] };
 
@@ -76,15 +76,15 @@ describe('a file as the layout in package.json', () => {
     ['CLUSTER NODES', TABLE, TABLE],
     ['CLUSTER NODES from PowerShell', Buffer.from(`\uFEFF${TABLE}`, 'utf16le'), `\uFEFF${TABLE}`],
     ['JSON', '[{ "replicas": 2 }]', [{ replicas: 2 }]],
-  ])('is read beside that package.json, with %s', (_, content, layout) => {
+  ])('is read relative to that package.json, and may contain %s', (_, content, layout) => {
     expect(readOptions({}, [withFile(content)])).toEqual({ cluster: { ...cluster, layout } });
   });
 
-  it('keeps its file name in the setting that run prints', () => {
+  it('stays a file name in the options that run suggests', () => {
     expect(rawProjectOptions(withFile(TABLE))).toEqual({ cluster });
   });
 
-  it('is refused if it is missing or damaged, and its source is named', () => {
+  it('causes an error that names it if it is missing or is invalid JSON', () => {
     expect(() => readOptions({}, [workspace({ cluster })])).toThrow(
       expect.objectContaining({
         code: 'INVALID_ARGUMENT',
@@ -96,13 +96,13 @@ describe('a file as the layout in package.json', () => {
     expect(() => readOptions({}, [withFile('[{')])).toThrow("'prod nodes.txt' of layout is not valid JSON");
   });
 
-  it('is not read if another source replaces the cluster, or names the file itself', () => {
+  it('is not read if explicit options choose a server, or give the same layout path', () => {
     expect(readOptions({ server: {} }, [workspace({ cluster })])).toEqual({ server: {} });
     expect(readOptions({ cluster }, [withFile(TABLE)])).toEqual({ cluster });
   });
 
   it.each([TABLE, `${TABLE}\n`, [{ replicas: 2 }]])(
-    'is not looked for if layout is the table or array %j',
+    'is not looked for if layout is itself CLUSTER NODES text or an array: %j',
     (layout) => {
       expect(readOptions({}, [workspace({ cluster: { layout } })])).toEqual({ cluster: { layout } });
     },

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { readServerSettings } from '../../src/kit/processes/server-settings.js';
 
 it.skipIf(process.platform === 'win32')(
-  "the guard reads a server's configuration file, but leaves a pipe to the server",
+  'the settings of a spawned redis-server are read from its redis.conf, but not from an included named pipe',
   () => {
     const cwd = mkdtempSync(join(tmpdir(), 'server-settings-'));
     onTestFinished(() => rmSync(cwd, { recursive: true }));

@@ -66,35 +66,39 @@ async function freeAddresses(count: number): Promise<string[]> {
 
 const settings = { ...needs(program('sh'), program('redis-server'), program('redis-cli')), timeout: 120_000 };
 
-describe.each(Object.entries(RESULTS))('%s', (file, results) => {
-  it.for(Object.entries(WAYS))('sees the same with %s', settings, async ([way, flags]) => {
-    await using real = await startServer({ engine: 'redis-server' });
-    await real.primary.command('SET', 'owner', 'developer');
-    const cwd = mkdtempSync(project.path('suite-'));
-    cpSync(join(import.meta.dirname, 'programs'), cwd, { recursive: true });
-    const env = {
-      ...SEED_ENV,
-      PATH: [dirname(process.execPath), process.env['PATH']].join(delimiter),
-      REDIS_URL: real.url,
-      REDIS_NODES: (await freeAddresses(Object.keys(results).length)).join(),
-    };
-    const failure = await promisify(execFile)(process.execPath, [...flags, '--test', file], {
-      cwd,
-      env,
-      timeout: 100_000,
-    }).then(
-      () => null,
-      ({ stdout, stderr }) => stdout + stderr,
-    );
-    expect(failure).toBeNull();
-    const lines = readFileSync(join(cwd, 'results'), 'utf8').trim().split('\n');
-    expect(lines.map((line) => JSON.parse(line))).toEqual(
-      Object.entries(results).map(([name, result]) => [name, DIFFERENCES[name]?.[way] ?? result]),
-    );
-    if (way !== 'Redis')
-      expect([await real.primary.command('DBSIZE'), await real.primary.command('GET', 'owner')]).toEqual([
-        1,
-        'developer',
-      ]);
-  });
+describe.each(Object.entries(RESULTS))('the sample suite %s', (file, results) => {
+  it.for(Object.entries(WAYS))(
+    "gives the results recorded from real Redis in the mode '%s'",
+    settings,
+    async ([way, flags]) => {
+      await using real = await startServer({ engine: 'redis-server' });
+      await real.primary.command('SET', 'owner', 'developer');
+      const cwd = mkdtempSync(project.path('suite-'));
+      cpSync(join(import.meta.dirname, 'programs'), cwd, { recursive: true });
+      const env = {
+        ...SEED_ENV,
+        PATH: [dirname(process.execPath), process.env['PATH']].join(delimiter),
+        REDIS_URL: real.url,
+        REDIS_NODES: (await freeAddresses(Object.keys(results).length)).join(),
+      };
+      const failure = await promisify(execFile)(process.execPath, [...flags, '--test', file], {
+        cwd,
+        env,
+        timeout: 100_000,
+      }).then(
+        () => null,
+        ({ stdout, stderr }) => stdout + stderr,
+      );
+      expect(failure).toBeNull();
+      const lines = readFileSync(join(cwd, 'results'), 'utf8').trim().split('\n');
+      expect(lines.map((line) => JSON.parse(line))).toEqual(
+        Object.entries(results).map(([name, result]) => [name, DIFFERENCES[name]?.[way] ?? result]),
+      );
+      if (way !== 'Redis')
+        expect([await real.primary.command('DBSIZE'), await real.primary.command('GET', 'owner')]).toEqual([
+          1,
+          'developer',
+        ]);
+    },
+  );
 });

@@ -31,7 +31,7 @@ it.each(['all', 'chromium,no-such-program'])(
   },
 );
 
-it('the reporter counts every skipped test in one line', () => {
+it('the reporter prints the number of all skipped tests in one line', () => {
   expect(skippedLine({ missing: [[absent], [absent]], slow: 3, other: 1 }, ['test:slow'])).toBe(
     'Skipped 6: 3 slow; 2 without no-such-program (install what is missing); 1 filtered out or not applicable here. "npm run test:all" also runs test:slow.',
   );

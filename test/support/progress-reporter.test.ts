@@ -5,7 +5,7 @@ it.each([
   [1, 1],
   [3, 3],
   [437, 10],
-])('reports the progress of %i files in %i lines', (files, count) => {
+])('the progress reporter reports %i test files in %i lines', (files, count) => {
   const lines: string[] = [];
   const reporter = progressReporter((line) => lines.push(line));
   reporter.onTestRunStart!(new Array(files));

@@ -48,7 +48,7 @@ describeWithBrowser('the first screen of a failure report', () => {
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
-  it('shows the beginning of a long message, and the state only once', async () => {
+  it("shows only the beginning of a long error message, and does not repeat the nodes' state", async () => {
     const cluster = await startWithManualClock();
     await cluster.masters[0]!.kill();
     const lines = Array.from({ length: 30 }, (_, index) => `line ${index + 1}.`);
@@ -58,7 +58,7 @@ describeWithBrowser('the first screen of a failure report', () => {
     expect(causes).toBe(`Not running: master ${cluster.nodes[0]!.name} (stopped)`);
   });
 
-  it('shows a partition, without lines that look like links', async () => {
+  it('draws a partition as one boundary, without message lines between nodes', async () => {
     const cluster = await startWithManualClock();
     const master = cluster.masters[2]!;
     cluster.partition([master]);
@@ -76,7 +76,7 @@ describeWithBrowser('the first screen of a failure report', () => {
     }
   });
 
-  it('shows a partitioned master among 30 nodes first, apart from its replica', async () => {
+  it('draws a partitioned master among 30 nodes apart from its replica, and lists it first in the Views tab', async () => {
     const cluster = await startWithManualClock({
       masters: 15,
       replicas: 1,

@@ -29,7 +29,7 @@ const namesOn = (page: Page) => () => page.locator('tr.key code').allInnerTexts(
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
 
 describeWithBrowser('the Keys tab', () => {
-  it('searches all masters by pattern, and pages', async () => {
+  it('searches all masters by pattern, and splits the results into pages', async () => {
     const cluster = await startWithManualClock();
     const users = numberedNames('user:', 120);
     for (const key of [...users, 'other']) await cluster.nodeForKey(key).command('SET', key, 'x', 'EX', 1800);

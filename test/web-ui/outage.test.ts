@@ -65,7 +65,7 @@ async function startWithKeys(options: Parameters<typeof startWithManualClock>[0]
   return { cluster, masters: cluster.masters as [TestNode, TestNode, TestNode] };
 }
 
-describeWithBrowser('an outage', () => {
+describeWithBrowser('the web UI during an outage', () => {
   it('shows each of 1,000 slot ranges, and fades those of a stopped master', async () => {
     const cluster = await startWithManualClock({ layout: scatteredLayout(4, 1000) });
     const page = await open(cluster);
@@ -143,7 +143,7 @@ describeWithBrowser('an outage', () => {
     expect(await placesOn(page)).toEqual(before);
   });
 
-  it("keeps the owners' names while the cluster is down, and shows no zeros for a stopped node", async () => {
+  it("still shows each slot range's owner while the cluster is down, and dashes instead of zeros for a stopped node", async () => {
     const { cluster, masters } = await startWithKeys();
     const [first, second, third] = masters;
     const page = await open(cluster);
@@ -174,7 +174,7 @@ describeWithBrowser('an outage', () => {
     expect(await page.locator('.meta').textContent()).toMatch(/^Redis \d/);
   });
 
-  it('has the same places and colours in a report that is written after two failovers', async () => {
+  it('keeps the position and colour of each node in a report that is written after two failovers', async () => {
     const report = mkdtempSync(join(tmpdir(), 'report-'));
     onTestFinished(() => rmSync(report, { recursive: true }));
     const cluster = await startWithManualClock({ replicas: 2, report });

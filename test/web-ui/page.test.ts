@@ -13,7 +13,7 @@ async function open(): Promise<{ cluster: Cluster; page: Awaited<ReturnType<type
   return { cluster, page };
 }
 
-describeWithBrowser('the page', () => {
+describeWithBrowser('the web UI', () => {
   it('follows a failover that the test makes', async () => {
     const { cluster, page } = await open();
     const [master] = cluster.masters;
@@ -55,7 +55,7 @@ describeWithBrowser('the page', () => {
     );
   });
 
-  it('replaces the status "ok" when the cluster no longer answers', async () => {
+  it('changes the status from "ok" to "disconnected" when the cluster stops', async () => {
     const { cluster, page } = await open();
     await page.getByText('✓ ok').waitFor();
     await cluster.stop();

@@ -26,7 +26,7 @@ async function reportOf(failing: Promise<unknown>): Promise<string> {
 }
 
 describeWithBrowser('a report', () => {
-  it('opens offline with the seed, timeline and last commands of a wait, and shows markup as plain text', async () => {
+  it('of a waitFor() timeout opens offline with the seed, timeline and last commands, and shows HTML as plain text', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_REPORT', folder);
     onTestFinished(() => void vi.unstubAllEnvs());
     const cluster = await startWithManualClock({ seed: 42 });

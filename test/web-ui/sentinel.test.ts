@@ -14,7 +14,7 @@ const rowsOf = async (page: Page) =>
     row.split('\t'),
   );
 
-describeWithBrowser('a Sentinel group', () => {
+describeWithBrowser('a Sentinel group in the web UI', () => {
   it('can have its Sentinels killed, paused and restarted, and shows the failover that follows', async () => {
     await using group = await startSentinel(STILL);
     const [first, second, third] = group.sentinels as [SentinelNode, SentinelNode, SentinelNode];

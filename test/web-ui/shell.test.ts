@@ -28,7 +28,7 @@ const linesOn = (page: Page) => async () =>
       .split(/\n+/),
   );
 
-describeWithBrowser('the Shell', () => {
+describeWithBrowser('the Shell tab', () => {
   it('shows a blocking command at once, and puts each reply below its own line', async () => {
     const cluster = await startWithManualClock();
     const page = await openPage((await cluster.openControl()).address);
@@ -49,7 +49,7 @@ describeWithBrowser('the Shell', () => {
     ]);
   });
 
-  it('can resume a paused node while more commands wait than a browser has connections', async () => {
+  it("can resume a paused node even while more commands are pending than the browser's connection limit", async () => {
     const cluster = await startWithManualClock();
     const page = await openPage((await cluster.openControl()).address);
     const node = cluster.nodeForSlot(0);

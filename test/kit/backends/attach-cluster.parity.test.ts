@@ -158,7 +158,7 @@ describe('attachCluster()', { ...needs(program('redis-server')), timeout: 60_000
   });
 });
 
-it('explains invalid arguments', async () => {
+it('attachCluster() says what is wrong with an unreachable address, no address or a misspelt permission', async () => {
   await expect(attachCluster('127.0.0.1:1')).rejects.toMatchObject(
     errorMatching('START_FAILED', 'ECONNREFUSED'),
   );

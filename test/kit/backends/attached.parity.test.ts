@@ -33,7 +33,7 @@ const ARGUMENTS = [
 ];
 
 for (const release of [downloadedServer('redis-server-8.6'), downloadedServer('valkey-server-9.1')])
-  it(`no command of ${release.name} changes more than the keys it names`, {
+  it(`through an attached cluster, no command of ${release.name} changes more than the keys that it names`, {
     ...needs(release),
     timeout: 120_000,
   }, async () => {
@@ -90,8 +90,8 @@ for (const release of [downloadedServer('redis-server-8.6'), downloadedServer('v
     expect(await state()).toEqual(before);
   });
 
-describe('a managed cluster', needs(redisServer()), () => {
-  it('may have a certificate that covers only its hostname', async () => {
+describe('attachCluster() on a cluster like that of a managed service', needs(redisServer()), () => {
+  it('accepts a certificate that covers only the hostname, but not when given the IP address', async () => {
     const { ports, identity } = await startSixServers({ tls: true, names: ['localhost'] });
     const tls = { ca: identity!.cert };
     const cluster = await attach(`localhost:${ports[0]}`, { tls });
@@ -101,7 +101,7 @@ describe('a managed cluster', needs(redisServer()), () => {
     );
   });
 
-  it("keeps scripts from FLUSHALL and from other keys with the manual's ACL user", async () => {
+  it('runs scripts, but not their FLUSHALL or writes to other keys, with the ACL user that the manual advises', async () => {
     const manual = readFileSync('docs/real-servers.md', 'utf8');
     const rules = /ACL SETUSER (tester [^`]*)/.exec(manual)?.[1]?.trim().split(/\s+/) ?? [];
     const theirs = await startTestCluster({ engine: redisServer().path, masters: 1, replicas: 0 });
@@ -112,7 +112,7 @@ describe('a managed cluster', needs(redisServer()), () => {
       await expect(node.command('EVAL', `return redis.call(${call})`, 0)).rejects.toThrow(/user|ACL/);
   });
 
-  it('is attached while a replica is frozen, but not when no node can be reached', async () => {
+  it('succeeds while a replica is frozen, but not when no node can be reached', async () => {
     const theirs = await startTestCluster({ engine: redisServer().path, masters: 1, replicas: 1 });
     const [master, replica] = theirs.nodes;
     replica!.pause();

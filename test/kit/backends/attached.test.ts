@@ -5,7 +5,7 @@ import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import { errorMatching, startTestCluster } from '../testkit/testkit.js';
 import { attach, inlineCommands, sendPipeline } from './relay.js';
 
-it('works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASCII password', async () => {
+it('attachCluster() works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASCII password', async () => {
   const config = {
     'cluster-announce-hostname': 'localhost',
     'cluster-preferred-endpoint-type': 'hostname',
@@ -27,7 +27,7 @@ it('works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASC
   expect(await redis.get('b')).toBe('1');
 });
 
-it('gives the web UI its state, without messages between nodes', async () => {
+it('an attached cluster gives the web UI its nodes, but no messages between them', async () => {
   const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds);
   expect(await new ApiSession(cluster).call('picture', {})).toMatchObject({
     nodes: [{ name: cluster.nodes[0]?.name }],
@@ -35,7 +35,7 @@ it('gives the web UI its state, without messages between nodes', async () => {
   });
 });
 
-it('refuses a drill, whatever is allowed', async () => {
+it('an attached cluster refuses drill(), even with permissions in the option allow', async () => {
   const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds, {
     allow: ['kill'],
   });
@@ -44,7 +44,7 @@ it('refuses a drill, whatever is allowed', async () => {
   );
 });
 
-it('aborts a transaction with a refused command', async () => {
+it('an attached cluster aborts a transaction that contains a command which is not allowed', async () => {
   const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds);
   const replies = await sendPipeline(
     cluster.nodeForKey('b'),
@@ -53,7 +53,7 @@ it('aborts a transaction with a refused command', async () => {
   expect(replies).toMatch(/QUEUED\r\n-NOTALLOWED .*\r\n-EXECABORT .*\r\n\$1\r\n1\r\n$/);
 });
 
-it('refuses an unsupported or forbidden failover before it stops any node', async () => {
+it('an attached cluster refuses an unsupported or forbidden failover before it stops any node', async () => {
   const theirs = await startTestCluster();
   const cluster = await attach(theirs.seeds, { allow: ['failover', 'kill'] });
   const master = cluster.nodeForKey('b');
@@ -66,7 +66,7 @@ it('refuses an unsupported or forbidden failover before it stops any node', asyn
   expect(theirs.nodes.every(({ isRunning }) => isRunning)).toBe(true);
 });
 
-it('redirects to the relay of a node that has only just joined', async () => {
+it('an attached cluster rewrites MOVED to the relay address of a node that has only just joined', async () => {
   const theirs = await startTestCluster({ masters: 1, replicas: 0 });
   const cluster = await attach(theirs.seeds);
   const first = cluster.nodeForKey('b');
@@ -76,7 +76,7 @@ it('redirects to the relay of a node that has only just joined', async () => {
   );
 });
 
-it('advances the TTLs of only those keys that its ACL user may write', async () => {
+it('advance() on an attached cluster shortens the TTLs of only those keys that its ACL user may write', async () => {
   const theirs = await startTestCluster({
     masters: 1,
     replicas: 0,
@@ -89,7 +89,7 @@ it('advances the TTLs of only those keys that its ACL user may write', async () 
   expect(await real.command('KEYS', '*')).toEqual(['other']);
 });
 
-it('reports hazards', async () => {
+it('clusterHazards() reports a cross-slot MGET on an attached cluster', async () => {
   const cluster = await attach((await startTestCluster({ masters: 1, replicas: 0 })).seeds, {
     hazards: true,
   });

@@ -49,20 +49,20 @@ function standIn(module = 'export const { GenericContainer, Wait } = globalThis.
   register(`data:text/javascript,${encodeURIComponent(hooks)}`);
 }
 
-it('an image needs the package testcontainers', async () => {
+it('a Docker image as engine needs the package testcontainers', async () => {
   await expect(startCluster({ engine: { image: 'valkey/valkey:9.1' } })).rejects.toMatchObject(
     errorMatching('START_FAILED', 'npm install --save-dev testcontainers'),
   );
 });
 
-it('reports why an installed testcontainers does not load', async () => {
+it('startCluster() reports why an installed testcontainers does not load', async () => {
   standIn('throw new Error("needs a newer Node.js")');
   await expect(startCluster({ engine: 'docker:redis:8' })).rejects.toMatchObject(
     errorMatching('START_FAILED', 'failed to load: needs a newer Node.js'),
   );
 });
 
-it('binds the ports of a container to loopback, and reports why it does not start', async () => {
+it("startCluster() binds a container's ports to 127.0.0.1, and reports why the container does not start", async () => {
   standIn();
   await expect(startCluster({ engine: { image: 'valkey/valkey:9.1' } })).rejects.toMatchObject(
     errorMatching('START_FAILED', 'the container of valkey/valkey:9.1 did not start: no such image'),

@@ -26,7 +26,7 @@ function wrapper(script: string, version = `${engine} --version`) {
 
 describe('an engine', needs(redisServer(), program('sh')), () => {
   it.each(['SERVER; true', 'SERVER &', ...(process.platform === 'linux' ? ['SERVER --daemonize yes'] : [])])(
-    'restarts and stops the server behind `%s`',
+    'restarts and stops a server that a wrapper script starts with `%s`',
     async (script) => {
       await using handle = await startServer({ engine: wrapper(script) });
       const { primary } = handle;
@@ -52,7 +52,7 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     expect(primary.state).toBe('stopped');
   });
 
-  it('gives a Unix socket to the first node, and not to the last one that starts', async () => {
+  it('serves the option unixsocket from the primary, even if a replica has restarted after it', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'socket-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const unixsocket = join(folder, 'redis.sock');
@@ -75,7 +75,7 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     ['Redis server v=255.255.255', {}, ''],
     ['Valkey server v=9.2.0', {}, ''],
   ])(
-    'starts "%s" with the options %j with cluster-bus-port-protected-mode set to %j',
+    'starts a server that reports "%s", given the options %j, with cluster-bus-port-protected-mode set to %j',
     async (version, options, values) => {
       const script = `echo "modes: [$(grep -i ^cluster-bus-port-protected-mode "$1" | cut -d' ' -f2 | xargs)]"; exit 3`;
       await expect(
@@ -110,7 +110,7 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
       config: { aclfile: 'users.acl' },
       files: { 'users.acl': 'user default off\nuser app on >secret ~app:* +@all' },
     },
-  ])('starts without a default user, and resets the users of $config', async (options) => {
+  ])('starts with the default user off, and reset() restores the ACL users of $config', async (options) => {
     await using handle = await startServer({ engine, ...options });
     const { primary } = handle;
     const users = await primary.command('ACL', 'LIST');
@@ -136,7 +136,7 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     expect(await to.command('GET', keyForSlot(0))).toBe('value');
   });
 
-  it('resets a slot that is being migrated', async () => {
+  it("ends a slot's MIGRATING state at reset()", async () => {
     const cluster = await startTestCluster({ engine, masters: 2, replicas: 0 });
     await cluster
       .nodeForSlot(0)
@@ -147,34 +147,42 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
 });
 
 for (const release of [downloadedServer('redis-server-8.6'), downloadedServer('valkey-server-9.1')])
-  it(`migrates a slot atomically on ${release.name}, there and back`, needs(release), async () => {
-    const cluster = await startTestCluster({ engine: release.path, masters: 2, replicas: 0 });
-    const [from, other] = [cluster.nodeForKey('b'), cluster.nodeForKey('a')];
-    await from.command('SET', 'b', 'value');
-    await expect(
-      cluster.migrateSlot({ how: 'atomic', key: 'b', to: other, pauseAt: 'connecting' }),
-    ).rejects.toMatchObject(errorMatching('UNSUPPORTED'));
-    for (const to of [other, from]) {
-      await cluster.migrateSlot({ how: 'atomic', key: 'b', to });
-      expect(await to.command('GET', 'b')).toBe('value');
-    }
-  });
+  it(
+    `migrateSlot() moves a slot atomically to another master and back on ${release.name}`,
+    needs(release),
+    async () => {
+      const cluster = await startTestCluster({ engine: release.path, masters: 2, replicas: 0 });
+      const [from, other] = [cluster.nodeForKey('b'), cluster.nodeForKey('a')];
+      await from.command('SET', 'b', 'value');
+      await expect(
+        cluster.migrateSlot({ how: 'atomic', key: 'b', to: other, pauseAt: 'connecting' }),
+      ).rejects.toMatchObject(errorMatching('UNSUPPORTED'));
+      for (const to of [other, from]) {
+        await cluster.migrateSlot({ how: 'atomic', key: 'b', to });
+        expect(await to.command('GET', 'b')).toBe('value');
+      }
+    },
+  );
 
 for (const release of [redisServer(), downloadedServer('valkey-server-9.1')])
-  it(`loses no write to an empty slot during a reshard on ${release.name}`, needs(release), async () => {
-    const cluster = await startTestCluster({ engine: release.path, masters: 2, replicas: 0 });
-    const redis = new Cluster(cluster.seeds);
-    onTestFinished(() => redis.disconnect());
-    await redis.ping();
-    const keys = Array.from({ length: 200 }, (_, slot) => keyForSlot(slot));
-    const moved = cluster.reshard({ to: cluster.nodeForSlot(16_383), slots: keys.length });
-    for (const key of keys) await redis.set(key, 1);
-    await moved;
-    expect(await cluster.nodeForSlot(16_383).command('DBSIZE')).toBe(keys.length);
-  });
+  it(
+    `reshard() on ${release.name} loses no write to a slot that was empty when the move began`,
+    needs(release),
+    async () => {
+      const cluster = await startTestCluster({ engine: release.path, masters: 2, replicas: 0 });
+      const redis = new Cluster(cluster.seeds);
+      onTestFinished(() => redis.disconnect());
+      await redis.ping();
+      const keys = Array.from({ length: 200 }, (_, slot) => keyForSlot(slot));
+      const moved = cluster.reshard({ to: cluster.nodeForSlot(16_383), slots: keys.length });
+      for (const key of keys) await redis.set(key, 1);
+      await moved;
+      expect(await cluster.nodeForSlot(16_383).command('DBSIZE')).toBe(keys.length);
+    },
+  );
 
 it(
-  'is in sync after a split brain only when the old primary has dropped its writes',
+  "waitFor('in-sync') on real servers returns after a split brain only when the old primary has dropped its writes",
   needs(redisServer()),
   async () => {
     await using handle = await startServer({ engine, replicas: 1 });
@@ -189,7 +197,7 @@ it(
 const valkey = downloadedServer('valkey-server-9.1');
 
 it(
-  'adds a replica in a zone, and replicates to it while clients are partitioned',
+  'addNode() on real Valkey adds a replica in a zone, which replicates while its master is cut off from clients',
   needs(valkey),
   async () => {
     const cluster = await startTestCluster({ engine: valkey.path, masters: 1, replicas: 0 });

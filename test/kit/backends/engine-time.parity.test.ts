@@ -25,7 +25,7 @@ it('a wait that times out on a shared engine reports real time', needs(redisServ
     );
 });
 
-it("passes README's first test", needs(redisServer()), async () => {
+it('the first test of the README passes on real servers', needs(redisServer()), async () => {
   const cluster = await startTestCluster({ engine: redisServer().path });
   const redis = new Cluster(cluster.seeds).on('error', () => undefined);
   onTestFinished(() => redis.disconnect());
@@ -49,7 +49,7 @@ for (const program of [
   describe(program.name, needs(program), () => {
     const engine = program.path;
 
-    it('ages TTLs in every database and pending entries, and translates timestamps', async () => {
+    it('advance() on a real server ages TTLs in every database and pending stream entries, and translates timestamps', async () => {
       await using handle = await startServer({ engine });
       const redis = connect(handle);
       const begin = handle.now();
@@ -70,7 +70,7 @@ for (const program of [
       ]);
     });
 
-    it('sends only the keyspace notifications that passing time causes, also on a replica', async () => {
+    it('advance() on real servers causes only the keyspace notifications that passing time would, also on a replica', async () => {
       await using handle = await startServer({
         engine,
         replicas: 1,
@@ -93,7 +93,7 @@ for (const program of [
       ]);
     });
 
-    it('refuses a long advance() after WATCH or a script that has read TIME, and waits out a short one', async () => {
+    it('a real server refuses a long advance() after WATCH or a script that has read TIME, and waits through a short one', async () => {
       await using handle = await startServer({ engine });
       const redis = connect(handle);
       await redis.set('key', 1, 'EX', 3600);
@@ -109,7 +109,7 @@ for (const program of [
     });
 
     if (program.name !== 'redis-server')
-      it('ages hash fields', async () => {
+      it('advance() on a real server shortens the TTLs of hash fields', async () => {
         await using handle = await startServer({ engine });
         const { primary } = handle;
         await primary.command('HSETEX', 'hash', 'EX', 60, 'FIELDS', 1, 'short', 1);

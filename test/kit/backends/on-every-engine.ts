@@ -44,7 +44,7 @@ const slotCountOf = ({ slots }: TestNode): number =>
 export function defineClusterTests(engine: Engine): void {
   const start = (options: ClusterOptions = {}) => startTestCluster({ engine, ...options });
 
-  it("counts keys for the web UI without using the connection of a node's command()", async () => {
+  it('the web UI counts keys without disturbing a MULTI that node.command() has opened', async () => {
     await using cluster = await startCluster(1, 0, { engine });
     const node = cluster.nodeForSlot(0);
     await node.command('SET', key, 'value');
@@ -54,7 +54,7 @@ export function defineClusterTests(engine: Engine): void {
     expect([picture.keys.total, picture.nodes[0]?.keys]).toEqual([1, 1]);
   });
 
-  it('begins a drill while a reply is outstanding, so that ioredis repeats a write', async () => {
+  it('drill() disconnects while a reply is outstanding, so that ioredis repeats a write', async () => {
     const cluster = await start({ masters: 1, replicas: 0 });
     const redis = ioredis(cluster);
     const { calls, ...result } = await cluster.drill('disconnect', () => redis.incr(key), { every: 100 });
@@ -62,7 +62,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(Number(await redis.get(key))).toBe(calls + 1);
   });
 
-  it('serves commands, fails over, migrates slots and resets', async () => {
+  it('a cluster of real servers serves commands, fails over, migrates slots and resets', async () => {
     const cluster = await start();
     const redis = ioredis(cluster);
     await redis.set(key, 'value');
@@ -83,7 +83,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(await first?.command('DBSIZE')).toBe(0);
   });
 
-  it("never takes the master of another shard for the replacement of a migration's source", async () => {
+  it('migrateSlot() does not take another master with the same shard id for the successor of its source', async () => {
     const cluster = await start({ replicas: 0 });
     // CLUSTER NODES has no shard ids, so those in the views of real servers are made up, and can be equal.
     vi.spyOn(Random.prototype, 'hex').mockImplementation((length) => 'a'.repeat(length));
@@ -93,7 +93,7 @@ export function defineClusterTests(engine: Engine): void {
     }
   });
 
-  it('aborts a migration whose promoted source has its own copy of a key', async () => {
+  it('abort() ends a migration whose source has failed over to a replica that still has the migrated key', async () => {
     const cluster = await start();
     const [source, to] = cluster.masters as [TestNode, TestNode];
     await source.command('SET', key, 'old');
@@ -105,7 +105,7 @@ export function defineClusterTests(engine: Engine): void {
     expect([await promoted.command('DBSIZE'), await to.command('DBSIZE')]).toEqual([1, 0]);
   });
 
-  it('reaches no internal timeout in a crash failover to a replica that is in sync', async () => {
+  it('a crash failover to a replica that is in sync completes without any internal wait timing out', async () => {
     const cluster = await start();
     using waits = vi.spyOn(DeploymentTime.prototype, 'runUntil');
     const { promoted } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
@@ -113,7 +113,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(waits.mock.settledResults.map(({ value }) => value)).not.toContain(false);
   });
 
-  it('injects client and bus faults', async () => {
+  it("inject() fails a client's command, and a partition causes a failover, on real servers", async () => {
     const cluster = await start();
     const redis = ioredis(cluster);
     await redis.set(key, 1);
@@ -128,7 +128,7 @@ export function defineClusterTests(engine: Engine): void {
     await cluster.waitFor(() => master.role === 'replica');
   });
 
-  it('ages TTLs immediately, and refuses what a real server cannot do', async () => {
+  it('advance() shortens TTLs at once on real servers, and calls that they cannot support are refused', async () => {
     const cluster = await start({ masters: 1, replicas: 1 });
     const [master, replica] = cluster.nodes as [TestNode, TestNode];
     await master.command('SET', key, 'value', 'EX', 86_460);
@@ -151,7 +151,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(await master.command('DBSIZE')).toBe(0);
   });
 
-  it('gives clients the current port of a node after changeAddress(), and after reset()', async () => {
+  it('MOVED names the current port of a real node after changeAddress(), and after reset()', async () => {
     const cluster = await start({ masters: 2, replicas: 0 });
     const [moved, other] = cluster.masters as [TestNode, TestNode];
     const first = moved.name;
@@ -167,7 +167,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(await other.command('CLUSTER', 'NODES')).toContain(`${moved.id} ${first}@`);
   });
 
-  it('keeps the data through reshard(), removeNode() and rebalance()', async () => {
+  it('a cluster of real servers keeps the data through reshard(), removeNode() and rebalance()', async () => {
     const cluster = await start({ masters: 2, replicas: 0 });
     await cluster.setData({ [key]: 'value' });
     const [from, added] = [cluster.nodeForKey(key), await cluster.addNode()];
@@ -181,7 +181,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(await cluster.keys()).toEqual([]);
   });
 
-  it('adds a replica to a master without slots', async () => {
+  it('addNode() adds a replica to a master without slots', async () => {
     const cluster = await start({ replicas: 0, config: { 'cluster-allow-replica-migration': 'no' } });
     const master = await cluster.addNode();
     expect((await cluster.addNode({ replicaOf: master })).master).toBe(master);
@@ -189,7 +189,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(cluster.problem('ok')).toBeNull();
   });
 
-  it('copies the functions to a new master', async () => {
+  it('addNode() copies the functions to a new master', async () => {
     const cluster = await start({ masters: 1, replicas: 0 });
     const [master] = cluster.masters as [TestNode];
     const code = '#!lua name=shop\nredis.register_function("one", function() return 1 end)';
@@ -197,7 +197,7 @@ export function defineClusterTests(engine: Engine): void {
     expect(await (await cluster.addNode({ functions: true })).command('FCALL', 'one', 0)).toBe(1);
   });
 
-  it('supports TLS, pushes and mapped addresses', async () => {
+  it('a cluster of real servers supports TLS, push() and mapAddresses()', async () => {
     const cluster = await start({ tls: true });
     const tls = { ca: cluster.tls?.ca as string };
     const natMap = cluster.mapAddresses((_node, index) => `10.0.0.${index + 1}:6379`);
@@ -221,7 +221,7 @@ export function defineClusterTests(engine: Engine): void {
     await cluster.when(() => texts.join('').endsWith('>2\r\n$10\r\ninvalidate\r\n*1\r\n$4\r\ncart\r\n'));
   });
 
-  it("freezes a node's view with staleView()", async () => {
+  it("staleView() keeps a real node redirecting to a slot's former owner until the fault ends", async () => {
     const cluster = await start({ masters: 3, replicas: 0 });
     const [from, to, stale] = cluster.masters as [TestNode, TestNode, TestNode];
     const view = cluster.staleView(stale);
@@ -233,7 +233,7 @@ export function defineClusterTests(engine: Engine): void {
     await expect(stale.command('GET', key)).rejects.toThrow(`MOVED 0 ${to.name}`);
   });
 
-  it('leaves no process, port or directory behind when it stops', async () => {
+  it('stop() leaves no process, port or directory of the real servers behind', async () => {
     const cluster = await start({ masters: 1, replicas: 1 });
     const [first] = cluster.nodes as [TestNode];
     const { path } = first.backendNode.disk as ServerDisk;
@@ -248,7 +248,7 @@ export function defineClusterTests(engine: Engine): void {
 export function defineServerControlTests(engine: Engine): void {
   const start = (replicas = 0) => startTestServer({ engine, replicas, clock: 'flowing' });
 
-  it('answers nothing between pause() and resume()', async () => {
+  it('a real server answers nothing between pause() and resume()', async () => {
     const server = await start();
     const { primary } = server;
     const redis = clientOf(server);
@@ -265,7 +265,7 @@ export function defineServerControlTests(engine: Engine): void {
     expect(await Promise.all(replies)).toEqual(['PONG', 1]);
   });
 
-  it('gets no acknowledgement from a replica right after its pause()', async () => {
+  it('WAIT gets no acknowledgement from a real replica right after its pause()', async () => {
     const server = await start(1);
     const redis = clientOf(server);
     await redis.set('a', 0);
@@ -277,7 +277,7 @@ export function defineServerControlTests(engine: Engine): void {
     expect(await redis.wait(1, 0)).toBe(1);
   });
 
-  it('applies pause() and resume() in order, also during a restart', async () => {
+  it('a real server applies pause() and resume() in order, also during a restart', async () => {
     const server = await start();
     const { primary } = server;
     for (let round = 0; round < 4; round++) {
@@ -296,7 +296,7 @@ export function defineServerControlTests(engine: Engine): void {
     expect(await primary.command('PING')).toBe('PONG');
   });
 
-  it('restarts a crashed primary as a replica', async () => {
+  it("a crash failover with oldMaster: 'replica' restarts the old primary as a replica", async () => {
     const server = await start(1);
     const { promoted, demoted } = await server.failover({ mode: 'crash', oldMaster: 'replica' });
     await promoted.command('SET', 'a', 1);
@@ -304,7 +304,7 @@ export function defineServerControlTests(engine: Engine): void {
     expect([demoted.master, await demoted.command('GET', 'a')]).toEqual([promoted, '1']);
   });
 
-  it('reports blocked clients and recorded commands, also over HTTP', async () => {
+  it('the handle of a real server reports blocked clients and recorded commands, also over HTTP', async () => {
     const server = await start();
     const { primary } = server;
     using _recording = server.record({ commands: { command: 'BLPOP' } });
@@ -321,7 +321,7 @@ export function defineServerControlTests(engine: Engine): void {
     expect(await job).toEqual(['jobs', 'one']);
   });
 
-  it('serves in-memory connections, and advances TTLs to a date', async () => {
+  it('a real server serves connect() and createConnection(), and advanceTo() expires its keys', async () => {
     const server = await start();
     await server.primary.command('SET', 'a', 1, 'EX', 3600);
     server.resume();
@@ -333,7 +333,7 @@ export function defineServerControlTests(engine: Engine): void {
     }
   });
 
-  it("applies a node's client faults and pushes", async () => {
+  it('inject(), push() and resetConnections() on a node reach its connected client', async () => {
     const server = await start();
     const { primary } = server;
     const socket = await openSocket(primary.port);

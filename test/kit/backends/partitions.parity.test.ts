@@ -29,21 +29,25 @@ describe.for([
   },
 );
 
-it('stops MIGRATE on an engine until the partition heals', needs(redisServer()), async ({ expect }) => {
-  await using cluster = await startCluster({ engine: redisServer().path, replicas: 0, nodeTimeout: '15s' });
-  const [source, to] = cluster.masters as [TestNode, TestNode];
-  await source.command('MSET', '{b}1', 1, '{b}2', 2);
-  await to.command('CLUSTER', 'SETSLOT', 3300, 'IMPORTING', source.id);
-  await source.command('CLUSTER', 'SETSLOT', 3300, 'MIGRATING', to.id);
-  const migrate = (timeout: number) =>
-    source.command('MIGRATE', to.host, to.port, '', 0, timeout, 'KEYS', '{b}1', '{b}2');
-  cluster.partition([source], [to]);
-  await expect(migrate(200)).rejects.toThrow('IOERR');
-  const second = migrate(20_000);
-  await expect.poll(() => to.counters.commands('SELECT'), { timeout: 10_000 }).toBe(2);
-  expect(await to.command('DBSIZE')).toBe(0);
-  cluster.heal();
-  // The keys of the first attempt would make it fail with BUSYKEY.
-  expect(await second).toBe('OK');
-  expect(await to.command('DBSIZE')).toBe(2);
-});
+it(
+  'a partition between real servers blocks MIGRATE until it heals',
+  needs(redisServer()),
+  async ({ expect }) => {
+    await using cluster = await startCluster({ engine: redisServer().path, replicas: 0, nodeTimeout: '15s' });
+    const [source, to] = cluster.masters as [TestNode, TestNode];
+    await source.command('MSET', '{b}1', 1, '{b}2', 2);
+    await to.command('CLUSTER', 'SETSLOT', 3300, 'IMPORTING', source.id);
+    await source.command('CLUSTER', 'SETSLOT', 3300, 'MIGRATING', to.id);
+    const migrate = (timeout: number) =>
+      source.command('MIGRATE', to.host, to.port, '', 0, timeout, 'KEYS', '{b}1', '{b}2');
+    cluster.partition([source], [to]);
+    await expect(migrate(200)).rejects.toThrow('IOERR');
+    const second = migrate(20_000);
+    await expect.poll(() => to.counters.commands('SELECT'), { timeout: 10_000 }).toBe(2);
+    expect(await to.command('DBSIZE')).toBe(0);
+    cluster.heal();
+    // The keys of the first attempt would make it fail with BUSYKEY.
+    expect(await second).toBe('OK');
+    expect(await to.command('DBSIZE')).toBe(2);
+  },
+);

@@ -19,7 +19,7 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
 
 describe('one redis-server', needs(program('redis-server')), () => defineServerControlTests('redis-server'));
 
-it('the option port can take a port that another cluster keeps open only for a removed node', {
+it('the option port can take a port that another cluster still holds for a node that it has removed', {
   ...needs(program('redis-server')),
   timeout: 60_000,
 }, async () => {
@@ -48,7 +48,7 @@ describe('the option engine', () => {
 });
 
 it(
-  'the guard stops the servers and deletes their directory when its parent dies',
+  'the watchdog process stops the real servers and deletes their directory when its parent dies',
   needs(program('sleep'), program('rm')),
   async () => {
     const guard = new ServerReaper();
@@ -62,7 +62,7 @@ it(
   },
 );
 
-it('a run that is killed leaves no process, no port and no directory', {
+it('a killed test process leaves no server process, port or directory behind', {
   ...needs(program('redis-server'), program('ps')),
   timeout: 60_000,
 }, async () => {

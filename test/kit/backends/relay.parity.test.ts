@@ -68,7 +68,10 @@ for (const program of [
   downloadedServer('redis-server-8.6'),
   downloadedServer('valkey-server-9.1'),
 ])
-  it(`relays random pipelines to ${program.name}`, { ...needs(program), timeout: 300_000 }, async () => {
+  it(`random pipelines get the same replies from ${program.name} through the relay as directly`, {
+    ...needs(program),
+    timeout: 300_000,
+  }, async () => {
     const real = await startRealRedis({
       path: program.path,
       args: ['--cluster-enabled', 'yes', '--rename-command', 'LOLWUT', ''],

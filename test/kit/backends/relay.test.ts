@@ -32,7 +32,7 @@ it.each([
   [{ truncate: 7 }, 'EXEC'],
   [{ closeAfterReplies: 1 }, 'SUBSCRIBE'],
 ] as const)(
-  'gives the same replies and data as a built-in node under the fault %o on %s',
+  'the relay gives the same replies and data as a built-in node under the fault %o on %s',
   async (fault, command) => {
     const { real, node } = await start();
     const run = async (target: typeof node, pipeline: string) => {
@@ -48,7 +48,7 @@ it.each([
   },
 );
 
-it('sends a whole pipeline before the first reply, also if the client is gone by then', async () => {
+it('the relay forwards a whole pipeline before the first reply, even if the client has disconnected', async () => {
   const { theirs, real, node } = await start();
   real.inject({ hold: 'reply' }, { command: 'INCR', times: 1 });
   const socket = await openSocket(node.port);
@@ -57,7 +57,7 @@ it('sends a whole pipeline before the first reply, also if the client is gone by
   expect(await real.command('GET', 'b')).toBe('200');
 });
 
-it('keeps the order when a reply and a later command are held', async () => {
+it('the relay keeps replies in order when faults hold one reply and a later command', async () => {
   const { cluster, real, node } = await start();
   const reply = node.inject({ hold: 'reply' }, { command: 'INCR' });
   const command = node.inject({ hold: 'command' }, { command: 'DECR' });

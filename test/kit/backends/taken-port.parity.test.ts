@@ -10,7 +10,7 @@ import { needs, program, redisServer } from '../../support/needs.js';
 const real = redisServer();
 
 it(
-  'starts an engine on other ports when its server finds one taken',
+  'startServer() retries on other ports when the real server finds its port taken',
   needs(real, program('sh')),
   async () => {
     await using occupant = await startServer();

@@ -86,7 +86,7 @@ function plain(value: unknown, method: string | undefined): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, plain(item, method)]));
 }
 
-it('has a case for every method that returns a fault', () => {
+it('these tests cover every method that returns a fault handle', () => {
   const returning = Object.keys(DECLARED).filter((name) => DECLARED[name]?.result === faultResult);
   expect(new Set(Object.values(CASES).map(([method]) => method))).toEqual(new Set(returning));
 });

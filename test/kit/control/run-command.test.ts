@@ -17,7 +17,7 @@ async function start() {
   return { cluster, owner, other, onOwner: on(owner), onOther: on(other) };
 }
 
-it('follows no MOVED inside MULTI, and follows it again afterwards', async () => {
+it('a command with follow: true follows no MOVED inside MULTI, but does after EXEC', async () => {
   const { owner, onOther } = await start();
   await onOther('MULTI');
   await expect(onOther('SET', key, 'inside')).rejects.toThrow(`MOVED 0 ${owner.name}`);
@@ -27,7 +27,7 @@ it('follows no MOVED inside MULTI, and follows it again afterwards', async () =>
   expect(await owner.command('GET', key)).toBe('outside');
 });
 
-it('follows no ASK inside a MULTI that the test has sent', async () => {
+it('a command with follow: true follows no ASK inside a MULTI that node.command() has opened', async () => {
   const { cluster, owner, other, onOwner } = await start();
   await cluster.migrateSlot({ slot: 0, to: other, pauseAt: 'migrating' });
   await owner.command('MULTI');
@@ -35,7 +35,7 @@ it('follows no ASK inside a MULTI that the test has sent', async () => {
   expect(await other.command('DBSIZE')).toBe(0);
 });
 
-it('does not follow the redirect of an EXEC whose slot has moved', async () => {
+it('an EXEC with follow: true returns MOVED if its slot has moved, and does not follow it', async () => {
   const { cluster, other, onOwner } = await start();
   await onOwner('MULTI');
   await onOwner('SET', key, 'inside');
@@ -43,7 +43,7 @@ it('does not follow the redirect of an EXEC whose slot has moved', async () => {
   await expect(onOwner('exec')).rejects.toThrow(`MOVED 0 ${other.name}`);
 });
 
-it('follows a redirect once a closed connection has ended the transaction', async () => {
+it('a command with follow: true follows MOVED again once a closed connection has ended the transaction', async () => {
   const { other, onOther } = await start();
   await onOther('MULTI');
   other.forgetConnection();

@@ -62,24 +62,28 @@ describe('a newly printed accept entry', () => {
     expect(findings).toMatchObject([{ cause: 'missing-script', faults: [{ kind: 'crash' }] }]);
   });
 
-  it('covers the runs in which harmless faults come first, and its replay', SLOW, async () => {
-    const scenario = scenarioOf(
-      (redis) => redis.set('a', 1).then(() => redis.incr('n')),
-      (_, n) => assert.equal(n, 1),
-    );
-    const options = { ...virtualTimeOptions('lost-request', 'lost-reply'), depth: 2 };
-    const [{ accept, replay } = assert.fail()] = (await failureOf(explore(options, scenario))).findings;
-    expect(accept).toMatchObject([{ faults: ['lost-reply'] }]);
-    expect((await explore({ ...options, accept }, scenario)).accepted).toHaveLength(1);
-    expect((await explore({ ...options, accept, replay }, scenario)).accepted).toHaveLength(1);
-  });
+  it(
+    'also covers runs that add a harmless fault before the harmful one, and the replay of such a run',
+    SLOW,
+    async () => {
+      const scenario = scenarioOf(
+        (redis) => redis.set('a', 1).then(() => redis.incr('n')),
+        (_, n) => assert.equal(n, 1),
+      );
+      const options = { ...virtualTimeOptions('lost-request', 'lost-reply'), depth: 2 };
+      const [{ accept, replay } = assert.fail()] = (await failureOf(explore(options, scenario))).findings;
+      expect(accept).toMatchObject([{ faults: ['lost-reply'] }]);
+      expect((await explore({ ...options, accept }, scenario)).accepted).toHaveLength(1);
+      expect((await explore({ ...options, accept, replay }, scenario)).accepted).toHaveLength(1);
+    },
+  );
 });
 
-describe('the failure id in an accept entry', () => {
+describe('the id by which an accept entry recognizes a failed assertion', () => {
   const idOf = (fields: object) =>
     failureIdOf({ source: 'scenario', error: { name: 'AssertionError', code: 'ERR_ASSERTION', ...fields } });
 
-  it('does not depend on how node:assert words it', () => {
+  it('does not depend on the wording of the message that node:assert generates', () => {
     const values = { generatedMessage: true, actual: 'aa', expected: 'a' };
     expect(idOf({ ...values, message: `'aa' !== 'a'` })).toBe(
       idOf({ ...values, message: 'actual expected' }),
@@ -88,7 +92,7 @@ describe('the failure id in an accept entry', () => {
   });
 
   it.each(['\n\n2 !== 1\n', `\n+ actual - expected\n\n+ 'aa'`, `\nactual expected\n\n'aa'`])(
-    'ignores %j after the message of the caller',
+    'ignores the diff %j that follows a custom message',
     (diff) => {
       expect(idOf({ message: `sent twice${diff}` })).toBe(idOf({ message: 'sent twice' }));
     },
@@ -117,7 +121,7 @@ describe('the failure id in an accept entry', () => {
     }
   });
 
-  it('tells which part of a value differs', () => {
+  it('depends on which element of an array differs, and not on its wrong value', () => {
     const deep = (actual: number[]) => idOf({ generatedMessage: true, actual, expected: [1, 1] });
     expect(deep([2, 1])).toBe(deep([3, 1]));
     expect(deep([2, 1])).not.toBe(deep([1, 2]));
@@ -126,7 +130,7 @@ describe('the failure id in an accept entry', () => {
 
 /** Release 0.3.0 printed these entries. Never record them again. */
 describe('an accept entry of release 0.3', SLOW, () => {
-  it('still matches a repeated command that was blamed by mistake', async () => {
+  it('still matches the finding for which that release blamed the wrong repeated command', async () => {
     const scenario = scenarioOf(
       (redis) => Promise.all([redis.incr('stats'), redis.set('lock', 'mine', 'NX')]),
       (_, [, reply]) => (reply === 'OK' ? undefined : Promise.reject('the lock was refused')),
@@ -140,7 +144,7 @@ describe('an accept entry of release 0.3', SLOW, () => {
     expect(accepted).toMatchObject([{ cause: 'retry-saw-own-write' }, { cause: 'connection-error' }]);
   });
 
-  it('still matches a cause that was taken from the text of the error, under every fault', async () => {
+  it("still matches a finding whose cause that release guessed from the error's text", async () => {
     const scenario = scenarioOf(
       async (redis) => {
         const startMs = Date.now();
@@ -156,19 +160,23 @@ describe('an accept entry of release 0.3', SLOW, () => {
   });
 });
 
-it('tells two callers of an async helper apart when an await is delayed', SLOW, async () => {
-  const scenario = async (context: ExploreServerContext) => {
-    const redis = await connect(context);
-    const add = async (field: string) =>
-      redis.hset('user', field, Number(await redis.hget('user', field)) + 1);
-    const expectTwo = async (field: string) => assert.equal(await redis.hget('user', field), '2');
-    await context.withFaults(async () => {
-      for (const field of ['credit', 'views'])
-        await Promise.all([add(field), sleep(20).then(() => add(field))]);
-    });
-    await expectTwo('credit');
-    await expectTwo('views');
-  };
-  const { findings } = await failureOf(explore(virtualTimeOptions('slow-task'), scenario));
-  expect(new Set(findings.map(({ accept }) => accept[0]?.failure)).size).toBe(2);
-});
+it(
+  'explore() reports separate failures for two callers of one async helper under the fault slow-task',
+  SLOW,
+  async () => {
+    const scenario = async (context: ExploreServerContext) => {
+      const redis = await connect(context);
+      const add = async (field: string) =>
+        redis.hset('user', field, Number(await redis.hget('user', field)) + 1);
+      const expectTwo = async (field: string) => assert.equal(await redis.hget('user', field), '2');
+      await context.withFaults(async () => {
+        for (const field of ['credit', 'views'])
+          await Promise.all([add(field), sleep(20).then(() => add(field))]);
+      });
+      await expectTwo('credit');
+      await expectTwo('views');
+    };
+    const { findings } = await failureOf(explore(virtualTimeOptions('slow-task'), scenario));
+    expect(new Set(findings.map(({ accept }) => accept[0]?.failure)).size).toBe(2);
+  },
+);

@@ -31,14 +31,19 @@ it.each<[string, string, Parameters<typeof mails>[0]]>([
         .then(send)
         .then(() => redis.get('a')),
   ],
-])('app-crash hits between %s and the work that follows it', async (_, cause, work) => {
-  const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), mails(work)));
-  expect(findings).toMatchObject([{ cause, proof: expect.any(String) }]);
-  expect(findings[0]?.story.join()).not.toContain('never sent');
-  await failureOf(explore({ ...virtualTimeOptions('app-crash'), replay: findings[0]?.replay }, mails(work)));
-});
+])(
+  'the fault app-crash crashes the application between %s and the work that follows it',
+  async (_, cause, work) => {
+    const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), mails(work)));
+    expect(findings).toMatchObject([{ cause, proof: expect.any(String) }]);
+    expect(findings[0]?.story.join()).not.toContain('never sent');
+    await failureOf(
+      explore({ ...virtualTimeOptions('app-crash'), replay: findings[0]?.replay }, mails(work)),
+    );
+  },
+);
 
-it('app-crash does not blame code that removes an item only after it has done the work', async () => {
+it('explore() with app-crash passes code that removes an item only after it has done the work', async () => {
   await explore(
     { ...virtualTimeOptions('app-crash'), requireComplete: true },
     mails((redis, send) =>
@@ -50,7 +55,7 @@ it('app-crash does not blame code that removes an item only after it has done th
   );
 });
 
-it('empty-restart also hits after the last command', async () => {
+it('the fault empty-restart is also tried after the last command', async () => {
   const scenario = scenarioOf(
     (redis) => redis.set('order', 'paid'),
     async (redis) => assert.ok(await redis.get('order')),

@@ -6,33 +6,37 @@ import { captureSummaries, failureOf, ioredis, scenarioOf, virtualTimeOptions } 
 
 captureSummaries();
 
-it('closes the connection inside a transaction that is sent step by step', SLOW, async () => {
-  const scenario = scenarioOf(
-    async (redis) => {
-      await redis.multi({ pipeline: false });
-      await redis.set('a', 1);
-      await redis.set('b', 1);
-      await redis.exec().catch(() => undefined);
-    },
-    async (redis) => {
-      const [a, b] = await redis.mget('a', 'b');
-      assert.equal(a, b);
-    },
-  );
-  const { findings } = await failureOf(explore(virtualTimeOptions('lost-request'), scenario));
-  // Redis 7.0 behind a proxy is left with the same values.
-  const expected = [
-    { title: 'SET b 1 was sent again without its MULTI', error: { actual: null, expected: '1' } },
-  ];
-  expect(findings).toMatchObject(expected);
-  const replay = findings[0]?.replay as string;
-  expect(
-    (await failureOf(explore({ ...virtualTimeOptions('lost-request'), replay }, scenario))).findings,
-  ).toMatchObject(expected);
-});
+it(
+  'the fault lost-request also hits inside a transaction that is sent command by command',
+  SLOW,
+  async () => {
+    const scenario = scenarioOf(
+      async (redis) => {
+        await redis.multi({ pipeline: false });
+        await redis.set('a', 1);
+        await redis.set('b', 1);
+        await redis.exec().catch(() => undefined);
+      },
+      async (redis) => {
+        const [a, b] = await redis.mget('a', 'b');
+        assert.equal(a, b);
+      },
+    );
+    const { findings } = await failureOf(explore(virtualTimeOptions('lost-request'), scenario));
+    // Redis 7.0 behind a proxy is left with the same values.
+    const expected = [
+      { title: 'SET b 1 was sent again without its MULTI', error: { actual: null, expected: '1' } },
+    ];
+    expect(findings).toMatchObject(expected);
+    const replay = findings[0]?.replay as string;
+    expect(
+      (await failureOf(explore({ ...virtualTimeOptions('lost-request'), replay }, scenario))).findings,
+    ).toMatchObject(expected);
+  },
+);
 
 it(
-  'finds a repeated write when a node dies within a pipeline and the earlier replies are lost',
+  'explore() finds a repeated write when a node dies within a pipeline and the earlier replies are lost',
   SLOW,
   async () => {
     const scenario = scenarioOf(
@@ -47,7 +51,7 @@ it(
   },
 );
 
-it('finds a write that ran twice after many refused retries', SLOW, async () => {
+it('explore() finds a write that ran twice after many refused retries', SLOW, async () => {
   const options = { masters: 3, replicas: 1, virtualTime: true, faults: ['node-down'] } as const;
   const exploration = explore(options, async (context) => {
     const redis = ioredis(context, {

@@ -20,7 +20,7 @@ function limitRealTime(
   onTestFinished(() => spy.mockRestore());
 }
 
-it('runs the cleanup soon after the real-time limit, even while a loop keeps blocking the thread', async () => {
+it("explore() runs defer() callbacks soon after a run's real-time limit, even while a loop keeps blocking the thread", async () => {
   limitRealTime(() => 20);
   const passes: number[] = [];
   const exploring = explore({ standalone: true, virtualTime: true }, async ({ defer }) => {
@@ -39,7 +39,7 @@ it('runs the cleanup soon after the real-time limit, even while a loop keeps blo
   expect(passes.map((count) => count < 500)).toEqual([true]);
 });
 
-it('names the error that a loop retries without a pause, and asks for a sleep', SLOW, async () => {
+it('explore() names the error that a loop retries without a pause, and asks for a sleep', SLOW, async () => {
   limitRealTime(({ faults }) => (faults.length > 0 ? 1500 : undefined));
   const scenario = scenarioOf(async (redis) => {
     const isRefused = ({ message }: Error) => message.startsWith('READONLY');

@@ -58,7 +58,7 @@ it.each<[string, string, FindingPattern, (context: ExploreServerContext) => Prom
   },
 );
 
-it('names an OOM error that redis.pcall() has caught', async () => {
+it('a finding names an OOM error that redis.pcall() has caught', async () => {
   const scenario = scenarioOf(
     (redis) => redis.eval("redis.pcall('SET', KEYS[1], 1) return 1", 1, 'a'),
     async (redis) => assert.ok(await redis.get('a')),

@@ -20,7 +20,7 @@ function programSending(...commands: string[]) {
   return ['--standalone', '--exec', `"${process.execPath}" -e "${script.replace(/\s+/g, ' ')}"`];
 }
 
-it('finds a problem between the markers, shows the output, and replays it', async () => {
+it('the explore command finds a problem between the keys explore:start and explore:stop, and replays it', async () => {
   const program = programSending(
     'INCRBY n 0',
     'GET explore:start',
@@ -40,7 +40,7 @@ it('finds a problem between the markers, shows the output, and replays it', asyn
   expect(accepted).toMatchObject({ code: 0, stdout: expect.stringContaining('Accepted 1 finding') });
 });
 
-it('prints an entry with all keys of a command', async () => {
+it('the explore command prints an --accept entry that names all keys of the failing command', async () => {
   const flags = (key: string) => [
     'explore',
     ...programSending(`MSETNX a:b 1 ${key} 1`),
@@ -74,13 +74,13 @@ it.each([
   [1, 'sent no command', ['--exec', 'exit 0']],
   [1, '--depth must be', ['--exec', 'exit 0', '--depth', '0']],
   [2, 'needs one quoted command', ['--exec', 'pytest', 'test_charge.py']],
-])('exits with %i and says %j', async (expected, text, args) => {
+])('the explore command exits with %i and says %j', async (expected, text, args) => {
   const { code, stdout, stderr } = await runProgram(['explore', ...args]);
   expect(stdout + stderr).toContain(text);
   expect(code).toBe(expected);
 });
 
-it('warns of a fault that is listed beside a set which lacks it', async () => {
+it("the explore command warns that it has not tried a fault that --faults lists beside 'latest'", async () => {
   const flags = ['--standalone', '--exec', 'exit 0', '--faults', 'latest,crash,out-of-memory'];
   const { stderr } = await runProgram(['explore', ...flags]);
   expect(stderr).toContain('not tried. Explore again with --faults out-of-memory.');

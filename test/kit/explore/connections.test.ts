@@ -11,7 +11,7 @@ function clientOf({ server, defer }: ExploreServerContext) {
   return redis;
 }
 
-describe('connections that are opened before withFaults()', () => {
+describe('explore() with connections that are opened before withFaults()', () => {
   it("waits for a subscriber to reconnect after its node has crashed at another client's command", async () => {
     const receivers: number[] = [];
     await explore({ standalone: true, virtualTime: true, faults: ['crash'] }, async (context) => {
@@ -25,7 +25,7 @@ describe('connections that are opened before withFaults()', () => {
     expect(new Set(receivers)).toEqual(new Set([1]));
   });
 
-  it('hits a worker that already waits in BLPOP, without renumbering later commands', async () => {
+  it('injects a fault into a BLPOP that is already waiting, and the finding can be replayed', async () => {
     const scenario = async (context: ExploreServerContext) => {
       const job = clientOf(context).blpop('jobs', 0);
       job.catch(() => undefined);
@@ -64,19 +64,23 @@ describe('connections that are opened before withFaults()', () => {
     },
   );
 
-  it('hits a client that lives across runs on a fixed port', SLOW, async ({ onTestFinished }) => {
-    const first = await startServer();
-    const { port, url } = first;
-    const shared = new Redis(url, { retryStrategy: () => 1, maxRetriesPerRequest: null });
-    shared.on('error', () => undefined);
-    onTestFinished(() => shared.disconnect());
-    await first.stop();
-    const { findings } = await failureOf(
-      explore({ ...ON_SERVER, port }, async ({ withFaults }) => {
-        await shared.ping();
-        assert.equal(await withFaults(() => shared.incr('n')), 1);
-      }),
-    );
-    expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
-  });
+  it(
+    'injects faults into a client that is reused by all runs on a fixed port',
+    SLOW,
+    async ({ onTestFinished }) => {
+      const first = await startServer();
+      const { port, url } = first;
+      const shared = new Redis(url, { retryStrategy: () => 1, maxRetriesPerRequest: null });
+      shared.on('error', () => undefined);
+      onTestFinished(() => shared.disconnect());
+      await first.stop();
+      const { findings } = await failureOf(
+        explore({ ...ON_SERVER, port }, async ({ withFaults }) => {
+          await shared.ping();
+          assert.equal(await withFaults(() => shared.incr('n')), 1);
+        }),
+      );
+      expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
+    },
+  );
 });

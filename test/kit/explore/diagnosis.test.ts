@@ -31,8 +31,8 @@ const twoCounters = scenarioOf(
   (_, counts) => assert.deepEqual(counts, [1, 1]),
 );
 
-describe('accept', () => {
-  it('takes the entry that a finding shows, and still fails for the others', async () => {
+describe('the option accept of explore()', () => {
+  it('accepts a finding by its printed entry, and still fails for other findings', async () => {
     const { findings, message } = await failureOf(explore(ON_SERVER, twoCounters));
     const [script, plain] = findings as [Finding, Finding];
     expect(script.title).toMatch(/^EVAL <script \w{6}: INCR> 1 hits:17 ran twice$/);
@@ -53,7 +53,7 @@ describe('accept', () => {
     [{ command: 'evalsha' }, 1],
     [{ cause: 'ran-twice', key: 'c*' }, 1],
     [{ cause: 'race', key: 'c*' }, 0],
-  ])('%j matches %i of two findings', SLOW, async (entry, count) => {
+  ])('with the entry %j accepts %i of two findings', SLOW, async (entry, count) => {
     const outcome = await explore({ ...ON_SERVER, accept: [entry] }, twoCounters).catch((error) => error);
     expect([outcome.accepted.length, outcome.findings?.length ?? 0]).toEqual([count, 2 - count]);
     expect(printed).toEqual(count === 2 ? [expect.stringContaining('Accepted 2 findings')] : []);
@@ -61,7 +61,7 @@ describe('accept', () => {
 });
 
 it(
-  'does not blame a NOSCRIPT that the code handles, and finds the lines of node-redis commands',
+  'explore() does not blame a NOSCRIPT that the code handles, and names the source line of a node-redis command',
   SLOW,
   async () => {
     const script = `return redis.call('DEL', KEYS[1])`;
@@ -91,11 +91,11 @@ it.each([
   ['#!lua\n-- Releases a lock\nreturn 1', 'Releases a lock'],
   [`if redis.call("get", KEYS[1]) then redis.pcall('del', KEYS[1]) redis.call('get', 'b') end`, 'GET, DEL'],
   ['return 1', ''],
-])('names the script %j', (source, name) => {
+])('scriptName() labels the Lua script %j by its first comment or its commands', (source, name) => {
   expect(scriptName(source)).toBe(name);
 });
 
-it('names a NOSCRIPT among the replies to EXEC', async () => {
+it('explore() reports missing-script for a NOSCRIPT among the replies to EXEC', async () => {
   const scenario = async (context: ExploreServerContext) => {
     const sha = await context.server.primary.command('SCRIPT', 'LOAD', `redis.call('SET', KEYS[1], 1)`);
     await scenarioOf(
@@ -113,7 +113,7 @@ it('names a NOSCRIPT among the replies to EXEC', async () => {
   ]);
 });
 
-it('reports the missing reply to a command from before withFaults() as the first difference', async () => {
+it('a finding shows the missing reply to a command from before withFaults() as the first difference from the fault-free run', async () => {
   const { message } = await failureOf(
     explore(virtualTimeOptions('lost-reply'), async ({ server, withFaults, defer }) => {
       const reader = new Redis(server.url).on('error', () => undefined);

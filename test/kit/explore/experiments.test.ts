@@ -41,7 +41,7 @@ const sweeps =
     assert.equal(sweepers, 1);
   };
 
-it('blames the error reply of a command that was blocked before the failover', SLOW, async () => {
+it('explore() blames the UNBLOCKED error that a failover gives to a waiting BLPOP', SLOW, async () => {
   const options = { replicas: 1, virtualTime: true, faults: ['failover'] } as const;
   const { findings } = await failureOf(
     explore(options, async (context) => {
@@ -59,20 +59,23 @@ it('blames the error reply of a command that was blocked before the failover', S
 });
 
 describe('a repeated command', () => {
-  it.each(['SADD', 'RPUSH'])('of %s is not blamed for a race that its reconnect has exposed', async (add) => {
-    const findings = await findingsOf(['lost-reply'], async (context) => {
-      const [writer, reader] = [await connect(context), await connect(context)];
-      writer.options.retryStrategy = () => 100;
-      const [, isDangling] = await context.withFaults(() =>
-        Promise.all([
-          writer.call(add, 'users', 1).then(() => writer.set('user:1', 'Ann')),
-          sleep(20).then(async () => (await reader.exists('users')) && !(await reader.get('user:1'))),
-        ]),
-      );
-      assert.ok(!isDangling);
-    });
-    expect(findings).toMatchObject([{ cause: 'race', proof: expect.any(String) }]);
-  });
+  it.each(['SADD', 'RPUSH'])(
+    'such as %s is not blamed if the real cause is a race that the reconnect has exposed',
+    async (add) => {
+      const findings = await findingsOf(['lost-reply'], async (context) => {
+        const [writer, reader] = [await connect(context), await connect(context)];
+        writer.options.retryStrategy = () => 100;
+        const [, isDangling] = await context.withFaults(() =>
+          Promise.all([
+            writer.call(add, 'users', 1).then(() => writer.set('user:1', 'Ann')),
+            sleep(20).then(async () => (await reader.exists('users')) && !(await reader.get('user:1'))),
+          ]),
+        );
+        assert.ok(!isDangling);
+      });
+      expect(findings).toMatchObject([{ cause: 'race', proof: expect.any(String) }]);
+    },
+  );
 
   it('is not blamed if the scenario also fails without it, and its accept entry hides no other finding', async () => {
     const accept = [{ cause: 'ran-twice', command: 'INCR' }] as const;
@@ -166,7 +169,7 @@ describe('a missing key', () => {
     expect(findings).toMatchObject([{ cause: 'retry-saw-own-write' }]);
   });
 
-  it('is blamed, and not the order, if a lease ends while another client polls for it', SLOW, async () => {
+  it('is blamed, and not a race, if a lock expires while another client polls for it', SLOW, async () => {
     const findings = await findingsOf(['reorder', 'late-reply'], async (context) => {
       let holders = 0;
       const work = async (redis: Redis, name: string, rounds: number) => {
@@ -272,7 +275,7 @@ describe('a changed order of commands', () => {
   });
 
   it.each(['the job timed out', 'connection closed'])(
-    'is a race although the application says "%s"',
+    'is reported as a race although the application throws "%s"',
     SLOW,
     async (text) => {
       const findings = await findingsOf(['slow-task'], async (context) => {
@@ -299,7 +302,7 @@ describe('a changed order of commands', () => {
 });
 
 it(
-  'reports a script that is never loaded again as one finding, wherever the restart happens',
+  'explore() reports a script that is never loaded again as one finding, wherever the restart happens',
   SLOW,
   async () => {
     const findings = await findingsOf(['crash', 'script-flush'], async (context) => {
@@ -319,7 +322,7 @@ it.each([
   ['partial-update', async (redis: Redis) => (await redis.ttl('lock')) !== -1],
   ['lost-result', async (redis: Redis) => (await redis.exists('jobs', 'done')) === 1],
 ])(
-  'proves the cause %s among the several steps that an app-crash has interrupted',
+  'explore() proves the cause %s when app-crash has interrupted a series of several commands',
   SLOW,
   async (cause, isSound) => {
     const findings = await findingsOf(['app-crash'], async (context) => {
@@ -342,7 +345,7 @@ it.each([
   ['outage', 'outage', { maxRetriesPerRequest: 3 }],
   ['connection-error', 'outage', { maxRetriesPerRequest: 0 }],
 ] as const)(
-  'names the cause %s from the trace, if the application throws an error of its own',
+  'explore() derives the cause %s from the recorded commands when the application throws an error of its own',
   SLOW,
   async (cause, fault, options) => {
     const findings = await findingsOf([fault], async (context) => {

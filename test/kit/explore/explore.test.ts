@@ -22,8 +22,8 @@ const fourWrites = async (redis: Redis) => {
   for (const key of 'abcd') await redis.set(key, 1);
 };
 
-describe('findings', () => {
-  it('reports one finding for all faults with the same cause', SLOW, async () => {
+describe('the findings of explore()', () => {
+  it('are merged into one for all faults with the same cause', SLOW, async () => {
     const failure = await failureOf(
       explore({ standalone: true, replicas: 1, faults: ['lost-request', 'lost-reply', 'crash'] }, counter),
     );
@@ -53,31 +53,35 @@ describe('findings', () => {
     `);
   });
 
-  it('replays a stored string in a single run', async () => {
+  it('are reproduced in a single run from a stored replay string', async () => {
     const failure = await failureOf(
       explore({ standalone: true, replay: 'lost-reply@INCR.j12f1t.1:1' }, counter),
     );
     expect(failure).toMatchObject({ runs: 1, findings: [{ cause: 'ran-twice' }] });
   });
 
-  it('shrinks away a fault that is not needed, although that renumbers the retries', SLOW, async () => {
-    const scenario = scenarioOf(
-      (redis) => redis.incr('n'),
-      (_, n) => assert.equal(n, 1),
-    );
-    const subject: CodeUnderTest = {
-      isProgram: false,
-      run: (server, tools) => scenario({ server: server as Server, ...tools }),
-    };
-    const run = (schedule: FaultSchedule) =>
-      runSchedule(resolveExploreOptions(ON_SERVER), subject, schedule, 20_000);
-    const failed = await run(parseReplayString('lost-request@INCR.j12f1t.1+lost-reply@INCR.j12f1t.2:1'));
-    expect(failed.triggered).toHaveLength(2);
-    expect(toReplayString((await shrink(failed, run)).schedule)).toBe('lost-reply@INCR.j12f1t.1:1');
-  });
+  it(
+    'leave out a fault that the failure does not need, although that renumbers the retries',
+    SLOW,
+    async () => {
+      const scenario = scenarioOf(
+        (redis) => redis.incr('n'),
+        (_, n) => assert.equal(n, 1),
+      );
+      const subject: CodeUnderTest = {
+        isProgram: false,
+        run: (server, tools) => scenario({ server: server as Server, ...tools }),
+      };
+      const run = (schedule: FaultSchedule) =>
+        runSchedule(resolveExploreOptions(ON_SERVER), subject, schedule, 20_000);
+      const failed = await run(parseReplayString('lost-request@INCR.j12f1t.1+lost-reply@INCR.j12f1t.2:1'));
+      expect(failed.triggered).toHaveLength(2);
+      expect(toReplayString((await shrink(failed, run)).schedule)).toBe('lost-reply@INCR.j12f1t.1:1');
+    },
+  );
 
   it(
-    'runs the rest of a pipeline whose replies are lost, and names the command that matters',
+    'name the command that matters in a pipeline that runs to its end while its replies are lost',
     SLOW,
     async () => {
       const scenario = scenarioOf(
@@ -89,7 +93,7 @@ describe('findings', () => {
     },
   );
 
-  it('finds an unhandled rejection without failing the test runner', async () => {
+  it('include an unhandled rejection, which does not reach the test runner', async () => {
     const { emit } = process;
     const scenario = scenarioOf(async (redis) => {
       if ((await redis.incr('n')) > 1) void Promise.reject(new Error('forgotten'));
@@ -99,7 +103,7 @@ describe('findings', () => {
     expect(process.emit).toBe(emit);
   });
 
-  it('prints no password, and keeps values on their line', async () => {
+  it('show no password, and escape line breaks in values', async () => {
     const password = 'marker-secret';
     const scenario = scenarioOf(
       async (redis) => {
@@ -117,7 +121,7 @@ describe('findings', () => {
   });
 });
 
-describe('no false blame', () => {
+describe('explore() blames no fault wrongly, and', () => {
   it.each([
     ['always fails', () => true, 'fails without faults'],
     ['shares state', (run: number) => run > 1, 'shares state'],
@@ -164,7 +168,7 @@ describe('no false blame', () => {
       'SUBSCRIBE a b\r\nQUIT\r\n',
       '*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nb\r\n:2\r\n+OK\r\n',
     ],
-  ])('passes %j on unchanged', async (request, expected) => {
+  ])('leaves the request %j and its replies unchanged', async (request, expected) => {
     let replies = '';
     await explore({ ...ON_SERVER, maxRuns: 1, requireComplete: false }, ({ server, withFaults }) =>
       withFaults(() => {
@@ -187,7 +191,7 @@ describe('no false blame', () => {
   });
 });
 
-describe('coverage', () => {
+describe('the coverage check of explore()', () => {
   it('does not count a fault that never triggered', SLOW, async () => {
     let run = 0;
     const { coverage, reason } = await failureOf(
@@ -214,8 +218,8 @@ describe('coverage', () => {
   });
 });
 
-describe('options', () => {
-  it('overlaps runs on request', SLOW, async () => {
+describe('explore() with options', () => {
+  it('runs several scenarios at the same time with the option concurrency', SLOW, async () => {
     let started = 0;
     const meeting = new EventTarget();
     const { coverage } = await explore(

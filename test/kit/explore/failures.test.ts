@@ -20,7 +20,7 @@ function twoLikes(gapMs: number, isShared = false) {
   };
 }
 
-describe('no false pass', () => {
+describe('explore() misses no failure, and', () => {
   it('keeps the failures of two assertions apart, although their errors and causes are the same', async () => {
     const scenario = scenarioOf(
       async (redis) => [await redis.incr('n:1'), await redis.incr('n:2')],
@@ -45,7 +45,7 @@ describe('no false pass', () => {
     expect(rest).toMatchObject({ findings: [{ title: 'INCR n:2 ran twice' }], accepted: [{ schedules: 1 }] });
   });
 
-  it('keeps two errors of one line apart', SLOW, async () => {
+  it('reports two different errors from one source line as two findings', SLOW, async () => {
     const scenario = scenarioOf(
       async (redis) =>
         (await redis.incr('n:1')) > 1 ? 'too early' : (await redis.incr('n:2')) > 1 ? 'too late' : '',
@@ -60,17 +60,23 @@ describe('no false pass', () => {
     expect(findings).toMatchObject([{ cause: 'race' }]);
   });
 
-  it('does not count an order as impossible if the client gives up waiting for it', SLOW, async () => {
-    const { coverage, summary } = await explore(
-      { ...virtualTimeOptions('reorder'), requireComplete: false },
-      async (context) => {
-        const [one, other] = [await connect(context, { commandTimeout: 1000 }), await connect(context)];
-        await context.withFaults(() => Promise.all([one.incr('n'), sleep(5000).then(() => other.incr('n'))]));
-      },
-    );
-    expect(coverage).toMatchObject({ notTriggered: 1, complete: false });
-    expect(printed).toEqual([`explore: ${summary}\n`]);
-  });
+  it(
+    'reports incomplete coverage if a command times out before the planned order of commands is reached',
+    SLOW,
+    async () => {
+      const { coverage, summary } = await explore(
+        { ...virtualTimeOptions('reorder'), requireComplete: false },
+        async (context) => {
+          const [one, other] = [await connect(context, { commandTimeout: 1000 }), await connect(context)];
+          await context.withFaults(() =>
+            Promise.all([one.incr('n'), sleep(5000).then(() => other.incr('n'))]),
+          );
+        },
+      );
+      expect(coverage).toMatchObject({ notTriggered: 1, complete: false });
+      expect(printed).toEqual([`explore: ${summary}\n`]);
+    },
+  );
 
   it('tries every number of competing commands that can overtake a command', SLOW, async () => {
     const { findings } = await failureOf(
@@ -103,7 +109,7 @@ describe('no false pass', () => {
     },
   );
 
-  it('says when it could try no race', SLOW, async () => {
+  it('says in its summary when no concurrent commands allowed it to try a race', SLOW, async () => {
     const { summary } = await explore(
       { ...virtualTimeOptions('reorder'), requireComplete: false },
       twoLikes(20, true),
@@ -112,16 +118,20 @@ describe('no false pass', () => {
   });
 });
 
-describe('evidence', () => {
-  it('calls a lost update a race under every fault, and invents no retry', SLOW, async () => {
-    const faults: ExploreFaultKind[] = ['stall', 'late-reply', 'silent-connection', 'lost-request'];
-    for (const fault of faults) {
-      const { findings } = await failureOf(explore(virtualTimeOptions(fault), twoLikes(1)));
-      expect(findings, fault).toMatchObject([{ cause: 'race' }]);
-      const retries = findings[0]?.story.filter((line) => line.includes('again'));
-      expect(retries, fault).toHaveLength(/stall|late/.test(fault) ? 0 : 1);
-    }
-  });
+describe('the diagnosis of explore()', () => {
+  it(
+    'reports a lost update as a race under every fault, and shows only retries that happened',
+    SLOW,
+    async () => {
+      const faults: ExploreFaultKind[] = ['stall', 'late-reply', 'silent-connection', 'lost-request'];
+      for (const fault of faults) {
+        const { findings } = await failureOf(explore(virtualTimeOptions(fault), twoLikes(1)));
+        expect(findings, fault).toMatchObject([{ cause: 'race' }]);
+        const retries = findings[0]?.story.filter((line) => line.includes('again'));
+        expect(retries, fault).toHaveLength(/stall|late/.test(fault) ? 0 : 1);
+      }
+    },
+  );
 
   it('gives no advice if no cause is proven, and shows the first difference', async () => {
     const scenario = scenarioOf(
@@ -229,7 +239,7 @@ describe('the remedy for an item that a crash loses', () => {
   });
 });
 
-describe('no false blame', () => {
+describe('explore() blames no fault wrongly, and', () => {
   it('names the transaction that has lost its WATCH, and not that of another client', SLOW, async () => {
     const { findings } = await failureOf(
       explore(virtualTimeOptions('lost-request'), async (context) => {
@@ -253,7 +263,7 @@ describe('no false blame', () => {
   });
 
   it.each([true, false])(
-    'gives the nodes and the application one date after a stall; virtualTime: %s',
+    "keeps the nodes' clock and Date in step after the fault stall; virtualTime: %s",
     SLOW,
     async (virtualTime) => {
       const seen: number[] = [];

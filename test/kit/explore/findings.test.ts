@@ -11,27 +11,31 @@ type Task = (redis: Redis) => Promise<unknown>;
 
 captureSummaries();
 
-it('reports a second repeated write in a pipeline after the first one has been accepted', SLOW, async () => {
-  const scenario = scenarioOf(
-    (redis) => redis.pipeline().incr('views').incr('money').exec(),
-    async (redis) => {
-      assert.equal(await redis.get('views'), '1');
-      assert.equal(await redis.get('money'), '1');
-    },
-  );
-  const options = virtualTimeOptions('lost-reply');
-  const { findings: first } = await failureOf(explore(options, scenario));
-  const accept = first[0]?.accept ?? [];
-  const { findings: second } = await failureOf(explore({ ...options, accept }, scenario));
-  const both = [...first, ...second];
-  expect(both.map(({ title }) => title)).toEqual(['INCR views ran twice', 'INCR money ran twice']);
-  await explore({ ...options, accept: both.flatMap((one) => one.accept) }, scenario);
-});
+it(
+  'explore() reports a second repeated write in a pipeline after the first one has been accepted',
+  SLOW,
+  async () => {
+    const scenario = scenarioOf(
+      (redis) => redis.pipeline().incr('views').incr('money').exec(),
+      async (redis) => {
+        assert.equal(await redis.get('views'), '1');
+        assert.equal(await redis.get('money'), '1');
+      },
+    );
+    const options = virtualTimeOptions('lost-reply');
+    const { findings: first } = await failureOf(explore(options, scenario));
+    const accept = first[0]?.accept ?? [];
+    const { findings: second } = await failureOf(explore({ ...options, accept }, scenario));
+    const both = [...first, ...second];
+    expect(both.map(({ title }) => title)).toEqual(['INCR views ran twice', 'INCR money ran twice']);
+    await explore({ ...options, accept: both.flatMap((one) => one.accept) }, scenario);
+  },
+);
 
 it.each<[string, Task]>([
   ['EXECABORT Transaction discarded', (redis) => redis.multi().del('k').exec()],
   ['OOM command not allowed', (redis) => redis.eval(`#!lua\nreturn redis.call('DEL', KEYS[1])`, 1, 'k')],
-])('finds a deletion that a full node refuses with %s', async (error, task) => {
+])('explore() finds a DEL that a node at maxmemory refuses with %s', async (error, task) => {
   const { findings, message } = await failureOf(
     explore(virtualTimeOptions('out-of-memory'), scenarioOf(task)),
   );
@@ -46,32 +50,39 @@ it.each<[string, string, string, Task]>([
   ['GETSET', 'retry-saw-own-write', 'store the old value', (redis) => redis.getset('k', 0)],
   ['SET GET', 'retry-saw-own-write', 'store the old value', (redis) => redis.set('k', 0, 'GET')],
   ['a script that removes', 'retry-saw-own-write', 'nothing changed', (redis) => redis.eval(REMOVE, 0)],
-])('has a remedy that fits %s', async (_, cause, remedy, task) => {
-  const scenario = scenarioOf(async (redis) => {
-    await redis.set('k', 7);
-    assert.equal(Number(await task(redis)), 7);
-  });
-  const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
-  expect(findings).toMatchObject([{ cause, remedy: expect.stringContaining(remedy) }]);
-});
+])(
+  'the finding for a lost reply to %s has a remedy that fits that command',
+  async (_, cause, remedy, task) => {
+    const scenario = scenarioOf(async (redis) => {
+      await redis.set('k', 7);
+      assert.equal(Number(await task(redis)), 7);
+    });
+    const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
+    expect(findings).toMatchObject([{ cause, remedy: expect.stringContaining(remedy) }]);
+  },
+);
 
-it('gives one finding for several unanswered commands that break the same assertion', SLOW, async () => {
-  const scenario = scenarioOf(
-    (redis) =>
-      redis
-        .incr('k')
-        .then(() => redis.expire('k', 60))
-        .catch(() => undefined),
-    async (redis) => assert.notEqual(await redis.ttl('k'), -1),
-    { maxRetriesPerRequest: 0 },
-  );
-  const options = virtualTimeOptions('lost-request', 'lost-reply');
-  const { findings } = await failureOf(explore(options, scenario));
-  expect(findings).toMatchObject([{ cause: 'connection-error', schedules: 2 }]);
-  await explore({ ...options, accept: findings[0]?.accept ?? [] }, scenario);
-});
+it(
+  'explore() gives one finding for several unanswered commands that break the same assertion',
+  SLOW,
+  async () => {
+    const scenario = scenarioOf(
+      (redis) =>
+        redis
+          .incr('k')
+          .then(() => redis.expire('k', 60))
+          .catch(() => undefined),
+      async (redis) => assert.notEqual(await redis.ttl('k'), -1),
+      { maxRetriesPerRequest: 0 },
+    );
+    const options = virtualTimeOptions('lost-request', 'lost-reply');
+    const { findings } = await failureOf(explore(options, scenario));
+    expect(findings).toMatchObject([{ cause: 'connection-error', schedules: 2 }]);
+    await explore({ ...options, accept: findings[0]?.accept ?? [] }, scenario);
+  },
+);
 
-it('says that a retry ran in another database', SLOW, async () => {
+it('a finding says that a retried command ran in another database than without faults', SLOW, async () => {
   const scenario = async ({ server, withFaults, defer }: ExploreServerContext) => {
     const redis = createClient({ url: server.url }).on('error', () => undefined);
     defer(() => redis.destroy());
@@ -92,23 +103,27 @@ async function clientOf({ server, defer }: ExploreServerContext, reconnectMs = 5
   return redis;
 }
 
-it('does not blame a read of no pending entries for a lost entry', SLOW, async () => {
-  const scenario = async (context: ExploreServerContext) => {
-    const redis = await clientOf(context);
-    await redis.pipeline().xadd('s', 1, 'n', 1).xgroup('CREATE', 's', 'g', 0).exec();
-    await context.withFaults(async () => {
-      for (const id of ['0', '>']) await redis.xreadgroup('GROUP', 'g', 'c', 'STREAMS', 's', id);
-      await redis.xack('s', 'g', 1);
-    });
-    const restarted = await clientOf(context);
-    assert.equal((await restarted.xpending('s', 'g'))[0], 0);
-  };
-  const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), scenario));
-  expect(findings).toMatchObject([{ title: expect.stringContaining('STREAMS s > took data') }]);
-});
+it(
+  'explore() blames the XREADGROUP that took a lost entry, and not an earlier one that found no pending entries',
+  SLOW,
+  async () => {
+    const scenario = async (context: ExploreServerContext) => {
+      const redis = await clientOf(context);
+      await redis.pipeline().xadd('s', 1, 'n', 1).xgroup('CREATE', 's', 'g', 0).exec();
+      await context.withFaults(async () => {
+        for (const id of ['0', '>']) await redis.xreadgroup('GROUP', 'g', 'c', 'STREAMS', 's', id);
+        await redis.xack('s', 'g', 1);
+      });
+      const restarted = await clientOf(context);
+      assert.equal((await restarted.xpending('s', 'g'))[0], 0);
+    };
+    const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), scenario));
+    expect(findings).toMatchObject([{ title: expect.stringContaining('STREAMS s > took data') }]);
+  },
+);
 
 it.each(['__keyspace@0__:k*', '__keyevent@0__:set'])(
-  'names a missed notification on %s',
+  'explore() reports lost-message for a missed keyspace notification on %s',
   SLOW,
   async (channel) => {
     const scenario = async (context: ExploreServerContext) => {
@@ -127,7 +142,7 @@ it.each(['__keyspace@0__:k*', '__keyevent@0__:set'])(
   },
 );
 
-it('accepts all runs of a race that spans two keys', SLOW, async () => {
+it('the printed accept entries cover every failing run of a race that spans two keys', SLOW, async () => {
   const scenario = async (context: ExploreServerContext) => {
     const [cleaner, producer] = [await clientOf(context), await clientOf(context)];
     await cleaner.sadd('queues', 'jobs');

@@ -25,7 +25,7 @@ async function repliesOf(script: string, replay?: string) {
   return [...new Set(seen)].sort();
 }
 
-describe('which keys expire', () => {
+describe('explore() with faults that expire keys', () => {
   it('expires each key that a script uses without declaring it, together with those of an earlier deadline', async () => {
     expect(await repliesOf(`return redis.call('MGET', 'b', 'a', 'c')`)).toEqual([',,1', '1,,1', '1,1,1']);
   });
@@ -34,18 +34,22 @@ describe('which keys expire', () => {
     ['key-expiry', 'get'],
     ['key-expiry', 'keys'],
     ['stall', 'get'],
-  ] as const)('lets %s hit %s on a replica', SLOW, async (fault, read) => {
-    const { findings } = await failureOf(
-      explore({ ...virtualTimeOptions(fault), replicas: 1 }, async ({ server, withFaults, defer }) => {
-        const redis = new Redis(server.replicas[0]!.port);
-        defer(() => redis.disconnect());
-        await server.primary.command('SET', 'a', 'a', 'EX', 60);
-        await redis.ping();
-        assert.equal(String(await withFaults<unknown>(() => redis[read]('a'))), 'a');
-      }),
-    );
-    expect(findings).toMatchObject([{ cause: 'stalled', proof: expect.any(String) }]);
-  });
+  ] as const)(
+    'finds the expiry that the fault %s causes before %s on a replica',
+    SLOW,
+    async (fault, read) => {
+      const { findings } = await failureOf(
+        explore({ ...virtualTimeOptions(fault), replicas: 1 }, async ({ server, withFaults, defer }) => {
+          const redis = new Redis(server.replicas[0]!.port);
+          defer(() => redis.disconnect());
+          await server.primary.command('SET', 'a', 'a', 'EX', 60);
+          await redis.ping();
+          assert.equal(String(await withFaults<unknown>(() => redis[read]('a'))), 'a');
+        }),
+      );
+      expect(findings).toMatchObject([{ cause: 'stalled', proof: expect.any(String) }]);
+    },
+  );
 
   it('stalls until a hash field has expired', SLOW, async () => {
     const scenario = scenarioOf(
@@ -63,7 +67,7 @@ describe('which keys expire', () => {
     expect(await repliesOf(`return {${[...'aba'].map(get)}}`)).toEqual([',,', ',1,', '1,1,1']);
   });
 
-  it('replays the expiry of a key that a script uses late', SLOW, async () => {
+  it('replays the expiry of the second key that a script uses', SLOW, async () => {
     const script = `return {redis.call('EXISTS', 'a'), redis.call('EXISTS', 'b')}`;
     const scenario = async (context: ExploreServerContext) => {
       await context.server.primary.command('SET', 'a', 1, 'EX', 60);
@@ -113,16 +117,20 @@ describe('which keys expire', () => {
   });
 });
 
-it('names the key that matters, whichever key of the command the fault hit', SLOW, async () => {
-  const scenario = scenarioOf(
-    (redis) => fill(redis).then(() => redis.mget('a', 'b')),
-    (_, [a]) => assert.ok(a),
-  );
-  const { findings } = await failureOf(explore(virtualTimeOptions('key-expiry'), scenario));
-  expect(findings).toMatchObject([{ title: 'a expired before MGET a b', schedules: 2 }]);
-});
+it(
+  'a key-expiry finding names the key that breaks the scenario, whichever key of MGET the fault hit',
+  SLOW,
+  async () => {
+    const scenario = scenarioOf(
+      (redis) => fill(redis).then(() => redis.mget('a', 'b')),
+      (_, [a]) => assert.ok(a),
+    );
+    const { findings } = await failureOf(explore(virtualTimeOptions('key-expiry'), scenario));
+    expect(findings).toMatchObject([{ title: 'a expired before MGET a b', schedules: 2 }]);
+  },
+);
 
-describe('remedies', () => {
+describe('the remedy of a finding', () => {
   it('does not ask for a script where one script checks and records an id', async () => {
     const once = `if redis.call('SET', KEYS[2], 1, 'NX', 'EX', 86400) then redis.call('INCR', KEYS[1]) end`;
     const charge = (redis: Redis) => redis.eval(once, 2, 'charged', 'seen');
@@ -156,7 +164,7 @@ describe('a scenario that reads TIME', () => {
     });
 
   it.each([true, false])(
-    'finds a key gone only after its deadline (virtualTime: %s)',
+    'sees a key as expired only after its deadline (virtualTime: %s)',
     async (virtualTime) => {
       const script = `${NOW} return redis.call('EXISTS', 'lease') == 1 or now >= tonumber(ARGV[1])`;
       for (const scenario of [
@@ -169,7 +177,7 @@ describe('a scenario that reads TIME', () => {
     },
   );
 
-  it('is blamed if it reads the time too early', async () => {
+  it('gets a finding if it reads TIME before it reads the expiring key', async () => {
     const scenario = leased(
       async (redis, until) => Number((await redis.time())[0]) >= until || redis.get('lease'),
     );

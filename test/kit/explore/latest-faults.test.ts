@@ -11,11 +11,11 @@ import { connect } from './programs/program.js';
 import { ioredisOf, ON_SENTINEL } from './sentinel-support.js';
 import { failureOf, ioredis, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
-describe('sets of faults', () => {
+describe('the option faults of explore()', () => {
   const kindsOf = (faults?: unknown) =>
     resolveExploreOptions({ sentinel: true, virtualTime: true, faults }).kinds;
 
-  it("keeps the released faults in 'all', and adds five more in 'latest'", () => {
+  it("has a fixed list of faults in 'all', and five more in 'latest'", () => {
     expect(kindsOf('all').join(' ')).toBe(
       'reorder lost-request lost-reply script-flush stale-read failover crash lost-write stall cut-reply late-reply outage node-down silent-connection sentinel-down',
     );
@@ -28,7 +28,7 @@ describe('sets of faults', () => {
     ]);
   });
 
-  it('takes both names of a migration, as simulate() does', () => {
+  it("takes both 'migrate' and 'migration', as simulate() does", () => {
     expect(resolveExploreOptions({ faults: ['migrate'], accept: [{ fault: 'migrate' }] }).kinds).toEqual([
       'migration',
     ]);
@@ -109,7 +109,7 @@ describe('app-crash', () => {
   const reserves = (reserve: (redis: Redis) => Promise<unknown>) =>
     scenarioOf(reserve, async (redis) => assert.notEqual(await redis.ttl('seat'), -1));
 
-  it('finds two commands that belong together', async () => {
+  it('finds that a crash between HSET and EXPIRE leaves a key without a TTL', async () => {
     const inTwoSteps = (redis: Redis) =>
       redis.hset('seat', 'by', 'ada').then(() => redis.expire('seat', 300));
     const { findings } = await failureOf(explore(virtualTimeOptions('app-crash'), reserves(inTwoSteps)));
@@ -224,7 +224,7 @@ describe('empty-restart', SLOW, () => {
   });
 });
 
-describe('faults of nodes', SLOW, () => {
+describe('explore() with faults of nodes', SLOW, () => {
   it('finds a client that stays with a frozen primary, and passes one that listens to the Sentinels', async () => {
     const reads = (failoverDetector: boolean) =>
       explore({ ...ON_SENTINEL, faults: ['node-frozen'] }, async (context) => {
@@ -238,7 +238,7 @@ describe('faults of nodes', SLOW, () => {
     expect((await reads(true)).coverage.complete).toBe(true);
   });
 
-  it('false-recovery accepts connections and closes them again', async () => {
+  it('accepts connections and closes them again under the fault false-recovery', async () => {
     const connects: number[] = [];
     await explore(virtualTimeOptions('false-recovery'), async (context) => {
       const redis = await connect(context, { retryStrategy: () => 6000 });
@@ -269,7 +269,7 @@ describe('faults of nodes', SLOW, () => {
   });
 
   it.each(['node-frozen', 'rolling-restart'] as const)(
-    'keeps the data of a cluster in a %s',
+    'keeps the data of a cluster under the fault %s',
     async (kind) => {
       const fewest: number[] = [];
       await explore({ virtualTime: true, faults: [kind], requireComplete: true }, async (context) => {

@@ -32,38 +32,46 @@ const has =
   async (redis: Cluster) =>
     assert.ok(await redis.exists(...keys));
 
-it('loses a write that the code has read back, and replays that', SLOW, async () => {
-  const scenario = onCluster(writeUntilRead, has('{o}a'));
-  const { findings } = await failureOf(explore(options, scenario));
-  expect(findings).toMatchObject([
-    {
-      title: 'SET {o}a 1 was acknowledged and then lost',
-      proof: expect.stringContaining('replicated'),
-      replay: expect.stringMatching(/^lost-write\.later@/),
-    },
-  ]);
-  await failureOf(explore({ ...options, replay: findings[0]?.replay }, scenario));
-});
+it(
+  'the fault lost-write loses a write that the code has read back, and the finding can be replayed',
+  SLOW,
+  async () => {
+    const scenario = onCluster(writeUntilRead, has('{o}a'));
+    const { findings } = await failureOf(explore(options, scenario));
+    expect(findings).toMatchObject([
+      {
+        title: 'SET {o}a 1 was acknowledged and then lost',
+        proof: expect.stringContaining('replicated'),
+        replay: expect.stringMatching(/^lost-write\.later@/),
+      },
+    ]);
+    await failureOf(explore({ ...options, replay: findings[0]?.replay }, scenario));
+  },
+);
 
-it('loses two writes together', SLOW, async () => {
+it('the fault lost-write finds a failure that needs two writes to be lost together', SLOW, async () => {
   const { findings } = await failureOf(explore(options, onCluster(writeBoth, has('{o}a', '{o}b'))));
   expect(findings).toMatchObject([{ cause: 'lost-write' }]);
 });
 
-it('reports only the write that matters, so its accept entry covers the later crash too', SLOW, async () => {
-  const accept = [{ cause: 'lost-write', key: '{o}b' }] as const;
-  const { accepted } = await explore({ ...options, accept }, onCluster(writeBoth, has('{o}b')));
-  expect(accepted).toMatchObject([{ schedules: 2, replay: expect.stringMatching(/^lost-write@/) }]);
-});
+it(
+  'a lost-write finding names only the write that matters, so its accept entry also covers a crash after later commands',
+  SLOW,
+  async () => {
+    const accept = [{ cause: 'lost-write', key: '{o}b' }] as const;
+    const { accepted } = await explore({ ...options, accept }, onCluster(writeBoth, has('{o}b')));
+    expect(accepted).toMatchObject([{ schedules: 2, replay: expect.stringMatching(/^lost-write@/) }]);
+  },
+);
 
-it("has the later crash in 'latest', and leaves the set 'all' as it was", () => {
+it("lost-write also delays the crash until after later commands with faults: 'latest', but not with 'all'", () => {
   expect(['latest', 'all'].map((faults) => resolveExploreOptions({ faults }).crashesLater)).toEqual([
     true,
     false,
   ]);
 });
 
-it('passes code that reads its write back from the replica', SLOW, async () => {
+it('explore() with lost-write passes code that reads its write back from the replica', SLOW, async () => {
   const confirm = async (redis: Cluster) => {
     await redis.set('{o}b', 1);
     await writeUntilRead(redis);
@@ -72,18 +80,22 @@ it('passes code that reads its write back from the replica', SLOW, async () => {
   expect(coverage).toMatchObject({ complete: true, covered: 3 });
 });
 
-it('passes code that follows its writes with WAIT on the same connection', SLOW, async () => {
-  const { coverage } = await explore({ ...options, depth: 2 }, async (context) => {
-    const { port, host } = context.cluster.nodeForKey('{o}');
-    const redis = new Redis(port, host, { retryStrategy: () => null }).on('error', () => undefined);
-    context.defer(() => redis.disconnect());
-    const write = async () => {
-      await redis.set('{o}a', 1);
-      await redis.set('{o}b', 1);
-      return (await redis.wait(1, 0)) === 1;
-    };
-    if (await context.withFaults(() => write().catch(() => false)))
-      assert.equal(await ioredis(context).exists('{o}a', '{o}b'), 2);
-  });
-  expect(coverage).toMatchObject({ complete: true, covered: 3 });
-});
+it(
+  'explore() with lost-write passes code that follows its writes with WAIT on the same connection',
+  SLOW,
+  async () => {
+    const { coverage } = await explore({ ...options, depth: 2 }, async (context) => {
+      const { port, host } = context.cluster.nodeForKey('{o}');
+      const redis = new Redis(port, host, { retryStrategy: () => null }).on('error', () => undefined);
+      context.defer(() => redis.disconnect());
+      const write = async () => {
+        await redis.set('{o}a', 1);
+        await redis.set('{o}b', 1);
+        return (await redis.wait(1, 0)) === 1;
+      };
+      if (await context.withFaults(() => write().catch(() => false)))
+        assert.equal(await ioredis(context).exists('{o}a', '{o}b'), 2);
+    });
+    expect(coverage).toMatchObject({ complete: true, covered: 3 });
+  },
+);

@@ -7,7 +7,7 @@ import { explore } from '../../../src/index.js';
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc');
 
-it('does not keep the closed sockets of a client that reconnects quickly', async () => {
+it('explore() lets the closed sockets of a quickly reconnecting client be garbage-collected', async () => {
   const kept: number[] = [];
   await explore(
     { standalone: true, faults: ['false-recovery'], virtualTime: true },

@@ -27,7 +27,7 @@ async function listensTooLate(context: ExploreServerContext): Promise<void> {
 }
 
 it.each(['reorder', 'stall'] as const)(
-  'still finds what late-reply finds alone when the fault %s is added',
+  'explore() still finds what late-reply finds alone when the fault %s is added',
   SLOW,
   async (added) => {
     const alone = await failureOf(explore({ ...virtualTimeOptions('late-reply'), seed: 1 }, listensTooLate));
@@ -38,7 +38,7 @@ it.each(['reorder', 'stall'] as const)(
   },
 );
 
-it('reports a failure that needs only the order of arrival, if no fault exposes it', async () => {
+it('explore() reports a failure that depends only on the order in which commands arrive, even if no fault causes it', async () => {
   const scenario = async (context: ExploreServerContext) => {
     const clients = [await connect(context), await connect(context)];
     let running = 0;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { explore } from '../../../src/index.js';
 
-it('cuts a reply in the middle', async () => {
+it('the fault cut-reply delivers only the first half of a reply', async () => {
   const received: string[] = [];
   await explore(
     { standalone: true, faults: ['cut-reply'], maxRuns: 2 },

@@ -48,17 +48,21 @@ describe('reorder with three or more clients', () => {
   it.each([
     [[1, 1, 1], 2, 6],
     [[2, 1, 1], 3, 12],
-  ])('reaches every order of %j commands at depth %i', SLOW, async (counts, depth, total) => {
-    const orders = new Set();
-    const append = async (redis: Redis, index: number) => {
-      for (let step = 0; step < (counts[index] as number); step++) await redis.append('log', index);
-    };
-    await explore(
-      { ...virtualTimeOptions('reorder'), depth, requireComplete: true },
-      race(counts.length, append, async (_, redis) => orders.add(await redis.get('log'))),
-    );
-    expect(orders.size).toBe(total);
-  });
+  ])(
+    'tries every order for clients that send %j commands, at depth %i',
+    SLOW,
+    async (counts, depth, total) => {
+      const orders = new Set();
+      const append = async (redis: Redis, index: number) => {
+        for (let step = 0; step < (counts[index] as number); step++) await redis.append('log', index);
+      };
+      await explore(
+        { ...virtualTimeOptions('reorder'), depth, requireComplete: true },
+        race(counts.length, append, async (_, redis) => orders.add(await redis.get('log'))),
+      );
+      expect(orders.size).toBe(total);
+    },
+  );
 });
 
 describe('reorder with a client that takes another branch', () => {
@@ -89,7 +93,7 @@ describe('reorder with a client that takes another branch', () => {
   });
 });
 
-describe('a second fault', () => {
+describe('reorder combined with a second fault', () => {
   it('expires a lock between the GET and the DEL of its release', SLOW, async () => {
     const scenario = race(
       2,
@@ -111,7 +115,7 @@ describe('a second fault', () => {
   it.each([
     ['overtakes', 'bab'],
     ['was overtaken', 'baa'],
-  ])('loses the reply to the command that %s', SLOW, async (_, log) => {
+  ])('loses the reply to the command that %s in the race', SLOW, async (_, log) => {
     const scenario = race(
       2,
       (redis, index) => redis.append('log', 'ab'.charAt(index)),

@@ -18,7 +18,7 @@ const exposuresOf = (findings: readonly Finding[]): string[] =>
 describe.each(PROGRAMS.filter((_, index) => isAllWanted || index % 4 === 0))(
   "with faults: 'latest', $name",
   ({ cause, remedy, run }) => {
-    it('gives one finding with its cause and remedy, also in a replay, and all that fewer faults find', async () => {
+    it('gives one finding with its cause and remedy, repeats it in a replay, and misses nothing that fewer faults find', async () => {
       const { findings, message, unconfirmed } = await failureOf(
         explore(LATEST, (context) => run(context, false)),
       );

@@ -15,7 +15,7 @@ import {
 
 const printed = captureSummaries();
 
-describe('findings', () => {
+describe('explore()', () => {
   it.each(APPLICATIONS.filter(({ name }) => /lease|cache|replica|EVALSHA/.test(name)))(
     'finds the broken $name and passes the corrected one',
     async ({ scenario, fault, cause }) => {
@@ -77,29 +77,32 @@ describe('findings', () => {
   });
 });
 
-describe('faults on a cluster', () => {
+describe('the fault', () => {
   it.each([
     ['migration', ['ASK', 'ASK', 'MOVED', 'MOVED', 'TRYAGAIN']],
     ['failover', ['MOVED']],
     ['cluster-down', ['CLUSTERDOWN']],
     ['crash', ['Connection']],
-  ] as const)('%s shows a client %j, and heals without losing data', async (kind, expected) => {
-    const seen: unknown[] = [];
-    await explore({ faults: [kind], clock: 'manual' }, async ({ cluster, withFaults, defer }) => {
-      const redis = new Redis({ ...cluster.nodeForKey('k').address, retryStrategy: null });
-      defer(() => redis.disconnect());
-      const startMs = cluster.now();
-      await redis.mset('{k}1', 'a', '{k}2', 'b');
-      if (kind === 'migration') await redis.pexpire('{k}1', 1000);
-      await withFaults(() =>
-        redis.mget('{k}1', '{k}2').catch(({ message }) => seen.push(message.split(' ')[0])),
-      );
-      expect([cluster.problem('ok'), cluster.faults, cluster.replicas.length]).toEqual([null, [], 3]);
-      if (kind !== 'cluster-down') expect(cluster.now() - startMs).toBeLessThan(300);
-      expect(await cluster.nodeForKey('k').command('MGET', '{k}1', '{k}2')).toEqual(['a', 'b']);
-    });
-    expect(seen.sort()).toEqual(expected);
-  });
+  ] as const)(
+    '%s gives a cluster client the errors %j, and ends without losing data',
+    async (kind, expected) => {
+      const seen: unknown[] = [];
+      await explore({ faults: [kind], clock: 'manual' }, async ({ cluster, withFaults, defer }) => {
+        const redis = new Redis({ ...cluster.nodeForKey('k').address, retryStrategy: null });
+        defer(() => redis.disconnect());
+        const startMs = cluster.now();
+        await redis.mset('{k}1', 'a', '{k}2', 'b');
+        if (kind === 'migration') await redis.pexpire('{k}1', 1000);
+        await withFaults(() =>
+          redis.mget('{k}1', '{k}2').catch(({ message }) => seen.push(message.split(' ')[0])),
+        );
+        expect([cluster.problem('ok'), cluster.faults, cluster.replicas.length]).toEqual([null, [], 3]);
+        if (kind !== 'cluster-down') expect(cluster.now() - startMs).toBeLessThan(300);
+        expect(await cluster.nodeForKey('k').command('MGET', '{k}1', '{k}2')).toEqual(['a', 'b']);
+      });
+      expect(seen.sort()).toEqual(expected);
+    },
+  );
 
   it('loses an acknowledged write only on request', async () => {
     const scenario = async (context: ExploreContext) => {
@@ -112,7 +115,7 @@ describe('faults on a cluster', () => {
   });
 });
 
-describe('search', () => {
+describe('the search of explore()', () => {
   it('recognizes a command in spite of random keys, timestamps and polling', async () => {
     let polls = 5;
     const scenario = scenarioOf(
@@ -147,7 +150,7 @@ describe('search', () => {
     expect(await sample(2)).not.toEqual(first);
   });
 
-  it.each([1, 2, 3])('spends a small budget on each kind of write first (seed %i)', async (seed) => {
+  it.each([1, 2, 3])('tries each kind of write first when maxRuns is small (seed %i)', async (seed) => {
     const scenario = scenarioOf(
       async (redis) => {
         for (let id = 0; id < 8; id++) await redis.get(`item:${id}`).then(() => redis.set(`item:${id}`, 1));

@@ -64,18 +64,21 @@ describe('explore() on a Sentinel group', () => {
   it.each([
     ['node-redis', true],
     ['ioredis', false],
-  ] as const)('passes %s with WAIT; virtualTime: %s', async (client, virtualTime) => {
-    const options = {
-      ...ON_SENTINEL,
-      virtualTime,
-      outageFor: 300,
-      timeout: '10m',
-      requireComplete: true,
-    } as const;
-    expect((await explore(options, paymentScenario(client, 'with WAIT'))).unconfirmed).toEqual([]);
-  });
+  ] as const)(
+    'passes a payment through %s that is confirmed with WAIT; virtualTime: %s',
+    async (client, virtualTime) => {
+      const options = {
+        ...ON_SENTINEL,
+        virtualTime,
+        outageFor: 300,
+        timeout: '10m',
+        requireComplete: true,
+      } as const;
+      expect((await explore(options, paymentScenario(client, 'with WAIT'))).unconfirmed).toEqual([]);
+    },
+  );
 
-  it('carries out every fault, and only loses what was not replicated', async () => {
+  it('injects every fault, and only a failover loses a write, which was not replicated', async () => {
     const options = { ...ON_SENTINEL, faults: 'all', timeout: '10m', accept: ['lost-write'] } as const;
     const { coverage, accepted } = await explore(options, async (context) => {
       const timeouts = { socketTimeout: 15_000, sentinelCommandTimeout: 1000, maxRetriesPerRequest: null };

@@ -26,7 +26,7 @@ function locking(pollMs: number, release: (redis: Redis, token: string) => Promi
 }
 
 it.each([500, 3000])(
-  'ends a stall while a rival that polls every %i ms has the lock',
+  'the fault stall ends while a second client that polls every %i ms holds the expired lock',
   SLOW,
   async (pollMs) => {
     const scenario = locking(pollMs, async (redis, token) =>
@@ -38,7 +38,7 @@ it.each([500, 3000])(
   },
 );
 
-it('passes a lock that is released in one step', async () => {
+it('explore() with the fault stall passes a lock that a script checks and releases atomically', async () => {
   const scenario = locking(500, (redis, token) => redis.eval(RELEASE, 1, 'lock', token));
   await explore({ ...virtualTimeOptions('stall'), requireComplete: true }, scenario);
 });

@@ -12,7 +12,7 @@ const stored: Record<string, Pick<Finding, 'replay' | 'accept'>[]> = JSON.parse(
 const printed = captureSummaries();
 
 it.each(PROGRAMS.filter(({ name }) => stored[name]?.length))(
-  'replays and accepts what release 0.2 found in $name',
+  'replay strings and accept entries from release 0.2 still work for $name',
   async ({ name, run }) => {
     for (const { replay, accept } of stored[name] ?? []) {
       const { coverage } = await explore({ standalone: true, virtualTime: true, replay, accept }, (context) =>

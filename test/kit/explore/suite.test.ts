@@ -74,18 +74,21 @@ const charge: Suite = async (redis) => {
 it.each([
   ['ioredis', true],
   ['bullmq', false],
-])('tells whether the package %s is a Redis client when it is installed under an alias', (name, isClient) => {
-  const project = mkdtempSync(join(tmpdir(), 'alias-'));
-  onTestFinished(() => rmSync(project, { recursive: true }));
-  const folder = join(project, 'node_modules', 'old');
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ name }));
-  const filename = join(folder, 'built', 'index.js');
-  expect(isClientFile(filename)).toBe(isClient);
-  expect(runInThisContext('(call) => call()', { filename })(isCalledByRedisClient)).toBe(isClient);
-});
+])(
+  'isClientFile() tells whether the package %s is a Redis client when it is installed under an alias',
+  (name, isClient) => {
+    const project = mkdtempSync(join(tmpdir(), 'alias-'));
+    onTestFinished(() => rmSync(project, { recursive: true }));
+    const folder = join(project, 'node_modules', 'old');
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'package.json'), JSON.stringify({ name }));
+    const filename = join(folder, 'built', 'index.js');
+    expect(isClientFile(filename)).toBe(isClient);
+    expect(runInThisContext('(call) => call()', { filename })(isCalledByRedisClient)).toBe(isClient);
+  },
+);
 
-it('gives the EVAL after NOSCRIPT the line of the call, and not that of its await', () => {
+it('run --explore attributes the EVAL after NOSCRIPT to the line of the call, and not to that of its await', () => {
   const folder = mkdtempSync(join(tmpdir(), 'senders-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const notes = [
@@ -102,7 +105,7 @@ it('gives the EVAL after NOSCRIPT the line of the call, and not that of its awai
   );
 });
 
-it('does not attribute a write to a call that is waiting in another client library', () => {
+it('run --explore does not attribute a write to a call that is waiting in another client library', () => {
   const folder = mkdtempSync(join(tmpdir(), 'senders-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const stack = (id: string, ...files: string[]) => ({
@@ -123,7 +126,7 @@ it('does not attribute a write to a call that is waiting in another client libra
   expect(candidates.map(({ frame }) => frame.file)).toEqual([join(folder, 'other.js')]);
 });
 
-it('tries a write that bluebird has deferred, and names no line of bluebird', async () => {
+it('run --explore tries a write that bluebird has deferred, and names no line of bluebird', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'senders-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const notes = ['node_modules/bluebird/async.js', 'app.js'].flatMap((file, port) => [
@@ -138,7 +141,7 @@ it('tries a write that bluebird has deferred, and names no line of bluebird', as
   expect(all.map(({ frame }) => frame?.file)).toEqual([join(folder, 'app.js'), undefined]);
 });
 
-describe('a lost reply', SLOW, () => {
+describe('in run --explore, a lost reply', SLOW, () => {
   it('shows the failed assertion even if the failure makes the run slow', async () => {
     const { text } = await exploreSuite(charge, { failsAfterMs: 30_000 });
     expect(text).toMatch(/exited with 1.*charged twice/s);
@@ -165,7 +168,7 @@ describe('a lost reply', SLOW, () => {
     expect(results).toEqual(['not-resent']);
   });
 
-  it('is a finding if the repeated write fails the test command, with story, output, proof, remedy, replay and accept entry', async () => {
+  it('is a finding, printed with its proof, remedy, replay string and accept entry, if the repeated write fails the tests', async () => {
     const { text, runs } = await exploreSuite(charge);
     expect(runs).toBe(5);
     for (const part of [
@@ -372,7 +375,7 @@ describe('repeated writes from one source line that cancel each other out', SLOW
     expect((await exploreSuite(suite, { replay: findings[0]?.replay })).causes).toEqual(causes);
   });
 
-  it('are not looked for if all repeats add up', async () => {
+  it('cost no extra runs if no repeat could undo another', async () => {
     const outcome = await exploreSuite(async (redis) => {
       for (const step of [1, 2]) await redis.incrby('views', step);
       for (const item of ['a', 'b']) await redis.multi().lpush('log', item).ltrim('log', 0, 9).exec();
@@ -381,7 +384,7 @@ describe('repeated writes from one source line that cancel each other out', SLOW
   });
 });
 
-describe('a retry that writes again', () => {
+describe('in run --explore, a retry that writes again', () => {
   it.each<[string, string, Suite]>([
     ['SUNIONSTORE', 'harmless', (redis) => redis.sunionstore('to', 'from')],
     ['SORT with STORE', 'harmless', (redis) => redis.sort('from', 'STORE', 'to')],
@@ -406,7 +409,7 @@ describe('a retry that writes again', () => {
   });
 });
 
-describe('a failure is no finding', () => {
+describe('in run --explore, a test failure is no finding', () => {
   it('if the reconnect alone causes it', async () => {
     const { results, text } = await exploreSuite(async (redis) => {
       const id = await redis.client('ID');
@@ -446,7 +449,7 @@ describe('a failure is no finding', () => {
   });
 });
 
-describe('an item that the client has missed', () => {
+describe('an item that a client has popped without getting the reply', () => {
   const fill = (redis: Redis) => redis.multi().del('jobs').rpush('jobs', 'a').exec();
 
   it.each<[string, boolean, Suite]>([
@@ -483,7 +486,7 @@ describe('an item that the client has missed', () => {
 it.each([
   ['NOACK STREAMS jobs', 'finding'],
   ['STREAMS noack', 'recoverable'],
-])('judges a lost reply to XREADGROUP %s as: %s', async (text, result) => {
+])('run --explore judges a lost reply to XREADGROUP %s as: %s', async (text, result) => {
   const words = text.split(' ');
   const key = words.at(-1) as string;
   const { results } = await exploreSuite(async (redis) => {
@@ -536,7 +539,7 @@ describe('a key that gets its TTL from a second write', () => {
   });
 });
 
-describe('the search', () => {
+describe('run --explore', () => {
   it('lists a repeated write that no test notices, and tries low-risk writes together in one run', async () => {
     const { text, runs } = await exploreSuite(async (redis) => {
       await redis.incr('views');

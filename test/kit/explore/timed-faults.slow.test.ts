@@ -5,7 +5,7 @@ import { sleep } from '../virtual-time/helpers.js';
 import { failureOf, ioredis, ON_SERVER, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 it.each(['outage', 'late-reply', 'node-down'] as const)(
-  'a client with retries survives %s in real time',
+  'a client with retries survives the fault %s in real time',
   async (kind) => {
     const options = { faults: [kind], outageFor: 30, delayFor: 30, maxRuns: 2, requireComplete: true };
     const { coverage } = await explore(options, async (context) => {
@@ -17,7 +17,7 @@ it.each(['outage', 'late-reply', 'node-down'] as const)(
   },
 );
 
-it('keeps a node down until the cluster has elected its replica', async () => {
+it('the fault node-down keeps a master down until the cluster has elected its replica', async () => {
   const seen: unknown[] = [];
   await explore({ virtualTime: true, faults: ['node-down'] }, async (context) => {
     const redis = ioredis(context, { retryDelayOnFailover: 4000, retryDelayOnClusterDown: 4000 });

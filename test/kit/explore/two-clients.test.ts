@@ -88,7 +88,7 @@ it.each<[ExploreFaultKind, string, string, unknown, Action]>([
   },
 );
 
-it('covers a read that waits for a whole pipeline', async () => {
+it("explore() reaches complete coverage when one client reads only after another's pipeline has finished", async () => {
   const scenario = returns('1', (one, other) =>
     one
       .pipeline()
@@ -100,7 +100,7 @@ it('covers a read that waits for a whole pipeline', async () => {
   expect((await explore(virtualTimeOptions('reorder', 'late-reply'), scenario)).coverage.complete).toBe(true);
 });
 
-it("blames the command that lost the race for a lock, and not the winner's release of it", async () => {
+it("explore() blames the command that lost the race for a lock, and not the winner's release of it", async () => {
   const work = async (redis: Redis) => {
     while ((await redis.ttl('lock')) > 0) await sleep(1000);
     if ((await redis.set('lock', 1, 'EX', 30, 'NX')) === null) return 0;

@@ -7,14 +7,18 @@ import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { failureOf, ioredis, scenarioOf, virtualTimeOptions } from './support.js';
 
-it('does not call a lost reply late', SLOW, async () => {
-  const options = { retryStrategy: () => 2000, commandTimeout: 1000 };
-  const scenario = scenarioOf((redis) => redis.get('a'), undefined, options);
-  const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
-  expect(findings).toMatchObject([{ title: 'GET a timed out, and the error reached the caller' }]);
-});
+it(
+  'a finding says that a command timed out, and not that its reply was late, when the reply was lost',
+  SLOW,
+  async () => {
+    const options = { retryStrategy: () => 2000, commandTimeout: 1000 };
+    const scenario = scenarioOf((redis) => redis.get('a'), undefined, options);
+    const { findings } = await failureOf(explore(virtualTimeOptions('lost-reply'), scenario));
+    expect(findings).toMatchObject([{ title: 'GET a timed out, and the error reached the caller' }]);
+  },
+);
 
-it('does not blame a client for a retry that it had no time for', SLOW, async () => {
+it('explore() does not blame a client for a retry that it had no time for', SLOW, async () => {
   const { findings } = await failureOf(
     explore(virtualTimeOptions('lost-request'), async ({ server, withFaults, defer }) => {
       const [writer, reader] = [new Redis(server.url), new Redis(server.url)];
@@ -35,7 +39,7 @@ it('does not blame a client for a retry that it had no time for', SLOW, async ()
 });
 
 it.each(['inside', 'after'])(
-  'blames the $ of an XREAD that is sent again %s withFaults()',
+  'explore() blames the id $ when an XREAD is sent again %s withFaults() and misses an entry',
   SLOW,
   async (when) => {
     const { findings } = await failureOf(
@@ -56,7 +60,7 @@ it.each(['inside', 'after'])(
   },
 );
 
-it('does not blame an unanswered command for a write in the wrong database', SLOW, async () => {
+it('explore() does not blame an unanswered command for a write in the wrong database', SLOW, async () => {
   const scenario = scenarioOf(
     async (redis) => {
       await redis.select(2);
@@ -73,7 +77,7 @@ it('does not blame an unanswered command for a write in the wrong database', SLO
   expect(message).toContain('SET b 1 ran in database 0, and without faults in database 2');
 });
 
-it('blames an empty restart for a missing function', SLOW, async () => {
+it('explore() reports lost-data when the fault empty-restart removes a loaded function', SLOW, async () => {
   const scenario = scenarioOf(async (redis) => {
     await redis.function('LOAD', "#!lua name=l\nredis.register_function('f', function() return 1 end)");
     await redis.fcall('f', 0);
@@ -82,27 +86,31 @@ it('blames an empty restart for a missing function', SLOW, async () => {
   expect(findings).toMatchObject([{ cause: 'lost-data' }]);
 });
 
-it('does not recommend socketTimeout for a write that runs after its timeout', SLOW, async () => {
-  const scenario = scenarioOf(
-    (redis) => redis.set('lock', 'me', 'NX').catch(() => null),
-    async (redis, reply) => {
-      await sleep(1000);
-      assert.equal(await redis.get('lock'), reply === 'OK' ? 'me' : null);
-    },
-    { commandTimeout: 5000, socketTimeout: 15_000 },
-  );
-  const { findings } = await failureOf(explore(virtualTimeOptions('silent-connection'), scenario));
-  expect(findings).toMatchObject([
-    {
-      cause: 'silent-connection',
-      title: expect.stringContaining('ran after the application had moved on'),
-      remedy: expect.stringContaining('can still run'),
-    },
-  ]);
-});
+it(
+  'the remedy for a write that runs after its timeout says so, and does not recommend socketTimeout',
+  SLOW,
+  async () => {
+    const scenario = scenarioOf(
+      (redis) => redis.set('lock', 'me', 'NX').catch(() => null),
+      async (redis, reply) => {
+        await sleep(1000);
+        assert.equal(await redis.get('lock'), reply === 'OK' ? 'me' : null);
+      },
+      { commandTimeout: 5000, socketTimeout: 15_000 },
+    );
+    const { findings } = await failureOf(explore(virtualTimeOptions('silent-connection'), scenario));
+    expect(findings).toMatchObject([
+      {
+        cause: 'silent-connection',
+        title: expect.stringContaining('ran after the application had moved on'),
+        remedy: expect.stringContaining('can still run'),
+      },
+    ]);
+  },
+);
 
 it(
-  'does not show a command as sent again if it only followed a redirect that the story omits',
+  'a finding does not show a command as sent again if the client only followed a MOVED redirect',
   SLOW,
   async () => {
     const { findings } = await failureOf(

@@ -25,7 +25,7 @@ const checkThenRead: Task = async (redis) => {
 const replace: Task = (redis) => redis.del('s:1').then(() => redis.set('s:1', 2));
 const DELETE = `return redis.call('DEL', 's:' .. ARGV[1])`;
 
-describe('reorder', () => {
+describe('the fault reorder', () => {
   it('finds and replays a race with a key that a script derives', async () => {
     const scenario = raceOf(checkThenRead, (redis) => redis.eval(DELETE, 0, 1));
     const { findings } = await failureOf(explore(virtualTimeOptions('reorder'), scenario));
@@ -50,7 +50,7 @@ describe('reorder', () => {
     expect(findings).toMatchObject([{ cause: 'race', proof: expect.stringContaining('usual order') }]);
   });
 
-  it('tries no order for a pattern or a script that uses other keys', SLOW, async () => {
+  it("is not tried if KEYS or a script touches none of the other client's keys", SLOW, async () => {
     const other: Task = (redis) => redis.keys('t:*').then(() => redis.eval(DELETE, 0, 2));
     const { coverage } = await explore(virtualTimeOptions('reorder', 'lost-reply'), raceOf(replace, other));
     expect(coverage).toMatchObject({ complete: true, byFault: { reorder: 0 } });
@@ -66,7 +66,7 @@ describe('reorder', () => {
   });
 });
 
-describe('stale-read', () => {
+describe('the fault stale-read', () => {
   const options = { virtualTime: true, faults: ['stale-read'] } as const;
 
   it('finds and replays a stale read of a key that a script derives', SLOW, async () => {
@@ -133,7 +133,7 @@ it.each<[string, Task]>([
   ['SCAN', async (redis) => (await redis.scan(0, 'MATCH', 's:*'))[1].length],
   ['KEYS', async (redis) => (await redis.keys('s:*')).length],
   ['DBSIZE', (redis) => redis.dbsize()],
-])('lets a key expire before %s', async (_, count) => {
+])('the fault key-expiry lets a key expire before %s', async (_, count) => {
   const scenario = scenarioOf(async (redis) => {
     await redis.setex('s:1', 60, 1);
     assert.equal(await count(redis), 1);
@@ -145,35 +145,42 @@ it.each<[string, Task]>([
 it.each([
   ['subscribe', '__keyspace@0__:s:1', 'message'],
   ['psubscribe', '__keyevent@*__:del', 'pmessage'],
-] as const)('lets a write overtake %s %s', async (command, channel, event) => {
-  const listen: Task = async (redis) => {
-    let heard = 0;
-    await redis.config('SET', 'notify-keyspace-events', 'KEA');
-    await redis.on(event, () => heard++)[command](channel);
-    await sleep(2000);
-    assert.equal(heard, 1);
-  };
-  const { findings } = await failureOf(
-    explore(
-      virtualTimeOptions('reorder'),
-      raceOf(listen, (redis) => redis.del('s:1')),
-    ),
-  );
-  expect(findings).toMatchObject([{ cause: 'race' }]);
-});
-
-it('migrates only the key that a script does not declare', SLOW, async () => {
-  const options = { masters: 2, replicas: 0, virtualTime: true, faults: ['migration'] } as const;
-  const declaring =
-    (...keys: string[]) =>
-    async (context: ExploreContext) => {
-      const redis = ioredis(context);
-      await redis.mset('{a}1', 1, '{a}2', 2);
-      await context.withFaults(() => redis.eval(`return redis.call('GET', '{a}2')`, keys.length, ...keys));
+] as const)(
+  'the fault reorder lets a write overtake %s %s, so that its keyspace notification is missed',
+  async (command, channel, event) => {
+    const listen: Task = async (redis) => {
+      let heard = 0;
+      await redis.config('SET', 'notify-keyspace-events', 'KEA');
+      await redis.on(event, () => heard++)[command](channel);
+      await sleep(2000);
+      assert.equal(heard, 1);
     };
-  const { findings, message } = await failureOf(explore(options, declaring('{a}1')));
-  expect(findings).toMatchObject([{ cause: 'error-reply', remedy: expect.stringContaining('in KEYS') }]);
-  expect(message).toContain('ERR Script attempted to access a non local key in a cluster node');
-  await failureOf(explore({ ...options, replay: findings[0]?.replay }, declaring('{a}1')));
-  await explore(options, declaring('{a}1', '{a}2'));
-});
+    const { findings } = await failureOf(
+      explore(
+        virtualTimeOptions('reorder'),
+        raceOf(listen, (redis) => redis.del('s:1')),
+      ),
+    );
+    expect(findings).toMatchObject([{ cause: 'race' }]);
+  },
+);
+
+it(
+  'the fault migration breaks a script that does not declare one of its keys, but not one that declares all',
+  SLOW,
+  async () => {
+    const options = { masters: 2, replicas: 0, virtualTime: true, faults: ['migration'] } as const;
+    const declaring =
+      (...keys: string[]) =>
+      async (context: ExploreContext) => {
+        const redis = ioredis(context);
+        await redis.mset('{a}1', 1, '{a}2', 2);
+        await context.withFaults(() => redis.eval(`return redis.call('GET', '{a}2')`, keys.length, ...keys));
+      };
+    const { findings, message } = await failureOf(explore(options, declaring('{a}1')));
+    expect(findings).toMatchObject([{ cause: 'error-reply', remedy: expect.stringContaining('in KEYS') }]);
+    expect(message).toContain('ERR Script attempted to access a non local key in a cluster node');
+    await failureOf(explore({ ...options, replay: findings[0]?.replay }, declaring('{a}1')));
+    await explore(options, declaring('{a}1', '{a}2'));
+  },
+);

@@ -18,63 +18,75 @@ async function causesOf(fault: ExploreFaultKind, scenario: (context: ExploreServ
   ].sort();
 }
 
-it('does not blame a lost message for a subscription that breaks after a reconnect', SLOW, async () => {
-  const causes = await causesOf('lost-request', async (context) => {
-    const [subscriber, publisher] = [await connect(context), await connect(context)];
-    await subscriber.subscribe('news');
-    subscriber.on('ready', () => subscriber.unsubscribe('news').catch(ignore));
-    await context.withFaults(() => publisher.publish('news', 'one'));
-    await sleep(5000);
-    assert.equal(await publisher.publish('news', 'two'), 1);
-  });
-  expect(causes).toEqual(['unknown']);
-});
+it(
+  'explore() does not blame a lost message for a subscription that breaks after a reconnect',
+  SLOW,
+  async () => {
+    const causes = await causesOf('lost-request', async (context) => {
+      const [subscriber, publisher] = [await connect(context), await connect(context)];
+      await subscriber.subscribe('news');
+      subscriber.on('ready', () => subscriber.unsubscribe('news').catch(ignore));
+      await context.withFaults(() => publisher.publish('news', 'one'));
+      await sleep(5000);
+      assert.equal(await publisher.publish('news', 'two'), 1);
+    });
+    expect(causes).toEqual(['unknown']);
+  },
+);
 
 it.each([
   ['never reconnects', { retryStrategy: () => null }, 'no-reconnect'],
   ['does not subscribe again', { autoResubscribe: false }, 'connection-error'],
-])('blames a subscriber that %s only if the assertion needs it', SLOW, async (_, options, cause) => {
-  const asserting = (what: 'receivers' | 'session' | 'name') =>
-    causesOf('outage', async (context) => {
-      const [subscriber, redis] = [await connect(context, options), await connect(context)];
-      await subscriber.subscribe('news');
-      await redis.client('SETNAME', 'worker');
-      await redis.set('session', 1, 'PX', 1500);
-      const session = await context.withFaults(() => redis.get('session'));
-      await sleep(60_000);
-      const state = {
-        session,
-        receivers: await redis.publish('news', ''),
-        name: await redis.client('GETNAME'),
+])(
+  'explore() blames a subscriber that %s only if the failed assertion depends on the subscription',
+  SLOW,
+  async (_, options, cause) => {
+    const asserting = (what: 'receivers' | 'session' | 'name') =>
+      causesOf('outage', async (context) => {
+        const [subscriber, redis] = [await connect(context, options), await connect(context)];
+        await subscriber.subscribe('news');
+        await redis.client('SETNAME', 'worker');
+        await redis.set('session', 1, 'PX', 1500);
+        const session = await context.withFaults(() => redis.get('session'));
+        await sleep(60_000);
+        const state = {
+          session,
+          receivers: await redis.publish('news', ''),
+          name: await redis.client('GETNAME'),
+        };
+        assert.ok(state[what]);
+      });
+    expect(await asserting('receivers')).toEqual([`proven ${cause}`]);
+    expect(await asserting('session')).toEqual(['proven stalled']);
+    expect(await asserting('name')).toEqual(['unknown']);
+  },
+);
+
+it(
+  'explore() proves lost-result and silent-connection for a blocked worker whose connection goes silent',
+  SLOW,
+  async () => {
+    const causes = await causesOf('silent-connection', async (context) => {
+      const worker = await connect(context, { socketTimeout: undefined, retryStrategy: () => 50 });
+      const producer = await connect(context);
+      let job: unknown = null;
+      const work = async () => {
+        while (job === null) job = await worker.blpop('jobs', 1);
       };
-      assert.ok(state[what]);
+      work().catch(ignore);
+      await sleep(100);
+      await context.withFaults(async () => {
+        await sleep(1500);
+        await producer.rpush('jobs', 'a');
+        await sleep(1500);
+        assert.ok(job);
+      });
     });
-  expect(await asserting('receivers')).toEqual([`proven ${cause}`]);
-  expect(await asserting('session')).toEqual(['proven stalled']);
-  expect(await asserting('name')).toEqual(['unknown']);
-});
+    expect(causes).toEqual(['proven lost-result', 'proven silent-connection']);
+  },
+);
 
-it('proves the causes of a worker whose connection goes silent while it is blocked', SLOW, async () => {
-  const causes = await causesOf('silent-connection', async (context) => {
-    const worker = await connect(context, { socketTimeout: undefined, retryStrategy: () => 50 });
-    const producer = await connect(context);
-    let job: unknown = null;
-    const work = async () => {
-      while (job === null) job = await worker.blpop('jobs', 1);
-    };
-    work().catch(ignore);
-    await sleep(100);
-    await context.withFaults(async () => {
-      await sleep(1500);
-      await producer.rpush('jobs', 'a');
-      await sleep(1500);
-      assert.ok(job);
-    });
-  });
-  expect(causes).toEqual(['proven lost-result', 'proven silent-connection']);
-});
-
-it('blames an empty restart for a job that spans two keys', async () => {
+it('explore() reports lost-data when empty-restart hits between the reads of two related keys', async () => {
   const causes = await causesOf('empty-restart', async (context) => {
     const redis = await connect(context);
     await redis.mset('next', 'job', 'job', 'mail');
@@ -86,7 +98,7 @@ it('blames an empty restart for a job that spans two keys', async () => {
   expect(causes).toEqual(['proven lost-data']);
 });
 
-it('proves a lost message although another client subscribes meanwhile', SLOW, async () => {
+it('explore() proves the cause lost-message although another client subscribes meanwhile', SLOW, async () => {
   const causes = await causesOf('lost-request', async (context) => {
     const [one, other, publisher] = [await connect(context), await connect(context), await connect(context)];
     await one.subscribe('request');
@@ -100,21 +112,25 @@ it('proves a lost message although another client subscribes meanwhile', SLOW, a
   expect(causes).toEqual(['proven lost-message']);
 });
 
-it('proves a lost WATCH when two clients with the same commands reconnect together', SLOW, async () => {
-  const causes = await causesOf('outage', async (context) => {
-    const retryingEvery = (ms: number) => connect(context, { retryStrategy: () => ms });
-    const clients = [await retryingEvery(3010), await retryingEvery(3000)];
-    const claim = async (redis: Redis, index: number) => {
-      await redis.watch('owner');
-      if (await redis.get('owner')) return null;
-      await sleep(1000);
-      return redis.multi().set('owner', index).exec();
-    };
-    const results = await context.withFaults(() => Promise.all(clients.map(claim)));
-    assert.equal(results.filter(Boolean).length, 1);
-  });
-  expect(causes).toEqual(['proven lost-watch']);
-});
+it(
+  'explore() proves the cause lost-watch when two clients with the same commands reconnect together',
+  SLOW,
+  async () => {
+    const causes = await causesOf('outage', async (context) => {
+      const retryingEvery = (ms: number) => connect(context, { retryStrategy: () => ms });
+      const clients = [await retryingEvery(3010), await retryingEvery(3000)];
+      const claim = async (redis: Redis, index: number) => {
+        await redis.watch('owner');
+        if (await redis.get('owner')) return null;
+        await sleep(1000);
+        return redis.multi().set('owner', index).exec();
+      };
+      const results = await context.withFaults(() => Promise.all(clients.map(claim)));
+      assert.equal(results.filter(Boolean).length, 1);
+    });
+    expect(causes).toEqual(['proven lost-watch']);
+  },
+);
 
 it.each([
   ['pipeline', 'another', 'slow-task'],
@@ -122,7 +138,7 @@ it.each([
   ['pipeline', 'the same', 'late-reply'],
   ['multi', 'the same', 'late-reply'],
 ] as const)(
-  'blames a %s that overtakes on %s client under the fault %s only if the order matters',
+  'explore() reports a race for a %s that overtakes a command of %s client under %s only if the order matters',
   SLOW,
   async (batch, client, fault) => {
     const asserting = (what: 'order' | 'time') =>
@@ -149,7 +165,7 @@ it.each([
   },
 );
 
-it('proves a race although the retry happens to be in time in the experiment', async () => {
+it('explore() proves a race even if the retry happens to arrive in time in the run that checks the cause', async () => {
   let retries = 0;
   const causes = await causesOf('lost-request', async (context) => {
     // The second run that disconnects this client is the experiment.

@@ -10,7 +10,7 @@ import { failureOf, scenarioOf, virtualTimeOptions, withRetries } from './suppor
 const set = (redis: Redis) => redis.set('a', 1);
 const BACKOFF = { retryStrategy: () => 2000 };
 
-describe('faults that take time', () => {
+describe('explore() with faults that take time', () => {
   it('finds a client that gives up during an outage, and passes one that keeps trying', SLOW, async () => {
     const scenario = (options: object) => scenarioOf((redis) => set(redis).catch(() => null), set, options);
     const threeTimes = { retryStrategy: (attempt: number) => (attempt > 3 ? null : 500) };
@@ -44,20 +44,24 @@ describe('faults that take time', () => {
   });
 });
 
-it('blames an unhandled rejection in a virtual timer on its run', SLOW, async () => {
-  const scenario = scenarioOf(
-    async (redis) => {
-      setTimeout(() => void redis.expire('lock', 60), 20_000);
-      await sleep(30_000);
-    },
-    undefined,
-    { commandTimeout: 1000 },
-  );
-  const { findings } = await failureOf(explore(virtualTimeOptions('late-reply'), scenario));
-  expect(findings).toMatchObject([{ accept: [{ cause: 'unhandled-error', error: 'Command timed out' }] }]);
-});
+it(
+  'explore() reports an unhandled rejection from a virtual timer as a finding of the run that set the timer',
+  SLOW,
+  async () => {
+    const scenario = scenarioOf(
+      async (redis) => {
+        setTimeout(() => void redis.expire('lock', 60), 20_000);
+        await sleep(30_000);
+      },
+      undefined,
+      { commandTimeout: 1000 },
+    );
+    const { findings } = await failureOf(explore(virtualTimeOptions('late-reply'), scenario));
+    expect(findings).toMatchObject([{ accept: [{ cause: 'unhandled-error', error: 'Command timed out' }] }]);
+  },
+);
 
-it('explores a module-level client that each run connects', SLOW, async () => {
+it('explore() injects faults into a module-level client that each run connects', SLOW, async () => {
   const first = await startServer();
   const { port, url } = first;
   await first.stop();
@@ -72,7 +76,7 @@ it('explores a module-level client that each run connects', SLOW, async () => {
   expect(findings).toMatchObject([{ title: 'INCR n ran twice' }]);
 });
 
-it('answers a blocking command at its timeout, although another command waits behind it', async () => {
+it('a blocking command in explore() times out on time, although another command waits behind it', async () => {
   const scenario = scenarioOf(set, async (redis) => {
     const startMs = Date.now();
     assert.deepEqual(await Promise.all([redis.blpop('jobs', 0.2), set(redis)]), [null, 'OK']);
@@ -82,7 +86,7 @@ it('answers a blocking command at its timeout, although another command waits be
   await explore(virtualTimeOptions('lost-request'), scenario);
 });
 
-it('ends a false recovery beside a client that reconnects without a pause', SLOW, async () => {
+it('the fault false-recovery ends even while a client reconnects without a pause', SLOW, async () => {
   const { coverage } = await explore(
     { ...virtualTimeOptions('false-recovery'), outageFor: '1s' },
     async (context) => {
@@ -98,7 +102,7 @@ it('ends a false recovery beside a client that reconnects without a pause', SLOW
   expect(coverage.complete).toBe(true);
 });
 
-it('lets a lock expire beside a client that polls for it without sleeping', SLOW, async () => {
+it('a lock expires in explore() even while a client polls for it without sleeping', SLOW, async () => {
   const scenario = scenarioOf(async (redis) => {
     while ((await redis.set('lock', 1, 'PX', 300, 'NX')) === null);
   });

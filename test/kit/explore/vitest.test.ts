@@ -10,7 +10,7 @@ afterEach(({ task }) => {
 });
 
 exploreTest(
-  'exploreTest() has a fitting timeout and reports its coverage',
+  'exploreTest() sets a test timeout that fits the search, and reports its coverage',
   { faults: ['failover'], timeout: '20m' },
   async (context) => {
     const redis = ioredis(context, { redisOptions: { Connector: context.cluster.Connector } });

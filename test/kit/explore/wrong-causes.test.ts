@@ -15,21 +15,26 @@ captureSummaries();
 const ignore = () => undefined;
 const LOSSES = virtualTimeOptions('lost-request', 'lost-reply');
 
-describe('a SELECT that the client does not repeat', SLOW, () => {
-  it.each(['retried', 'dropped', 'in a transaction'])('is the cause if the read is %s', async (how) => {
-    const scenario = async ({ server, withFaults, defer }: ExploreServerContext) => {
-      const redis = await createClient({ url: server.url }).on('error', ignore).connect();
-      defer(() => redis.destroy());
-      await redis.sendCommand(['SELECT', '2']);
-      await redis.set('a', 1);
-      const read = () => (how === 'in a transaction' ? redis.multi().get('b').exec() : redis.get('b'));
-      await withFaults(() => (how === 'dropped' ? read().catch(ignore) : withRetries(read)));
-      assert.equal(await redis.get('a'), '1');
-    };
-    const { findings } = await failureOf(explore(LOSSES, scenario));
-    expect(findings).toMatchObject([{ cause: 'lost-select', proof: expect.stringContaining('database 2') }]);
-    await explore({ ...LOSSES, replay: findings[0]?.replay, accept: findings[0]?.accept ?? [] }, scenario);
-  });
+describe('a SELECT that the client does not repeat after a reconnect', SLOW, () => {
+  it.each(['retried', 'dropped', 'in a transaction'])(
+    'is reported as lost-select if the following read is %s',
+    async (how) => {
+      const scenario = async ({ server, withFaults, defer }: ExploreServerContext) => {
+        const redis = await createClient({ url: server.url }).on('error', ignore).connect();
+        defer(() => redis.destroy());
+        await redis.sendCommand(['SELECT', '2']);
+        await redis.set('a', 1);
+        const read = () => (how === 'in a transaction' ? redis.multi().get('b').exec() : redis.get('b'));
+        await withFaults(() => (how === 'dropped' ? read().catch(ignore) : withRetries(read)));
+        assert.equal(await redis.get('a'), '1');
+      };
+      const { findings } = await failureOf(explore(LOSSES, scenario));
+      expect(findings).toMatchObject([
+        { cause: 'lost-select', proof: expect.stringContaining('database 2') },
+      ]);
+      await explore({ ...LOSSES, replay: findings[0]?.replay, accept: findings[0]?.accept ?? [] }, scenario);
+    },
+  );
 });
 
 describe('a failure that any reconnect brings', () => {
@@ -58,7 +63,7 @@ describe('a failure that any reconnect brings', () => {
   });
 });
 
-it('blames a key that expired in an outage, and not the retries that ran out beside it', async () => {
+it('explore() blames a key that expired in an outage, and not an unrelated command that ran out of retries', async () => {
   const { findings } = await failureOf(
     explore(virtualTimeOptions('outage'), async (context) => {
       const redis = await connect(context, { maxRetriesPerRequest: 0, retryStrategy: () => 500 });
@@ -118,7 +123,7 @@ describe('a client without Sentinels, whose primary the Sentinels replace', SLOW
 });
 
 it(
-  'blames the retry if the client has reconnected before the crash of its node is recorded',
+  'explore() blames the retry even if the client reconnects before the crash of its node is recorded',
   SLOW,
   async () => {
     const { findings } = await failureOf(
@@ -150,16 +155,22 @@ function getWithOneBuffer({ server, defer }: ExploreServerContext, next: string)
   return new Promise((resolve) => get(resolve, 'a'));
 }
 
-it.each(['a', 'b'])('blames a cut reply if its first half hangs the next GET %s', SLOW, async (next) => {
-  const { findings } = await failureOf(
-    explore(virtualTimeOptions('cut-reply'), (context) =>
-      context.withFaults(() => getWithOneBuffer(context, next)),
-    ),
-  );
-  expect(findings).toMatchObject([{ cause: 'partial-reply', proof: expect.stringContaining('whole reply') }]);
-});
+it.each(['a', 'b'])(
+  "explore() reports partial-reply if half a reply stays in the client's buffer and hangs the next GET %s",
+  SLOW,
+  async (next) => {
+    const { findings } = await failureOf(
+      explore(virtualTimeOptions('cut-reply'), (context) =>
+        context.withFaults(() => getWithOneBuffer(context, next)),
+      ),
+    );
+    expect(findings).toMatchObject([
+      { cause: 'partial-reply', proof: expect.stringContaining('whole reply') },
+    ]);
+  },
+);
 
-it('tells two hangs under a cut reply apart', SLOW, async () => {
+it('explore() reports two different hangs under the fault cut-reply as two findings', SLOW, async () => {
   const { findings } = await failureOf(
     explore(virtualTimeOptions('cut-reply'), async (context) => {
       const redis = await connect(context);
@@ -172,7 +183,7 @@ it('tells two hangs under a cut reply apart', SLOW, async () => {
   expect(findings.map(({ cause }) => cause).sort()).toEqual(['partial-reply', 'retry-saw-own-write']);
 });
 
-it('blames an outage for a write that runs after its timeout', SLOW, async () => {
+it('explore() blames an outage for a write that runs after its timeout', SLOW, async () => {
   const scenario = scenarioOf(
     (redis) => redis.set('lock', 'me', 'NX').catch(ignore),
     async (redis, reply) => assert.equal(await redis.get('lock'), reply === 'OK' ? 'me' : null),

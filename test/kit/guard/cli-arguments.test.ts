@@ -22,9 +22,9 @@ describe('the arguments of redis-cli', () => {
     ['--cluster check cache:6379', '--cluster check node:1'],
     ['-p 7 PING', '-p 7 PING'],
     ['--version', '--version'],
-  ])('%s become %s', (given, expected) => expect(replaced(given)).toBe(expected));
+  ])('are rewritten from %s to %s', (given, expected) => expect(replaced(given)).toBe(expected));
 
-  it('keep TLS for nodes that have it, without a check of the certificate', () => {
+  it('keep --tls for nodes with TLS, and get --insecure', () => {
     expect(replaced('--tls PING', true)).toBe('-h node -p 1 --tls --insecure PING');
     expect(replaced('PING', true)).toBe('-h node -p 1 PING');
   });
@@ -36,7 +36,9 @@ describe('the arguments of redis-benchmark', () => {
     ['-c 2 -P 4 -k 1 --dbnum 3 -p 6379 -x SET a', '-c 2 -P 4 -k 1 --dbnum 3 -x -h node -p 1 SET a'],
     ['--cluster -t set -h cache', '--cluster -t set -h node -p 1'],
     ['--threads 2 -c 2 -p 7', '--threads 2 -c 2 -p 7'],
-  ])('%s become %s', (given, expected) => expect(replaced(given, false, 'redis-benchmark')).toBe(expected));
+  ])('are rewritten from %s to %s', (given, expected) =>
+    expect(replaced(given, false, 'redis-benchmark')).toBe(expected),
+  );
 });
 
 describe('the first bytes of a connection', () => {

@@ -17,11 +17,11 @@ it.each([
     ],
   ],
   ['', []],
-])('splits the cmd.exe command %j', (text, commands) => {
+])('splitWindowsCommand() splits the cmd.exe command %j', (text, commands) => {
   expect(splitWindowsCommand(text)).toEqual({ commands, hasPipe: false });
 });
 
-it('finds the pipelines and background programs in a command that Node.js gives to cmd.exe', () => {
+it('predictProgramCalls() finds the pipelines and background programs in a command that Node.js gives to cmd.exe', () => {
   const stepsOf = (text: string) =>
     predictProgramCalls(['cmd.exe', '/d', '/s', '/c', `"${text}"`], {
       variables: {},

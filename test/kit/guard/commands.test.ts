@@ -85,18 +85,24 @@ describe('the shell command of a child process', () => {
     ['$PWD/clears', './clears'],
     ['eval "$(cat replaces.env)"; node app.js', 'replaces.env'],
     ['make -f keeps.mk', undefined],
-  ])('%s drops the preload in NODE_OPTIONS through the file %s', (script, file) => {
-    expect(stepThatDropsPreload(inShell(script).steps)?.file).toBe(file);
-  });
+  ])(
+    '%s is checked for a file that removes the preload from NODE_OPTIONS, with the result %s',
+    (script, file) => {
+      expect(stepThatDropsPreload(inShell(script).steps)?.file).toBe(file);
+    },
+  );
 
   it.each([
     ['./clears', undefined],
     ['/opt/bin/node tool; ./clears', undefined],
     ['. ./replaces.env; /opt/bin/node tool', './replaces.env'],
     ['PATH=/usr/bin ./clears', './clears'],
-  ])('%s drops the preload in spite of the wrapper for node, through the file %s', (script, file) => {
-    expect(stepThatDropsPreload(inShell(script).steps, PATH)?.file).toBe(file);
-  });
+  ])(
+    '%s is checked for a file that removes the preload although node is wrapped on the PATH, with the result %s',
+    (script, file) => {
+      expect(stepThatDropsPreload(inShell(script).steps, PATH)?.file).toBe(file);
+    },
+  );
 
   // Nothing listens at these ports, and nothing connects to them.
   it.each([
@@ -138,7 +144,7 @@ describe('the shell command of a child process', () => {
   it.each([
     ['--dir nested --unixsocket own.sock', 'nested/own.sock'],
     ['--unixsocket own.sock --dir "my data"', 'my data/own.sock'],
-  ])('starts a server with %s at %s', (flags, path) => {
+  ])('is recognized as starting redis-server with %s on the Unix socket %s', (flags, path) => {
     expect(serversStartedBy(inShell(`redis-server --port 0 ${flags}`))).toEqual([
       unixSocketAddress(path, folder),
     ]);
@@ -155,11 +161,11 @@ describe('the shell command of a child process', () => {
   it.each([
     'redis-server --port ${constructor:-16}',
     'for __proto__ in 16; do redis-server --port $__proto__; done',
-  ])('has only the variables of the shell in %s', (script) => {
+  ])('treats names such as constructor and __proto__ as plain shell variables in %s', (script) => {
     expect(serversStartedBy(inShell(script))).toEqual([{ host: 'localhost', port: 16 }]);
   });
 
-  it('starts a server at the addresses of bind that this machine has', () => {
+  it('is recognized as starting a server only at those --bind addresses that this machine has', () => {
     const command = inShell('redis-server --port 16 --bind 127.0.0.1 127.0.0.2 -203.0.113.9');
     expect(serversStartedBy(command).map(({ host }) => host)).toEqual(['localhost', '127.0.0.2']);
   });
@@ -184,7 +190,7 @@ describe('the shell command of a child process', () => {
     );
   });
 
-  it('starts no server at a port that another server has', async () => {
+  it('does not count as starting a server at a port that is already in use', async () => {
     let connections = 0;
     const port = await listenOnFreePort(createServer(() => connections++));
     expect(serversStartedBy(inShell(`redis-server --port ${port}`))).toEqual([]);
@@ -212,6 +218,6 @@ it.each([
   [true, 'sh written-url'],
   [false, 'sh given-url'],
   [false, 'PATH=/usr/bin ls'],
-])('is recognized as bypassing the wrapper for redis-cli (%s): %s', (expected, script) => {
+])('bypassesCliWrapper() returns %s for the script %s', (expected, script) => {
   expect(bypassesCliWrapper(inShell(script).steps, PATH)).toBe(expected);
 });

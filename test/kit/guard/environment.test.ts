@@ -14,7 +14,7 @@ import { canonicalHost, formatAddress } from '../../../src/kit/routing/hosts.js'
 const found = (variables: Variables): string[] =>
   [...new Set(addressesInEnvironment(variables).map(formatAddress))].sort();
 
-describe('addresses in the environment', () => {
+describe('the search for Redis addresses in environment variables', () => {
   it.each<[Variables, ...string[]]>([
     [{ NODES: 'redis://a:7000,valkeys://me:p%40ss@B.test/3' }, 'a:7000', 'b.test:6379'],
     [{ JSON: '{"url":"redis://[::1]:7001"}' }, 'localhost:7001'],
@@ -75,7 +75,7 @@ describe('addresses in the environment', () => {
         REDIS_TEST_CLUSTER_SETUP: '{"addresses":["redis://a:1"]}',
       },
     ],
-  ])('reads %j', (variables, ...expected) => {
+  ])('finds the addresses in %j', (variables, ...expected) => {
     expect(found(variables)).toEqual(expected);
   });
 
@@ -135,7 +135,7 @@ describe('addresses in the environment', () => {
   );
 
   it.each(['REDIS_URL', 'REDIS_HOST'])(
-    'keeps the login of %s at a separate port, only for its host',
+    'applies the password in %s also to the port in REDIS_PORT, but to no other host',
     (name) => {
       const addresses = addressesInEnvironment({ [name]: 'redis://:secret@cache', REDIS_PORT: '6380' });
       const required = addresses.filter(({ login, isCertain }) => isCertain && login?.password === 'secret');
@@ -223,7 +223,7 @@ describe('the environment of a child that is not Node.js', () => {
       { REDIS_IMAGE: 'redis:7', REDIS_QUEUE: 'jobs:1', REDIS_CLUSTER: 'main', DATABASE: 'postgres://a:5432' },
       {},
     ],
-  ])('has the real addresses in place of %j', (variables, changes) => {
+  ])("gets the nodes' real addresses in place of those in %j", (variables, changes) => {
     const replaced = withAddressesReplaced(variables, ({ port }) =>
       port > 10_000 ? undefined : { host: '::1', port: port + 10_000, isSecure: false },
     );
@@ -231,24 +231,24 @@ describe('the environment of a child that is not Node.js', () => {
   });
 });
 
-it('decodes the escapes of a URL only inside JSON', () => {
+it('addressesInEnvironment() decodes JSON escapes in a URL only if the variable holds JSON', () => {
   const url = 'redis://:p\\u0026q@cache';
   expect(addressesInEnvironment({ CONFIG: `{"u":"${url}"}` })[0]?.login?.password).toBe('p&q');
   expect(addressesInEnvironment({ CONFIG: url })[0]?.login?.password).toBe('p\\u0026q');
 });
 
-it('takes neither the path of a password file nor a switch for a password', () => {
+it('loginsInOwnVariables() does not take REDIS_PASSWORD_FILE or redisAuthEnabled for a password', () => {
   expect(loginsInOwnVariables({ REDIS_PASSWORD_FILE: '/run/secret', redisAuthEnabled: 'true' })).toEqual([]);
 });
 
 it.each(['REDIS_REQUIREPASS', 'REDIS_PASSPHRASE', 'VALKEY_MASTERAUTH'])(
-  'accepts the password in %s',
+  'loginsInOwnVariables() finds the password in %s',
   (name) => {
     expect(loginsInOwnVariables({ [name]: 'one' })).toEqual([{ username: 'default', password: 'one' }]);
   },
 );
 
-it('accepts the password in a connection string of Azure', () => {
+it('loginsInOwnVariables() finds the password in an Azure connection string', () => {
   expect(
     loginsInOwnVariables({ REDIS_CONNECTION_STRING: 'cache:6380,password=c=,ssl=False' }),
   ).toContainEqual({
@@ -257,7 +257,7 @@ it('accepts the password in a connection string of Azure', () => {
   });
 });
 
-it('reads addresses beside the URL of jsdom 20, which lacks canParse()', () => {
+it('addresses in variables are found even with the URL class of jsdom 20, which lacks canParse()', () => {
   vi.stubGlobal('URL', class {});
   onTestFinished(() => void vi.unstubAllGlobals());
   expect(found({ REDIS_URL: 'redis://[fd00:0::1]:7000' })).toEqual(['[fd00::1]:7000']);

@@ -16,7 +16,7 @@ function portsOf(script: string, line = 'sh -e bin/start.sh 35', starts = 'likel
     .map(({ port }) => port);
 }
 
-describe.skipIf(process.platform === 'win32')('the servers of a script file', () => {
+describe.skipIf(process.platform === 'win32')('the Redis servers that a shell script starts', () => {
   it.each([
     ['exec redis-server --port 31 >/dev/null 2>&1', [31]],
     ['redis-server \\\n  --port "$PORT" --dir "$(mktemp -d)" &', [32]],
@@ -57,7 +57,7 @@ describe.skipIf(process.platform === 'win32')('the servers of a script file', ()
     expect(portsOf(script, undefined, 'possible')).toEqual([31]);
   });
 
-  it('are found behind cd, but not in a file that is only printed', () => {
+  it('are found in a script that runs after cd, but not in one that cat only prints', () => {
     expect(portsOf('redis-server redis.conf', 'cd bin && ./start.sh')).toEqual([34]);
     expect(portsOf('redis-server --port 31', 'cat bin/start.sh')).toEqual([]);
   });

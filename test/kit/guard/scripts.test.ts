@@ -31,18 +31,18 @@ it.for([
   'f() { NODE_OPTIONS="" SHOW; }; f',
   'echo a | xargs -I% env NODE_OPTIONS= SHOW',
   'eval "NODE_OPTIONS= SHOW"',
-])('keeps a preload with a space in its path in the script %s', withTools, (script) => {
+])('a preload with a space in its path stays in NODE_OPTIONS in the script %s', withTools, (script) => {
   expect(guarded('sh', '-c', script.replace('SHOW', 'printenv NODE_OPTIONS'))).toBe(FLAG);
 });
 
-it('keeps the preload behind the program env', withTools, () => {
+it('the preload stays in NODE_OPTIONS when env replaces or clears that variable', withTools, () => {
   expect(guarded('env', 'NODE_OPTIONS=-a', 'printenv', 'NODE_OPTIONS')).toBe(`${FLAG} -a`);
   expect(guarded('env', '-i', 'sh', '-c', 'printenv NODE_OPTIONS', 'node')).toBe(FLAG);
   expect(guarded('env', '-i', 'env')).toBe('');
 });
 
 it.for(['echo NODE_OPTIONS=a', 'cat <<END\nNODE_OPTIONS=a\nEND', 'A="NODE_OPTIONS=a"; echo $A'])(
-  'does not rewrite NODE_OPTIONS where it is only data: %j',
+  'a script is not rewritten where NODE_OPTIONS is only text: %j',
   needs(program('sh')),
   (script) => expect(guarded('sh', '-c', script)).toBe('NODE_OPTIONS=a'),
 );
@@ -56,7 +56,7 @@ it.each([
   'a=a; for i in {1..99}; do a=$a$a; done',
   '$('.repeat(300),
   'echo $constructor $((toString))',
-])('plans a malformed or endless script without an error (%#)', (script) => {
+])('spawnPlanOf() analyses a malformed or endless shell script without throwing (%#)', (script) => {
   expect(spawnPlanOf({ file: 'sh', args: ['sh', '-c', script], envPairs: [] })).toMatchObject({
     runsOnlyNode: false,
     servers: [],

@@ -12,7 +12,7 @@ import { needs, python } from '../../support/needs.js';
 
 const interpreter = python('pytest', 'redis', 'setuptools', 'wheel', 'pip');
 
-it('installs with pip and passes its tests and the examples of the manual', {
+it('the Python client installs with pip and passes its tests and the examples of the manual', {
   ...needs(interpreter),
   timeout: 180_000,
 }, async () => {

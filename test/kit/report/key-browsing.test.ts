@@ -52,7 +52,7 @@ describe('browsing keys', () => {
     expect((await search()).missing).not.toEqual([]);
   });
 
-  it('marks the copy on a master that has been replaced as stale', async () => {
+  it('marks a key as stale on a master that has been replaced', async () => {
     const cluster = await startWithManualClock();
     const old = cluster.nodeForKey('a');
     const [replica] = old.replicas;

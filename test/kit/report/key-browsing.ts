@@ -32,7 +32,7 @@ export const numberedNames = (prefix: string, count: number) =>
 const cellsOf = ({ rows }: UiValue) => rows!.map(({ cells }) => cells.map(({ text }) => text));
 
 export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 'clock'>): void {
-  it('lists the matching keys of all masters in order, by page and by slot', async () => {
+  it('the key browser lists the matching keys of all masters in order, by page and by slot', async () => {
     await using cluster = await startCluster({ ...backend, masters: 3, replicas: 0 });
     const users = numberedNames('user:', 120);
     for (const key of [...users.toReversed(), 'other'])
@@ -55,7 +55,7 @@ export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 
     expect(await names({ slot: slotForKey('other') })).toEqual(['other']);
   });
 
-  it('finds and opens the keys on both sides of a paused migration', async () => {
+  it('the key browser finds and opens the keys on both sides of a paused migration', async () => {
     await using cluster = await startCluster({ ...backend, masters: 2, replicas: 0 });
     const from = cluster.nodeForKey('a');
     const to = cluster.masters.find((node) => node !== from)!;
@@ -75,20 +75,23 @@ export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 
   it.each([
     ['kill', 'stopped'],
     ['pause', 'paused'],
-  ] as const)('lists the other keys after %s(), and names the missing master', async (action, state) => {
-    await using cluster = await startCluster({ ...backend, masters: 3, replicas: 0 });
-    for (const key of ['a', 'b', 'c']) await cluster.nodeForKey(key).command('SET', key, 'x');
-    const down = cluster.nodeForKey('b');
-    await down[action]();
-    const { search, names } = openKeyBrowser(cluster);
-    expect(await names()).toEqual(['a', 'c']);
-    expect((await search()).missing).toEqual([
-      { master: down.name, what: 'keys', reason: `${down.name} is ${state}`, slots: [[0, 5460]] },
-    ]);
-    expect((await search({ slot: slotForKey('a') })).missing).toEqual([]);
-  });
+  ] as const)(
+    'the key browser lists the remaining keys after %s() of a master, and names that master as missing',
+    async (action, state) => {
+      await using cluster = await startCluster({ ...backend, masters: 3, replicas: 0 });
+      for (const key of ['a', 'b', 'c']) await cluster.nodeForKey(key).command('SET', key, 'x');
+      const down = cluster.nodeForKey('b');
+      await down[action]();
+      const { search, names } = openKeyBrowser(cluster);
+      expect(await names()).toEqual(['a', 'c']);
+      expect((await search()).missing).toEqual([
+        { master: down.name, what: 'keys', reason: `${down.name} is ${state}`, slots: [[0, 5460]] },
+      ]);
+      expect((await search({ slot: slotForKey('a') })).missing).toEqual([]);
+    },
+  );
 
-  it('pages through each type of collection', async () => {
+  it('the key browser pages through each type of collection', async () => {
     await using server = await startServer(backend);
     const node = server.primary;
     // This is more than Redis keeps in a listpack, so a real server needs several steps to scan it.
@@ -118,7 +121,7 @@ export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 
     expect(await all('stream')).toEqual(items.map((item, index) => [`${index + 1}-0`, 'f', item]));
   });
 
-  it('truncates long strings, elements and stream entries, but never within a character', async () => {
+  it('the key browser truncates long strings, elements and stream entries, but never within a character', async () => {
     await using server = await startServer(backend);
     await server.primary.command('SET', 'text', '€'.repeat(30_000));
     await server.primary.command('SETBIT', 'bits', 800_000 - 1, 1);
@@ -134,7 +137,7 @@ export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 
     expect((await open('stream')).rows).toMatchObject([{ cells: { length: 101 }, omitted: 10 }]);
   });
 
-  it('tells apart and opens empty, binary and very long names', async () => {
+  it('the key browser tells apart and opens keys with empty, binary and very long names', async () => {
     await using server = await startServer(backend);
     const long = '[*'.repeat(100_000);
     const keys = ['', `${long}1`, `${long}2`, '\\xff', 'é', Buffer.of(0xfe), Buffer.of(0xff)];
@@ -157,7 +160,7 @@ export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 
     for (const key of found) expect(await view(key)).toBeNull();
   });
 
-  it('reads other databases, also with a password', async () => {
+  it('the key browser reads databases other than 0, also with a password', async () => {
     await using server = await startServer({ ...backend, password: 'secret' });
     await server.primary.command('SELECT', 3);
     await server.primary.command('SET', 'third', 'x');
@@ -170,7 +173,7 @@ export function defineKeyBrowsingTests(backend: Pick<ClusterOptions, 'engine' | 
     expect((await search({ db: 99 })).missing).toMatchObject([{ reason: 'ERR DB index is out of range' }]);
   });
 
-  it('follows the primary of a Sentinel group', async () => {
+  it('the key browser follows the primary of a Sentinel group', async () => {
     await using group = await startSentinel({ ...backend, downAfter: '1s' });
     const old: TestNode = group.primary;
     await old.command('SET', 'kept', 'x');

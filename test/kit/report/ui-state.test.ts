@@ -8,7 +8,7 @@ import { startWithManualClock } from '../testkit/testkit.js';
 const stateOf = async (cluster: Cluster) => (await new ApiSession(cluster).call('picture', {})) as UiState;
 const shardsOf = async (cluster: Cluster) => (await stateOf(cluster)).nodes.map(({ shard }) => shard);
 
-it('counts the keys of a frozen master once after it has been replaced', async () => {
+it('the web UI counts the keys of a frozen master once after it has been replaced', async () => {
   const cluster = await startWithManualClock();
   const old = cluster.nodeForSlot(0);
   await old.command('SET', keyForSlot(0), 'value');
@@ -20,7 +20,7 @@ it('counts the keys of a frozen master once after it has been replaced', async (
   expect(nodes[0]).toMatchObject({ replacedBy: cluster.nodeForSlot(0).name, keys: 1, hasKeyCount: true });
 });
 
-it('keeps a replaced master in its shard when all nodes stop, and when it starts again alone', async () => {
+it('the web UI keeps a replaced master in its shard when all nodes stop, and when it starts again alone', async () => {
   const cluster = await startWithManualClock();
   const before = await shardsOf(cluster);
   const { demoted } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
@@ -30,7 +30,7 @@ it('keeps a replaced master in its shard when all nodes stop, and when it starts
   expect(await shardsOf(cluster)).toEqual(before);
 });
 
-it('gives a new master a shard of its own, and moves a replica to the shard of its new master', async () => {
+it('the web UI gives a new master a shard of its own, and moves a replica to the shard of its new master', async () => {
   const cluster = await startWithManualClock();
   const [first, second] = cluster.masters as [TestNode, TestNode];
   const [replica] = first.replicas as [TestNode];

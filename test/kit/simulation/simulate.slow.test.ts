@@ -93,7 +93,7 @@ describe('simulate()', () => {
     });
   });
 
-  it('gives a master to a replica that won no slots', async () => {
+  it('keeps the invariants when a promoted replica ends up without slots', async () => {
     await simulate(
       { ...EVERYTHING, seeds: [82_000_178], cluster: { version: 'valkey-8.1' } },
       async (sim) => {
@@ -104,7 +104,7 @@ describe('simulate()', () => {
     );
   });
 
-  it('waits for a node that is loading before it joins one that lost its nodes.conf', async () => {
+  it('waits for a node that has lost its nodes.conf to finish loading before it rejoins that node to the cluster', async () => {
     await simulate({ seeds: 1, faults: ['identity'] }, async (sim) => {
       const ids = sim.cluster.nodes.map(({ id }) => id);
       const newcomer = () => sim.cluster.nodes.find(({ id }) => !ids.includes(id));
@@ -114,7 +114,7 @@ describe('simulate()', () => {
   });
 });
 
-it('keeps the invariants on Redis 6.2, which has no shard channels', async () => {
+it('simulate() keeps the invariants on Redis 6.2, which has no shard channels', async () => {
   const run = { ...EVERYTHING, seeds: [1], masters: 3, replicas: 1, steps: 4, cluster: { version: '6.2' } };
   await expect(simulate(run)).resolves.toMatchObject([{ seed: 1, faults: 4 }]);
 });

@@ -20,7 +20,7 @@ function savedAclFile(): string {
   return aclfile;
 }
 
-it('gives its users to every node, also to one that is added later', async () => {
+it('the users of an aclfile on disk exist on every node, also on one that is added later', async () => {
   const aclfile = savedAclFile();
   const cluster = await startWithManualClock({ config: { aclfile } });
   rmSync(aclfile);
@@ -30,12 +30,12 @@ it('gives its users to every node, also to one that is added later', async () =>
   expect(await usersOf(group.primary)).toEqual(['default', 'reports']);
 });
 
-it('gives the same users to a real server', needs(real), async () => {
+it('the users of an aclfile on disk exist on a real server too', needs(real), async () => {
   await using server = await startServer({ engine: real.path, config: { aclfile: savedAclFile() } });
   expect(await usersOf(server.primary)).toEqual(['default', 'reports']);
 });
 
-it("is copied, so that ACL SAVE, ACL LOAD, a restart and a reset use the copy and not the user's file", async () => {
+it('an aclfile on disk is copied, so that ACL SAVE, ACL LOAD, a restart and a reset use only the copy', async () => {
   const aclfile = savedAclFile();
   await using server = await startServer({ clock: 'manual', config: { aclfile } });
   const { primary } = server;
@@ -52,16 +52,20 @@ it("is copied, so that ACL SAVE, ACL LOAD, a restart and a reset use the copy an
   expect(await usersOf(primary)).toEqual(['default', 'reports']);
 });
 
-it('is overridden by an entry with the same path in the option files', needs(posix()), async () => {
-  const aclfile = savedAclFile();
-  for (const name of [aclfile, basename(aclfile)]) {
-    const config = { aclfile, dir: dirname(aclfile) };
-    await using server = await startServer({ config, files: { [name]: usersFile('entry') } });
-    expect(await usersOf(server.primary)).toEqual(['default', 'entry']);
-  }
-});
+it(
+  'an aclfile on disk is overridden by an entry with the same path in the option files',
+  needs(posix()),
+  async () => {
+    const aclfile = savedAclFile();
+    for (const name of [aclfile, basename(aclfile)]) {
+      const config = { aclfile, dir: dirname(aclfile) };
+      await using server = await startServer({ config, files: { [name]: usersFile('entry') } });
+      expect(await usersOf(server.primary)).toEqual(['default', 'entry']);
+    }
+  },
+);
 
-it('is refused if it is missing, unreadable, or named by a relative path', async () => {
+it('an aclfile on disk is refused if it is missing, unreadable, or named by a relative path', async () => {
   const folder = dirname(savedAclFile());
   for (const aclfile of [join(folder, 'other.acl'), 'package.json'])
     await expect(startServer({ config: { aclfile } })).rejects.toThrow('No such file or directory');

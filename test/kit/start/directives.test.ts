@@ -8,14 +8,17 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../../src/index.js';
 import { errorMatching, readFromSocket, socketClosed, startWithManualClock } from '../testkit/testkit.js';
 
-it.each([startServer, startCluster])('refuses loadmodule and names the module (%#)', async (start) => {
-  await expect(start({ config: { loadmodule: ['./json.so', 'argument'] } })).rejects.toMatchObject(
-    errorMatching('START_FAILED', /\.\/json\.so.*cannot load modules/),
-  );
-});
+it.each([startServer, startCluster])(
+  'the directive loadmodule fails the start with an error that names the module (%#)',
+  async (start) => {
+    await expect(start({ config: { loadmodule: ['./json.so', 'argument'] } })).rejects.toMatchObject(
+      errorMatching('START_FAILED', /\.\/json\.so.*cannot load modules/),
+    );
+  },
+);
 
 it.each([[null], [{ app: 'secret' }], [[null]], [[['secret']]], [() => 'secret']])(
-  'refuses a value of the wrong type, and names only the directive (%#)',
+  'a config value of the wrong type is refused with an error that names the directive, but not the value (%#)',
   async (value) => {
     const error = await startServer({ config: { requirepass: value as never } }).catch((thrown) => thrown);
     expect(error).toMatchObject(errorMatching('INVALID_ARGUMENT', /requirepass.* must be a string/));
@@ -30,7 +33,7 @@ it.each([
   ['valkey-9.1', 'events-per-io-thread', '2'],
   ['valkey-9.1', 'sanitize-dump-payload', 'no'],
 ] as const)(
-  'starts %s with the retired directive %s, which CONFIG does not know',
+  'version %s starts with the retired directive %s, which CONFIG GET and CONFIG SET do not know',
   async (version, name, value) => {
     await using server = await startServer({ version, config: { [name]: value } });
     expect(await server.nodes[0]!.command('CONFIG', 'GET', name)).toEqual([]);
@@ -38,12 +41,12 @@ it.each([
   },
 );
 
-it.each(['6.2', '8.0', 'valkey-9.1'] as const)('starts %s with activedefrag', async (version) => {
+it.each(['6.2', '8.0', 'valkey-9.1'] as const)('version %s starts with activedefrag yes', async (version) => {
   await using server = await startServer({ version, config: { activedefrag: 'yes' } });
   expect(await server.nodes[0]!.command('CONFIG', 'GET', 'activedefrag')).toEqual(['activedefrag', 'yes']);
 });
 
-it('drops the finished migrations beyond cluster-slot-migration-max-archived-tasks', async () => {
+it('a node forgets finished slot migrations beyond cluster-slot-migration-max-archived-tasks', async () => {
   const config = { 'cluster-slot-migration-max-archived-tasks': 1 };
   await using cluster = await startCluster(2, 0, { version: '8.6', clock: 'manual', config });
   const target = cluster.masters[1]!;

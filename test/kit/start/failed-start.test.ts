@@ -21,7 +21,7 @@ const messageOf = (options: object): Promise<string> =>
 
 describe('a start that fails', () => {
   it.each([startServer, startCluster, startSentinel])(
-    'appends the log and the release in %o',
+    "in %o has the node's log and a version that would work in its error",
     async (start) => {
       await expect(start({ seed: 1, ...withDump(rdbFile('', 'REDIS0012')) })).rejects.toMatchObject(
         errorMatching(
@@ -71,7 +71,7 @@ describe('a start that fails', () => {
     ['Bad file format', withAof('SET a b\r\n')],
     ['at line 1', { files: { 'appendonlydir/appendonly.aof.manifest': 'file\n' } }],
     ["(in 'no-such-directive 1')", withConfig('no-such-directive 1')],
-  ])('with %s names no option, since none helps', async (reason, options) => {
+  ])('with %s suggests no option, since none would help', async (reason, options) => {
     const message = await messageOf(options);
     expect(message).toContain(reason);
     expect(message).not.toContain('starts with');
@@ -91,15 +91,18 @@ describe('a start that fails', () => {
   it.each([
     ['dump.rdb', rdbFile('', 'REDIS0012')],
     ['/redis.conf', Buffer.from('hide-user-data-from-log yes')],
-  ])('explains %s in restart() too, and leaves the disk as it was', async (name, content) => {
-    await using server = await startServer();
-    await server.primary.kill();
-    const disk = server.primary.backendNode.disk as MemoryStorage;
-    disk.write(name, content, true);
-    const before = disk.snapshot();
-    await expect(server.primary.restart()).rejects.toMatchObject(
-      errorMatching('START_FAILED', "version: '7.4'"),
-    );
-    expect(disk.snapshot()).toEqual(before);
-  });
+  ])(
+    "because of %s is explained by restart() too, which leaves the node's files unchanged",
+    async (name, content) => {
+      await using server = await startServer();
+      await server.primary.kill();
+      const disk = server.primary.backendNode.disk as MemoryStorage;
+      disk.write(name, content, true);
+      const before = disk.snapshot();
+      await expect(server.primary.restart()).rejects.toMatchObject(
+        errorMatching('START_FAILED', "version: '7.4'"),
+      );
+      expect(disk.snapshot()).toEqual(before);
+    },
+  );
 });

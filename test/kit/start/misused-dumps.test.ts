@@ -30,25 +30,29 @@ it.each([
   { files },
   { files: { 'appendonly.aof': DUMP }, config: { appendonly: true } },
   { files: AOF, config: { appendonly: true } },
-])('warns once if every master has all keys (%#)', async (options) => {
+])('a cluster warns once if every master has loaded all keys from the same file (%#)', async (options) => {
   await using cluster = await startCluster(3, 1, options);
   for (const master of cluster.masters) expect(await master.command('DBSIZE')).toBe(3);
   await cluster.reset();
   expect(warnings).toEqual([FOREIGN_KEYS]);
 });
 
-it('warns if real masters have kept all keys', needs(redisServer()), async () => {
-  await using cluster = await startCluster(3, 0, { files, engine: redisServer().path });
-  const hasAllKeys = (await cluster.masters[0]!.command('DBSIZE')) === 3;
-  expect(warnings).toEqual(hasAllKeys ? [FOREIGN_KEYS] : []);
-});
+it(
+  'a cluster of real servers warns if every master has loaded all keys from the same dump',
+  needs(redisServer()),
+  async () => {
+    await using cluster = await startCluster(3, 0, { files, engine: redisServer().path });
+    const hasAllKeys = (await cluster.masters[0]!.command('DBSIZE')) === 3;
+    expect(warnings).toEqual(hasAllKeys ? [FOREIGN_KEYS] : []);
+  },
+);
 
 it.each([
   ['7.2', 1],
   ['8.6', 3],
   ['valkey-8.0', 3],
 ] as const)(
-  'does not warn on %s with %i masters, where each has only its own keys',
+  'a dump causes no warning on %s with %i masters, where each master loads only its own keys',
   async (version, masters) => {
     await using cluster = await startCluster(masters, 1, { files, version });
     for (const node of cluster.nodes) expect(await node.command('DBSIZE')).toBe(3 / masters);
@@ -69,7 +73,7 @@ it.each<[string, ServerOptions]>([
     "'appendonlydir/base.rdb' .* listed in 'aof/",
     { files: AOF, config: { appendonly: true, appenddirname: 'aof' } },
   ],
-])('warns that no node loads %s', async (reason, options) => {
+])('a dump in the option files causes the warning that no node loads %s', async (reason, options) => {
   await using server = await startServer(options);
   expect(await server.nodes[0]!.command('DBSIZE')).toBe(0);
   expect(warnings).toEqual([expect.stringMatching(`No node loads ${reason}.*readSnapshot`)]);
@@ -81,13 +85,13 @@ it.each<ServerOptions>([
   { files: { './prod.rdb': DUMP }, config: { dbfilename: 'prod.rdb', dir: '/db' } },
   { files: { 'appendonly.aof': DUMP }, config: { appendonly: true } },
   { files: AOF, config: { appendonly: true } },
-])('does not warn of a dump that the server loads (%#)', async (options) => {
+])('a dump in the option files causes no warning if the server loads it (%#)', async (options) => {
   await using server = await startServer(options);
   expect(await server.nodes[0]!.command('DBSIZE')).toBe(3);
   expect(warnings).toEqual([]);
 });
 
-it('warns only of the file in an AOF directory that the manifest does not list', async () => {
+it('an AOF directory causes a warning only for the file that its manifest does not list', async () => {
   await using _ = await startServer({
     files: { ...AOF, 'appendonlydir/old.rdb': DUMP },
     config: { appendonly: true },
@@ -95,7 +99,7 @@ it('warns only of the file in an AOF directory that the manifest does not list',
   expect(warnings).toEqual([expect.stringContaining("No node loads 'appendonlydir/old.rdb'")]);
 });
 
-it('warns of an unread dump in a Sentinel group', async () => {
+it('a Sentinel group warns of a dump in the option files that no node loads', async () => {
   await using _ = await startSentinel({ files: { ...files, 'old.rdb': DUMP } });
   expect(warnings).toEqual([expect.stringContaining("No node loads 'old.rdb'")]);
 });

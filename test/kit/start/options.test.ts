@@ -65,7 +65,7 @@ describe('version', () => {
   });
 });
 
-describe('config', () => {
+describe('the option config', () => {
   it('sets directives on all nodes', async () => {
     const cluster = await startWithManualClock({
       masters: 1,
@@ -156,7 +156,7 @@ describe('config', () => {
 });
 
 describe('seed', () => {
-  it('repeats every id and everything that happens', async () => {
+  it('gives the same node ids and the same timeline in every run', async () => {
     const run = async (seed: number): Promise<{ ids: string[]; timeline: string[] }> => {
       const cluster = await startWithManualClock({ seed });
       await cluster.masters[0]!.kill();
@@ -264,8 +264,8 @@ describe('bus: tcp', () => {
   });
 });
 
-describe('sizes', () => {
-  it('five masters with two replicas each', async () => {
+describe('a cluster of another size', () => {
+  it('fails over with five masters that have two replicas each', async () => {
     const cluster = await startWithManualClock({ masters: 5, replicas: 2 });
     for (const [index, master] of cluster.masters.entries()) {
       expect(master.replicas).toEqual([cluster.nodes[5 + index], cluster.nodes[10 + index]]);
@@ -277,7 +277,7 @@ describe('sizes', () => {
     expect(cluster.replicas).toHaveLength(9);
   });
 
-  it('one master with a replica, which cannot take over alone', async () => {
+  it('needs CLUSTER FAILOVER TAKEOVER to fail over if it has only one master', async () => {
     const cluster = await startWithManualClock({ masters: 1, replicas: 1 });
     const [master] = cluster.masters;
     await master!.kill();

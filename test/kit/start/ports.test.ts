@@ -162,7 +162,7 @@ describe('the host of a cluster', () => {
     ['a primary endpoint', 0, (port: number) => startServer({ port, replicas: 1, host: 'localhost' })],
     ['a later node of a cluster', 2, (port: number) => startCluster({ port, replicas: 0 })],
     ['a Sentinel', 1, (port: number) => startSentinel({ sentinelPort: port })],
-  ])('does not share localhost with a server at ::1, for %s', async (_, offset, start) => {
+  ])('cannot be localhost for %s if another server has that port at ::1', async (_, offset, start) => {
     const first = await freePorts(3);
     await occupyPort(first + offset, '::1');
     await expect(start(first)).rejects.toMatchObject(

@@ -10,7 +10,7 @@ beforeEach(() => {
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)));
 });
 
-it('warns once which release first has an unknown command, and leaves the reply unchanged', async () => {
+it('an unknown command causes one warning that names the first release to have it, and keeps its error reply', async () => {
   await using server = await startServer();
   await expect(server.primary.command(...HEXPIRE)).rejects.toThrow(/^ERR unknown command 'HEXPIRE', with/);
   await expect(server.primary.command('httl', 'cart', 'FIELDS', 1, 'book')).rejects.toThrow(
@@ -22,7 +22,7 @@ it('warns once which release first has an unknown command, and leaves the reply 
 it.each([
   ['CLUSTER SLOT-STATS needs Redis 8.2', 'cluster', ['slot-stats', 'slotsrange', 0, 1]],
   ['DELIFEQ needs Valkey 9.0', 'EVAL', ["return redis.call('delifeq', KEYS[1], 'mine')", 1, 'lock']],
-])('warns that %s', async (text, name, args) => {
+])('an unknown command causes the warning that %s', async (text, name, args) => {
   await using cluster = await startCluster(1, 0);
   await expect(cluster.nodeForSlot(0).command(name, ...args)).rejects.toThrow(/unknown/i);
   expect(warnings).toEqual([expect.stringContaining(text)]);
@@ -34,7 +34,7 @@ it.each([
   ['a probe without arguments', {}, 'DELEX'],
   ['a release that the user has chosen', { version: '7.2' }, 'DELEX lock'],
   ['a renamed command', { config: { 'rename-command': 'GET FETCH' } }, 'GET cart'],
-] as const)('gives no warning about %s', async (_, options, line) => {
+] as const)('no warning suggests a newer release for %s', async (_, options, line) => {
   await using server = await startServer(options);
   const [name = '', ...args] = line.split(' ');
   await expect(server.primary.command(name, ...args)).rejects.toThrow(/^ERR unknown/);

@@ -7,7 +7,7 @@ for (const deployment of DEPLOYMENTS) {
   const { version, kind, config } = deployment;
   const program = serverOfRelease(version);
   it(
-    `a real ${kind} of ${version} with ${JSON.stringify(config)} completes the same scans across nodes`,
+    `on a real ${kind} of ${version} with ${JSON.stringify(config)}, only the expected scans miss no item when they alternate between master and replica`,
     { ...needs(program), timeout: 60_000 },
     () => checkScans(deployment, { engine: program.path }),
   );

@@ -14,7 +14,7 @@ async function page(node: TestNode, line: string, cursor = '0') {
 }
 
 it.each(DEPLOYMENTS)(
-  'a $kind of $version with $config completes the scans that a real one does',
+  'on a $kind of $version with $config, a scan that alternates between master and replica misses items only if it does on real servers',
   SLOW,
   (one) => checkScans(one, { version: one.version, strict: 'latest' }),
 );
@@ -24,7 +24,7 @@ describe.each([
   ['SSCAN key', 'SADD key', '%', 'SREM key'],
   ['HSCAN key', 'HSET key', '% 1', 'HDEL key'],
   ['ZSCAN key', 'ZADD key', '1 %', 'ZREM key'],
-])('%s', (line, write, perItem, remove) => {
+])('the scan %s', (line, write, perItem, remove) => {
   const store = (node: TestNode, items = ITEMS) =>
     node.command(...write.split(' '), ...items.flatMap((item) => perItem.replace('%', item).split(' ')));
 
@@ -64,7 +64,7 @@ describe.each([
     expect((await firstPage(2))[1].slice(0, 20)).not.toEqual(first[1].slice(0, 20));
   });
 
-  it('is complete on one node while items come and go, and after an abandoned scan', async () => {
+  it('returns every item once on one node while other items come and go, also after an abandoned scan', async () => {
     const { primary } = await server(LATEST);
     await store(primary, ITEMS.slice(10));
     await page(primary, line);

@@ -7,7 +7,7 @@ import { STRICT_PAGE, withStrictTable } from '../../../scripts/generate/catalogu
 import { type ServerOptions, startServer } from '../../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
 
-it('lists the effects of strict in the manual', () => {
+it("the manual's table of the effects of strict is up to date", () => {
   const page = readFileSync(join(import.meta.dirname, '../../..', STRICT_PAGE), 'utf8');
   expect(page).toBe(withStrictTable(page));
 });

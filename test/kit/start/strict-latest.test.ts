@@ -6,7 +6,7 @@ import { client, cluster, measureMs, server, sleep } from '../virtual-time/helpe
 const LATEST = { strict: 'latest', clock: 'manual' } as const;
 const range = (length: number) => Array.from({ length }, (_, index) => index);
 
-describe('round trips', () => {
+describe("with strict: 'latest', round trips", () => {
   /** In each round, two clients increment one key. */
   async function race(options: ServerOptions, time = {}) {
     const nodes = await server({ ...LATEST, ...options });
@@ -25,7 +25,7 @@ describe('round trips', () => {
     }, time);
   }
 
-  it('let replies overtake each other, as the seed decides', async () => {
+  it('let replies on different connections overtake each other, as the seed decides', async () => {
     const first = await race({});
     expect(first.ran).toEqual(range(80));
     expect(first.arrived).not.toEqual(range(80));
@@ -60,7 +60,7 @@ describe('round trips', () => {
   });
 });
 
-describe('expired keys', () => {
+describe("with strict: 'latest', expired keys", () => {
   /** Sessions last for an hour. Reminder `i` expires after 100 + i ms. */
   async function fill(node: TestNode, sessions: number, reminders: number): Promise<void> {
     const script = `for i = 1, ARGV[1] do redis.call('SET', '{a}session:' .. i, 1, 'EX', 3600) end
@@ -103,7 +103,7 @@ describe('expired keys', () => {
     expect((await events(990, { seed: 2 })).order).not.toEqual(order);
   });
 
-  it('are announced on time among 20 keys, and with strict: true', async () => {
+  it('are announced on time if only 20 keys have a TTL, or with strict: true', async () => {
     expect(await events(10)).toEqual({ order: range(10), lastMs: 109 });
     expect(await events(990, { strict: true })).toEqual({ order: range(10), lastMs: 109 });
   });
@@ -161,7 +161,7 @@ it.each([
   ['SSCAN key', "'SADD', 'key', name", 1],
   ['HSCAN key', "'HSET', 'key', name, 1", 2],
   ['ZSCAN key', "'ZADD', 'key', 1, name", 2],
-])('a page of %s can exceed COUNT', async (line, write, width) => {
+])("with strict: 'latest', a page of %s can have more items than COUNT", async (line, write, width) => {
   for (const strict of [true, 'latest'] as const) {
     const { primary } = await server({ strict });
     await primary.command('EVAL', `for i = 1, 600 do local name = 'n' .. i redis.call(${write}) end`, 0);

@@ -60,7 +60,7 @@ describe('the option strict', () => {
     expect(parseRunArguments([...line.split(' '), '--', 'node']).strict).toBe(strict);
   });
 
-  it('refuses a variable that is neither on nor off', async () => {
+  it('refuses a value of REDIS_TEST_CLUSTER_STRICT that means neither on nor off', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', 'ture');
     await expect(startServer()).rejects.toThrow(/REDIS_TEST_CLUSTER_STRICT.* must be 1 or 0/);
   });

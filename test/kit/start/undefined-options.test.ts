@@ -12,11 +12,11 @@ const allUndefined = (schemas: object): object =>
   Object.fromEntries(Object.keys(schemas).map((name) => [name, undefined]));
 const OF_CLUSTER = allUndefined({ ...startOptions(), ...virtualTimeStartOptions() });
 
-it('gives every option of a cluster its default', () => {
+it('every option of startCluster() that is set to undefined gets its default', () => {
   expect(resolveClusterOptions(OF_CLUSTER, () => 1)).toEqual(resolveClusterOptions({}, () => 1));
 });
 
-it('gives every option of attachCluster() its default', () => {
+it('every option of attachCluster() that is set to undefined gets its default', () => {
   const resolved = resolveAttachOptions('redis.test:7000', allUndefined(attachOptions()));
   expect(resolved).toEqual({
     ...resolveAttachOptions('redis.test:7000', {}),
@@ -24,12 +24,12 @@ it('gives every option of attachCluster() its default', () => {
   });
 });
 
-it('takes the numbers of masters and replicas from the arguments', async () => {
+it('startCluster(1, 2, options) uses those numbers if masters and replicas are undefined in the options', async () => {
   await using cluster = await startCluster(1, 2, OF_CLUSTER);
   expect([cluster.masters.length, cluster.replicas.length]).toEqual([1, 2]);
 });
 
-it('gives the options of the hooks their defaults', async () => {
+it('options of useServer() and the other hooks that are set to undefined get their defaults', async () => {
   const hooks = new ManualHooks();
   const common = { replicas: undefined, port: undefined, config: undefined, betweenTests: undefined };
   const server = useServer({ ...common, virtualTime: undefined }, asJestHooks(hooks));
@@ -46,7 +46,7 @@ it('gives the options of the hooks their defaults', async () => {
   ).not.toThrow();
 });
 
-it('keeps the start time that explore() takes from fake timers', async () => {
+it('explore() still takes its start time from fake timers if startTime is undefined', async () => {
   const now = Date.UTC(2001, 0, 1);
   vi.useFakeTimers({ now, toFake: ['setTimeout', 'clearTimeout', 'Date'] });
   onTestFinished(() => void vi.useRealTimers());

@@ -20,17 +20,20 @@ it.each([
   ['redis.conf', 'a server', startServer],
   ['/etc/valkey/valkey.conf', 'a cluster', (options: ServerOptions) => startCluster(1, 0, options)],
   ['overrides.conf', 'a Sentinel group', startSentinel],
-])('warns that no node reads %s in %s, until config has its directives', async (name, _, start) => {
-  await using ignoring = await start({ files: { [name]: CONTENT } });
-  expect(await ignoring.nodes[0]!.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '0']);
-  expect(warnings.splice(0)).toEqual([
-    `No node reads '${name}' from the option files. Remove it there, and put its directives into the option config, as in config: { maxmemory: '10mb' }.`,
-  ]);
-  perThread('warnings', (realm) => new realm.Set<string>()).clear();
-  await using applying = await start({ config: { maxmemory: '10mb' } });
-  expect(await applying.nodes[0]!.command('CONFIG', 'GET', 'maxmemory')).toEqual(APPLIED);
-  expect(warnings).toEqual([]);
-});
+])(
+  'a warning says that no node reads the file %s in %s, unless its directives are passed as config',
+  async (name, _, start) => {
+    await using ignoring = await start({ files: { [name]: CONTENT } });
+    expect(await ignoring.nodes[0]!.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '0']);
+    expect(warnings.splice(0)).toEqual([
+      `No node reads '${name}' from the option files. Remove it there, and put its directives into the option config, as in config: { maxmemory: '10mb' }.`,
+    ]);
+    perThread('warnings', (realm) => new realm.Set<string>()).clear();
+    await using applying = await start({ config: { maxmemory: '10mb' } });
+    expect(await applying.nodes[0]!.command('CONFIG', 'GET', 'maxmemory')).toEqual(APPLIED);
+    expect(warnings).toEqual([]);
+  },
+);
 
 it.each<[string, ServerOptions]>([
   [
@@ -38,23 +41,27 @@ it.each<[string, ServerOptions]>([
     { files: { 'users.conf': 'user app on nopass' }, config: { aclfile: './users.conf' } },
   ],
   ['has no directives', { files: { 'app.conf': 'colour blue' } }],
-])('does not warn of a file that %s', async (_, options) => {
+])('no warning about unread configuration is given for a file that %s', async (_, options) => {
   await using _server = await startServer(options);
   expect(warnings).toEqual([]);
 });
 
-it('does not warn of /redis.conf, which a built-in node reads', async () => {
+it('/redis.conf in the option files causes no warning, because a built-in node reads it', async () => {
   await using server = await startServer({ files: { '/redis.conf': CONTENT } });
   expect(await server.primary.command('CONFIG', 'GET', 'maxmemory')).toEqual(APPLIED);
   expect(warnings).toEqual([]);
 });
 
-it('warns on a real server, unless include names the file', needs(redisServer()), async () => {
-  const options = { engine: redisServer().path, files: { 'redis.conf': CONTENT } };
-  await using including = await startServer({ ...options, config: { include: 'redis.conf' } });
-  expect(await including.primary.command('CONFIG', 'GET', 'maxmemory')).toEqual(APPLIED);
-  expect(warnings).toEqual([]);
-  await using ignoring = await startServer(options);
-  expect(await ignoring.primary.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '0']);
-  expect(warnings).toEqual([expect.stringContaining("No node reads 'redis.conf'")]);
-});
+it(
+  'redis.conf in the option files causes a warning on a real server, unless the directive include names it',
+  needs(redisServer()),
+  async () => {
+    const options = { engine: redisServer().path, files: { 'redis.conf': CONTENT } };
+    await using including = await startServer({ ...options, config: { include: 'redis.conf' } });
+    expect(await including.primary.command('CONFIG', 'GET', 'maxmemory')).toEqual(APPLIED);
+    expect(warnings).toEqual([]);
+    await using ignoring = await startServer(options);
+    expect(await ignoring.primary.command('CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '0']);
+    expect(warnings).toEqual([expect.stringContaining("No node reads 'redis.conf'")]);
+  },
+);

@@ -42,7 +42,7 @@ it('a node of another release joins a cluster, as in the middle of an upgrade', 
   expect(newer.role).toBe('master');
 });
 
-it('rebalances and announces with the commands that Redis 6.2 has', async () => {
+it('rebalance() and announce() work on Redis 6.2, which cannot announce a hostname', async () => {
   await using cluster = await startCluster({ version: '6.2', masters: 1, replicas: 0, clock: 'manual' });
   const added = await cluster.addNode();
   await cluster.rebalance();
@@ -68,7 +68,7 @@ it.each([
   [{ version: '8.8' }, false],
   [{ version: 'redis:7' }, false],
   [{ version: 'bitnami/redis:8.0' }, false],
-])('%j loads the modules of its image: %s', async (options, hasModules) => {
+])('the options %j load the modules of that Docker image: %s', async (options, hasModules) => {
   await using server = await startServer({ ...options, clock: 'manual' });
   expect(String(await server.primary.command('MODULE', 'LIST')).includes('ReJSON')).toBe(hasModules);
 });
@@ -99,7 +99,7 @@ it.each(['FT.SEARCH', 'FT.AGGREGATE'])(
   },
 );
 
-it('uses the newest built-in release in place of a newer one, and warns once', async () => {
+it('a version newer than all built-in releases gets the newest one, with one warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   await using cluster = await startCluster(1, 0, { version: 'redis:8.98', clock: 'manual' });
   const same = await cluster.addNode({ version: 'redis:8.98' });
@@ -113,7 +113,7 @@ it('uses the newest built-in release in place of a newer one, and warns once', a
 });
 
 it.each(['7.0', 'valkey-9.1'])(
-  'adds a node of %s without the modules that the cluster has from its image tag',
+  'addNode() with version %s does not load the modules that the cluster has from its image tag',
   async (version) => {
     await using cluster = await startCluster(1, 0, { version: 'redis:8', clock: 'manual' });
     const added = await cluster.addNode({ version });

@@ -5,7 +5,7 @@ it.each([
   ['30s', false],
   ['70s', true],
 ] as const)(
-  'a replica that misses CLUSTER FORGET for %s brings the node back: %s',
+  'a replica that misses CLUSTER FORGET for %s reintroduces the forgotten node: %s',
   async (outage, isBack) => {
     await using cluster = await startCluster({ clock: 'manual', seed: 1 });
     const [ghost, absent] = cluster.nodes.slice(4) as [TestNode, TestNode];

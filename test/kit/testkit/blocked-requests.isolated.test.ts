@@ -54,7 +54,7 @@ function closed(redis: Redis): Redis {
   return redis.on('error', ignore);
 }
 
-describe('a client that is blocked without a timeout causes the warning', () => {
+describe('the warning about a skipped outage is given for a client that is blocked without a timeout', () => {
   it.each([
     'blpop jobs 0',
     'brpop jobs 0',
@@ -128,7 +128,7 @@ describe('a client that is blocked without a timeout causes the warning', () => 
   });
 });
 
-describe('the warning names', () => {
+describe('the warning about a skipped outage names', () => {
   it.each<[string, (cluster: Cluster) => Promise<unknown>]>([
     ['waitFor', (cluster) => cluster.waitFor('ok')],
     ['advance', (cluster) => cluster.advance('30s')],
@@ -155,7 +155,7 @@ describe('the warning names', () => {
   });
 });
 
-describe('a blocked client causes no warning', () => {
+describe('a blocked client causes no warning about a skipped outage', () => {
   it('if its command has a timeout', async () => {
     const cluster = await startTestCluster();
     ioredis(cluster, LATE_RETRY).blpop('jobs', 300).catch(ignore);

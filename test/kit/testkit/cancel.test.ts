@@ -21,7 +21,7 @@ async function testOn(handle: Parameters<RunningTest['use']>[0]): Promise<Runnin
 }
 
 describe('reset()', () => {
-  it('leaves a wait pending, unless it is told to cancel', async () => {
+  it('leaves a pending when() running, unless it gets cancel: true', async () => {
     await using server = await start();
     let isDone = false;
     const [kept, cancelled] = [server.when(() => isDone, LONG), server.when(never, LONG)];
@@ -134,7 +134,7 @@ describe('the end of a test', () => {
     expect([await allowed, server.faults]).toEqual(['PONG', []]);
   });
 
-  it('leaves nodes alone that a failed test was starting by hand', async () => {
+  it('does not cancel the start of nodes that a failed test has begun with startServer()', async () => {
     const test = new RunningTest();
     const starting = test.run(async () => {
       const started = await start();

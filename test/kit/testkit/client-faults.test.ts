@@ -141,7 +141,7 @@ describe('an injected delay', () => {
     expect(performance.now() - startedAt).toBeGreaterThan(15);
   });
 
-  it('ends with its fault', async () => {
+  it('ends early when the fault is disposed', async () => {
     const socket = await connect();
     const fault = node.inject({ delay: '1h' }, { command: 'PING' });
     const answer = ask(socket, 'PING\r\n', 7);
@@ -324,7 +324,7 @@ describe('connections', () => {
     expect(await isListening(refusing.port)).toBe(true);
   });
 
-  it('are reset when they are accepted, or never answered', async () => {
+  it('are reset or left unanswered, as the option how of refuseConnections() says', async () => {
     const before = node.counters.connections.refused;
     const fault = node.refuseConnections({ how: 'reset', times: 1 });
     await connect().then(socketClosed, () => undefined);
@@ -382,7 +382,7 @@ describe('the commands of clients', () => {
     );
   });
 
-  it('pauses of nodes are in the timeline', () => {
+  it('are listed in a timeline that also shows when a node was paused and resumed', () => {
     const since = cluster.now();
     node.pause();
     node.resume();
@@ -420,7 +420,7 @@ describe('the commands of clients', () => {
   });
 });
 
-describe('options', () => {
+describe('a fault with invalid options', () => {
   it.each<[what: string, run: () => unknown, words: string]>([
     [
       'no fault',
@@ -500,7 +500,7 @@ describe('options', () => {
       () => node.refuseConnections({ times: 1 }),
       'a closed port refuses every client',
     ],
-  ])('refuses %s', (_what, run, words) => {
+  ])('is refused for %s', (_what, run, words) => {
     expect(run).toThrow(expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)));
     expect(cluster.faults).toEqual([]);
   });

@@ -7,12 +7,12 @@ it.each([
   [{ maxmemoryPolicy: 'allkeys-lru' }, "config: { 'maxmemory-policy': ... }"],
   [{ config: { maxmemoryPolicy: 'allkeys-lru' } }, 'did you mean maxmemory-policy?'],
   [{ nodes: 6 }, 'unknown option nodes; valid options:'],
-])('suggests the fix for %j', async (options, fix) => {
+])('the error for the mistaken options %j suggests the right ones', async (options, fix) => {
   await expect(startCluster(options as never)).rejects.toThrow(fix);
   await expect(startServer(options as never)).rejects.toThrow(fix);
 });
 
-it("calls Jest's unfaked timers only once in advance(), so that Jest warns only once", async () => {
+it("advance() calls Jest's timers only once if they are not faked, so that Jest warns only once", async () => {
   const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const jest = { isolateModules: vi.fn(), advanceTimersByTimeAsync: vi.fn() };
   const before = cluster.now();

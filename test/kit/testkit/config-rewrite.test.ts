@@ -54,7 +54,7 @@ describe('CONFIG REWRITE', () => {
     expect(await node.command('CONFIG', 'GET', 'hz')).toEqual(['hz', '20']);
   });
 
-  it('keeps a restored default over changeAddress()', async () => {
+  it('keeps a directive that was set back to its default, also after changeAddress()', async () => {
     const cluster = await startWithManualClock({ masters: 1, replicas: 0, config: { hz: 20 } });
     await cluster.nodes[0]!.command('CONFIG', 'SET', 'hz', 10);
     await cluster.nodes[0]!.command('CONFIG', 'REWRITE');

@@ -53,14 +53,14 @@ async function connect(cluster: Cluster): Promise<IoRedisCluster> {
 
 const start = () => startWithManualClock({ strict: true });
 
-it('a start is cheap', async () => {
+it('starting a cluster needs no sleep, and few timers and stack traces', async () => {
   // Loading modules has costs of its own.
   await start();
   await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, start);
 });
 
 it.each(['ok', 'a function', 'an async function'] as const)(
-  'a failover that waits for %s is cheap',
+  'a failover that waits for %s needs no sleep, and few timers and stack traces',
   async (kind) => {
     const cluster = await start();
     await connect(cluster);
@@ -78,13 +78,13 @@ it.each(['ok', 'a function', 'an async function'] as const)(
   },
 );
 
-it('a reset beside a connected client is cheap', async () => {
+it('a reset with a connected client needs few timers and stack traces', async () => {
   const cluster = await start();
   await connect(cluster);
   await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, () => cluster.reset({ waitForClients: true }));
 });
 
-it("a hook's reset is cheap when it does not rewind the clock because a client is connected", async () => {
+it("a hook's reset needs few timers and stack traces when a connected client prevents a rewind of the clock", async () => {
   const cluster = await start();
   await connect(cluster);
   await cluster.advance('1h');
@@ -107,7 +107,7 @@ it('a reset after a failover in virtual time does not wait for a closed client',
 });
 
 it.each(['a new cluster', 'a cluster that has dropped a client'])(
-  'requests in virtual time cost no timer and no stack on %s',
+  'requests in virtual time need no timer or stack trace of their own on %s',
   async (kind) => {
     const cluster = await start();
     if (kind !== 'a new cluster') {
@@ -125,7 +125,7 @@ it.each(['a new cluster', 'a cluster that has dropped a client'])(
   },
 );
 
-it('during an outage, node-redis costs stack traces only for its first requests and for each sleep, until the reset', async () => {
+it("during an outage, stack traces are captured only for node-redis's first requests and for each sleep, until the reset", async () => {
   const cluster = await start();
   const redis = await createCluster({ rootNodes: cluster.rootNodes })
     .on('error', () => undefined)

@@ -28,7 +28,7 @@ it.each([0, 2])('a server with %i replicas skips an idle day', async (replicas) 
   for (const node of server.nodes) expect(await node.command('DBSIZE')).toBe(0);
 });
 
-it('reports the retries of a replica for 30 seconds, and then the one that succeeds', async () => {
+it("the event log has a replica's sync attempts of the first 30 seconds, and then only the one that succeeds", async () => {
   await using server = await startServer({ replicas: 1, clock: 'manual' });
   const since = server.now();
   const attempts = () => server.eventsWith({ kind: 'sync-started', since }).length;

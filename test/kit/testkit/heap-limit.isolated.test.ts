@@ -40,7 +40,7 @@ function dumpOf(bytes: number): Buffer {
   return Buffer.concat([writer.finish()], bytes);
 }
 
-it('reads up to 32 MB whatever the heap can hold', async () => {
+it('readSnapshot() reads a file of up to 32 MB even with a small heap', async () => {
   expect((await readSnapshot(dumpOf(32 * MB))).keys).toHaveLength(2);
 });
 
@@ -48,7 +48,7 @@ it.each([
   ['an RDB file', async () => dumpOf(MB)],
   ['a JSON file', async () => Buffer.from(JSON.stringify(await readSnapshot(dumpOf(MB))))],
 ])(
-  'warns of %s below 32 MB that may not fit the heap, unless keys are selected or the heap is enlarged',
+  'readSnapshot() warns of %s below 32 MB that may not fit the heap, unless keys are selected or the heap is enlarged',
   SLOW,
   async (_, make) => {
     const file = await make();
@@ -65,23 +65,23 @@ it.each([
   },
 );
 
-it('counts at most 48 MB of the young generation', async () => {
+it("readSnapshot() counts at most 48 MB of V8's young generation as usable heap", async () => {
   setHeap(16 + 192, '--max-old-space-size=4096 --max_old_space_size=16');
   await expect(readSnapshot(dumpOf(32 * MB + 1))).rejects.toThrow(TOO_LARGE);
 });
 
-it('refuses a larger file by the number of its elements, unless a selection leaves them out', async () => {
+it('readSnapshot() refuses a file above 32 MB with too many elements for the heap, unless match leaves them out', async () => {
   const dump = dumpOf(32 * MB + 1);
   await expect(readSnapshot(dump)).rejects.toThrow(TOO_LARGE);
   await expect(readSnapshot(dump, { match: 'list' })).rejects.toThrow(TOO_LARGE);
   expect((await readSnapshot(dump, { match: 'small' })).keys).toHaveLength(1);
 });
 
-it('refuses values that expand to more than 256 MB before it expands them', async () => {
+it('readSnapshot() refuses values that expand to more than 256 MB before it expands them', async () => {
   const dump = Buffer.from('REDIS0001\0\x01a\xc3\x01\x80\x10\0\0\x01x\xff', 'latin1');
   await expect(readSnapshot(dump)).rejects.toThrow("too large for Node.js's heap");
 });
 
-it('refuses a large JSON file before it parses it', async () => {
+it('readSnapshot() refuses a large JSON file before it parses it', async () => {
   await expect(readSnapshot(Buffer.alloc(33 * MB, '{ ').fill(' ', 2))).rejects.toThrow(TOO_LARGE);
 });

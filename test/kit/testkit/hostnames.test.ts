@@ -168,7 +168,7 @@ describe('failHostname()', () => {
 
 describe('reschedule()', () => {
   it(
-    'leaves open connections silent until reset(), and swallows new ones to the old address',
+    'leaves open connections silent until reset(), and never answers new ones to the old address',
     SLOW,
     async () => {
       await using server = await start({ replicas: 0 });
@@ -207,7 +207,7 @@ describe('one hostname with a port for each node', () => {
     { how: 'announce', tls: false },
     { how: 'announce', tls: true },
     { how: 'mapAddresses', tls: false },
-  ])('leads each port to its node after $how(), with tls: $tls', async ({ how, tls }) => {
+  ])('reaches a different node at each port after $how(), with tls: $tls', async ({ how, tls }) => {
     await using cluster = await startCluster({ masters: 3, replicas: 0, clock: 'manual', tls });
     const { nodes } = cluster;
     const ports = nodes.map(({ port }, index) => (how === 'announce' ? port : 7000 + index));

@@ -42,7 +42,7 @@ it(
 );
 
 it(
-  'skipped and simulated time give the same events, state and next failover after a crash in 20 nodes',
+  'skipping idle time gives the same events, state and next failover as simulating it, after a crash among 20 nodes',
   SLOW,
   async () => {
     const runs: object[] = [];

@@ -239,7 +239,7 @@ describe('no time is skipped', SLOW, () => {
     expect(await pings(cluster)).toBeGreaterThan(before + 1500);
   });
 
-  it('runs advances of a few seconds in full, but skips most of two minutes', async () => {
+  it('so advances of a few seconds send every heartbeat, unlike an advance of two minutes', async () => {
     const cluster = await startWithManualClock();
     const before = await pings(cluster);
     for (let count = 0; count < 30; count++) await cluster.advance('2s');
@@ -249,7 +249,7 @@ describe('no time is skipped', SLOW, () => {
     expect((await pings(cluster)) - after).toBeLessThan(30);
   });
 
-  it('runs every heartbeat while clients keep sending', async () => {
+  it('while clients keep sending commands', async () => {
     const cluster = await startWithManualClock();
     const node = cluster.nodeForSlot(0);
     let pops = 0;
@@ -262,7 +262,7 @@ describe('no time is skipped', SLOW, () => {
     expect(pops).toBe(100);
   });
 
-  it('runs every heartbeat with skipIdle: false', async () => {
+  it('with skipIdle: false', async () => {
     const cluster = await startWithManualClock({ masters: 1, replicas: 1 });
     const [node] = cluster.masters as [TestNode];
     const before = Number((await fieldsOf(node, 'INFO', 'replication')).get('master_repl_offset'));

@@ -125,7 +125,7 @@ describe('virtual time', () => {
     }
   });
 
-  it('gives a seed the same times with and without the wait for the loopback', async () => {
+  it('gives a seed the same times whether or not it waits for late delivery on the loopback interface', async () => {
     const timesWith = async (value: string): Promise<number[]> => {
       vi.stubEnv(SWITCH, value);
       const server = await start();

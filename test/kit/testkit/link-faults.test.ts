@@ -13,7 +13,7 @@ function suspects(cluster: Cluster, kind: 'pfail' | 'fail' = 'pfail'): Set<strin
   return names;
 }
 
-describe.each(['memory', 'tcp'] as const)('over the bus in %s', (bus) => {
+describe.each(['memory', 'tcp'] as const)('with the cluster bus in %s', (bus) => {
   it('a one-way partition is noticed by both sides', SLOW, async () => {
     const cluster = await startWithManualClock({ bus, nodeTimeout: '2s' });
     const [victim] = cluster.masters;
@@ -177,7 +177,7 @@ describe('a held replication stream', () => {
   );
 });
 
-describe('options', () => {
+describe('a fault with invalid options', () => {
   it.each<[what: string, run: (cluster: Cluster) => unknown, words: string]>([
     [
       'an unknown scope',
@@ -230,7 +230,7 @@ describe('options', () => {
       (c) => c.isolate(c.nodes[0]!, { oneWay: 1 as never }),
       'oneWay must be true or false',
     ],
-  ])('refuses %s', async (_what, run, words) => {
+  ])('is refused for %s', async (_what, run, words) => {
     const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     expect(() => run(cluster)).toThrow(expect.objectContaining(errorMatching('INVALID_ARGUMENT', words)));
     expect(cluster.faults).toEqual([]);
@@ -252,7 +252,7 @@ describe('the handle of a fault', () => {
     expect(suspects(cluster)).toEqual(new Set());
   });
 
-  it('counts hits in proportion to the probability of a random loss, and the same number for the same seed', async () => {
+  it('counts hits in proportion to the option probability, and gets the same count for the same seed', async () => {
     const run = async (): Promise<readonly [hits: number, all: number]> => {
       const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
       const some = cluster.dropMessages({ probability: 0.3 });

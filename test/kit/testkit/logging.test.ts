@@ -76,7 +76,7 @@ describe(LOG_VARIABLE, () => {
     return written;
   }
 
-  it('shows lines of the given level and above on standard error', async () => {
+  it('REDIS_TEST_CLUSTER_LOG shows lines of the given level and above on standard error', async () => {
     const marksOf = (lines: readonly string[]): Set<string | undefined> =>
       new Set(lines.map((line) => line.split(' ')[2]));
     const warnings = await shown('warning');
@@ -88,15 +88,15 @@ describe(LOG_VARIABLE, () => {
     expect((await shown('debug')).length).toBeGreaterThanOrEqual(notices.length);
   });
 
-  it('shows nothing when it is not set', async () => {
+  it('no log lines are printed without REDIS_TEST_CLUSTER_LOG', async () => {
     expect(await shown('')).toEqual([]);
   });
 
-  it('shows everything for an unknown level', async () => {
+  it('REDIS_TEST_CLUSTER_LOG shows all log lines for an unknown level', async () => {
     expect((await shown('loud')).length).toBe((await shown('debug')).length);
   });
 
-  it('is overridden by onLog', async () => {
+  it('REDIS_TEST_CLUSTER_LOG is overridden by onLog', async () => {
     vi.stubEnv(LOG_VARIABLE, 'debug');
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     const lines: LogLine[] = [];
@@ -107,7 +107,7 @@ describe(LOG_VARIABLE, () => {
     expect(lines).not.toEqual([]);
   });
 
-  it('has lines in the form of redis-server, with the name of the node', () => {
+  it('a log line has the format of redis-server, with the name of the node', () => {
     const line = (level: LogLine['level']): string =>
       formatLogLine({ atMs: START_TIME + 5, node: 'a:1', level, text: 'text' });
     expect((['debug', 'verbose', 'notice', 'warning'] as const).map(line)).toEqual([

@@ -205,14 +205,21 @@ describe('lostWrites()', () => {
   it.each([
     ['kept', []],
     ['lost', ['FUNCTION LOAD', 'SET']],
-  ] as const)('judges a restart with data %s when it happens', async (data, lost) => {
-    const { cluster, master } = await start();
-    await master.command('FUNCTION', 'LOAD', "#!lua name=lib\nredis.register_function('f', function() end)");
-    await master.command('SET', KEYS[0]!, 1, 'PX', 100);
-    await master.restart({ data });
-    await cluster.advance(500);
-    expect(cluster.lostWrites().map(({ command }) => command)).toEqual(lost);
-  });
+  ] as const)(
+    'decides at the moment of a restart with data %s which writes are lost, even if their keys expire later',
+    async (data, lost) => {
+      const { cluster, master } = await start();
+      await master.command(
+        'FUNCTION',
+        'LOAD',
+        "#!lua name=lib\nredis.register_function('f', function() end)",
+      );
+      await master.command('SET', KEYS[0]!, 1, 'PX', 100);
+      await master.restart({ data });
+      await cluster.advance(500);
+      expect(cluster.lostWrites().map(({ command }) => command)).toEqual(lost);
+    },
+  );
 
   it('omits writes that survived a restart and then a failover', async () => {
     const { cluster, master, replica } = await start();

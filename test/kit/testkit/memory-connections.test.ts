@@ -113,7 +113,7 @@ describe('ioredis without sockets', () => {
   });
 });
 
-it('refuses the Connector at a port that a node has left, so that ioredis retries', async () => {
+it('the ioredis Connector gets ECONNREFUSED at a port that a node has left, so that ioredis retries', async () => {
   const cluster = await startWithManualClock();
   const node = cluster.replicas[0]!;
   for (const leave of ['changeAddress', 'removeNode'] as const) {
@@ -127,7 +127,7 @@ it('refuses the Connector at a port that a node has left, so that ioredis retrie
   }
 });
 
-it('serves a client that is configured for TLS through the Connector', async () => {
+it('an ioredis client with TLS options works through the Connector', async () => {
   const cluster = await startWithManualClock({ tls: true });
   const redis = new IoRedis(cluster.seeds, {
     redisOptions: { Connector: cluster.Connector, tls: { ca: cluster.tls!.ca } },

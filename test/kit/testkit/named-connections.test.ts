@@ -26,12 +26,15 @@ function roleAt(socket: Socket): Promise<string> {
 const attempt = (options: object = {}) => roleAt(net.connect({ host, port: 6379, ...options }));
 const addresses = async () => (await dns.promises.lookup(host, { all: true })).map(({ address }) => address);
 
-describe('a name with several addresses', () => {
-  it.for([`${host} `, `${host}\r`, `[${host}]`, '127.76.0.1.'])('is not found as %j', async (given) => {
-    await using server = await start();
-    server.pointHostname(host, server.nodes);
-    expect(await server.inVirtualTime(() => attempt({ host: given }))).toBe('ENOTFOUND');
-  });
+describe('a hostname with several addresses', () => {
+  it.for([`${host} `, `${host}\r`, `[${host}]`, '127.76.0.1.'])(
+    'gives ENOTFOUND if it is misspelt as %j',
+    async (given) => {
+      await using server = await start();
+      server.pointHostname(host, server.nodes);
+      expect(await server.inVirtualTime(() => attempt({ host: given }))).toBe('ENOTFOUND');
+    },
+  );
 
   it("resolves to the node's own address first if it is among them, as glibc sorts them", async () => {
     await using server = await startServer({ clock: 'manual', replicas: 2, ownAddresses: true });
@@ -86,8 +89,8 @@ describe('a name with several addresses', () => {
   });
 });
 
-describe("a socket's own options", () => {
-  it('connect to the address that a custom lookup returns, even if the hostname has moved since', async () => {
+describe('net.connect() to a hostname in virtual time', () => {
+  it('connects to the address that a custom lookup returns, even if the hostname has moved since', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -104,7 +107,7 @@ describe("a socket's own options", () => {
   });
 
   it.each(['before', 'inside'])(
-    'include a cache that has replaced dns.lookup() %s virtual time',
+    'uses a cache that has replaced dns.lookup() %s virtual time',
     async (when) => {
       await using server = await start();
       server.pointHostname(host, server.primary);
@@ -134,7 +137,7 @@ describe("a socket's own options", () => {
     },
   );
 
-  it('do not include a stub of dns.lookup() that leads away from the nodes', async () => {
+  it('ignores a stub of dns.lookup() that leads away from the nodes', async () => {
     await using server = await start();
     await using other = await start();
     server.pointHostname(host, server.replicas[0] as TestNode);
@@ -146,7 +149,7 @@ describe("a socket's own options", () => {
     });
   });
 
-  it('are refused as by Node.js', async () => {
+  it('refuses invalid options with the same errors as Node.js', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -164,7 +167,7 @@ describe("a socket's own options", () => {
     });
   });
 
-  it('fail with a lookup whose answer has the wrong form', async () => {
+  it('fails if a custom lookup gives a malformed answer', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -186,7 +189,7 @@ describe("a socket's own options", () => {
     });
   });
 
-  it('count a second answer of a custom lookup only while the socket is connecting', async () => {
+  it('uses a second answer of a custom lookup only while the socket is connecting', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -206,7 +209,7 @@ describe("a socket's own options", () => {
     });
   });
 
-  it('end as on a real socket if a custom lookup returns an empty list', async () => {
+  it('ends as on a real socket if a custom lookup returns an empty list', async () => {
     const outcome = async (): Promise<unknown> => {
       const socket = net.connect({
         host,
@@ -227,7 +230,7 @@ describe("a socket's own options", () => {
     expect(await server.inVirtualTime(outcome)).toBe(real);
   });
 
-  it('find no IPv6 address', async () => {
+  it('fails with ENOTFOUND for family: 6', async () => {
     await using server = await start();
     server.pointHostname(host, server.primary);
     await server.inVirtualTime(async () => {
@@ -297,7 +300,7 @@ describe('the events of a socket', () => {
     });
   });
 
-  it('include ready under TLS, when the attempted addresses are known', async () => {
+  it("include 'ready' under TLS, by which time autoSelectFamilyAttemptedAddresses is set", async () => {
     await using server = await start({ tls: true });
     server.pointHostname(host, server.nodes);
     await server.inVirtualTime(async () => {

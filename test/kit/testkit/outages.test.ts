@@ -38,7 +38,7 @@ describe('the handle of a cluster', () => {
     expect(keysOnDistinctNodes(cluster.masters.filter((node) => node !== frozen))).toHaveLength(3);
   });
 
-  it('takes a moved slot from a source that had stopped before it heard of the move', async () => {
+  it('shows a moved slot at its new owner, although its old owner stopped before it heard of the move', async () => {
     const cluster = await start({ replicas: 0 });
     const [source, target, other] = cluster.masters;
     await source!.kill();
@@ -68,7 +68,7 @@ describe('the handle of a cluster', () => {
   });
 
   it.each(['pause', 'blackhole'] as const)(
-    'moves `url` only after the failover that %s() causes',
+    'points `url` at another node only after the failover that %s() causes',
     async (fault) => {
       const cluster = await start();
       const [first, second] = cluster.nodes;

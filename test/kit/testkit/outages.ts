@@ -34,7 +34,7 @@ export function defineOutageTests(start: (options?: ClusterOptions) => Promise<C
     return { cluster, old };
   }
 
-  it('keeps the roles and slots of stopped nodes while the cluster is down, and when all are stopped', async () => {
+  it('the cluster handle keeps the roles and slots of stopped nodes while the cluster is down, and when all are stopped', async () => {
     const cluster = await start();
     const before = rolesAndSlotsOf(cluster);
     const [master, witness] = cluster.masters;
@@ -46,7 +46,7 @@ export function defineOutageTests(start: (options?: ClusterOptions) => Promise<C
     expect([cluster.masters, cluster.replicas]).toEqual([[], []]);
   });
 
-  it('gives a stopped, replaced master no slots, even when all nodes are stopped', async () => {
+  it('a stopped master that has been replaced shows no slots, even when all nodes are stopped', async () => {
     const { cluster, old } = await withReplacedMaster();
     const promoted = cluster.nodeForSlot(0);
     expect(old.slots).toEqual([[0, 5460]]);
@@ -57,7 +57,7 @@ export function defineOutageTests(start: (options?: ClusterOptions) => Promise<C
     }
   });
 
-  it('does not give the slots of a stopped master back to the frozen master that it had replaced', async () => {
+  it('the cluster handle does not give the slots of a stopped master back to the frozen master that it had replaced', async () => {
     const { cluster } = await withReplacedMaster();
     const promoted = cluster.nodeForSlot(0);
     await promoted.kill();
@@ -67,12 +67,12 @@ export function defineOutageTests(start: (options?: ClusterOptions) => Promise<C
     );
   });
 
-  it('does not point `url` at a frozen master that has been replaced', async () => {
+  it('the cluster handle does not point `url` at a frozen master that has been replaced', async () => {
     const { cluster, old } = await withReplacedMaster();
     expect([old, cluster.url]).toEqual([cluster.nodes[0], cluster.nodes[1]!.url]);
   });
 
-  it('takes the slots from a stopped master once all running nodes have forgotten it', async () => {
+  it('a stopped master shows no slots once all running nodes have forgotten it', async () => {
     const cluster = await start({ replicas: 0 });
     const [lost, ...others] = cluster.masters as [TestNode, TestNode, TestNode];
     await lost.kill();
@@ -89,7 +89,7 @@ export function defineOutageTests(start: (options?: ClusterOptions) => Promise<C
     expect(cluster.nodes).toEqual(others);
   });
 
-  it('refuses getData() and flush() while a frozen master has not been replaced', async () => {
+  it('getData() and flush() are refused while a frozen master has not been replaced', async () => {
     const cluster = await start({ replicas: 0 });
     await cluster.nodeForSlot(0).pause();
     await expect(cluster.getData()).rejects.toMatchObject(errorMatching('INVALID_ARGUMENT', 'is paused'));
@@ -97,7 +97,7 @@ export function defineOutageTests(start: (options?: ClusterOptions) => Promise<C
   });
 
   it.each(['flush', 'restore'])(
-    'reads and saves data while a replaced master is frozen, and that master brings no key back after %s()',
+    'getData() and snapshot() work while a replaced master is frozen, and it brings no key back after %s()',
     async (method) => {
       const { cluster, old } = await withReplacedMaster();
       expect(cluster.masters).toContain(old);
@@ -111,18 +111,21 @@ export function defineOutageTests(start: (options?: ClusterOptions) => Promise<C
     },
   );
 
-  it.each(['force', 'takeover'] as const)('fails a frozen master over with the mode %s', async (mode) => {
-    const cluster = await start({ config: { 'cluster-replica-no-failover': 'yes' } });
-    const old = cluster.nodeForSlot(0);
-    const [replica] = old.replicas;
-    await old.pause();
-    await expect(cluster.failover(replica!)).rejects.toMatchObject(
-      errorMatching('INVALID_ARGUMENT', 'is paused'),
-    );
-    const { promoted, demoted } = await cluster.failover(replica!, { mode });
-    expect([promoted, demoted, old.state]).toEqual([replica, old, 'paused']);
-    await old.resume();
-    await cluster.waitFor('ok');
-    expect(old.master).toBe(replica);
-  });
+  it.each(['force', 'takeover'] as const)(
+    'failover() replaces a frozen master in the mode %s',
+    async (mode) => {
+      const cluster = await start({ config: { 'cluster-replica-no-failover': 'yes' } });
+      const old = cluster.nodeForSlot(0);
+      const [replica] = old.replicas;
+      await old.pause();
+      await expect(cluster.failover(replica!)).rejects.toMatchObject(
+        errorMatching('INVALID_ARGUMENT', 'is paused'),
+      );
+      const { promoted, demoted } = await cluster.failover(replica!, { mode });
+      expect([promoted, demoted, old.state]).toEqual([replica, old, 'paused']);
+      await old.resume();
+      await cluster.waitFor('ok');
+      expect(old.master).toBe(replica);
+    },
+  );
 }

@@ -153,7 +153,7 @@ describe('a cluster with ownAddresses', () => {
     [{}, []],
     [{ slotsRefreshInterval: 5000 }, ['hello']],
   ])(
-    'keeps an ioredis subscriber through a rolling restart only if it refreshes: %j',
+    'keeps an ioredis subscriber subscribed through a rolling restart only with slotsRefreshInterval: %j',
     SLOW,
     async (options, expected) => {
       // ioredis adds a listener to the same socket in each attempt, which Node.js warns of.
@@ -185,7 +185,7 @@ describe('a cluster with ownAddresses', () => {
     redis.disconnect();
   });
 
-  it('warns at reschedule() that natMap gets around the new address', async () => {
+  it('warns once at reschedule() that a client with natMap does not notice the change of address', async () => {
     await using cluster = await startCluster(OPTIONS);
     using warn = vi.spyOn(process, 'emitWarning').mockImplementation(ignore);
     await cluster.reschedule(cluster.nodeForKey('a'));
@@ -275,7 +275,7 @@ describe('a Sentinel group with ownAddresses', () => {
     },
   );
 
-  it('finds a rescheduled primary by its name with domain', async () => {
+  it('finds a rescheduled primary by its hostname with the option domain', async () => {
     await using group = await startSentinel({ ...OPTIONS, domain: 'redis.test' });
     await group.reschedule(group.primary, { data: 'kept', delay: '5s' });
     await group.waitFor('ok', { timeout: '5m' });
@@ -392,7 +392,7 @@ describe('the address of a removed node', () => {
   });
 });
 
-it('runs the RESTORE of a MIGRATE to its own address after the timeout, as a real server does', async () => {
+it("a MIGRATE to the node's own address times out and restores the key afterwards, as on a real server", async () => {
   await using server = await startServer(OPTIONS);
   const { primary } = server;
   await primary.command('SET', 'k', 'v');
@@ -402,7 +402,7 @@ it('runs the RESTORE of a MIGRATE to its own address after the timeout, as a rea
   expect(await primary.command('INFO', 'keyspace')).toMatch(/db0:keys=1.*db1:keys=1/s);
 });
 
-it('counts the idle time of a client that connects to a frozen node from the resume', async () => {
+it('the idle timeout of a client that connects to a frozen node starts only when the node resumes', async () => {
   await using server = await startServer({ ...OPTIONS, config: { timeout: 3 } });
   await server.inVirtualTime(async () => {
     server.primary.pause();

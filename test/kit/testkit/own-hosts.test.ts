@@ -26,22 +26,25 @@ function dial(deployment: Deployment, node: TestNode, port: number): Promise<unk
   );
 }
 
-describe('loopback with ownAddresses', () => {
-  it.each(['127.0.0.1', 'localhost'])('leads REPLICAOF and MIGRATE %s to no other node', async (host) => {
-    await using server = await startServer({ ...OPTIONS, replicas: 1 });
-    const [replica] = server.replicas as [TestNode];
-    await replica.command('REPLICAOF', host, server.port);
-    await server.advance('20s');
-    expect(await isLinked(replica)).toBe(false);
-    await replica.command('REPLICAOF', 'NO', 'ONE');
-    await replica.command('SET', 'a', 1);
-    const migrate = (to: string, port: number) => replica.command('MIGRATE', to, port, 'a', 0, 100);
-    await expect(migrate(host, server.primary.port)).rejects.toThrow('IOERR');
-    await expect(migrate(ipOf(server.primary), WRONG_PORT)).rejects.toThrow('IOERR');
-    expect(await migrate(ipOf(server.primary), 6379)).toBe('OK');
-  });
+describe('a loopback address in a command to a node with ownAddresses', () => {
+  it.each(['127.0.0.1', 'localhost'])(
+    'does not let REPLICAOF or MIGRATE to %s reach another node',
+    async (host) => {
+      await using server = await startServer({ ...OPTIONS, replicas: 1 });
+      const [replica] = server.replicas as [TestNode];
+      await replica.command('REPLICAOF', host, server.port);
+      await server.advance('20s');
+      expect(await isLinked(replica)).toBe(false);
+      await replica.command('REPLICAOF', 'NO', 'ONE');
+      await replica.command('SET', 'a', 1);
+      const migrate = (to: string, port: number) => replica.command('MIGRATE', to, port, 'a', 0, 100);
+      await expect(migrate(host, server.primary.port)).rejects.toThrow('IOERR');
+      await expect(migrate(ipOf(server.primary), WRONG_PORT)).rejects.toThrow('IOERR');
+      expect(await migrate(ipOf(server.primary), 6379)).toBe('OK');
+    },
+  );
 
-  it('leads CLUSTER MEET to no other node', async () => {
+  it('does not let CLUSTER MEET reach another node', async () => {
     await using cluster = await startCluster({ ...OPTIONS, replicas: 0, formed: false });
     const [one, other] = cluster.nodes as [TestNode, TestNode];
     await one.command('CLUSTER', 'MEET', '127.0.0.1', other.port, other.busPort);
@@ -53,7 +56,7 @@ describe('loopback with ownAddresses', () => {
     expect(await one.command('CLUSTER', 'NODES')).toContain(other.id);
   });
 
-  it('leads SENTINEL MONITOR to no other node', async () => {
+  it('does not let SENTINEL MONITOR reach another node', async () => {
     await using group = await startSentinel({ ...OPTIONS, sentinels: 1 });
     const [sentinel] = group.sentinels;
     await sentinel?.command('SENTINEL', 'MONITOR', 'local', '127.0.0.1', group.primary.port, 1);
@@ -155,7 +158,7 @@ describe('announced ports in the config of a cluster with ownAddresses', () => {
   });
 });
 
-it('refuses SENTINEL MONITOR for an unknown name in the domain of the group', async () => {
+it('SENTINEL MONITOR refuses an unknown hostname in the domain of the group', async () => {
   await using group = await startSentinel({ ...OPTIONS, domain: 'redis.test' });
   const monitor = (host: string) =>
     group.sentinels[0]?.command('SENTINEL', 'MONITOR', 'other', host, 6379, 2);
@@ -214,7 +217,7 @@ describe('lost SYNs of a node', () => {
   });
 });
 
-it('lets a node with ownAddresses bind the addresses of its host', async () => {
+it('a node with ownAddresses can bind only the addresses of its own host', async () => {
   await using server = await startServer({ ...OPTIONS, replicas: 1 });
   const [primary, replica] = server.nodes as [TestNode, TestNode];
   const bind = async (addresses: string) => {
@@ -231,7 +234,7 @@ it('lets a node with ownAddresses bind the addresses of its host', async () => {
 });
 
 it.each(['8.6', 'valkey-9.0'] as const)(
-  'migrates atomically after reschedule() on a slow bus (%s)',
+  'an atomic migrateSlot() succeeds after reschedule() while bus messages are delayed (%s)',
   async (version) => {
     await using cluster = await startCluster({ ...OPTIONS, version, replicas: 0 });
     const source = cluster.nodeForKey('a');

@@ -51,7 +51,7 @@ describe('a replica that was restarted', () => {
   });
 });
 
-it('loads an AOF directory from the option files, at the start and after reset()', async () => {
+it('a node loads an AOF directory from the option files, at the start and after reset()', async () => {
   const files = {
     'appendonlydir/appendonly.aof.manifest': 'file appendonly.aof.7.incr.aof seq 7 type i\n',
     'appendonlydir/appendonly.aof.7.incr.aof': '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n',

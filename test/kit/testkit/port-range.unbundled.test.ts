@@ -15,7 +15,7 @@ function guardOf(port: number): number {
 }
 
 describe('the ports that a thread takes', () => {
-  it("come from one part of the port range, which stays reserved until the thread's last cluster is stopped", async () => {
+  it("come from one block of the port range, which stays reserved until the thread's last cluster is stopped", async () => {
     const first = await startTestCluster({ masters: 2, replicas: 0 });
     const second = await startTestCluster({ masters: 2, replicas: 0 });
     const guards = new Set([...first.nodes, ...second.nodes].map(({ port }) => guardOf(port)));
@@ -27,7 +27,7 @@ describe('the ports that a thread takes', () => {
     expect(await isListening(guard!)).toBe(false);
   });
 
-  it('come from another part of the port range than those of other threads', async () => {
+  it('come from a different block of the port range than those of other threads', async () => {
     const parts = new Set<number>();
     const back: (() => Promise<void>)[] = [];
     for (let thread = 0; thread < 3; thread++) {
@@ -45,7 +45,7 @@ describe('the ports that a thread takes', () => {
     for (const giveBack of back) await giveBack();
   });
 
-  it('all come from reserved parts when one part is not enough, and each part is released with its last port', async () => {
+  it('come from further reserved blocks when one runs out, and each block is freed when its last port is returned', async () => {
     vi.resetModules();
     const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
     const ports = await Promise.all(Array.from({ length: 320 }, () => choosePort(1)));
@@ -57,7 +57,7 @@ describe('the ports that a thread takes', () => {
     for (const port of ports) await giveBackPort(port);
   });
 
-  it('are found without a timer that the test could see', async () => {
+  it('are found without calling the global setTimeout(), which a test may have faked', async () => {
     const { setTimeout: real } = globalThis;
     const started: unknown[] = [];
     globalThis.setTimeout = ((...args: unknown[]) => started.push(args)) as unknown as typeof setTimeout;

@@ -142,7 +142,7 @@ describe('push()', () => {
     );
   });
 
-  it('CLIENT MAINT_NOTIFICATIONS is an error unless it is offered, as in Redis', async () => {
+  it('node-redis cannot enable the notices by default, because CLIENT MAINT_NOTIFICATIONS is unknown, as in Redis', async () => {
     const client = createClient({
       url: node.uri,
       RESP: 3,

@@ -45,7 +45,9 @@ async function checkReplies(options: { engine?: string }) {
   expect(recorded().at(-1)?.reply).toBe('(2 elements)');
 }
 
-it('records each reply with its command, shortened and without secrets', () => checkReplies({}));
+it('record() keeps each reply with its command, shortened and without secrets', () => checkReplies({}));
 
 const real = redisServer();
-it('records the same replies from a real server', needs(real), () => checkReplies({ engine: real.path }));
+it('record() keeps the same replies from a real server as from a built-in node', needs(real), () =>
+  checkReplies({ engine: real.path }),
+);

@@ -252,7 +252,7 @@ describe('reset({ waitForClients: true })', () => {
     });
   });
 
-  it('waits for an unknown client until it has subscribed again', async () => {
+  it('waits for a client other than ioredis or node-redis until it has subscribed again', async () => {
     await using server = await startServer();
     await server.inVirtualTime(async () => {
       const open = () => connect(server.port).on('error', ignore).resume();

@@ -29,7 +29,7 @@ it('resetConnections() on a paused node takes effect when it resumes, and loses 
   expect([events, await server.primary.command('GET', 'visits')]).toEqual([[], '1']);
 });
 
-it('a reset that inject() causes still waits for the held reply of an earlier command', async () => {
+it("an injected connection reset happens only after an earlier command's held reply is delivered", async () => {
   await using server = await startServer();
   const socket = await openSocket(server.port);
   const held = server.inject({ hold: 'reply' }, { command: 'INCR' });

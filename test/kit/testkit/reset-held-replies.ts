@@ -43,7 +43,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
     ['held', HOLD],
     ['delayed', { delay: '1h' }],
     ['delayed in real time', { delay: '1h', clock: 'real' }],
-  ])('loses a reply that is %s, and those behind it', (_, spec) =>
+  ])('resetConnections() discards a reply that is %s, and the replies behind it', (_, spec) =>
     run(async (server) => {
       const { ended } = await sendHeld(server, 'INCR visits\r\nPING\r\n', spec);
       const startMs = server.now();
@@ -54,7 +54,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
     }),
   );
 
-  it('loses the reply although the fault ends right afterwards', () =>
+  it('resetConnections() discards a held reply although the fault ends right afterwards', () =>
     run(async (server) => {
       const { fault, ended } = await sendHeld(server, 'INCR visits\r\n');
       server.resetConnections();
@@ -62,7 +62,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
       expect(await ended).toBe('ECONNRESET');
     }));
 
-  it('resets a connection that the node has closed after the held reply, and counts it once', () =>
+  it('resetConnections() resets a connection that the node has closed behind a held reply, and counts it once', () =>
     run(async (server) => {
       const { ended } = await sendHeld(server, 'INCR visits\r\nQUIT\r\n');
       await server.when(() => server.counters.connections.closed === 1);
@@ -71,7 +71,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
       expect(await ended).toBe('ECONNRESET');
     }));
 
-  it('does not wait for a paused node', () =>
+  it('resetConnections() does not wait for a paused node', () =>
     run(async (server) => {
       const { ended } = await sendHeld(server, 'INCR visits\r\n');
       server.primary.pause();
@@ -81,7 +81,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
       await server.when(() => server.counters.connections.closed === 1);
     }));
 
-  it('leaves the held reply of a client that the filter does not select', () =>
+  it('resetConnections() keeps the held reply of a client that its filter does not select', () =>
     run(async (server) => {
       const { fault, ended } = await sendHeld(server, 'INCR visits\r\nQUIT\r\n');
       expect(server.resetConnections({ client: { name: 'other' } })).toBe(0);
@@ -89,7 +89,7 @@ export function resetsHeldReplies({ options, isVirtual = false, open = openSocke
       expect(await ended).toBe(':1\r\n+OK\r\n');
     }));
 
-  it('makes ioredis repeat the command', () =>
+  it('resetConnections() makes ioredis repeat a command whose reply was held', () =>
     run(async (server) => {
       const redis = new Redis(server.port, server.host, server.tls === null ? {} : { tls: server.tls });
       onTestFinished(() => redis.disconnect());

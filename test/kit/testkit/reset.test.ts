@@ -98,7 +98,7 @@ describe('reset()', () => {
   });
 });
 
-it('returns unformed nodes to their unformed state', async () => {
+it('reset() makes nodes started with formed: false forget their slots and peers again', async () => {
   const cluster = await startWithManualClock({ masters: 2, replicas: 0, formed: false });
   const [a, b] = cluster.nodes;
   await a!.command('CLUSTER', 'ADDSLOTS', 1, 2, 3);

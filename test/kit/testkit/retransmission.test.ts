@@ -67,7 +67,7 @@ describe('a command that was sent in an outage of 8 s', () => {
   });
 });
 
-it('ends an idle connection of Connector by keep-alive', async () => {
+it('TCP keep-alive ends an idle Connector connection to a blackholed node with ETIMEDOUT', async () => {
   await using server = await startServer({ clock: 'manual' });
   const redis = await connect(server, { Connector: server.Connector, keepAlive: 5000 });
   server.primary.blackhole();
@@ -75,7 +75,7 @@ it('ends an idle connection of Connector by keep-alive', async () => {
   expect(error.code).toBe('ETIMEDOUT');
 });
 
-it('tells a real socket of a restart after any outage, because its keep-alive is unknown', async () => {
+it('a real socket to a restarted node closes when even a long blackhole heals, because its keep-alive is unknown', async () => {
   await using server = await startServer({ clock: 'manual', strict: false });
   const redis = await connect(server);
   server.primary.blackhole();

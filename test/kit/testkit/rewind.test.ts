@@ -30,7 +30,7 @@ it.each(['flowing', 'manual', 'skipping', 'follow'] as const)(
   },
 );
 
-it('reset() without rewind keeps the time, unless an overlapping call asks for it', async () => {
+it('reset() keeps the time unless it, or an overlapping reset(), has rewind: true', async () => {
   const server = await serverWith({ clock: 'manual', startTime });
   await server.advance('1h');
   await Promise.all([server.reset(), server.reset({ rewind: true })]);

@@ -6,7 +6,7 @@ import { errorMatching, START_TIME, startTestCluster } from './testkit.js';
 const key = keyForSlot(0);
 const OPTIONS = { clock: 'skipping', startTime: START_TIME, seed: 1 } as const;
 
-it('a blocking command times out immediately if no data arrives', async () => {
+it('with a skipping clock, a blocking command times out immediately if no data arrives', async () => {
   const cluster = await startTestCluster(OPTIONS);
   expect(await cluster.nodeForSlot(0).command('BLPOP', key, 3600)).toBeNull();
   expect(cluster.now() - START_TIME).toBeGreaterThanOrEqual(3_600_000);
@@ -14,7 +14,7 @@ it('a blocking command times out immediately if no data arrives', async () => {
 });
 
 it.each(['1h', '-1h'])(
-  'skips to the timeout of a blocking command on a node whose clock is off by %s',
+  'a skipping clock jumps to the timeout of a blocking command on a node whose clock is off by %s',
   async (skew) => {
     const cluster = await startTestCluster({ ...OPTIONS, masters: 1, replicas: 0 });
     const node = cluster.nodeForSlot(0);
@@ -24,7 +24,7 @@ it.each(['1h', '-1h'])(
   },
 );
 
-it('blocked commands time out in order, and earlier data is served', async () => {
+it('with a skipping clock, a blocking command gets data that is due before its timeout', async () => {
   const cluster = await startTestCluster(OPTIONS);
   const node = cluster.nodeForSlot(0);
   using _late = cluster.inject({ delay: '10s' }, { command: 'RPUSH' });
@@ -39,7 +39,7 @@ it('blocked commands time out in order, and earlier data is served', async () =>
   expect(answers).toEqual([':1\r\n after 10000']);
 });
 
-it('time stops without a pending timeout, and after pause()', async () => {
+it('a skipping clock stands still while no timeout is pending, and after pause()', async () => {
   const cluster = await startTestCluster(OPTIONS);
   const node = cluster.nodeForSlot(0);
   const forEver = node.command('BLPOP', key, 0).catch((error: unknown) => error);

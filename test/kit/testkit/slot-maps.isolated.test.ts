@@ -44,7 +44,7 @@ describe('a reset that waits for clients', () => {
     },
   };
 
-  it.for(Object.entries(CHANGES))('corrects the slot maps after %s', async ([, change]) => {
+  it.for(Object.entries(CHANGES))("corrects the clients' slot maps after %s", async ([, change]) => {
     const cluster = await start();
     await cluster.inVirtualTime(async () => {
       const [first, second] = [ioredis(cluster), await nodeRedis(cluster)];
@@ -61,7 +61,7 @@ describe('a reset that waits for clients', () => {
     });
   });
 
-  it('corrects node-redis that has connected after the change, and has no open connection', async () => {
+  it('corrects the slot map of a node-redis client that was created after a failover and has no open connection', async () => {
     const cluster = await start();
     await failOver(cluster);
     const redis = await nodeRedis(cluster, { minimizeConnections: true });
@@ -152,7 +152,7 @@ describe('a reset that waits for clients', () => {
   });
 });
 
-it("wraps a client's class only from a change of the topology until the reset or the stop", async () => {
+it("ioredis's emit() is patched only from a topology change until the next reset or stop()", async () => {
   const { emit } = Ioredis.prototype;
   const cluster = await start();
   await ioredis(cluster).set('a', 1);

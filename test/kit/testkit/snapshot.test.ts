@@ -40,7 +40,7 @@ async function contentOf(cluster: Cluster): Promise<unknown[]> {
   ]);
 }
 
-it('restores every type, remaining TTLs and functions, on replicas too', async () => {
+it('restore() restores every type, remaining TTLs and functions, on replicas too', async () => {
   const cluster = await startWithManualClock();
   await fill(cluster);
   const before = await contentOf(cluster);
@@ -61,7 +61,7 @@ it('restores every type, remaining TTLs and functions, on replicas too', async (
   expect(await cluster.nodeForSlot(1).command('GET', keyForSlot(1))).toBeNull();
 });
 
-it('restores a snapshot from JSON into a cluster with other masters, and into a shared cluster', async () => {
+it('restore() loads a snapshot from JSON into a cluster with other masters, and into a shared cluster', async () => {
   const cluster = await startWithManualClock();
   await fill(cluster);
   const before = await contentOf(cluster);
@@ -77,7 +77,7 @@ it('restores a snapshot from JSON into a cluster with other masters, and into a 
   await shared.close();
 });
 
-it('explains invalid arguments', async () => {
+it('restore() refuses an argument that is not a snapshot, and says what it expects', async () => {
   const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   await expect(cluster.restore({} as never)).rejects.toMatchObject(
     errorMatching('INVALID_ARGUMENT', 'the result of snapshot()'),

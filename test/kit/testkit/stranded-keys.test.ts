@@ -254,7 +254,7 @@ describe('lostWrites() after abort() has returned the keys', () => {
 describe('lostWrites() with several copies of a key', () => {
   const values = (cluster: Cluster) => cluster.lostWrites().map(({ args, reason }) => `${args[1]} ${reason}`);
 
-  it('keeps a key listed while ASK names the demoted target', async () => {
+  it('keeps listing a key as stranded while ASK still names the demoted target', async () => {
     await using paused = await pausedMigration({ version: '7.2' });
     const { cluster, migration } = paused;
     const { promoted } = await cluster.failover(migration.target);
@@ -318,7 +318,7 @@ describe('lostWrites() after a MIGRATE that timed out and left its key on both n
     expect(listed(paused.cluster)).toEqual(['{a}order restarted-empty']);
   });
 
-  it('lists only the DEL that uncovers the copy, also after a failover', async () => {
+  it("lists only the key whose DEL on the source leaves the target's copy behind, also after a failover", async () => {
     await using paused = await duplicated();
     await paused.source.command('DEL', '{a}old');
     await paused.cluster.failover(paused.source);

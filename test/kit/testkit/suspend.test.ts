@@ -64,54 +64,60 @@ async function startPoller(nodes: Deployment, seconds = 20): Promise<() => numbe
   return () => nodes.counters.commands('BLPOP') - before - 1;
 }
 
-describe.for(['cluster', 'server', 'sentinel'] as const)('on a %s', (topology) => {
-  it('serves a poller only in the first and the last minute, and expires keys on time', async () => {
-    const nodes = await start(topology);
-    const polls = await startPoller(nodes);
-    await nodes.setData({ gone: 'a' }, { ttl: '10d' });
-    await nodes.setData({ '{b}kept': 'b' }, { ttl: 30 * DAY_MS + 5 });
-    const roles = nodes.nodes.map(({ role }) => role);
-    await nodes.advance('30d', suspend);
-    expect([polls(), nodes.now(), nodes.problem('ok')]).toEqual([POLLS, START_TIME + 30 * DAY_MS, null]);
-    expect([await nodes.keys(), await masterOf(nodes).command('PTTL', '{b}kept')]).toEqual([['{b}kept'], 5]);
-    expect(nodes.nodes.map(({ role }) => role)).toEqual(roles);
-  });
-
-  it('leaves the same keys, TTLs and roles as a plain advance beside idle pollers', SLOW, async () => {
-    const scenarios = fc.record({
-      seed: fc.nat(),
-      durationMs: fc.integer({ min: 2 * MINUTE_MS, max: 10 * MINUTE_MS }),
-      ttls: fc.array(fc.integer({ min: 1, max: 15 * MINUTE_MS }), { minLength: 5, maxLength: 20 }),
-      pollSeconds: fc.array(fc.integer({ min: 5, max: 90 }), { minLength: 1, maxLength: 3 }),
-      killed: fc.option(fc.nat(), { freq: 2 }),
+describe.for(['cluster', 'server', 'sentinel'] as const)(
+  'advance() with suspend: true on a %s',
+  (topology) => {
+    it('serves a polling client only in the first and the last minute, and expires keys on time', async () => {
+      const nodes = await start(topology);
+      const polls = await startPoller(nodes);
+      await nodes.setData({ gone: 'a' }, { ttl: '10d' });
+      await nodes.setData({ '{b}kept': 'b' }, { ttl: 30 * DAY_MS + 5 });
+      const roles = nodes.nodes.map(({ role }) => role);
+      await nodes.advance('30d', suspend);
+      expect([polls(), nodes.now(), nodes.problem('ok')]).toEqual([POLLS, START_TIME + 30 * DAY_MS, null]);
+      expect([await nodes.keys(), await masterOf(nodes).command('PTTL', '{b}kept')]).toEqual([
+        ['{b}kept'],
+        5,
+      ]);
+      expect(nodes.nodes.map(({ role }) => role)).toEqual(roles);
     });
-    const law = fc.asyncProperty(scenarios, async ({ seed, durationMs, ttls, pollSeconds, killed }) => {
-      const stateAfter = async (options: object) => {
-        await using nodes = await STARTS[topology]({ seed });
-        for (const [index, ttl] of ttls.entries()) await nodes.setData({ [`key${index}`]: 'a' }, { ttl });
-        for (const seconds of pollSeconds) await startPoller(nodes, seconds);
-        // The pollers' master stays up, because they would reconnect in real time.
-        const others = nodes.nodes.filter((node) => node !== masterOf(nodes));
-        if (killed !== null) await others[killed % others.length]!.kill();
-        await nodes.advance(durationMs, options);
-        const script =
-          "local ttls = {} for _, key in ipairs(redis.call('KEYS', '*')) do ttls[#ttls + 1] = key .. ' ' .. redis.call('PTTL', key) end table.sort(ttls) return ttls";
-        const keysOf = (node: TestNode) => node.command('EVAL', script, 0);
-        const running = nodes.nodes.filter(({ isRunning }) => isRunning);
-        return {
-          nowMs: nodes.now(),
-          roles: running.map(({ role }) => role),
-          sizes: await Promise.all(running.map((node) => node.command('DBSIZE'))),
-          ttls: await Promise.all(running.filter(({ role }) => role === 'master').map(keysOf)),
+
+    it('leaves the same keys, TTLs and roles as a plain advance beside idle pollers', SLOW, async () => {
+      const scenarios = fc.record({
+        seed: fc.nat(),
+        durationMs: fc.integer({ min: 2 * MINUTE_MS, max: 10 * MINUTE_MS }),
+        ttls: fc.array(fc.integer({ min: 1, max: 15 * MINUTE_MS }), { minLength: 5, maxLength: 20 }),
+        pollSeconds: fc.array(fc.integer({ min: 5, max: 90 }), { minLength: 1, maxLength: 3 }),
+        killed: fc.option(fc.nat(), { freq: 2 }),
+      });
+      const law = fc.asyncProperty(scenarios, async ({ seed, durationMs, ttls, pollSeconds, killed }) => {
+        const stateAfter = async (options: object) => {
+          await using nodes = await STARTS[topology]({ seed });
+          for (const [index, ttl] of ttls.entries()) await nodes.setData({ [`key${index}`]: 'a' }, { ttl });
+          for (const seconds of pollSeconds) await startPoller(nodes, seconds);
+          // The pollers' master stays up, because they would reconnect in real time.
+          const others = nodes.nodes.filter((node) => node !== masterOf(nodes));
+          if (killed !== null) await others[killed % others.length]!.kill();
+          await nodes.advance(durationMs, options);
+          const script =
+            "local ttls = {} for _, key in ipairs(redis.call('KEYS', '*')) do ttls[#ttls + 1] = key .. ' ' .. redis.call('PTTL', key) end table.sort(ttls) return ttls";
+          const keysOf = (node: TestNode) => node.command('EVAL', script, 0);
+          const running = nodes.nodes.filter(({ isRunning }) => isRunning);
+          return {
+            nowMs: nodes.now(),
+            roles: running.map(({ role }) => role),
+            sizes: await Promise.all(running.map((node) => node.command('DBSIZE'))),
+            ttls: await Promise.all(running.filter(({ role }) => role === 'master').map(keysOf)),
+          };
         };
-      };
-      expect(await stateAfter(suspend)).toEqual(await stateAfter({}));
+        expect(await stateAfter(suspend)).toEqual(await stateAfter({}));
+      });
+      await fc.assert(law, { numRuns: 4 });
     });
-    await fc.assert(law, { numRuns: 4 });
-  });
-});
+  },
+);
 
-it('skips a month of a partition beside a client that keeps sending', async () => {
+it('advance() with suspend: true skips a month of a partition beside a client that keeps sending', async () => {
   const nodes = await start('cluster');
   const redis = client(masterOf(nodes));
   await redis.ping();
@@ -125,20 +131,23 @@ it('skips a month of a partition beside a client that keeps sending', async () =
   expect(await Promise.all(sent)).toEqual(sent.map((_, index) => index + 1));
 });
 
-it.for([0, 300])('lets a BullMQ worker take its next job, with the directive timeout %i', async (timeout) => {
-  const nodes = await start('server', { config: { timeout } });
-  const options = { connection: client(masterOf(nodes)) };
-  options.connection.options.maxRetriesPerRequest = null;
-  const [queue, worker] = [new Queue('mail', options), new Worker('mail', async () => 'sent', options)];
-  await nodes.whenBlocked();
-  await nodes.advanceTo(START_TIME + 30 * DAY_MS, suspend);
-  expect(nodes.counters.commands('BZPOPMIN')).toBeLessThan(30);
-  const [[, result]] = await Promise.all([once(worker, 'completed'), queue.add('welcome', {})]);
-  expect(result).toBe('sent');
-  await worker.close();
-});
+it.for([0, 300])(
+  'a BullMQ worker takes its next job after advance() with suspend: true, with the directive timeout %i',
+  async (timeout) => {
+    const nodes = await start('server', { config: { timeout } });
+    const options = { connection: client(masterOf(nodes)) };
+    options.connection.options.maxRetriesPerRequest = null;
+    const [queue, worker] = [new Queue('mail', options), new Worker('mail', async () => 'sent', options)];
+    await nodes.whenBlocked();
+    await nodes.advanceTo(START_TIME + 30 * DAY_MS, suspend);
+    expect(nodes.counters.commands('BZPOPMIN')).toBeLessThan(30);
+    const [[, result]] = await Promise.all([once(worker, 'completed'), queue.add('welcome', {})]);
+    expect(result).toBe('sent');
+    await worker.close();
+  },
+);
 
-it('does not close a connection for its timeout that was opened during the suspension', async () => {
+it('the idle timeout does not close a connection that was opened during advance() with suspend: true', async () => {
   const nodes = await start('server', { config: { timeout: 300 } });
   const { port } = masterOf(nodes);
   const idle = await openSocket(port);
@@ -150,7 +159,7 @@ it('does not close a connection for its timeout that was opened during the suspe
   expect(reply).toContain(String((START_TIME + 59 * MINUTE_MS) / 1000));
 });
 
-it('suspends a client in memory, and runs its last command before it is closed', async () => {
+it('advance() with suspend: true also suspends an in-memory client, whose last command runs before it is closed', async () => {
   const nodes = await start('server');
   const stream = nodes.connect();
   stream.once('data', () => stream.write('SET last 1 EX 100\r\n', () => stream.destroy()));
@@ -159,7 +168,7 @@ it('suspends a client in memory, and runs its last command before it is closed',
   expect([await masterOf(nodes).command('TTL', 'last'), nodes.counters.connections.open]).toEqual([40, 0]);
 });
 
-it('causes no failover if the nodes talk over sockets', SLOW, async () => {
+it('advance() with suspend: true causes no failover if the nodes talk over sockets', SLOW, async () => {
   const nodes = await start('cluster', { bus: 'tcp' });
   const polls = await startPoller(nodes);
   const roles = nodes.nodes.map(({ role }) => role);
@@ -170,21 +179,24 @@ it('causes no failover if the nodes talk over sockets', SLOW, async () => {
 it.for([
   ['reset', 'CANCELLED'],
   ['stop', 'STOPPED'],
-] as const)('ends a suspension at %s(), also with skipIdle: false', async ([method, code]) => {
-  const nodes = await start('cluster');
-  const polls = await startPoller(nodes);
-  const redis = client(masterOf(nodes));
-  const ended = expect(nodes.advance('30d', { ...suspend, skipIdle: false })).rejects.toMatchObject(
-    errorMatching(code),
-  );
-  await nodes.when(() => nodes.now() > START_TIME + 3 * MINUTE_MS, { timeout: '1m' });
-  expect(polls()).toBe(3);
-  await (method === 'stop' ? nodes.stop() : nodes.reset({ cancel: true }));
-  await ended;
-  if (method === 'reset') expect(await redis.ping()).toBe('PONG');
-});
+] as const)(
+  '%s() ends an advance() with suspend: true, also with skipIdle: false',
+  async ([method, code]) => {
+    const nodes = await start('cluster');
+    const polls = await startPoller(nodes);
+    const redis = client(masterOf(nodes));
+    const ended = expect(nodes.advance('30d', { ...suspend, skipIdle: false })).rejects.toMatchObject(
+      errorMatching(code),
+    );
+    await nodes.when(() => nodes.now() > START_TIME + 3 * MINUTE_MS, { timeout: '1m' });
+    expect(polls()).toBe(3);
+    await (method === 'stop' ? nodes.stop() : nodes.reset({ cancel: true }));
+    await ended;
+    if (method === 'reset') expect(await redis.ping()).toBe('PONG');
+  },
+);
 
-it('works on shared nodes', async () => {
+it('advance() with suspend: true works on shared nodes', async () => {
   const cluster = await startWithManualClock();
   const shared = await connectCluster((await shareCluster(cluster)).address);
   onTestFinished(() => shared.close());
@@ -194,20 +206,23 @@ it('works on shared nodes', async () => {
   expect([polls(), cluster.now()]).toEqual([2 * POLLS, START_TIME + 60 * DAY_MS]);
 });
 
-it('works over HTTP', async () => {
+it('advance() with suspend: true works over HTTP', async () => {
   const { cluster, call } = await openControlWithManualClock();
   const polls = await startPoller(cluster);
   await call('advance', { duration: '30d', suspend: true });
   expect([polls(), cluster.now()]).toEqual([POLLS, START_TIME + 30 * DAY_MS]);
 });
 
-it.for([false, true])("has no effect with clock: 'follow', paused: %s", async (isPaused) => {
-  await using server = await startServer({ clock: 'follow' });
-  if (isPaused) server.pause();
-  const polls = await startPoller(server);
-  await server.advance('610s', suspend);
-  expect(polls()).toBeGreaterThanOrEqual(30);
-});
+it.for([false, true])(
+  "advance() with suspend: true has no effect with clock: 'follow', paused: %s",
+  async (isPaused) => {
+    await using server = await startServer({ clock: 'follow' });
+    if (isPaused) server.pause();
+    const polls = await startPoller(server);
+    await server.advance('610s', suspend);
+    expect(polls()).toBeGreaterThanOrEqual(30);
+  },
+);
 
 it.for([
   ['a poller', true, {}, {}],
@@ -215,7 +230,7 @@ it.for([
   ['a poller', false, suspend, {}],
   ['a poller', false, {}, { clock: 'follow', startTime: undefined }],
 ] as const)(
-  'with %s, the timeout note advises suspend (%s) for advance() with %o on nodes with %o',
+  "with %s, a timeout's message advises suspend: true (%s) during advance() with %o on nodes with %o",
   async ([beside, isNamed, options, own]) => {
     const nodes = await start('sentinel', own);
     if (beside === 'a poller') await startPoller(nodes);

@@ -44,7 +44,7 @@ describe('CONFIG SET tls-*', () => {
     expect(await handshake(node, ca)).toBe(USUAL);
   });
 
-  it('refuses unusable values, and keeps the chosen names', async () => {
+  it('refuses unusable values, and keeps the names from setCertificateNames()', async () => {
     await using server = await startServer(OPTIONS);
     server.setCertificateNames(server.primary, ['other.test']);
     for (const name of ['protocols', 'ciphers', 'ciphersuites', 'cert-file', 'key-file', 'dh-params-file'])

@@ -49,7 +49,7 @@ describe('a fast-forward through an outage', () => {
     expect(warnings).toEqual(OUTAGE);
   });
 
-  it('adds up short advances, also in a Sentinel group', async () => {
+  it('warns once several short advances add up, also in a Sentinel group', async () => {
     const warnings = collectWarnings();
     await using group = await startSentinel({ clock: 'manual' });
     const redis = new Redis({ name: group.name, sentinels: group.sentinels }).on('error', ignore);
@@ -140,7 +140,7 @@ describe('an absolute deadline after a fast-forward', () => {
   });
 
   it.each([false, true])(
-    'names rewind only if a reset has left the clock ahead (rewind: %s)',
+    'gets a warning that advises rewind only if a reset has left the clock ahead (rewind: %s)',
     async (rewind) => {
       const warnings = collectWarnings();
       const cluster = await startTestCluster({ masters: 1, replicas: 0 });

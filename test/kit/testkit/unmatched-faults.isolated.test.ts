@@ -50,7 +50,7 @@ const warns = (title: string, body: Body, text: RegExp, options?: TestOptions) =
 const lists = (title: string, body: Body, commands: string[]) =>
   judge(title, body, ([warning]) => expect(warning?.match(/(?<=^ {6}).*/gm)).toEqual(commands));
 
-describe('the warning is given for', () => {
+describe('the warning about a fault that matched no command is given for', () => {
   warns(
     'a filter, although clients sent nothing',
     (server) => server.inject(FAIL, KEYS),
@@ -118,7 +118,7 @@ describe('the warning is given for', () => {
   );
 });
 
-describe('no warning is given for', () => {
+describe('no warning about a fault that matched no command is given for', () => {
   const checks: Record<string, (fault: ClientFault) => unknown> = {
     hits: (fault) => fault.hits,
     log: (fault) => fault.log,
@@ -184,7 +184,7 @@ describe('no warning is given for', () => {
   );
 });
 
-describe('the warning lists', () => {
+describe('the warning about a fault that matched no command lists', () => {
   lists(
     'five distinct commands, first those that resemble the filter, and no values',
     async (server, redis) => {

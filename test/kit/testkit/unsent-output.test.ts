@@ -5,7 +5,7 @@ import { startServer } from '../../../src/index.js';
 
 const VALUE = 'x'.repeat(100_000);
 
-it('loses the replication data that the kernel of a killed primary had not taken', async () => {
+it("a killed primary loses the replication data that did not fit into its socket's send buffer", async () => {
   const server = await startServer({ replicas: 1 });
   onTestFinished(() => server.stop());
   const replica = server.nodes[1]!;
@@ -47,7 +47,7 @@ it.each([
   [0, 7],
   [1_000_000, 73],
 ])(
-  'after a first message of %i bytes, a killed subscriber still receives %i messages that a partition had blocked',
+  'after a first message of %i bytes, a subscriber closed by CLIENT KILL still receives %i messages that a partition had blocked',
   async (before, expected) => {
     const server = await startServer();
     onTestFinished(() => server.stop());

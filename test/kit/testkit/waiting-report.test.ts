@@ -12,7 +12,7 @@ async function send(stream: Duplex, ...commands: string[]): Promise<void> {
   }
 }
 
-it('says that no client has connected or sent a command, until one has', async () => {
+it('the note on a timed-out test says that no client has connected or sent a command, until one has', async () => {
   await using server = await startServer({ replicas: 1 });
   const note = () => server.kit.calls.describe();
   await server.primary.command('PING');
@@ -24,12 +24,12 @@ it('says that no client has connected or sent a command, until one has', async (
   expect(note()).toBe('pending calls: none\nblocked commands: none');
 });
 
-it('says that the nodes expect TLS', async () => {
+it('the note on a timed-out test says that the nodes expect TLS', async () => {
   await using server = await startServer({ tls: true });
   expect(server.kit.calls.describe()).toContain('clients that connected with TLS to the nodes');
 });
 
-it('lists each kind of error reply once, without passwords, until the next reset', async () => {
+it('the note on a timed-out test lists each kind of error reply once, without passwords, until the next reset', async () => {
   await using server = await startServer({ password: 'secret' });
   await send(server.connect(), 'GET a', 'AUTH misspelled', 'get b');
   expect(server.kit.calls.describe().split('\n').slice(2)).toEqual([
@@ -41,7 +41,7 @@ it('lists each kind of error reply once, without passwords, until the next reset
   expect(server.kit.calls.describe()).not.toContain('error replies');
 });
 
-it('lists stopped nodes and active faults', async () => {
+it('the note on a timed-out test lists stopped nodes and active faults', async () => {
   await using server = await startServer({ replicas: 1 });
   const { description } = server.inject({ error: 'ERR broken' });
   await server.primary.kill();
@@ -51,7 +51,7 @@ it('lists stopped nodes and active faults', async () => {
 });
 
 it.for(['kill', 'pause', 'isolate'] as const)(
-  'names nodeTimeout from %s() until the promotion',
+  'the note on a timed-out test names nodeTimeout from %s() of a master until its replica is promoted',
   async (how) => {
     const cluster = await startWithManualClock({ masters: 3, replicas: 1, nodeTimeout: 3000 });
     const master = cluster.nodeForKey('a');
@@ -65,13 +65,13 @@ it.for(['kill', 'pause', 'isolate'] as const)(
 it.for([
   ['is short', { masters: 3, nodeTimeout: 2000 }],
   ['cannot bring a majority', { masters: 2, nodeTimeout: 15_000 }],
-] as const)('does not name a nodeTimeout that %s', async ([, options]) => {
+] as const)('the note on a timed-out test does not name a nodeTimeout that %s', async ([, options]) => {
   const cluster = await startWithManualClock({ replicas: 1, ...options });
   await cluster.nodeForKey('a').kill();
   expect(cluster.kit.calls.describe()).not.toContain('nodeTimeout');
 });
 
-it('names downAfter during the failover of a Sentinel group', async () => {
+it('the note on a timed-out test names downAfter during the failover of a Sentinel group', async () => {
   await using group = await startSentinel({ clock: 'manual', downAfter: 30_000 });
   await group.primary.kill();
   expect(group.kit.calls.describe()).toContain('downAfter: 2000');
@@ -94,7 +94,7 @@ it.for([
   },
 );
 
-it('names a MOVED reply, also in virtual time', async () => {
+it('the note on a timed-out test names a MOVED reply, also in virtual time', async () => {
   const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
   const owner = cluster.nodeForKey('a');
   await send(cluster.connect(cluster.masters.find((node) => node !== owner)), 'GET a');

@@ -60,7 +60,7 @@ describe('when()', () => {
   });
 });
 
-describe('errors', () => {
+describe('the errors of the handle', () => {
   it("name the command and the node, and point to the caller's line", async () => {
     const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [node, other] = cluster.masters;
@@ -87,7 +87,7 @@ describe('errors', () => {
   });
 });
 
-it("a start fails with the master's error as soon as it rejects its replica", async () => {
+it("a start fails with the master's error as soon as the master rejects its replica", async () => {
   const config = {
     user: ['default off', 'app on >secret ~* +@all -@dangerous'],
     masteruser: 'app',

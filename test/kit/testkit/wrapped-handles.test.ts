@@ -21,19 +21,22 @@ const WRAPPERS: Record<string, <T extends object>(wrapped: T) => T> = {
     Object.create(Object.getPrototypeOf(wrapped), Object.getOwnPropertyDescriptors(wrapped)),
 };
 
-it.each(Object.entries(WRAPPERS))('the getters follow a failover through %s', async (_, wrap) => {
-  const cluster = await startWithManualClock();
-  const old = cluster.nodeForSlot(0);
-  const [handle, node] = [wrap(cluster), wrap(old)];
-  expect(handle.masters[0]).toBe(old);
-  expect(node.role).toBe('master');
-  const { promoted } = await cluster.failover(old);
-  for (const { masters } of [handle, cluster]) expect(masters).toContain(promoted);
-  expect([node.role, old.role]).toEqual(['replica', 'replica']);
-  expect(node.master).toBe(promoted);
-});
+it.each(Object.entries(WRAPPERS))(
+  'the getters of a handle that is wrapped in %s show the state after a failover',
+  async (_, wrap) => {
+    const cluster = await startWithManualClock();
+    const old = cluster.nodeForSlot(0);
+    const [handle, node] = [wrap(cluster), wrap(old)];
+    expect(handle.masters[0]).toBe(old);
+    expect(node.role).toBe('master');
+    const { promoted } = await cluster.failover(old);
+    for (const { masters } of [handle, cluster]) expect(masters).toContain(promoted);
+    expect([node.role, old.role]).toEqual(['replica', 'replica']);
+    expect(node.master).toBe(promoted);
+  },
+);
 
-it('the handle of a hook stays live after Object.freeze()', async () => {
+it('the handle that a hook returns still shows the current state after Object.freeze()', async () => {
   const cluster = await startWithManualClock();
   const handle = Object.freeze(handleProxy('useCluster()', Cluster.prototype, () => cluster));
   expect(Reflect.ownKeys(handle).map((name) => typeof Reflect.get(handle, name))).toEqual(['function']);

@@ -87,7 +87,7 @@ function everyPair<Handle extends Deployment>(
   changes: Changes<Handle>,
 ): void {
   it.each(Object.entries(faults))(
-    'waits for no replica under %s',
+    'topology changes finish without waiting for a replica affected by %s',
     async (_, disturb) => {
       await using handle = await start();
       const failures: string[] = [];

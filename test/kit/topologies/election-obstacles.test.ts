@@ -75,7 +75,7 @@ async function explanation(cluster: Cluster, timeout = 10_000): Promise<string[]
 }
 
 it.each(OBSTACLES.flatMap(({ remedies, ...rest }) => remedies.map((remedy) => ({ ...rest, remedy }))))(
-  'names a replica that $words (%#)',
+  "the timeout error of waitFor('ok') names a replica that $words (%#)",
   async ({ words, options, prepare, remedy }) => {
     const shard = await startShard(options);
     const { cluster, master, replica } = shard;
@@ -94,15 +94,18 @@ it.each<[string, (shard: Shard) => unknown]>([
   ['stopped', ({ master }) => master.kill()],
   ['paused', ({ master }) => master.pause()],
   ['cut off', ({ cluster, master }) => void cluster.isolate(master)],
-])('says that a master which is %s has no replica', async (_, bringDown) => {
-  const shard = await startShard({ replicas: 0 });
-  await bringDown(shard);
-  expect(await explanation(shard.cluster)).toEqual([
-    expect.stringContaining(`The master ${shard.master.name} has no replica`),
-  ]);
-});
+])(
+  "the timeout error of waitFor('ok') says that a master which is %s has no replica",
+  async (_, bringDown) => {
+    const shard = await startShard({ replicas: 0 });
+    await bringDown(shard);
+    expect(await explanation(shard.cluster)).toEqual([
+      expect.stringContaining(`The master ${shard.master.name} has no replica`),
+    ]);
+  },
+);
 
-it('names the obstacle of each replica, and none while one of them can be elected', async () => {
+it("the timeout error of waitFor('ok') says why each replica cannot be elected, unless one of them can", async () => {
   const { cluster, master } = await startShard({ replicas: 2 });
   const [first, second] = master.replicas;
   await first!.kill();
@@ -115,7 +118,7 @@ it('names the obstacle of each replica, and none while one of them can be electe
   ]);
 });
 
-it('names a replica on the side of a master that is cut off', async () => {
+it("the timeout error of waitFor('ok') names a replica on the side of a master that is cut off", async () => {
   const { cluster, master, replica } = await startShard();
   cluster.partition([master, replica]);
   expect(await explanation(cluster)).toEqual([
@@ -123,7 +126,7 @@ it('names a replica on the side of a master that is cut off', async () => {
   ]);
 });
 
-it("advises waitFor('ok') for a former master that has not rejoined before a second crash", async () => {
+it("the timeout error of waitFor('ok') advises waitFor('ok') for a former master that has not rejoined before a second crash", async () => {
   const { cluster, master, replica } = await startShard({ nodeTimeout: 15_000 });
   await master.kill();
   await cluster.waitFor('ok');

@@ -13,15 +13,18 @@ async function startShard() {
 }
 
 describe('a failover in a cluster', () => {
-  it.each(['force', 'takeover'] as const)('mode %s passes over a replica on a dead host', async (mode) => {
-    await using cluster = await startCluster({ ...STILL, replicas: 2 });
-    const master = cluster.nodeForKey('lock');
-    const [dead, healthy] = master.replicas as [TestNode, TestNode];
-    dead.blackhole();
-    expect((await cluster.failover(master, { mode })).promoted.name).toBe(healthy.name);
-  });
+  it.each(['force', 'takeover'] as const)(
+    'in mode %s chooses a healthy replica over a blackholed one',
+    async (mode) => {
+      await using cluster = await startCluster({ ...STILL, replicas: 2 });
+      const master = cluster.nodeForKey('lock');
+      const [dead, healthy] = master.replicas as [TestNode, TestNode];
+      dead.blackhole();
+      expect((await cluster.failover(master, { mode })).promoted.name).toBe(healthy.name);
+    },
+  );
 
-  it('lets an isolated replica take over beside a healthy one', async () => {
+  it('in mode takeover promotes an isolated replica although a healthy one exists', async () => {
     await using cluster = await startCluster({ ...STILL, replicas: 2 });
     const master = cluster.nodeForKey('lock');
     const [isolated] = master.replicas as [TestNode];
@@ -33,20 +36,23 @@ describe('a failover in a cluster', () => {
     ['force', '2s'],
     ['takeover', '2s'],
     ['crash', '30s'],
-  ] as const)('mode %s loses the write that a replica with a lag of %s lacks', async (mode, lag) => {
-    await using shard = await startShard();
-    const { cluster, master, replica } = shard;
-    replica.lag(lag);
-    await master.command('SET', 'lock', 'first');
-    const beforeMs = cluster.now();
-    const { promoted, ms } = await cluster.failover(master, { mode });
-    expect(ms).toBe(cluster.now() - beforeMs);
-    expect(await promoted.command('GET', 'lock')).toBeNull();
-    expect(cluster.lostWrites()).toMatchObject([{ keys: ['lock'], reason: 'not-replicated' }]);
-  });
+  ] as const)(
+    'in mode %s loses a write that has not reached a replica which lags by %s',
+    async (mode, lag) => {
+      await using shard = await startShard();
+      const { cluster, master, replica } = shard;
+      replica.lag(lag);
+      await master.command('SET', 'lock', 'first');
+      const beforeMs = cluster.now();
+      const { promoted, ms } = await cluster.failover(master, { mode });
+      expect(ms).toBe(cluster.now() - beforeMs);
+      expect(await promoted.command('GET', 'lock')).toBeNull();
+      expect(cluster.lostWrites()).toMatchObject([{ keys: ['lock'], reason: 'not-replicated' }]);
+    },
+  );
 
   it.each(['graceful', 'force', 'takeover', 'crash'] as const)(
-    'mode %s reports its whole duration when it is repeated',
+    'in mode %s reports its whole duration when it is repeated',
     async (mode) => {
       await using shard = await startShard();
       const { cluster, master } = shard;
@@ -78,7 +84,7 @@ describe('a failover in a cluster', () => {
   });
 
   it.each(['force', 'crash'] as const)(
-    'mode %s loses the write although the replica has to wait for its election',
+    'in mode %s loses an unreplicated write although the replica has to wait for its election',
     async (mode) => {
       await using shard = await startShard();
       const { cluster, master, replica } = shard;
@@ -114,7 +120,7 @@ describe('a failover in a cluster', () => {
     expect(await master.command('SET', 'lock', 'stale')).toBe('OK');
   });
 
-  it('is graceful with a lag of 12 s', async () => {
+  it('in graceful mode loses no write although the replica lags by 12 s', async () => {
     await using shard = await startShard();
     const { cluster, master, replica } = shard;
     replica.lag('12s');
@@ -177,7 +183,7 @@ describe('a failover that a Sentinel aborts', () => {
 });
 
 describe('a topology change', () => {
-  it('moves no slot if the keys of a master are cut off', async () => {
+  it('is refused without moving a slot if a master with keys is blackholed', async () => {
     await using shard = await startShard();
     const { cluster, master } = shard;
     await master.command('SET', 'lock', 'mine');
@@ -209,7 +215,7 @@ describe('a topology change', () => {
   it.each([
     ['lag', (master: TestNode) => master.replicas[0]!.lag('30s')],
     ['a slow restart', (master: TestNode) => master.replicas[0]!.restart({ loadingFor: '30s' })],
-  ])('takes no time for %s in another shard', async (_, disturb) => {
+  ])('does not wait for %s in another shard', async (_, disturb) => {
     await using shard = await startShard();
     const { cluster, master } = shard;
     const [other, third] = cluster.masters.filter((node) => node !== master);
@@ -250,7 +256,7 @@ describe('a failover of a standalone server', () => {
     expect(server.lostWrites()).toMatchObject([{ keys: ['cart'] }]);
   });
 
-  it('is graceful with a lag of 12 s', async () => {
+  it('in graceful mode loses no write although the replica lags by 12 s', async () => {
     await using server = await startServer({ ...STILL, replicas: 1 });
     server.nodes[1]!.lag('12s');
     await server.primary.command('SET', 'cart', 'book');
@@ -262,7 +268,7 @@ describe('a failover of a standalone server', () => {
     ['partition()', (server: Server) => server.partition([server.primary])],
     ['isolate()', (server: Server) => server.isolate(server.primary)],
     ['blackhole()', (server: Server) => server.primary.blackhole()],
-  ])('demotes a primary under %s only when that ends', async (_, cut) => {
+  ])('demotes a primary that is cut off by %s only when that fault ends', async (_, cut) => {
     await using server = await startServer({ ...STILL, replicas: 1 });
     await expect(server.failover({ oldMaster: 'partitioned' })).rejects.toThrow('cannot have oldMaster');
     const partition = cut(server);
@@ -342,7 +348,7 @@ describe('the message of a timeout', () => {
 });
 
 it.for(['kill', 'blackhole', 'pause'] as const)(
-  'returns from a forced Sentinel failover while the old primary still accepts writes, after %s() of a replica',
+  'a forced Sentinel failover returns while the old primary still accepts writes, after %s() of a replica',
   async (fault) => {
     await using group = await startSentinel({ replicas: 3, clock: 'manual', seed: 1 });
     await (group.replicas[0] as TestNode)[fault]();
@@ -354,7 +360,7 @@ it.for(['kill', 'blackhole', 'pause'] as const)(
 );
 
 it.for([1, 2, 3, 4])(
-  'returns from a forced Sentinel failover while the old primary still accepts writes, with a lagging replica (seed %i)',
+  'a forced Sentinel failover returns while the old primary still accepts writes, with a lagging replica (seed %i)',
   async (seed) => {
     await using group = await startSentinel({ clock: 'manual', seed });
     (group.replicas[0] as TestNode).lag('2s');
@@ -364,7 +370,7 @@ it.for([1, 2, 3, 4])(
   },
 );
 
-it('lets the seed decide whether a blackholed replica delays the other replicas in a Sentinel failover', async () => {
+it('the seed decides whether a blackholed replica delays the other replicas in a Sentinel failover', async () => {
   const outcomes = new Set<boolean>();
   for (let seed = 1; seed <= 8 && outcomes.size < 2; seed++) {
     await using group = await startSentinel({ replicas: 3, downAfter: '5s', clock: 'manual', seed });
@@ -379,27 +385,30 @@ it('lets the seed decide whether a blackholed replica delays the other replicas 
   expect(outcomes).toEqual(new Set([true, false]));
 });
 
-it.for(['SENTINEL', 'SENTINEL MASTERS'])('injects a fault into the command %s', async (command) => {
-  await using group = await startSentinel({ clock: 'manual', seed: 1 });
-  const { host, port } = group.sentinels[0] as TestNode;
-  const redis = new Redis({ host, port, enableReadyCheck: false });
-  try {
-    group.inject({ error: 'ERR injected' }, { command });
-    expect(await redis.ping()).toBe('PONG');
-    await expect(redis.call('SENTINEL', 'masters')).rejects.toThrow('ERR injected');
-  } finally {
-    redis.disconnect();
-  }
-});
+it.for(['SENTINEL', 'SENTINEL MASTERS'])(
+  'inject() can fail the command %s on a Sentinel',
+  async (command) => {
+    await using group = await startSentinel({ clock: 'manual', seed: 1 });
+    const { host, port } = group.sentinels[0] as TestNode;
+    const redis = new Redis({ host, port, enableReadyCheck: false });
+    try {
+      group.inject({ error: 'ERR injected' }, { command });
+      expect(await redis.ping()).toBe('PONG');
+      await expect(redis.call('SENTINEL', 'masters')).rejects.toThrow('ERR injected');
+    } finally {
+      redis.disconnect();
+    }
+  },
+);
 
-it('refuses a fault for a misspelt subcommand of SENTINEL', async () => {
+it('inject() refuses a fault for a misspelt subcommand of SENTINEL', async () => {
   await using group = await startSentinel({ clock: 'manual', seed: 1 });
   expect(() => group.inject({ error: 'ERR injected' }, { command: 'SENTINEL MASTRS' })).toThrow(
     /there is no command .SENTINEL MASTRS.*SENTINEL MASTERS/,
   );
 });
 
-it('fails back to a restarted master beside a partitioned replica', async () => {
+it('failover() can promote a restarted former master again while another replica is partitioned', async () => {
   await using cluster = await startCluster({ ...STILL, replicas: 2 });
   const master = cluster.nodeForSlot(0);
   cluster.partition([master.replicas[1]!]);
@@ -407,7 +416,7 @@ it('fails back to a restarted master beside a partitioned replica', async () => 
   expect((await cluster.failover(master)).promoted).toBe(master);
 });
 
-it('ends a crash failover when a replica that has migrated from another shard wins', async () => {
+it('a crash failover completes when a replica that has migrated from another shard wins the election', async () => {
   await using cluster = await startCluster(STILL);
   const [master, other] = cluster.masters as [TestNode, TestNode];
   await cluster.addNode({ replicaOf: other });
@@ -437,7 +446,7 @@ describe.each(['graceful', 'crash'] as const)('beside a replica that has missed 
   );
 });
 
-it('lets the former master synchronize before a crash failover beside an isolated replica', async () => {
+it('a crash failover first lets the former master sync if the only other replica is isolated', async () => {
   await using cluster = await startCluster({
     ...STILL,
     replicas: 2,
@@ -469,7 +478,7 @@ describe('beside a replica that is cut off from most masters', () => {
 });
 
 it(
-  'joins the failover that the Sentinels begin while it waits for them to rule out a frozen replica',
+  'failover() joins a failover that the Sentinels start while it waits for them to mark a frozen replica as down',
   SLOW,
   async () => {
     for (let seed = 1; seed <= 8; seed++) {
@@ -487,18 +496,22 @@ it(
   },
 );
 
-it('fails over again while a lagging replica keeps the Sentinel in the previous failover', SLOW, async () => {
-  await using group = await startSentinel({ ...STILL, replicas: 2, failoverTimeout: '60s' });
-  const { primary } = group;
-  const [lagging, to] = group.replicas as [TestNode, TestNode];
-  lagging.lag('1h');
-  await group.failover({ to, oldMaster: 'replica' });
-  expect((await group.failover({ oldMaster: 'replica' })).promoted.name).toBe(primary.name);
-  expect((await group.failover({ to })).promoted.name).toBe(to.name);
-});
+it(
+  'failover() works again while a lagging replica keeps the Sentinel busy with the previous failover',
+  SLOW,
+  async () => {
+    await using group = await startSentinel({ ...STILL, replicas: 2, failoverTimeout: '60s' });
+    const { primary } = group;
+    const [lagging, to] = group.replicas as [TestNode, TestNode];
+    lagging.lag('1h');
+    await group.failover({ to, oldMaster: 'replica' });
+    expect((await group.failover({ oldMaster: 'replica' })).promoted.name).toBe(primary.name);
+    expect((await group.failover({ to })).promoted.name).toBe(to.name);
+  },
+);
 
 it.each(['blackhole', 'pause'] as const)(
-  'lets a restarted replica synchronize before a crash, after %s() of the other one',
+  'a crash failover first lets a restarted replica sync, after %s() of the other replica',
   async (fault) => {
     await using cluster = await startCluster({ ...STILL, replicas: 2, nodeTimeout: '2s' });
     const master = cluster.nodeForKey('lock');
@@ -533,7 +546,7 @@ describe('a replica that is loading its data after a restart', () => {
   });
 });
 
-it('leaves the link of a cut-off replica alone when its master changes its address', async () => {
+it('changeAddress() of a master does not close the replication link of its isolated replica', async () => {
   await using shard = await startShard();
   const { cluster, master, replica } = shard;
   cluster.isolate(replica);

@@ -45,7 +45,7 @@ describe.each<[FailoverOptions, { dead?: boolean; cut?: boolean }]>([
   });
 });
 
-it('promotes the replica that was named, also by an election', async () => {
+it('failover() promotes the chosen replica, in graceful mode and in crash mode', async () => {
   const cluster = await startWithManualClock({ masters: 3, replicas: 2, nodeTimeout: '5s' });
   const old = cluster.nodeForSlot(0);
   for (const mode of ['graceful', 'crash'] as const) {
@@ -108,7 +108,7 @@ describe('in the middle of a pipeline', () => {
   });
 });
 
-it('explains invalid arguments', async () => {
+it('failover() says what is wrong with invalid arguments', async () => {
   const cluster = await startWithManualClock();
   const [master] = cluster.masters;
   const [replica] = master!.replicas;
@@ -128,20 +128,23 @@ it('explains invalid arguments', async () => {
   await expect(bad(master)).rejects.toMatchObject(refuses('is not running'));
 });
 
-it.each(['force', 'takeover'] as const)('replaces a master that is already stopped by %s', async (mode) => {
-  const cluster = await startWithManualClock();
-  const master = cluster.nodeForSlot(0);
-  await master.kill();
-  await expect(cluster.failover(master, { mode, oldMaster: 'replica' })).rejects.toMatchObject(
-    errorMatching('INVALID_ARGUMENT', 'restart() it after'),
-  );
-  const { promoted } = await cluster.failover(master, { mode });
-  expect(cluster.nodeForSlot(0)).toBe(promoted);
-  expect(master.state).toBe('stopped');
-});
+it.each(['force', 'takeover'] as const)(
+  'failover() in mode %s replaces a master that is already stopped',
+  async (mode) => {
+    const cluster = await startWithManualClock();
+    const master = cluster.nodeForSlot(0);
+    await master.kill();
+    await expect(cluster.failover(master, { mode, oldMaster: 'replica' })).rejects.toMatchObject(
+      errorMatching('INVALID_ARGUMENT', 'restart() it after'),
+    );
+    const { promoted } = await cluster.failover(master, { mode });
+    expect(cluster.nodeForSlot(0)).toBe(promoted);
+    expect(master.state).toBe('stopped');
+  },
+);
 
 it.each([1, 2])(
-  'names the missing majority when one of %i masters crashes, and a remedy that works',
+  "a failover's timeout error names the missing majority when one of %i masters crashes, and a remedy that works",
   async (masters) => {
     const cluster = await startWithManualClock({ masters, replicas: 1 });
     const replica = cluster.replicas[0]!;

@@ -170,7 +170,7 @@ describe('a topology change', SLOW, () => {
 });
 
 describe('a blackholed node', () => {
-  it('keeps its crash from a client until the fault ends', async () => {
+  it("does not close a client's connection at a restart until the blackhole ends", async () => {
     await using server = await startServer(STILL);
     const socket = await openSocket(server.primary.port);
     socket.write('PING\r\n');
@@ -193,7 +193,7 @@ describe('a blackholed node', () => {
     await expect(socketClosed(socket)).resolves.toBeUndefined();
   });
 
-  it('completes a connection in memory when the fault ends, and times one out after 127 s', async () => {
+  it('accepts a waiting in-memory connection when the blackhole ends, unless that has timed out after 127 s', async () => {
     await using server = await startServer(STILL);
     const hole = server.primary.blackhole();
     const failed = once(server.connect(), 'error');
@@ -219,7 +219,7 @@ describe('a blackholed node', () => {
     });
   });
 
-  it('does not refuse a socket in virtual time before the fault ends, even when it is dead', async () => {
+  it('refuses a connection in virtual time only after the blackhole ends, even if the node was killed', async () => {
     await using server = await startServer(STILL);
     await server.inVirtualTime(async () => {
       const hole = server.primary.blackhole();
@@ -250,7 +250,7 @@ describe('a blackholed node', () => {
   });
 });
 
-describe('a list that the handle returns', () => {
+describe('an array that the handle returns, such as nodes or events,', () => {
   it('does not change after it was returned', async () => {
     const cluster = await startWithManualClock();
     const fault = cluster.dropMessages({ type: 'PONG', times: 1 });
@@ -268,7 +268,7 @@ describe('a list that the handle returns', () => {
 });
 
 // Redis 7.2.4 accepts CLUSTER REPLICATE for a master that it knows only from gossip, and reports master_link_status:down.
-it('adds a replica to a master that has just been blackholed', async () => {
+it('addNode() adds a replica to a master that has just been blackholed', async () => {
   const cluster = await STARTS.cluster();
   const master = cluster.nodeForKey('key');
   master.blackhole();
@@ -279,7 +279,7 @@ it('adds a replica to a master that has just been blackholed', async () => {
   await cluster.waitFor('ok');
 });
 
-it('counts the messages for a dead node towards maxmemory', async () => {
+it('bus messages that are queued for a blackholed node count towards maxmemory', async () => {
   await using cluster = await startCluster(3, 0, { clock: 'manual', seed: 1, config: { maxmemory: '3mb' } });
   const node = cluster.nodeForKey('b');
   cluster.nodeForKey('a').blackhole();
@@ -290,7 +290,7 @@ it('counts the messages for a dead node towards maxmemory', async () => {
   expect(await node.command('SET', 'b', 1)).toBe('OK');
 });
 
-it('ends an atomic migration of Redis at its source after repl-timeout if the target is silent', async () => {
+it('the source of an atomic migration on Redis gives up after repl-timeout if the target is silent', async () => {
   const config = { 'repl-timeout': 10, 'rdb-key-save-delay': 1_000_000 };
   await using cluster = await startCluster(3, 0, { clock: 'manual', seed: 1, version: '8.8', config });
   const [source, target] = [cluster.nodeForKey('b'), cluster.nodeForKey('a')];

@@ -18,7 +18,7 @@ for (const [topology, reference, seed] of [
   ['cluster', 'packet-loss', '17'],
   ['sentinel', 'engine', '15'],
 ] as const) {
-  it.concurrent(`loses the same writes as real servers: ${topology} against ${reference}`, {
+  it.concurrent(`built-in nodes lose the same writes as real servers: ${topology} against ${reference}`, {
     ...needs(serverOfRelease(VERSION), ...(reference === 'packet-loss' ? [networkNamespaces()] : [])),
     timeout: 600_000,
   }, async ({ expect }) => {

@@ -39,7 +39,7 @@ describe('abort() returns the keys', () => {
 });
 
 it.each(['source', 'target'] as const)(
-  'abort() right after a failover closes the slot on the former %s on Valkey',
+  "abort() right after a failover on Valkey clears the slot's migration state on the former %s",
   async (end) => {
     const { cluster, route } = await start({ version: 'valkey-9.0' });
     const move = await cluster.migrateSlot({ ...route, pauseAt: { keys: 1 } });
@@ -109,17 +109,20 @@ describe('an atomic migration', () => {
   );
 });
 
-it.each(['source', 'target'] as const)('completes an abort() that had to skip the paused %s', async (end) => {
-  const { cluster, source, route } = await start({});
-  const migration = await cluster.migrateSlot({ ...route, pauseAt: { keys: 1 } });
-  migration[end].pause();
-  await migration.abort();
-  migration[end].resume();
-  await migration.abort();
-  expect(await source.command('MGET', '{b}1', '{b}2')).toEqual(['1', '2']);
-  expect(await migration[end].command('CLUSTER', 'NODES')).not.toContain('[');
-  expect(cluster.lostWrites()).toEqual([]);
-});
+it.each(['source', 'target'] as const)(
+  'a second abort() cleans up the %s, which was paused during the first',
+  async (end) => {
+    const { cluster, source, route } = await start({});
+    const migration = await cluster.migrateSlot({ ...route, pauseAt: { keys: 1 } });
+    migration[end].pause();
+    await migration.abort();
+    migration[end].resume();
+    await migration.abort();
+    expect(await source.command('MGET', '{b}1', '{b}2')).toEqual(['1', '2']);
+    expect(await migration[end].command('CLUSTER', 'NODES')).not.toContain('[');
+    expect(cluster.lostWrites()).toEqual([]);
+  },
+);
 
 describe('lostWrites() after the promoted source has kept a migrated key', () => {
   async function duplicate(...later: string[]) {
@@ -185,7 +188,7 @@ describe('a replica that is cut off until just after a failover', () => {
     expect(cluster.lostWrites()).toMatchObject([{ keys: move.movedKeys, reason: 'stranded' }]);
   });
 
-  it.each(['source', 'target'] as const)('does not count as the %s for abort()', async (end) => {
+  it.each(['source', 'target'] as const)("is not mistaken for the migration's %s by abort()", async (end) => {
     const { cluster, move, late } = await failOverWithoutOneReplica('valkey-8.1', end);
     expect(late.role).toBe('master');
     await move.abort();

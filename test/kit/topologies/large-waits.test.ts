@@ -43,7 +43,7 @@ describe('a wait while gossip spreads a change', () => {
     expect(cluster.now() - startMs).toBeGreaterThan(USUAL_LIMIT_MS);
   });
 
-  it('gets ten seconds for each node, also while a write is on its way to a replica', async () => {
+  it('gets a timeout of ten seconds per node, also while a write is on its way to a replica', async () => {
     const cluster = await start();
     const master = cluster.nodeForKey('cart');
     await takeOver(cluster);
@@ -55,7 +55,7 @@ describe('a wait while gossip spreads a change', () => {
     expect(cluster.kit.topology.longerLimitMs('ok')).toBe(330_000);
   });
 
-  it('ends at the limit that the caller gave', async () => {
+  it('ends at the timeout that the caller gave', async () => {
     const cluster = await start();
     await takeOver(cluster);
     await cluster.waitFor('in-sync');
@@ -79,7 +79,7 @@ describe('a wait while gossip spreads a change', () => {
   );
 });
 
-describe('a wait in a large cluster ends at the usual limit', SLOW, () => {
+describe('a wait in a large cluster ends at the default timeout', SLOW, () => {
   it.each<[string, (cluster: Cluster, node: TestNode) => unknown]>([
     ['a master has not been replaced', (cluster) => cluster.nodeForSlot(9000).kill()],
     ['a node has a stale view', (cluster, node) => cluster.staleView(node)],

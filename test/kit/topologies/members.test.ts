@@ -75,7 +75,7 @@ describe('addNode({ functions: true })', () => {
     expect(await node.command('FCALL', 'one', 1, 'cart')).toBe(1);
   });
 
-  it('is not the default, and passes over a master without functions', async () => {
+  it('is needed for functions to be copied, and takes them from a master that has some', async () => {
     const cluster = await startWithFunction();
     expect(await (await cluster.addNode()).command('FUNCTION', 'LIST')).toEqual([]);
     await cluster.masters[0]!.command('FUNCTION', 'FLUSH');
@@ -174,7 +174,7 @@ describe('a reshard', () => {
   });
 });
 
-it('by rebalance() follows the weights, and the weight 0 empties a master', async () => {
+it('rebalance() distributes slots by the weights, and the weight 0 empties a master', async () => {
   const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
   const [first] = cluster.masters as [TestNode];
   await cluster.rebalance({ weights: new Map([[first, 1.1]]) });
@@ -203,7 +203,7 @@ it('reset() brings the nodes, their slots and their roles back', async () => {
   expect(await cluster.nodes[0]!.command('CLUSTER', 'INFO')).toContain('cluster_known_nodes:6');
 });
 
-it('explains invalid arguments', async () => {
+it('addNode(), removeNode(), reshard() and rebalance() say what is wrong with their arguments', async () => {
   const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
   const [master] = cluster.masters as [TestNode];
   const [replica] = master.replicas as [TestNode];
@@ -231,7 +231,7 @@ it('explains invalid arguments', async () => {
   await expect(cluster.removeNode(master)).rejects.toMatchObject(refuses('failover() first'));
 });
 
-it('does not remove the last master while it is stopped', async () => {
+it('removeNode() refuses to remove the last master while it is stopped', async () => {
   const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
   const master = cluster.nodeForSlot(0);
   await master.kill();

@@ -6,7 +6,7 @@ import { runRandomMoves } from '../../../scripts/long-runs/moves/random-moves.js
 import { SLOW } from '../../support/slow.js';
 
 it.each([1, 3, 6, 8])(
-  'topology changes, restarts and faults follow each other without a wait: seed %i',
+  'a cluster survives random topology changes, restarts and faults with no wait between them: seed %i',
   async (seed) => {
     await runRandomMoves(seed, 12);
   },
@@ -20,7 +20,7 @@ it.each([11, 13, 14, 17])(
 );
 
 it.each([1, 4, 5, 8])(
-  'a cluster without clients recovers from a crash during an unwatched move: seed %i',
+  'a cluster without clients recovers with all its keys from a crash during reshard(): seed %i',
   SLOW,
   async (seed) => {
     expect(await runCrashInMove(seed)).toMatchObject({ hasRecovered: true });
@@ -28,7 +28,7 @@ it.each([1, 4, 5, 8])(
 );
 
 it.each([2, 3, 6, 7])(
-  'a move beside an idle client opens no slot after a crash: seed %i',
+  'reshard() with an idle client connected starts migrating no further slot after a node crashes: seed %i',
   SLOW,
   async (seed) => {
     await runCrashInMove(seed);

@@ -7,7 +7,7 @@ import { seeds } from '../../support/seed.js';
 import { SLOW } from '../../support/slow.js';
 import { startWithManualClock } from '../testkit/testkit.js';
 
-it("the quick check of 'ok' agrees with the full check while partitions and nodes change", async () => {
+it("the cached check of 'ok' agrees with the uncached one while partitions and nodes change", async () => {
   const cluster = await startWithManualClock({ masters: 5, replicas: 1, nodeTimeout: 1000 });
   const { topology } = cluster.kit;
   const isOk = (): boolean => {
@@ -43,7 +43,7 @@ it("the quick check of 'ok' agrees with the full check while partitions and node
 });
 
 it.each(seeds(3))(
-  'the quick check of every condition agrees with the full check through random faults and resets, seed %i',
+  'holds() agrees with problem() for every condition through random faults and resets, seed %i',
   SLOW,
   async (seed) => {
     const cluster = await startWithManualClock({ masters: 3, replicas: 2, nodeTimeout: 1000, seed });
@@ -102,7 +102,7 @@ it.each(seeds(3))(
   },
 );
 
-it('the quick check forgets its cached problem once that node is paused or has a stale view', async () => {
+it("okApartFromLag() stops reporting a node's cached problem once that node is paused or has a stale view", async () => {
   const cluster = await startWithManualClock({ masters: 3, replicas: 2 });
   const { holds } = okApartFromLag(cluster.kit);
   const replica = cluster.nodeForSlot(0).replicas[0]!;

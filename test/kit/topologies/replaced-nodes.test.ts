@@ -10,7 +10,7 @@ type Pair = [TestNode, TestNode];
 
 // The expected values are those of Redis 7.2.4, with a network namespace for each server.
 describe('a rescheduled node', () => {
-  it('refuses its replica after kill(), which then finds it by name and loses its data', async () => {
+  it('that comes back empty after kill() is found by hostname by its replica, which then loses its data too', async () => {
     await using server = await startServer({ ...OPTIONS, replicas: 1 });
     const [primary, replica] = server.nodes as Pair;
     server.pointHostname('redis.test', primary);
@@ -38,7 +38,7 @@ describe('a rescheduled node', () => {
     },
   );
 
-  it('is found by name at the same time in one long advance as in short ones', async () => {
+  it('is found by its replica after the same time, whether the clock advances in one long step or in short ones', async () => {
     const foundAfter = async (stepS: number): Promise<number> => {
       await using server = await startServer({ ...OPTIONS, replicas: 1 });
       const [primary, replica] = server.nodes as Pair;
@@ -72,7 +72,7 @@ describe('a rescheduled node', () => {
     expect((await group.failover({ mode: 'graceful' })).promoted).not.toBe(primary);
   });
 
-  it('is named as the obstacle if the Sentinels cannot find it', async () => {
+  it("is named in the timeout error of waitFor('ok') if the Sentinels cannot reach it", async () => {
     await using group = await startSentinel(OPTIONS);
     const { primary } = group;
     for (const replica of group.replicas) await group.reschedule(replica);
@@ -80,7 +80,7 @@ describe('a rescheduled node', () => {
     await expect(group.waitFor('ok')).rejects.toThrow('No Sentinel has contact with a replica');
   });
 
-  it('has a deletion listed in lostWrites() that a replica undoes after the primary has come back empty', async () => {
+  it('that comes back empty has a DEL listed in lostWrites() once a replica that still has the key is promoted', async () => {
     await using server = await startServer({ ...OPTIONS, replicas: 1 });
     const { primary } = server;
     await primary.command('SET', 'session', 'open');
@@ -94,7 +94,7 @@ describe('a rescheduled node', () => {
     expect(server.lostWrites()).toMatchObject([{ command: 'DEL', reason: 'not-replicated' }]);
   });
 
-  it('has a lost write listed in lostWrites() that had survived an earlier restart', async () => {
+  it('has a write listed in lostWrites() when it loses its data, although an earlier move had kept it', async () => {
     await using server = await startServer(OPTIONS);
     const redis = new Redis(server.url);
     await redis.set('cart', 'book').finally(() => redis.disconnect());
@@ -178,7 +178,7 @@ describe('a topology change', () => {
     ['graceful', 'restart', 3],
     ['graceful', 'reschedule', 1],
     ['force', 'reschedule', 1],
-  ] as const)('wins a %s failover at once after %s()', async (mode, how, seed) => {
+  ] as const)('completes a %s failover at once after %s() of the replica', async (mode, how, seed) => {
     await using cluster = await startCluster({ ...OPTIONS, seed });
     const replica = cluster.replicas[0] as TestNode;
     await cluster.advance(100);
@@ -223,7 +223,7 @@ describe('a topology change', () => {
   );
 });
 
-it('refuses the first attempt of a replica to reconnect to its restarting master', async () => {
+it("a restarting master refuses its replica's first attempt to reconnect", async () => {
   await using server = await startServer({ ...OPTIONS, replicas: 1, config: { 'min-replicas-to-write': 1 } });
   await server.primary.restart({ data: 'kept' });
   await server.advance(10);
@@ -232,7 +232,7 @@ it('refuses the first attempt of a replica to reconnect to its restarting master
   expect(await server.primary.command('SET', 'cart', 'book')).toBe('OK');
 });
 
-it('has Sentinel correct a wrong master at the first INFO after the failover timeout', async () => {
+it('Sentinel repoints a replica with a wrong master at the first INFO after failover-timeout', async () => {
   await using group = await startSentinel({ ...OPTIONS, failoverTimeout: 10_000 });
   const [replica, other] = group.replicas as Pair;
   await group.advance('5s');
@@ -284,7 +284,7 @@ describe('a dead host', () => {
     expect(await dead.command('CLUSTER', 'NODES')).toContain(added.id);
   });
 
-  it('fails MIGRATE while connecting once its name is gone', async () => {
+  it('makes MIGRATE fail with a connect error once its hostname no longer resolves', async () => {
     await using server = await startServer(OPTIONS);
     server.pointHostname('target.test', server.primary);
     server.failHostname('target.test');
@@ -321,7 +321,7 @@ describe('a topology change after the primary was rescheduled', () => {
 });
 
 describe('the output for a client whose packets are lost', () => {
-  it('counts towards its limit only beyond the send buffer', async () => {
+  it("counts towards client-output-buffer-limit only beyond the socket's send buffer", async () => {
     await using server = await startServer({
       ...OPTIONS,
       config: { 'client-output-buffer-limit': 'pubsub 32kb 0 0' },
@@ -339,7 +339,7 @@ describe('the output for a client whose packets are lost', () => {
   });
 });
 
-it('counts a reply as activity, so that `timeout` does not close a client after a long BLPOP', async () => {
+it('a reply counts as activity, so that the directive timeout does not close a client after a long BLPOP', async () => {
   await using server = await startServer({ ...OPTIONS, config: { timeout: 3 } });
   await server.inVirtualTime(async () => {
     const redis = new Redis(server.url);
@@ -352,7 +352,7 @@ it('counts a reply as activity, so that `timeout` does not close a client after 
 });
 
 describe('a migration beside a lost node', () => {
-  it('lists the keys that have gone with a removed target', async () => {
+  it('has its moved keys listed in lostWrites() when the target is removed', async () => {
     await using cluster = await startCluster({ clock: 'manual', seed: 1 });
     const [source, target] = cluster.masters as Pair;
     const redis = new Redis(source.port);
@@ -387,7 +387,7 @@ describe('a migration beside a lost node', () => {
   );
 });
 
-it('restarts a node empty after changeAddress() has kept its data', async () => {
+it('restart() loses the data of a node although an earlier changeAddress() has kept it', async () => {
   await using cluster = await startCluster({ replicas: 0, clock: 'manual' });
   const node = cluster.nodeForKey('b');
   await node.command('SET', 'b', 1);
@@ -397,7 +397,7 @@ it('restarts a node empty after changeAddress() has kept its data', async () => 
   expect(await node.command('DBSIZE')).toBe(0);
 });
 
-it('reports the progress of loading whatever the skew of the clock', async () => {
+it('INFO reports the right loading progress after jumpClock()', async () => {
   await using server = await startServer({ clock: 'manual' });
   await server.primary.restart({ loadingFor: '10s' });
   server.primary.jumpClock('-1h');
@@ -405,8 +405,8 @@ it('reports the progress of loading whatever the skew of the clock', async () =>
   expect(await server.primary.command('INFO', 'persistence')).toContain('loading_loaded_perc:50.00');
 });
 
-describe('the spelling of a host', () => {
-  it('may be an IPv4-mapped address, but has no white space', async () => {
+describe('a connection by hostname', () => {
+  it('fails if the name has white space, but works with the IPv4-mapped form of its address', async () => {
     await using server = await startServer({
       ...OPTIONS,
       replicas: 1,
@@ -423,7 +423,7 @@ describe('the spelling of a host', () => {
     });
   });
 
-  it('does not refuse a Connector that is connecting when the node is rescheduled', async () => {
+  it('through the Connector times out, and is not refused, if the node is rescheduled while it connects', async () => {
     await using server = await startServer({ clock: 'manual' });
     server.pointHostname('redis.test', server.primary);
     await server.inVirtualTime(async () => {
@@ -435,7 +435,7 @@ describe('the spelling of a host', () => {
     });
   });
 
-  it('causes a warning if Connector does not know it', async () => {
+  it('through the Connector causes a warning if the hostname is unknown', async () => {
     await using server = await startServer();
     using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     const redis = new Redis({ host: 'nowhere.invalid', port: server.port, Connector: server.Connector });
@@ -449,21 +449,24 @@ describe('a primary behind a partition', () => {
   it.each([
     [true, null],
     [false, 'book'],
-  ])('loses a blocked write at a kill only with ownAddresses (%s)', async (ownAddresses, value) => {
-    await using server = await startServer({ ...OPTIONS, replicas: 1, ownAddresses });
-    const [primary, replica] = server.nodes as Pair;
-    server.partition([replica]);
-    await primary.command('SET', 'cart', 'book');
-    await server.advance('3s');
-    await primary.kill();
-    server.heal();
-    await server.advance('10s');
-    expect(await replica.command('GET', 'cart')).toBe(value);
-  });
+  ])(
+    'loses a write that has not reached its replica when it is killed, but only with ownAddresses (%s)',
+    async (ownAddresses, value) => {
+      await using server = await startServer({ ...OPTIONS, replicas: 1, ownAddresses });
+      const [primary, replica] = server.nodes as Pair;
+      server.partition([replica]);
+      await primary.command('SET', 'cart', 'book');
+      await server.advance('3s');
+      await primary.kill();
+      server.heal();
+      await server.advance('10s');
+      expect(await replica.command('GET', 'cart')).toBe(value);
+    },
+  );
 });
 
 describe('a forced Sentinel failover', () => {
-  it('to a replica whose replication is held returns while the old primary still loses writes', async () => {
+  it('to a replica with paused replication returns while the old primary still accepts writes that get lost', async () => {
     await using group = await startSentinel(OPTIONS);
     for (const replica of group.replicas) replica.pauseReplication();
     const { demoted, promoted, ms } = await group.failover();
@@ -474,8 +477,8 @@ describe('a forced Sentinel failover', () => {
 });
 
 // Redis 7.0 to 8.8 and Valkey 8.1 to 9.1 write the same file.
-describe('a Sentinel that has started while no name resolved', () => {
-  it('cannot load the file that it has saved', async () => {
+describe('a Sentinel that has started while no hostname resolved', () => {
+  it('fails to restart, because its saved configuration lists a replica twice', async () => {
     const config = { 'replica-announce-port': 6379 };
     await using group = await startSentinel({ ...OPTIONS, domain: 'r.test', config });
     const sentinel = group.sentinels[0]!;
@@ -519,7 +522,7 @@ it.for([
   ['takeover', 'to'],
   ['takeover', 'from'],
 ] as const)(
-  'a failover in mode %s avoids a replica if the bus messages %s it are dropped',
+  'a failover in mode %s chooses another replica if the bus messages %s one replica are dropped',
   async ([mode, side]) => {
     await using cluster = await startCluster({ ...OPTIONS, replicas: 2 });
     const master = cluster.masters[0]!;

@@ -197,7 +197,7 @@ it('a migration that a node refuses is rolled back', async () => {
   expect(await source.command('CLUSTER', 'NODES')).not.toContain('[42');
 });
 
-it('explains invalid arguments', async () => {
+it('migrateSlot() says what is wrong with invalid arguments', async () => {
   const { cluster, source, target } = await start();
   const bad = (options: object): Promise<unknown> => cluster.migrateSlot(options as never);
   const refuses = (words: string): object => errorMatching('INVALID_ARGUMENT', words);
@@ -222,7 +222,7 @@ it('explains invalid arguments', async () => {
   await expect(bad({ slot: 1, to: target })).rejects.toMatchObject(refuses('is paused'));
 });
 
-it('prints a missing key of pauseAt as UTF-8', async () => {
+it('the error of migrateSlot() for a missing key in pauseAt shows the key as UTF-8', async () => {
   const { cluster, target } = await start();
   await expect(
     cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: { keys: ['größe'] } }),
@@ -230,7 +230,7 @@ it('prints a missing key of pauseAt as UTF-8', async () => {
 });
 
 it.each(['default off', 'default on >secret ~* &* +@all', 'default on nopass ~app:* +@read'])(
-  'migrates keys in several batches with the ACL rule %s',
+  'migrateSlot() migrates keys in several batches with the ACL rule %s',
   async (rule) => {
     const cluster = await startWithManualClock({ masters: 2, replicas: 0, config: { user: [rule] } });
     await cluster.nodeForKey('a').command('MSET', '{a}1', 1, '{a}2', 2);
@@ -308,7 +308,7 @@ describe('a paused migration whose nodes fail', () => {
     expect(await move.target.command('MGET', ...KEYS)).toEqual(VALUES);
   });
 
-  it('moves the slot back to the promoted source after the handover', async () => {
+  it("moves the keys back to the source's successor at abort(), even after the target has taken the slot", async () => {
     const { cluster, source, move } = await paused('node-dst');
     const { promoted } = await cluster.failover(source);
     await move.abort();

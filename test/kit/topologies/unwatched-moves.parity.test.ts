@@ -13,7 +13,7 @@ for (const [name, real] of Object.entries({
   }, () => {
     const start = () => startTestCluster({ engine: real.path, masters: 2, replicas: 1 });
 
-    it('leaves no slot open when the move is cancelled', async () => {
+    it('leaves no slot half migrated when the move is cancelled', async () => {
       await expectCancelledMoveToCloseItsSlots(await start());
     });
 

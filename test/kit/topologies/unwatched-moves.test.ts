@@ -29,9 +29,9 @@ async function groupSizes(cluster: Cluster, onStep = (): unknown => undefined): 
   return sizes;
 }
 
-describe('a long move of scattered keys', () => {
+describe('a long move of many slots with keys', () => {
   it(
-    'opens one slot at a time for 100 steps, and then 16 at a time if no client or call can observe it',
+    'migrates one slot at a time for 100 steps, and then 16 at a time if no client or call can observe it',
     SLOW,
     async () => {
       const sizes = await groupSizes(await startWithManualClock({ replicas: 0 }));
@@ -41,7 +41,7 @@ describe('a long move of scattered keys', () => {
   );
 
   it(
-    'pauses for an idle client in only one of its five large groups, where a crash would leave them open',
+    'yields to an idle client during only one of its five batches of slots, since a crash would leave a batch half migrated',
     SLOW,
     async () => {
       const cluster = await startWithManualClock({ replicas: 0 });
@@ -62,14 +62,14 @@ describe('a long move of scattered keys', () => {
     },
   );
 
-  it('keeps opening one slot at a time while a client sends a command every 50 steps', SLOW, async () => {
+  it('keeps migrating one slot at a time while a client sends a command every 50 steps', SLOW, async () => {
     const cluster = await startWithManualClock({ replicas: 0 });
     const redis = ioredis(cluster);
     let steps = 0;
     expect(Math.max(...(await groupSizes(cluster, () => steps++ % 50 === 0 && redis.ping())))).toBe(1);
   });
 
-  it('keeps opening one slot at a time while another call is pending', SLOW, async () => {
+  it('keeps migrating one slot at a time while another call is pending', SLOW, async () => {
     const cluster = await startWithManualClock({ replicas: 0 });
     const waiting = cluster.whenCommand('GET', { timeout: '1m' });
     expect(Math.max(...(await groupSizes(cluster)))).toBe(1);
@@ -78,7 +78,7 @@ describe('a long move of scattered keys', () => {
   });
 
   it(
-    'keeps opening one slot at a time on an attached cluster, which can have unseen clients',
+    'keeps migrating one slot at a time on an attached cluster, which can have unseen clients',
     SLOW,
     async () => {
       const theirs = await startTestCluster({ masters: 2, replicas: 0 });
@@ -92,7 +92,7 @@ describe.each(['6.2', '7.2', '8.8', 'valkey-8.0', 'valkey-9.1'] as const)(
   'a batch of slots that migrate together in %s',
   SLOW,
   (version) => {
-    it('leaves no slot open when the move is cancelled', async () => {
+    it('leaves no slot half migrated when the move is cancelled', async () => {
       await expectCancelledMoveToCloseItsSlots(await startWithManualClock({ version }));
     });
 

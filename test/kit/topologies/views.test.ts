@@ -22,7 +22,7 @@ function refusal(promise: Promise<unknown>): Promise<string> {
 }
 
 describe('unusual announced endpoints', () => {
-  it('announces a hostname, an empty one, and an unknown endpoint', async () => {
+  it("appear in MOVED as a hostname, as '?' without a hostname, and as an empty host with unknown-endpoint", async () => {
     const cluster = await startWithManualClock({ masters: 3, replicas: 0 });
     const [first, second] = cluster.masters as [TestNode, TestNode, TestNode];
     await cluster.announce(second, { hostname: 'nowhere.invalid' });
@@ -207,7 +207,7 @@ it.each<ClusterOptions>([{ version: '7.0' }, { tls: true }, { bus: 'tcp' }, { cl
   },
 );
 
-it('explains invalid arguments', async () => {
+it('announce(), changeAddress(), staleView(), disputeSlot() and rollingReplace() say what is wrong with their arguments', async () => {
   const cluster = await startWithManualClock({ masters: 3, replicas: 1 });
   const [first, second] = cluster.masters as [TestNode, TestNode];
   const refuses = (words: string): object => errorMatching('INVALID_ARGUMENT', words);
@@ -231,7 +231,7 @@ it('explains invalid arguments', async () => {
 });
 
 it.each(['7.2', 'valkey-9.0'] as const)(
-  'replaces a master without slots and its replica on %s',
+  'rollingReplace() replaces a master without slots and its replica on %s',
   SLOW,
   async (version) => {
     const cluster = await startWithManualClock({ version });
@@ -244,14 +244,14 @@ it.each(['7.2', 'valkey-9.0'] as const)(
   },
 );
 
-it('adds a node beside one that has lost its nodes.conf', async () => {
+it('addNode() works while another node has lost its nodes.conf', async () => {
   const cluster = await startWithManualClock();
   const master = cluster.masters[0]!;
   await master.replicas[0]!.restart({ nodesConf: 'lost' });
   expect((await cluster.addNode({ replicaOf: master })).master).toBe(master);
 });
 
-it('serves keys after changeAddress() right after a failover, beside an isolated replica', async () => {
+it('a promoted master serves keys after an immediate changeAddress(), while a replica of another shard is isolated', async () => {
   const cluster = await startWithManualClock();
   cluster.isolate(cluster.masters[2]!.replicas[0]!);
   const { promoted } = await cluster.failover(cluster.nodeForSlot(0));

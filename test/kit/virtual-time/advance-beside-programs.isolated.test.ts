@@ -51,10 +51,10 @@ async function advanceBesideChild(nodes: Server): Promise<void> {
   await expectRealSpeed(sleep, expect(nodes.primary.command('GET', 'session')).resolves.toBeNull());
 }
 
-describe('advance() after maxHold', () => {
+describe('advance() after real work has held the clock for maxHold', () => {
   it('skips time beside a child process, unlike a sleep', () => inside(advanceBesideChild));
 
-  it('skips time beside a child and an idle socket in a whole file', async () => {
+  it('skips time although a child process and an idle socket exist, when the whole file is in virtual time', async () => {
     const [nodes, port, file] = [await server(), await pausingDatabase(), new FileVirtualTime(BRIEF)];
     await file.open([nodes]);
     try {
@@ -67,7 +67,7 @@ describe('advance() after maxHold', () => {
     }
   });
 
-  it('warns once of a child that is sending commands, but not of a silent one or a client inside', async () => {
+  it('warns once of a child process that sends commands, but not of a silent child or a client in virtual time', async () => {
     const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     onTestFinished(() => spy.mockRestore());
     const warnings = () => spy.mock.calls.filter(([text]) => String(text).includes('still sending commands'));

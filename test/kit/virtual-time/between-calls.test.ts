@@ -30,7 +30,7 @@ describe('a client from an earlier call of inVirtualTime()', () => {
     expect(await redis.inVirtualTime(() => app.incr('visits'))).toBe(1);
   });
 
-  it('has a timer that it set between two calls run on the virtual clock of the next call', async () => {
+  it('has its reconnect timer from between two calls fired by the virtual clock of the next call', async () => {
     const redis = await server();
     const app = await redis.inVirtualTime(async () => {
       const created = new Redis(redis.url, { retryStrategy: () => 600_000 }).on('error', () => undefined);
@@ -64,7 +64,7 @@ describe('a client from an earlier call of inVirtualTime()', () => {
   });
 });
 
-it('runs a lazyConnect client in virtual time although it was created before the call', async () => {
+it('a lazyConnect client runs in virtual time although it was created before inVirtualTime()', async () => {
   const redis = await server();
   const app = new Redis(redis.url, { lazyConnect: true });
   onTestFinished(() => app.disconnect());
@@ -73,7 +73,7 @@ it('runs a lazyConnect client in virtual time although it was created before the
   );
 });
 
-describe('a client from before the call that is waiting to reconnect', () => {
+describe('a client from before inVirtualTime() that is waiting to reconnect', () => {
   const RETRY_MS = 300;
   const answerOf = (command: Promise<unknown>) =>
     Promise.race([command, sleep(40_000).then(() => 'timed out')]);
@@ -125,7 +125,7 @@ describe('a client from before the call that is waiting to reconnect', () => {
   });
 });
 
-it('waits for a consumer from before the call that code inside has woken', async () => {
+it('inVirtualTime() waits for a blocked consumer from before the call once a push has woken it', async () => {
   const redis = await server();
   const consumer = client(redis);
   const consumed = consumer.blpop('jobs', 0).then(async (popped) => {
@@ -144,7 +144,7 @@ it('waits for a consumer from before the call that code inside has woken', async
   expect(result).toEqual(['results', 'mail']);
 });
 
-it('shows the date of vi.setSystemTime() from before the call, and the virtual one after it', async () => {
+it('inVirtualTime() keeps the date of an earlier vi.setSystemTime() until vi.useRealTimers(), then shows virtual time', async () => {
   const redis = await server({ startTime: 1_000_000_000_000, clock: 'manual' });
   const RealDate = Date;
   onTestFinished(() => void vi.useRealTimers());
@@ -155,7 +155,7 @@ it('shows the date of vi.setSystemTime() from before the call, and the virtual o
   expect(Date).toBe(RealDate);
 });
 
-it('lets time pass for each attempt of a client that reconnects without a pause', SLOW, async () => {
+it('virtual time passes while a client reconnects in a loop without a pause', SLOW, async () => {
   const redis = await server();
   await redis.primary.kill();
   const attempts = await redis.inVirtualTime(async () => {
@@ -169,26 +169,30 @@ it('lets time pass for each attempt of a client that reconnects without a pause'
   expect(attempts).toBeLessThan(3000);
 });
 
-it('slows down the clients whose retry delay is 0, and no other timer', SLOW, async () => {
-  const redis = await server();
-  await redis.primary.kill();
-  await redis.inVirtualTime(async () => {
-    let attempts = 0;
-    const retryStrategy = () => attempts++ * 0;
-    const clients = [1, 2, 3].map(() => new Redis(redis.url, { retryStrategy }).on('error', () => {}));
-    await sleep(2000);
-    // Without the slowdown there would be 6,000 attempts.
-    expect(attempts).toBeGreaterThan(500);
-    expect(attempts).toBeLessThan(1200);
-    const startMs = Date.now();
-    await sleep(1);
-    expect(Date.now() - startMs).toBe(1);
-    for (const one of clients) one.disconnect();
-  });
-});
+it(
+  'virtual time delays the reconnects of clients whose retry delay is 0, but no other timer',
+  SLOW,
+  async () => {
+    const redis = await server();
+    await redis.primary.kill();
+    await redis.inVirtualTime(async () => {
+      let attempts = 0;
+      const retryStrategy = () => attempts++ * 0;
+      const clients = [1, 2, 3].map(() => new Redis(redis.url, { retryStrategy }).on('error', () => {}));
+      await sleep(2000);
+      // Without the slowdown there would be 6,000 attempts.
+      expect(attempts).toBeGreaterThan(500);
+      expect(attempts).toBeLessThan(1200);
+      const startMs = Date.now();
+      await sleep(1);
+      expect(Date.now() - startMs).toBe(1);
+      for (const one of clients) one.disconnect();
+    });
+  },
+);
 
 it.each(['dead.test', 'unknown.test'])(
-  'lets time pass for each failed connection attempt in a tight loop to %s',
+  'virtual time passes during a tight loop of failed connection attempts to %s',
   SLOW,
   async (host) => {
     const redis = await server();
@@ -204,7 +208,7 @@ it.each(['dead.test', 'unknown.test'])(
 );
 
 describe('random values without the option seed', () => {
-  it('differ after reset(), and repeat with what a failure prints', async () => {
+  it('differ after reset(), and repeat with the seeds that a failure prints', async () => {
     await using redis = await startServer();
     const print = vi.spyOn(console, 'error').mockImplementation(() => undefined);
     onTestFinished(() => print.mockRestore());
@@ -276,7 +280,7 @@ describe('roundTrip', () => {
   });
 
   it.each(['advance', 'waitFor'])(
-    'lets the commands of a timer finish that fires at the end of %s()',
+    'lets %s() finish the commands of a timer that fires at its very end',
     async (how) => {
       const redis = await server();
       await redis.inVirtualTime(

@@ -78,7 +78,7 @@ describe('clients inside inVirtualTime()', () => {
     expect(times).toEqual([60, 70, 90]);
   });
 
-  it('applies faults, and times out on the virtual clock', async () => {
+  it('are hit by injected faults, and time out on the virtual clock', async () => {
     const redis = await server();
     await redis.inVirtualTime(async () => {
       const app = new Redis({ port: redis.port, commandTimeout: 4000 }).on('error', ignore);
@@ -98,7 +98,7 @@ describe('clients inside inVirtualTime()', () => {
     }, LONG_MAX_HOLD);
   });
 
-  it('reports refused and reset connections as TCP does', async () => {
+  it('see refused and reset connections as over TCP', async () => {
     const redis = await server();
     await redis.inVirtualTime(async () => {
       const socket = connect(redis.port, 'localhost');
@@ -121,7 +121,7 @@ describe('clients inside inVirtualTime()', () => {
     });
   });
 
-  it('answers a client that has half-closed, and disconnects a subscriber that does not read', async () => {
+  it('get their reply after a half-close, and are disconnected as subscribers if they do not read', async () => {
     const redis = await server({ config: { 'client-output-buffer-limit': 'pubsub 1mb 0 0' } });
     await redis.inVirtualTime(async () => {
       expect((await connect(redis.port).end('ECHO bye\r\n').toArray()).join('')).toBe('$3\r\nbye\r\n');
@@ -137,7 +137,7 @@ describe('clients inside inVirtualTime()', () => {
     });
   });
 
-  it('verifies the certificate, and shows the address of a TLS client', async () => {
+  it('verify the certificate under TLS, and have their address shown by the node', async () => {
     const redis = await server({ tls: true });
     await redis.inVirtualTime(async () => {
       const socket = { host: redis.host, port: redis.port, tls: true, reconnectStrategy: false } as const;
@@ -148,7 +148,7 @@ describe('clients inside inVirtualTime()', () => {
     }, LONG_MAX_HOLD);
   });
 
-  it('connects to a host name that resolves to a node', async () => {
+  it('connect to a hostname that resolves to a node', async () => {
     const redis = await server();
     await redis.inVirtualTime(async () => {
       const socket = connect({
@@ -162,7 +162,7 @@ describe('clients inside inVirtualTime()', () => {
     });
   });
 
-  it('keeps a client usable after the call, after reset() and in the next call', async () => {
+  it('stay usable after the call, after reset() and in the next call', async () => {
     const redis = await server();
     const app = await redis.inVirtualTime(async () => {
       const created = client(redis);
@@ -179,7 +179,7 @@ describe('clients inside inVirtualTime()', () => {
     expect(await app.quit()).toBe('OK');
   });
 
-  it('lets overlapping and nested calls share the clock', async () => {
+  it('share the clock in overlapping and nested calls', async () => {
     const redis = await server({ clock: 'manual' });
     const startMs = redis.now();
     const nested = () => redis.inVirtualTime(() => redis.inVirtualTime(() => measureMs(() => sleep(7000))));
@@ -190,7 +190,7 @@ describe('clients inside inVirtualTime()', () => {
   });
 
   it.for(['flowing', 'manual', 'skipping', 'follow'] as const)(
-    'returns to the clock mode %s',
+    'leave the clock in its former mode %s after the call',
     async (clock) => {
       const redis = await server({ clock });
       const { mode } = redis.kit.clockController;
@@ -204,7 +204,7 @@ describe('clients inside inVirtualTime()', () => {
   );
 });
 
-it('fails requests of node-redis during a graceful failover, as real servers do', async () => {
+it('node-redis requests fail during a graceful failover, as on real servers', async () => {
   const nodes = await cluster({ strict: true });
   const errors = new Set<string>();
   await nodes.inVirtualTime(async () => {

@@ -69,7 +69,7 @@ describe('the other clocks inside inVirtualTime()', () => {
     expect(await (await server(START)).inVirtualTime(read)).toEqual(first);
   });
 
-  it('move for a loop that works between its reads', SLOW, async () => {
+  it('advance during a busy loop that computes between its reads of Date.now()', SLOW, async () => {
     const block = Buffer.alloc(1_000_000);
     const rounds = await (await server()).inVirtualTime(() => {
       let count = 0;
@@ -96,7 +96,7 @@ describe('spies and fake timers', () => {
     expect(now).toHaveBeenCalled();
   });
 
-  it('do not bring back real time when they restore what they found before the call', async () => {
+  it('do not bring back real time when they restore the original Date inside inVirtualTime()', async () => {
     const [RealDate, { now }] = [Date, Date];
     await (await server(START)).inVirtualTime(async () => {
       const startMs = performance.now();
@@ -118,7 +118,7 @@ describe('spies and fake timers', () => {
   });
 });
 
-it("keeps Mocha's timeout in real time when the test sets it inside", async () => {
+it("Mocha's timeout stays in real time when a test sets it inside inVirtualTime()", async () => {
   const redis = await server();
   // The package has no types.
   const { default: Mocha } = await import('mocha' as string);
@@ -169,19 +169,22 @@ describe('an HTTP server of the same thread', () => {
 });
 
 const legacyTimers = Object(process.getBuiltinModule('node:timers'));
-it.runIf('enroll' in legacyTimers)('fires a timer of timers.enroll()', async () => {
-  using _ = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  const fired = (await server()).inVirtualTime(({ hold }) =>
-    hold(
-      new Promise((resolve) => {
-        const timer = { _onTimeout: () => resolve('fired') };
-        legacyTimers.enroll(timer, 1);
-        legacyTimers.active(timer);
-      }),
-    ),
-  );
-  expect(await fired).toBe('fired');
-});
+it.runIf('enroll' in legacyTimers)(
+  'a timer of the legacy timers.enroll() fires in virtual time',
+  async () => {
+    using _ = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    const fired = (await server()).inVirtualTime(({ hold }) =>
+      hold(
+        new Promise((resolve) => {
+          const timer = { _onTimeout: () => resolve('fired') };
+          legacyTimers.enroll(timer, 1);
+          legacyTimers.active(timer);
+        }),
+      ),
+    );
+    expect(await fired).toBe('fired');
+  },
+);
 
 it("next() moves the nodes' clock and Date to the next timer inside inVirtualTime()", async () => {
   const nodes = await server(START);

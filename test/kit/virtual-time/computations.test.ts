@@ -22,7 +22,7 @@ async function atRealSpeed(action: (redis: Server, app: Redis) => Promise<void>)
 }
 
 describe('a synchronous computation at real speed', () => {
-  it('takes its time between the commands that were sent before and after it', () =>
+  it('lets a key expire between the command sent before it and the one sent after it', () =>
     atRealSpeed(async (_, app) => {
       void app.set('lock', 1, 'PX', 20);
       compute();

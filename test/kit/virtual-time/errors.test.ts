@@ -33,7 +33,7 @@ describe('the failures of inVirtualTime()', () => {
     );
   });
 
-  it('fails early when nothing can happen any more', SLOW, async () => {
+  it('the call fails before its timeout when no timer or reply can ever come', SLOW, async () => {
     const redis = await server({ clock: 'manual' });
     const startMs = redis.now();
     await expect(redis.inVirtualTime(() => client(redis).blpop('jobs', 0))).rejects.toThrow(
@@ -42,7 +42,7 @@ describe('the failures of inVirtualTime()', () => {
     expect(redis.now() - startMs).toBeLessThan(10_000);
   });
 
-  it('keeps waiting while a key has yet to expire for a subscriber', async () => {
+  it('the call keeps waiting while a key has yet to expire for a subscriber', async () => {
     const redis = await server({ config: { 'notify-keyspace-events': 'Ex' } });
     await redis.inVirtualTime(async () => {
       const subscriber = client(redis);
@@ -52,7 +52,7 @@ describe('the failures of inVirtualTime()', () => {
     }, LONG_MAX_HOLD);
   });
 
-  it('refuses a client that connected outside, without running its command', async () => {
+  it('the call refuses a client that connected outside, without running its command', async () => {
     const redis = await server();
     const [app, other] = [client(redis), await createClient({ url: redis.url }).connect()];
     onTestFinished(() => other.destroy());
@@ -67,28 +67,32 @@ describe('the failures of inVirtualTime()', () => {
     expect(redis.faults).toEqual([]);
   });
 
-  it('refuses valkey-glide when it connects inside, or is already connected', needs(glide()), async () => {
-    const { GlideClient } = await import('@valkey/valkey-glide');
-    const redis = await server();
-    const refusal = {
-      code: 'UNSUPPORTED',
-      message: expect.stringContaining('valkey-glide keeps its sockets'),
-    };
-    const connectGlide = vi.fn(() =>
-      GlideClient.createClient({
-        addresses: [{ host: redis.host, port: redis.port }],
-        advancedConfiguration: { connectionTimeout: 20_000 },
-      }),
-    );
-    const connectAndWait = () => connectGlide().then(() => sleep(1000));
-    await expect(redis.inVirtualTime(connectAndWait, LONG_MAX_HOLD)).rejects.toMatchObject(refusal);
-    const glide = (await connectGlide.mock.results[0]?.value) as { close(): void };
-    onTestFinished(() => glide.close());
-    await expect(redis.inVirtualTime(connectAndWait)).rejects.toMatchObject(refusal);
-    expect(connectGlide).toHaveBeenCalledOnce();
-  });
+  it(
+    'the call refuses valkey-glide when it connects inside, or is already connected',
+    needs(glide()),
+    async () => {
+      const { GlideClient } = await import('@valkey/valkey-glide');
+      const redis = await server();
+      const refusal = {
+        code: 'UNSUPPORTED',
+        message: expect.stringContaining('valkey-glide keeps its sockets'),
+      };
+      const connectGlide = vi.fn(() =>
+        GlideClient.createClient({
+          addresses: [{ host: redis.host, port: redis.port }],
+          advancedConfiguration: { connectionTimeout: 20_000 },
+        }),
+      );
+      const connectAndWait = () => connectGlide().then(() => sleep(1000));
+      await expect(redis.inVirtualTime(connectAndWait, LONG_MAX_HOLD)).rejects.toMatchObject(refusal);
+      const glide = (await connectGlide.mock.results[0]?.value) as { close(): void };
+      onTestFinished(() => glide.close());
+      await expect(redis.inVirtualTime(connectAndWait)).rejects.toMatchObject(refusal);
+      expect(connectGlide).toHaveBeenCalledOnce();
+    },
+  );
 
-  it('refuses the handle of shared nodes before it starts', async () => {
+  it('the call refuses the handle of shared nodes before it starts', async () => {
     const shared = await connectCluster((await shareCluster(await cluster())).address);
     onTestFinished(() => shared.close());
     const action = vi.fn();
@@ -100,7 +104,7 @@ describe('the failures of inVirtualTime()', () => {
     expect(action).not.toHaveBeenCalled();
   });
 
-  it('refuses fake timers, wrong arguments and stopped nodes before it starts', async () => {
+  it('the call refuses fake timers, wrong arguments and stopped nodes before it starts', async () => {
     const redis = await server();
     const action = vi.fn();
     vi.useFakeTimers({ toFake: ['setTimeout'] });

@@ -17,7 +17,7 @@ afterAll(async () => {
   await server.stop();
 });
 
-it("tells a failed test how far the database's clock is behind, once the test has written to that database", async () => {
+it("the note on a failed test says how far a database's clock is behind, once the test has written to that database", async () => {
   await sleep(3_600_000);
   expect(file.noteOnFailure()).toBe('');
   const port = await pausingDatabase();
@@ -49,7 +49,7 @@ it.each([
   ["set time zone 'UTC'", false],
   ['select 1 from orders join items on orders.id = items.id', false],
 ])(
-  "decides from the statement %j whether a test depends on PostgreSQL's clock: %s",
+  "the note on a failed test mentions PostgreSQL's clock after the statement %j: %s",
   async (statement, isBlamed) => {
     file.beginTest(statement);
     await sleep(60_000);
@@ -59,7 +59,7 @@ it.each([
   },
 );
 
-it("tells a failed test how far a child's clock is behind, if the child was connected in that test", async () => {
+it("the note on a failed test says how far a child process's clock is behind, if the child was connected in that test", async () => {
   const runChild = (code: string) => once(spawn(process.execPath, ['-e', code], { stdio: 'ignore' }), 'exit');
   await sleep(10_000);
   await runChild('');
@@ -70,7 +70,7 @@ it("tells a failed test how far a child's clock is behind, if the child was conn
   expect(file.noteOnFailure()).not.toContain('child process');
 });
 
-it('tells a failed test of a sleep that was skipped after a request to a service outside', async () => {
+it('the note on a failed test mentions a sleep that was skipped after a request to an outside service', async () => {
   const code = `http.createServer((_, reply) => reply.end()).listen(0, '127.0.0.1', function () { process.stdout.write(String(this.address().port)) })`;
   const ask = async (port: unknown) => (await fetch(`http://127.0.0.1:${port}`)).text();
   file.beginTest('with its own server');
@@ -91,14 +91,14 @@ it('tells a failed test of a sleep that was skipped after a request to a service
   expect(file.noteOnFailure()).not.toContain('contact');
 });
 
-it("warns that clock: 'follow' has no effect in a file", async () => {
+it("virtual time for a whole file warns that clock: 'follow' has no effect", async () => {
   await using following = await startServer({ clock: 'follow' });
   const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   await (await FileScope.open([following.kit])).close();
   expect(String(warnings.mock.calls[0]?.[0])).toMatch(/clock: 'follow' has no effect .* virtualTime: false/);
 });
 
-it('does not tell a failed test of keys that expired in the round trips of an earlier hook', async () => {
+it('the note on a failed test omits keys that expired during the round trips of an earlier hook', async () => {
   await using own = await startServer();
   const inner = await FileScope.open([own.kit]);
   onTestFinished(() => inner.close());
@@ -110,7 +110,7 @@ it('does not tell a failed test of keys that expired in the round trips of an ea
   expect(inner.noteOnFailure()).toBe('');
 });
 
-it('warns when an inner suite skips the time in which a key of this file would have expired', async () => {
+it("a warning is given when a nested suite skips the time in which a key on the file's other nodes would have expired", async () => {
   file.beginTest('beside an inner suite');
   await server.primary.command('SET', 'lock', 1, 'EX', 3600);
   await using other = await startServer();

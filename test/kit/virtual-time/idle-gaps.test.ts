@@ -86,7 +86,7 @@ describe('the time between the commands of a client', () => {
     });
   });
 
-  it('completes the failure reports about a long-dead node in a large cluster', async () => {
+  it('is enough for all nodes of a large cluster to get every failure report about a long-dead node', async () => {
     const nodes = await cluster({ masters: 9, replicas: 1 });
     await nodes.inVirtualTime(async () => {
       const dead = nodes.nodeForSlot(0);

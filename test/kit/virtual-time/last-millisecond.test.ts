@@ -1,21 +1,24 @@
 import { expect, it } from 'vitest';
 import { client, server, sleep } from './helpers.js';
 
-it.for([0, 0.1, 1])('shows a poller PTTL 0, as Redis does, with a round trip of %d', async (roundTrip) => {
-  const redis = await server();
-  const seen = new Set<number>();
-  await redis.inVirtualTime(
-    async () => {
-      const app = client(redis);
-      await app.set('lock', 1, 'PX', 5);
-      while (!seen.has(-2)) seen.add(await app.pttl('lock'));
-    },
-    { roundTrip },
-  );
-  expect([...seen].slice(-4)).toEqual([2, 1, 0, -2]);
-});
+it.for([0, 0.1, 1])(
+  'a polling client sees PTTL 0 before the key expires, as in Redis, with a round trip of %d',
+  async (roundTrip) => {
+    const redis = await server();
+    const seen = new Set<number>();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        await app.set('lock', 1, 'PX', 5);
+        while (!seen.has(-2)) seen.add(await app.pttl('lock'));
+      },
+      { roundTrip },
+    );
+    expect([...seen].slice(-4)).toEqual([2, 1, 0, -2]);
+  },
+);
 
-it('deletes a polled key one millisecond after its deadline', async () => {
+it('a key that a client polls is deleted one millisecond after its deadline', async () => {
   const redis = await server();
   await redis.inVirtualTime(
     async () => {
@@ -30,7 +33,7 @@ it('deletes a polled key one millisecond after its deadline', async () => {
 });
 
 it.for([0, 0.1, 1])(
-  'expires a polled key by a wait for its TTL, with a round trip of %d',
+  'a key that a client polls is gone after a wait as long as its TTL, with a round trip of %d',
   async (roundTrip) => {
     const redis = await server();
     await redis.inVirtualTime(
@@ -49,25 +52,28 @@ it.for([0, 0.1, 1])(
   },
 );
 
-it.for([0, 0.1, 1])('expires keys with one deadline together, with a round trip of %d', async (roundTrip) => {
-  const redis = await server();
-  await redis.inVirtualTime(
-    async () => {
-      const app = client(redis);
-      await app.multi().set('marker', 1, 'PX', 5).set('data', 1, 'PX', 5).exec();
-      const readAtDeadline = `if redis.call('PTTL', 'marker') <= 0 then return redis.call('MGET', 'marker', 'data') end`;
-      let values: unknown = null;
-      while (values === null) values = await app.eval(readAtDeadline, 0);
-      expect(values).toEqual(['1', '1']);
-      await sleep(1);
-      expect(await app.mget('marker', 'data')).toEqual([null, null]);
-    },
-    { roundTrip },
-  );
-});
+it.for([0, 0.1, 1])(
+  'keys with the same deadline expire together, with a round trip of %d',
+  async (roundTrip) => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        await app.multi().set('marker', 1, 'PX', 5).set('data', 1, 'PX', 5).exec();
+        const readAtDeadline = `if redis.call('PTTL', 'marker') <= 0 then return redis.call('MGET', 'marker', 'data') end`;
+        let values: unknown = null;
+        while (values === null) values = await app.eval(readAtDeadline, 0);
+        expect(values).toEqual(['1', '1']);
+        await sleep(1);
+        expect(await app.mget('marker', 'data')).toEqual([null, null]);
+      },
+      { roundTrip },
+    );
+  },
+);
 
 it.for([0, 0.1, 1])(
-  'expires a key by a sleep until its deadline, with a round trip of %d',
+  'a key is gone after a sleep until its deadline, with a round trip of %d',
   async (roundTrip) => {
     const redis = await server();
     await redis.inVirtualTime(
@@ -83,7 +89,7 @@ it.for([0, 0.1, 1])(
   },
 );
 
-it('expires a key at its deadline when a test steps there', async () => {
+it('a key is gone when advance() stops exactly at its deadline', async () => {
   const redis = await server({ clock: 'manual' });
   await redis.primary.command('SET', 'lock', 1, 'PX', 3);
   for (const leftMs of [2, 1, -2]) {

@@ -21,7 +21,7 @@ function watchFor(cause: string): () => unknown {
 
 const named = (what: string): SlowCause => ({ kind: 'work', what });
 
-describe('the warning about real speed', () => {
+describe('the warning that the clock runs at real speed instead of jumping', () => {
   it.for([
     ['pipe', 'an open pipe', /child\.channel after fork/],
     ['worker', 'a worker thread', /thread\. For a process or a worker that idles, call its unref\(\)\.$/],
@@ -61,7 +61,7 @@ describe('the warning about real speed', () => {
     expect(totals).toEqual([400, 800]);
   });
 
-  it('measures waits at about real speed whatever their causes, but little of one long computation', () => {
+  it('counts slow waits whatever their causes, but only a small part of one long computation', () => {
     const clock = new SlowClockMeter();
     for (const [pass, cause] of ['a query', 'a child', 'a child', 'a file'].entries()) {
       clock.onWait(pass * 110, 1, pass * 100);
@@ -132,7 +132,7 @@ describe('the warning about real speed', () => {
     expect(warning()).toContain('Let the loop sleep');
   });
 
-  it('names traffic that keeps a wait of the handle from jumping', SLOW, async () => {
+  it('names a client whose commands keep advance() from jumping', SLOW, async () => {
     const [warning, redis] = [watchFor('sends commands during a wait'), await server()];
     await redis.inVirtualTime(async () => {
       const app = client(redis);
@@ -159,7 +159,7 @@ describe('the warning about real speed', () => {
     ['fills a server', false, (step: number) => ({ keyCount: step, msToNextExpiry: 5000 - step })],
     ['renews a TTL', false, () => ({ keyCount: 1, msToNextExpiry: 5000 })],
     ['uses no TTL', false, () => ({ keyCount: 1, msToNextExpiry: Number.POSITIVE_INFINITY })],
-  ] as const)('counts the time of a loop that %s: %s', ([, isCounted, keysAt]) => {
+  ] as const)('counts a loop that %s as waiting for a key to expire: %s', ([, isCounted, keysAt]) => {
     const polls = new ExpiryPollDetector();
     const times = Array.from({ length: 500 }, (_, step) =>
       polls.onExchange({ steadyMs: step, ...keysAt(step) }),
@@ -200,15 +200,19 @@ describe('the warning about real speed', () => {
   );
 });
 
-it('ends a sleep beside an endless script, so that a client can kill it', SLOW, async () => {
-  const redis = await server();
-  await redis.inVirtualTime(async () => {
-    const [caller, other] = [client(redis), client(redis)];
-    await Promise.all([caller.ping(), other.config('SET', 'lua-time-limit', 10)]);
-    const outcome = caller.eval('while true do end', 0).catch(String);
-    await sleep(100);
-    await expect(other.get('cart')).rejects.toThrow(/^BUSY/);
-    await other.script('KILL');
-    expect(await outcome).toContain('Script killed');
-  });
-});
+it(
+  'a sleep in virtual time ends while an endless Lua script runs, so that a client can send SCRIPT KILL',
+  SLOW,
+  async () => {
+    const redis = await server();
+    await redis.inVirtualTime(async () => {
+      const [caller, other] = [client(redis), client(redis)];
+      await Promise.all([caller.ping(), other.config('SET', 'lua-time-limit', 10)]);
+      const outcome = caller.eval('while true do end', 0).catch(String);
+      await sleep(100);
+      await expect(other.get('cart')).rejects.toThrow(/^BUSY/);
+      await other.script('KILL');
+      expect(await outcome).toContain('Script killed');
+    });
+  },
+);

@@ -87,7 +87,7 @@ describe('real work inside inVirtualTime()', () => {
     }, LONG_MAX_HOLD);
   });
 
-  it('is not held by a gunzip stream that waits for its reader', async () => {
+  it('does not include a gunzip stream that waits for its reader', async () => {
     await (await server()).inVirtualTime(async () => {
       const stream = createGunzip().end(gzipSync(Buffer.alloc(1_000_000)));
       await sleep(86_400_000);
@@ -133,7 +133,7 @@ describe('real work inside inVirtualTime()', () => {
     }, LONG_MAX_HOLD);
   });
 
-  it('is not held by synchronous crypto', async () => {
+  it('does not include synchronous crypto', async () => {
     await (await server()).inVirtualTime(async () => {
       crypto.pbkdf2Sync('password', 'salt', 1, 32, 'sha256');
       expect(await measureMs(() => sleep(1000))).toBe(1000);
@@ -201,7 +201,7 @@ describe('real work inside inVirtualTime()', () => {
     }, LONG_MAX_HOLD);
   });
 
-  it('tracks both ends of a connection whose server sends first, and waits for it to close', async () => {
+  it('includes a local connection whose server sends first, until the data arrives and again while it closes', async () => {
     await (await server()).inVirtualTime(async () => {
       const port = await listenOnFreePort(createServer((socket) => socket.resume().write('hello')));
       const socket = connect(port, '127.0.0.1');

@@ -42,7 +42,7 @@ describe('the address of a removed node in virtual time', () => {
     });
   });
 
-  it('is refused without a real socket, and leads to a master after a reset', async () => {
+  it('refuses connections without a real socket, and leads to a master after a reset', async () => {
     const nodes = await cluster({ masters: 1, replicas: 0 });
     await nodes.inVirtualTime(async () => {
       await ping(nodes.nodeForSlot(0));

@@ -67,6 +67,6 @@ it.for<[string, RunnerTimerKind | null, string[]]>([
   ['the interval of t.waitFor()', null, [`poller@${NODE_TEST}`]],
   ['the wait of t.plan()', null, [`#createTimeout@${NODE_TEST}`, `check@${NODE_TEST}`]],
   ['a timer of a package with a similar name', null, ['@/app/node_modules/workerpool-redis/index.js']],
-])('classifies a timer from %s as %s', ([, kind, frames]) => {
+])('a timer that is set by %s is classified as the runner timer kind %s', ([, kind, frames]) => {
   expect(runnerTimerKindOf(sitesOf(frames))).toBe(kind);
 });

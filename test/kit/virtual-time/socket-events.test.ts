@@ -121,7 +121,7 @@ describe('a job that is pushed while its blocked worker closes', () => {
   );
 });
 
-it('delivers a long reply in parts of 64 KiB', () =>
+it('a socket in virtual time delivers a long reply in chunks of 64 KiB', () =>
   withServer({}, async (server) => {
     await server.primary.command('SET', 'key', 'x'.repeat(150_000));
     const sizes: number[] = [];
@@ -130,22 +130,24 @@ it('delivers a long reply in parts of 64 KiB', () =>
     expect(sizes).toEqual([65_536, 65_536, 18_939]);
   }));
 
-it.each([false, true])('fails the second write after the close of the node with EPIPE (TLS: %s)', (tls) =>
-  withServer({ tls }, async (server) => {
-    const socket = connect(server, { allowHalfOpen: true });
-    const events = eventsOf(socket);
-    await sleep(100);
-    await server.primary.kill();
-    for (let count = 0; count < 2; count++) {
+it.each([false, true])(
+  'the second write to a socket that the node has closed fails with EPIPE (TLS: %s)',
+  (tls) =>
+    withServer({ tls }, async (server) => {
+      const socket = connect(server, { allowHalfOpen: true });
+      const events = eventsOf(socket);
       await sleep(100);
-      expect(socket.destroyed).toBe(false);
-      socket.write('PING\r\n');
-    }
-    expect(await events).toMatch(/ end EPIPE close\(true\)$/);
-  }),
+      await server.primary.kill();
+      for (let count = 0; count < 2; count++) {
+        await sleep(100);
+        expect(socket.destroyed).toBe(false);
+        socket.write('PING\r\n');
+      }
+      expect(await events).toMatch(/ end EPIPE close\(true\)$/);
+    }),
 );
 
-it('reports failed keep-alive probes of a half-closed socket only at its next write', () =>
+it('a half-closed socket reports failed keep-alive probes only at its next write', () =>
   withServer({}, async (server) => {
     const socket = connect(server, { allowHalfOpen: true }).setKeepAlive(true, 2000);
     const events = eventsOf(socket);
@@ -159,7 +161,7 @@ it('reports failed keep-alive probes of a half-closed socket only at its next wr
     expect(await events).toMatch(/ end ETIMEDOUT close\(true\)$/);
   }));
 
-it("runs another client's command within a long pipeline", () =>
+it("a node runs another client's command in the middle of a long pipeline", () =>
   withServer({}, async (server) => {
     const [writer, reader] = [connect(server).resume(), connect(server)];
     await sleep(10);
@@ -168,7 +170,7 @@ it("runs another client's command within a long pipeline", () =>
     expect(String(reply)).toBe('$4\r\n4096\r\n');
   }));
 
-it('lists a socket among the active handles while it keeps the process alive', () =>
+it('a socket is listed in process._getActiveHandles() while it keeps the process alive', () =>
   withServer({}, async (server) => {
     const socket = connect(server);
     const isListed = (): boolean => Reflect.get(process, '_getActiveHandles')().includes(socket);
@@ -196,7 +198,7 @@ describe('a node at maxclients', () => {
       }),
   );
 
-  it('rejects a client only when it resumes', () =>
+  it('rejects a new client only after resume() if it is frozen', () =>
     withServer({ config: { maxclients: 1 } }, async (server) => {
       const first = connect(server);
       await sleep(10);
@@ -211,7 +213,7 @@ describe('a node at maxclients', () => {
     }));
 });
 
-it('completes a handshake and answers a FIN only after DEBUG SLEEP', () =>
+it('a node completes a TLS handshake and answers a FIN only after its DEBUG SLEEP', () =>
   withServer({ tls: true, config: { 'enable-debug-command': 'yes' } }, async (server) => {
     const [sleeper, leaving] = [connect(server).resume(), connect(server)];
     await sleep(10);
@@ -226,7 +228,7 @@ it('completes a handshake and answers a FIN only after DEBUG SLEEP', () =>
   }));
 
 it.each(['before', 'after'])(
-  'resets a client that has written %s its node restarted behind a blackhole',
+  'a client gets ECONNRESET if it has written %s its node restarted behind a blackhole',
   (when) =>
     withServer({}, async (server) => {
       const socket = connect(server);
@@ -243,7 +245,7 @@ it.each(['before', 'after'])(
     }),
 );
 
-it('calls back an unfinished write after the error, as this release of Node.js does', () =>
+it("the callback of an unfinished write runs after the socket's error event, as in this release of Node.js", () =>
   withServer({}, async (server) => {
     const socket = net.connect(NAMED);
     const seen: unknown[] = [];
@@ -257,7 +259,7 @@ it('calls back an unfinished write after the error, as this release of Node.js d
     expect(seen).toEqual(['ECONNRESET', process.version.startsWith('v20') ? 'success' : 'ECANCELED']);
   }));
 
-it('delivers a command while a loop polls with node.command()', () =>
+it("a socket's command reaches the node while a loop polls with node.command()", () =>
   withServer({}, async ({ primary }) => {
     const socket = net.connect(NAMED).end('SET cart book\r\n');
     let polls = 0;
@@ -266,7 +268,7 @@ it('delivers a command while a loop polls with node.command()', () =>
     expect(polls).toBeLessThan(2000);
   }));
 
-it.each([false, true])('starts the timeout again after a slow lookup, with TLS: %s', (isSecure) =>
+it.each([false, true])("a socket's timeout starts again after a slow DNS lookup, with TLS: %s", (isSecure) =>
   withServer({ tls: isSecure }, async (server) => {
     server.primary.blackhole();
     const lookup: net.LookupFunction = (...args) => setTimeout(() => dns.lookup(...args), 2500);
@@ -278,7 +280,7 @@ it.each([false, true])('starts the timeout again after a slow lookup, with TLS: 
   }),
 );
 
-it('does not start the timeout again at a write that waits for the connection', () =>
+it("a socket's timeout does not start again at a write that waits for the connection", () =>
   withServer({}, async (server) => {
     server.primary.blackhole();
     const [startMs, socket] = [Date.now(), net.connect({ ...NAMED, timeout: 3000 })];
@@ -289,7 +291,7 @@ it('does not start the timeout again at a write that waits for the connection', 
     expect(Date.now() - startMs).toBe(3000);
   }));
 
-it('sends keep-alive probes on a connection only after the frozen node has accepted it', () =>
+it('a frozen node sends keep-alive probes on a new connection only after it has resumed and accepted it', () =>
   withServer({ config: { 'tcp-keepalive': 3 } }, async (server) => {
     server.primary.pause();
     const socket = net.connect(NAMED);
@@ -310,20 +312,22 @@ it.each([
   ['a reply', (socket: Socket) => socket.write('PING\r\n') && once(socket, 'data'), 'immediate close'],
   ['a timer', () => sleep(1), 'immediate close'],
   ['an immediate', () => new Promise(setImmediate), 'close immediate'],
-])('orders close and setImmediate() as Node.js does after %s', (_, wait, expected) =>
-  withServer({}, async (server) => {
-    const socket = connect(server);
-    await once(socket, 'connect');
-    await wait(socket);
-    const events: string[] = [];
-    socket.destroy().on('close', () => events.push('close'));
-    setImmediate(() => events.push('immediate'));
-    await sleep(1);
-    expect(events.join(' ')).toBe(expected);
-  }),
+])(
+  "a socket's close event and setImmediate() fire in the same order as in Node.js after %s",
+  (_, wait, expected) =>
+    withServer({}, async (server) => {
+      const socket = connect(server);
+      await once(socket, 'connect');
+      await wait(socket);
+      const events: string[] = [];
+      socket.destroy().on('close', () => events.push('close'));
+      setImmediate(() => events.push('immediate'));
+      await sleep(1);
+      expect(events.join(' ')).toBe(expected);
+    }),
 );
 
-it('keeps the order of two commands that a file operation separates', () =>
+it('commands on two sockets keep their order when a file operation separates them', () =>
   withServer({}, async (server) => {
     const [older, newer] = [connect(server), connect(server)];
     await sleep(1);
@@ -334,7 +338,7 @@ it('keeps the order of two commands that a file operation separates', () =>
     for (const socket of [older, newer]) socket.destroy();
   }));
 
-it('reads the end of a socket one turn after the reply to QUIT', () =>
+it('a socket ends one event loop turn after the reply to QUIT', () =>
   withServer({}, async (server) => {
     const socket = connect(server);
     socket.write('QUIT\r\n');
@@ -345,7 +349,7 @@ it('reads the end of a socket one turn after the reply to QUIT', () =>
     expect(socket.readableEnded).toBe(true);
   }));
 
-it('lets no time pass in HTTP requests without keep-alive', () =>
+it('HTTP requests without keep-alive take no virtual time', () =>
   withServer({}, async () => {
     await using web = http.createServer((_, response) => response.end()).listen(0, '127.0.0.1');
     await once(web, 'listening');

@@ -71,7 +71,7 @@ describe.for([false, 'latest'] as const)('advance() with suspend and strict: %s'
   });
 });
 
-it('lets the nodes fail over and expire keys on time during a suspension', async () => {
+it('the nodes fail over and expire keys on time during advance() with suspend: true', async () => {
   const nodes = await cluster({ nodeTimeout: 90_000 });
   await nodes.inVirtualTime(async () => {
     const owner = nodes.nodeForKey('a');
@@ -86,7 +86,7 @@ it('lets the nodes fail over and expire keys on time during a suspension', async
   });
 });
 
-it('lets a short job finish that begins at the end of the first minute', async () => {
+it('advance() with suspend: true lets a short job finish that begins just before the timers are suspended', async () => {
   const nodes = await server();
   await nodes.inVirtualTime(async () => {
     const durations: number[] = [];
@@ -97,7 +97,7 @@ it('lets a short job finish that begins at the end of the first minute', async (
   });
 });
 
-it('suspends a client that never rests', async () => {
+it('advance() with suspend: true also suspends a client that sends commands nonstop', async () => {
   const nodes = await server();
   const scenario = async () => {
     const [redis, endMs] = [client(nodes), Date.now() + DAY_MS];
@@ -110,7 +110,7 @@ it('suspends a client that never rests', async () => {
   await nodes.inVirtualTime(scenario, { roundTrip: 500 });
 });
 
-it('suspends nothing in an advance of two minutes', async () => {
+it('advance() with suspend: true fires every timer if it lasts only two minutes', async () => {
   const nodes = await server();
   await nodes.inVirtualTime(async () => {
     let ticks = 0;
@@ -120,7 +120,7 @@ it('suspends nothing in an advance of two minutes', async () => {
   });
 });
 
-it('keeps the timeout of inVirtualTime() during a suspension', async () => {
+it('the timeout of inVirtualTime() still applies during advance() with suspend: true', async () => {
   const nodes = await server();
   const print = vi.spyOn(console, 'error').mockImplementation(() => undefined);
   onTestFinished(() => print.mockRestore());
@@ -129,7 +129,7 @@ it('keeps the timeout of inVirtualTime() during a suspension', async () => {
   );
 });
 
-it('expires keys on time outside virtual time, and refuses fake timers', async () => {
+it('advance() with suspend: true expires keys on time outside virtual time, and refuses fake timers', async () => {
   const nodes = await server({ clock: 'manual' });
   await nodes.primary.command('SET', 'key', 1, 'PX', DAY_MS + 5);
   await nodes.advance('1d', suspend);

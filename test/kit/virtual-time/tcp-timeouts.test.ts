@@ -89,7 +89,7 @@ describe('a connection whose packets are lost', () => {
     },
   );
 
-  it('does not show the peer of an earlier connection or attempt', async () => {
+  it('does not show the remotePort of an earlier connection or attempt', async () => {
     await using server = await start({ replicas: 1 });
     for (const [index, node] of server.nodes.entries()) server.pointHostname(`redis-${index}.test`, node);
     await server.inVirtualTime(async () => {
@@ -212,23 +212,26 @@ describe('a connection whose packets are lost', () => {
     });
   });
 
-  it.each([true, false])('has addresses and keep-alive under TLS (own socket: %s)', async (isOwn) => {
-    await using server = await start({ tls: true });
-    await server.inVirtualTime(async () => {
-      const { address } = server.primary;
-      const socket = tls.connect({
-        ...address,
-        ca: server.tls?.ca,
-        ...(isOwn && { socket: net.connect(address) }),
+  it.each([true, false])(
+    'has its ports and times out by keep-alive under TLS (TLS wraps an existing socket: %s)',
+    async (isOwn) => {
+      await using server = await start({ tls: true });
+      await server.inVirtualTime(async () => {
+        const { address } = server.primary;
+        const socket = tls.connect({
+          ...address,
+          ca: server.tls?.ca,
+          ...(isOwn && { socket: net.connect(address) }),
+        });
+        void socket.localPort; // Node.js caches the first answer.
+        socket.write('PING\r\n');
+        await once(socket, 'data');
+        expect([socket.remotePort, socket.localPort]).toEqual([address.port, expect.any(Number)]);
+        server.primary.blackhole();
+        expect(await endOf(socket.setKeepAlive(true, 5000))).toBe('read ETIMEDOUT after 15 s');
       });
-      void socket.localPort; // Node.js caches the first answer.
-      socket.write('PING\r\n');
-      await once(socket, 'data');
-      expect([socket.remotePort, socket.localPort]).toEqual([address.port, expect.any(Number)]);
-      server.primary.blackhole();
-      expect(await endOf(socket.setKeepAlive(true, 5000))).toBe('read ETIMEDOUT after 15 s');
-    });
-  });
+    },
+  );
 
   it('counts the bytes that are written before it opens in bytesWritten', async () => {
     await using server = await start();
@@ -268,7 +271,7 @@ describe('a connection whose packets are lost', () => {
     );
   });
 
-  it('counts each lost probe in full when the keep-alive delay changes', async () => {
+  it('counts the probes lost before and after a change of the keep-alive delay towards one limit', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 2000 });
@@ -309,7 +312,7 @@ describe('a connection whose packets are lost', () => {
     },
   );
 
-  it('sends no probes with unacknowledged data, and discards those at the limit on retransmissions', async () => {
+  it('sends no keep-alive probes while data is unacknowledged, and drops that data after the last retransmission', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server, KEEP_ALIVE);
@@ -505,7 +508,7 @@ describe('a half-open connection', () => {
   const blockedOn = async ({ primary }: Server) =>
     Number(/blocked_clients:(\d+)/.exec(String(await primary.command('INFO', 'clients')))?.[1]);
 
-  it('takes one job and loses it, after its client has timed out', async () => {
+  it('swallows one job for a blocked client that has already timed out', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       await leaveWorker(server);
@@ -597,7 +600,7 @@ describe('resetAndDestroy() on a connecting socket', () => {
 });
 
 describe('setKeepAlive()', () => {
-  it('keeps the earlier delay for one that is too long for Linux', async () => {
+  it('keeps the earlier delay if the new one is too long for Linux', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server, { keepAlive: true, keepAliveInitialDelay: 2000 });
@@ -606,7 +609,7 @@ describe('setKeepAlive()', () => {
     });
   });
 
-  it('keeps the earlier delay for 0, and probes at once after a longer silence', async () => {
+  it('keeps the earlier delay if given 0, and probes at once if the socket has been idle for longer than the new delay', async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using twice = await open(server, KEEP_ALIVE);
@@ -789,7 +792,7 @@ describe('a command whose client has disconnected', () => {
     ['held', 'destroy', { hold: 'command' }],
     ['held', 'end', { hold: 'command' }],
     ['delayed', 'resetAndDestroy', { delay: '2s', at: 'command' }],
-  ] as const)('runs although it was %s at %s()', async (_, close, spec) => {
+  ] as const)('still runs if it was %s when the client called %s()', async (_, close, spec) => {
     await using server = await start();
     await server.inVirtualTime(async () => {
       using socket = await open(server);
@@ -856,7 +859,7 @@ describe('a connection that does not open', () => {
     });
   });
 
-  it('is reset by the endpoint of a dead primary', async () => {
+  it('gets ECONNRESET from the primary endpoint while the primary is dead', async () => {
     await using server = await start({ replicas: 1 });
     await server.primary.kill();
     const attempt = async () => (await errorOf({ host: server.host, port: server.port })).code;
@@ -918,30 +921,33 @@ describe("a client's buffers while packets are lost", () => {
     },
   );
 
-  it.each([false, true])('hold only the start of a reply that it had not read (TLS: %s)', async (isTls) => {
-    await using server = await start({ tls: isTls });
-    await server.primary.command('SETRANGE', 'a', 999_999, 'x');
-    await server.inVirtualTime(async () => {
-      const { address } = server.primary;
-      const socket = isTls ? tls.connect({ ...address, ca: server.tls!.ca }) : net.connect(address);
-      let bytes = 0;
-      socket.on('data', ({ length }) => {
-        bytes += length;
+  it.each([false, true])(
+    'hold only the start of a large reply that the client had not read (TLS: %s)',
+    async (isTls) => {
+      await using server = await start({ tls: isTls });
+      await server.primary.command('SETRANGE', 'a', 999_999, 'x');
+      await server.inVirtualTime(async () => {
+        const { address } = server.primary;
+        const socket = isTls ? tls.connect({ ...address, ca: server.tls!.ca }) : net.connect(address);
+        let bytes = 0;
+        socket.on('data', ({ length }) => {
+          bytes += length;
+        });
+        socket.pause().write('GET a\r\n');
+        await sleep(1000);
+        server.primary.blackhole();
+        socket.resume();
+        await sleep(1000);
+        // Linux delivered 127,104 bytes. A paused stream also fills its own buffer, which is larger from Node.js 22 on.
+        expect(bytes).toBeGreaterThan(100_000);
+        expect(bytes).toBeLessThan(300_000 + socket.readableHighWaterMark);
+        server.heal();
+        await sleep(1000);
+        expect(bytes).toBe(1_000_012);
+        socket.destroy();
       });
-      socket.pause().write('GET a\r\n');
-      await sleep(1000);
-      server.primary.blackhole();
-      socket.resume();
-      await sleep(1000);
-      // Linux delivered 127,104 bytes. A paused stream also fills its own buffer, which is larger from Node.js 22 on.
-      expect(bytes).toBeGreaterThan(100_000);
-      expect(bytes).toBeLessThan(300_000 + socket.readableHighWaterMark);
-      server.heal();
-      await sleep(1000);
-      expect(bytes).toBe(1_000_012);
-      socket.destroy();
-    });
-  });
+    },
+  );
 });
 
 describe.each(['in virtual time', 'on a real socket'])('a large reply %s', (where) => {
@@ -1080,21 +1086,24 @@ describe('a socket whose packets are lost', () => {
     });
   });
 
-  it.each([false, true])('closes with an error under TLS (around its own socket: %s)', async (wraps) => {
-    await using server = await start({ tls: true });
-    await server.inVirtualTime(async () => {
-      const { address } = server.primary;
-      const socket = wraps ? net.connect({ ...address, ...KEEP_ALIVE }) : undefined;
-      const secure = tls.connect({ ...address, ca: server.tls?.ca, ...(socket && { socket }) });
-      const events = eventsOf(secure);
-      await once(secure, 'secureConnect');
-      await sleep(100);
-      secure.setKeepAlive(true, 30_000);
-      server.primary.blackhole();
-      expect(await new Promise((resolve) => secure.on('close', resolve))).toBe(true);
-      expect(events).toEqual(['ETIMEDOUT']);
-    });
-  });
+  it.each([false, true])(
+    'closes with an error under TLS (TLS wraps an existing socket: %s)',
+    async (wraps) => {
+      await using server = await start({ tls: true });
+      await server.inVirtualTime(async () => {
+        const { address } = server.primary;
+        const socket = wraps ? net.connect({ ...address, ...KEEP_ALIVE }) : undefined;
+        const secure = tls.connect({ ...address, ca: server.tls?.ca, ...(socket && { socket }) });
+        const events = eventsOf(secure);
+        await once(secure, 'secureConnect');
+        await sleep(100);
+        secure.setKeepAlive(true, 30_000);
+        server.primary.blackhole();
+        expect(await new Promise((resolve) => secure.on('close', resolve))).toBe(true);
+        expect(events).toEqual(['ETIMEDOUT']);
+      });
+    },
+  );
 });
 
 describe('a socket that connects by name', () => {
@@ -1107,7 +1116,7 @@ describe('a socket that connects by name', () => {
   const secure = (server: Server, options: object = {}) =>
     tls.connect({ ...NAMED, ca: server.tls?.ca, ...options });
 
-  it('has the keep-alive of tls.connect() where Node.js passes it on', () =>
+  it('uses the keepAlive option of tls.connect() if this release of Node.js supports it', () =>
     withName({ tls: true }, async (server) => {
       const socket = secure(server, KEEP_ALIVE);
       await sleep(1000);
@@ -1117,7 +1126,7 @@ describe('a socket that connects by name', () => {
       socket.destroy();
     }));
 
-  it('has the interval and count of setKeepAlive() where Node.js takes them', () =>
+  it('uses the interval and count of setKeepAlive() if this release of Node.js supports them', () =>
     withName({ tls: true }, async (server) => {
       const socket = secure(server);
       await sleep(1);
@@ -1286,7 +1295,7 @@ describe('a MIGRATE that has timed out on its open connection', () => {
 });
 
 // Linux ended both connections at the second probe.
-describe('a socket that was closed 57 s before the heal', () => {
+describe('a socket that the node closed 57 s before a blackhole healed', () => {
   it("still answers the client's probe at 60 s", async () => {
     await using server = await start();
     await server.inVirtualTime(async () => {

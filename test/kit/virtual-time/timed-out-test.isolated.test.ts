@@ -7,7 +7,7 @@ const server = useServer({ replicas: 1, virtualTime: { timeouts: 'real' }, betwe
 const TTLS = { brief: 0.1, session: 900, cart: 900, day: 86_400 };
 let [ttls, cart]: unknown[] = [];
 
-it.fails('a test that hangs loses no keys to the time that it skips beyond its timeout', {
+it.fails('a test that hangs does not expire keys by skipping time beyond its timeout', {
   timeout: 2000,
 }, async ({ onTestFinished }) => {
   const { primary, replicas } = server;
@@ -23,7 +23,9 @@ it.fails('a test that hangs loses no keys to the time that it skips beyond its t
   await new Promise(() => undefined);
 });
 
-it('lets keys expire in a test that passes after more than its timeout', { timeout: 30_000 }, async () => {
+it('keys expire in a passing test that sleeps longer in virtual time than its timeout', {
+  timeout: 30_000,
+}, async () => {
   await server.primary.command('SET', 'lock', 1, 'EX', 60);
   await sleep(61_000);
   expect(await server.primary.command('EXISTS', 'lock')).toBe(0);

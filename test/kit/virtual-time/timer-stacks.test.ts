@@ -21,7 +21,7 @@ async function pendingIn(action: (signal: AbortSignal) => Promise<unknown>): Pro
   return String(error).match(/(?<=set at )poll\w+/g);
 }
 
-it('captures few stacks for a loop of sleeps, also after a start that has failed', async () => {
+it('virtual time captures few stacks for a loop of sleeps, also after a start that has failed', async () => {
   const config = { user: 'default on nopass ~* +@all -psync -sync' };
   await expect(cluster({ config })).rejects.toMatchObject({ code: 'START_FAILED' });
   await (await server()).inVirtualTime(async () => {
@@ -32,14 +32,14 @@ it('captures few stacks for a loop of sleeps, also after a start that has failed
   });
 });
 
-it('names the loop that hangs, and not an earlier one with the same delay', async () => {
+it('the list of pending timers names the loop that hangs, and not an earlier one with the same delay', async () => {
   const names = await pendingIn((signal) =>
     repeat(pollOrders, 100).then(() => repeat(pollStock, 1000, signal)),
   );
   expect(names).toEqual(['pollStock']);
 });
 
-it('names both of two loops with the same delay', async () => {
+it('the list of pending timers names both of two loops with the same delay', async () => {
   const names = await pendingIn((signal) =>
     Promise.all([repeat(pollOrders, 1000, signal), repeat(pollStock, 1000, signal)]),
   );

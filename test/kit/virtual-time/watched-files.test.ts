@@ -6,7 +6,7 @@ import { LONG_MAX_HOLD, measureMs, server, sleep } from './helpers.js';
 
 const HOUR = 3_600_000;
 
-it('waits until fs.watchFile() has reported a change, and jumps while the file stays as it is', async () => {
+it('virtual time waits until fs.watchFile() has reported a change, and jumps while the file stays as it is', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'watched-'));
   const path = join(folder, 'settings.json');
   onTestFinished(() => {

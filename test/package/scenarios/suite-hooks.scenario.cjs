@@ -13,7 +13,7 @@ describe('the hooks of a suite', () => {
   for (const [name, addHook] of Object.entries({ 'no hook': () => undefined, before, after }))
     describe(`with ${name}`, () => {
       addHook(isServing);
-      it('find the server running, and each test finds the data of the first hook', async () => {
+      it('find the server running after a test killed it, and each test gets the data of the first before hook', async () => {
         assert.equal(await ask(server, 'INCR visits'), ':11\r\n');
         server.inject({ error: 'LOADING' });
         await server.primary.kill();
@@ -21,8 +21,8 @@ describe('the hooks of a suite', () => {
     });
 });
 
-describe('the last hook beside a shared server', () => {
+describe('an after hook with useSharedServer()', () => {
   const shared = useSharedServer(hooks);
   after(async () => assert.equal(await ask(shared, 'PING'), '+PONG\r\n'));
-  it('finds it running', () => shared.primary.kill());
+  it('finds the server running although the last test killed it', () => shared.primary.kill());
 });

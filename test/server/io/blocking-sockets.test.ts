@@ -21,7 +21,7 @@ async function connected() {
   return { sockets, connection };
 }
 
-it('keeps waiting after a spurious wake-up', async () => {
+it('a synchronous socket read keeps waiting after a spurious wake-up of Atomics.wait()', async () => {
   const { connection } = await connected();
   const wait = vi.spyOn(Atomics, 'wait').mockReturnValueOnce('ok');
   onTestFinished(() => wait.mockRestore());
@@ -29,7 +29,7 @@ it('keeps waiting after a spurious wake-up', async () => {
   expect(connection.write('PING', 10_000)).toBe('written');
 });
 
-it('treats a connection of a terminated worker as closed', async () => {
+it("a synchronous socket write reports 'closed' after its worker thread has been terminated", async () => {
   const { sockets, connection } = await connected();
   await sockets.stop();
   expect(connection.write('PING', 10_000)).toBe('closed');

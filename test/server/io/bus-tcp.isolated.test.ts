@@ -55,7 +55,7 @@ async function rawPeer(port: number): Promise<Socket> {
   return socket;
 }
 
-describe('a link', () => {
+describe('a cluster bus link over TCP', () => {
   it('carries messages both ways, in order', async () => {
     const { from, to, outbound, inbound } = await linked();
     for (const payload of ['one', 'two', 'three']) outbound.send(publish(payload));
@@ -137,7 +137,7 @@ describe('a link', () => {
   });
 });
 
-describe('closing', () => {
+describe('closing a cluster bus link', () => {
   it('is reported once to the peer, and not to the side that closed', async () => {
     const { from, to, outbound, inbound } = await linked();
     outbound.close();
@@ -153,7 +153,7 @@ describe('closing', () => {
     expect([...from.events.pending, ...to.events.pending]).toEqual([]);
   });
 
-  it('reports nothing before the connection is up', async () => {
+  it('emits no event if the link was still connecting', async () => {
     const [from, to] = [await listen(), await listen()];
     from.listener.connect(HOST, to.listener.port)?.close();
     const link = from.listener.connect(HOST, to.listener.port);
@@ -173,7 +173,7 @@ describe('closing', () => {
     expect(events.pending).toEqual([]);
   });
 
-  it('the listener closes every link and frees the port', async () => {
+  it("by closing its listener also frees the listener's port", async () => {
     const { from, to, outbound } = await linked();
     const { port } = to.listener;
     await to.listener.close();
@@ -186,8 +186,8 @@ describe('closing', () => {
   });
 });
 
-describe('addresses', () => {
-  it('ends the link when the connection is refused', async () => {
+describe('the addresses of cluster bus links', () => {
+  it('a link ends when its connection is refused', async () => {
     const [{ listener, events }, gone] = [await listen(), await listen()];
     await gone.listener.close();
     const link = listener.connect(HOST, gone.listener.port);
@@ -201,7 +201,7 @@ describe('addresses', () => {
     ['', 7000],
     [HOST, 70_000],
     [HOST, -1],
-  ])('gives no link for an unusable address: "%s" port %i', (ip, port) => {
+  ])('no link is created for the unusable address "%s" port %i', (ip, port) => {
     const options = { handlers: new BusRecorder(), nowMs: () => NOW };
     expect(connectBusLink(ip, port, HOST, options)).toBeNull();
   });
@@ -215,24 +215,27 @@ describe('addresses', () => {
     expect(outbound?.localIp).toBe('127.0.0.2');
   });
 
-  it.each(['0.0.0.0', ''])('leaves the local address to the system for "%s"', async (localIp) => {
-    const { listener, events } = await listen();
-    const link = connectBusLink(HOST, listener.port, localIp, {
-      handlers: new BusRecorder(),
-      nowMs: () => NOW,
-    });
-    if (link !== null) open.push(link);
-    expect((await events.next('connected')).link.peerIp).toBe(HOST);
-  });
+  it.each(['0.0.0.0', ''])(
+    'the system chooses the source address if the node\'s own is "%s"',
+    async (localIp) => {
+      const { listener, events } = await listen();
+      const link = connectBusLink(HOST, listener.port, localIp, {
+        handlers: new BusRecorder(),
+        nowMs: () => NOW,
+      });
+      if (link !== null) open.push(link);
+      expect((await events.next('connected')).link.peerIp).toBe(HOST);
+    },
+  );
 
-  it('cannot listen on a port that is taken', async () => {
+  it('a listener fails on a port that is taken', async () => {
     const { listener, events } = await listen();
     const second = BusListener.listen(HOST, listener.port, { handlers: events, nowMs: () => NOW });
     await expect(second).rejects.toMatchObject({ code: 'EADDRINUSE' });
   });
 });
 
-describe('a peer that misbehaves', () => {
+describe('a cluster bus peer that misbehaves', () => {
   it('is cut off when it does not speak the bus protocol', async () => {
     const { listener, events } = await listen();
     const socket = await rawPeer(listener.port);
@@ -246,7 +249,7 @@ describe('a peer that misbehaves', () => {
     await once(socket, 'close');
   });
 
-  it('keeps its link when a packet has to be dropped', async () => {
+  it('keeps its link when a packet with a wrong protocol version is dropped', async () => {
     const { listener, events } = await listen();
     const socket = await rawPeer(listener.port);
     await events.next('connected');
@@ -257,7 +260,7 @@ describe('a peer that misbehaves', () => {
     expect(await events.next('message')).toMatchObject({ message: { payload: 'two' } });
   });
 
-  it('loses its link when it leaves in the middle of a packet', async () => {
+  it('loses its link when it disconnects in the middle of a packet', async () => {
     const { listener, events } = await listen();
     const socket = await rawPeer(listener.port);
     await events.next('connected');
@@ -265,7 +268,7 @@ describe('a peer that misbehaves', () => {
     expect((await events.next('closed')).closure.kind).toBe('ended');
   });
 
-  it('loses its link when it resets the connection', async () => {
+  it('loses its link with an I/O error when it sends a TCP RST', async () => {
     const { listener, events } = await listen();
     const socket = await rawPeer(listener.port);
     const { link } = await events.next('connected');

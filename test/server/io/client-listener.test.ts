@@ -38,8 +38,8 @@ async function untilClosed(port: number, bytes: string): Promise<string> {
   return text;
 }
 
-describe('requests', () => {
-  it('answers one chunk in one write', async () => {
+describe('client requests on a TCP connection', () => {
+  it('that arrive in one chunk are answered in one write', async () => {
     const { node } = await startOne();
     const writes = watchWrites(node.port);
     const socket = await openSocket(node.port);
@@ -51,7 +51,7 @@ describe('requests', () => {
     expect(writes).toHaveLength(2);
   });
 
-  it('answers a large pipeline with one write for each chunk read', async () => {
+  it('in a large pipeline are answered with one write for each chunk read', async () => {
     const { node } = await startOne();
     const writes = watchWrites(node.port);
     const socket = await openSocket(node.port);
@@ -82,7 +82,7 @@ describe('requests', () => {
     }
   });
 
-  it("does not delay a client for another's incomplete request", async () => {
+  it("are not delayed by another client's incomplete request", async () => {
     const { cluster, node } = await startOne();
     const slow = await openSocket(node.port);
     const quick = await openSocket(node.port);
@@ -163,7 +163,7 @@ describe('a client', () => {
     expect(await node.command('GET', 'key')).toBe('value');
   });
 
-  it('is forgotten when it leaves while blocked', async () => {
+  it('no longer counts in blocked_clients after it disconnects while blocked', async () => {
     const { cluster, node } = await startOne();
     const socket = await openSocket(node.port);
     socket.write('WAIT 1 0\r\n');

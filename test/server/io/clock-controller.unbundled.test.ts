@@ -103,7 +103,7 @@ describe('a clock that follows real time', () => {
     expect(real.timers.size).toBe(1);
   });
 
-  it('keeps its real timer if an input does not change the earliest virtual one', () => {
+  it('does not reset its real timer if socket data leaves the earliest virtual timer unchanged', () => {
     const { clockController, at } = newClockController('flowing');
     at(50);
     const { length } = real.delays;
@@ -133,7 +133,7 @@ describe('a clock that follows real time', () => {
     expect(clock.nowMs() - START).toBe(1);
   });
 
-  it('waits again when the real timer came too early', () => {
+  it('sets a new real timer if the previous one fired too early', () => {
     const { at, fired } = newClockController('flowing');
     at(10);
     const [timer] = real.timers;
@@ -179,7 +179,7 @@ describe('a clock that follows real time', () => {
     expect(fired).toEqual(['10000@10000', '20000@20000']);
   });
 
-  it('keeps its lead over real time through a jump to the past', async () => {
+  it('ignores a jump to the past, and stays as far ahead of real time as before', async () => {
     const { clockController, clock } = newClockController('flowing');
     clockController.jumpTo(START + 5000);
     real.nowMs += 100;
@@ -267,7 +267,7 @@ describe('an input to the nodes (such as socket data)', () => {
     },
   );
 
-  it('runs at the time of its timer', () => {
+  it("that a timer triggers sees that timer's due time as the current time", () => {
     const { clockController, clock, at } = newClockController('flowing');
     const seen: number[] = [];
     at(5, () => clockController.input(() => seen.push(clock.nowMs() - START)));
@@ -277,7 +277,7 @@ describe('an input to the nodes (such as socket data)', () => {
     expect(seen).toEqual([5]);
   });
 
-  it('counts as traffic, whereas a jump of the clock does not', () => {
+  it('increments the traffic counter, whereas a jump of the clock does not', () => {
     const { clockController, at } = newClockController('manual');
     at(10);
     clockController.input(() => undefined);
@@ -324,7 +324,7 @@ describe('a clock that was stopped', () => {
   });
 });
 
-it('a flowing clock counts as running while inputs follow closely, but not after a gap', () => {
+it('a clock that follows real time reports isRunning only while socket data arrives less than 2 ms apart', () => {
   const { clockController, clock } = newClockController('flowing');
   const seen: boolean[] = [];
   for (const gapMs of [50, 0, 1, 0, 1, 2]) {

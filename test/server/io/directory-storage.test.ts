@@ -11,16 +11,19 @@ function openStorage(): { readonly directory: string; readonly storage: Director
   return { directory, storage: new DirectoryStorage(directory, (run) => run()) };
 }
 
-it.each([false, true])('overwrites a file with longer and shorter texts (fsync: %s)', (fsync) => {
-  const { directory, storage } = openStorage();
-  for (const text of ['first\n', 'second, which is longer\n', 'third\n', '']) {
-    storage.overwrite('nodes.conf', Buffer.from(text), fsync);
-    expect(readFileSync(join(directory, 'nodes.conf'), 'latin1')).toBe(text);
-  }
-  expect(readdirSync(directory)).toEqual(['nodes.conf']);
-});
+it.each([false, true])(
+  "the storage of a node's files overwrites a file with longer and shorter content (fsync: %s)",
+  (fsync) => {
+    const { directory, storage } = openStorage();
+    for (const text of ['first\n', 'second, which is longer\n', 'third\n', '']) {
+      storage.overwrite('nodes.conf', Buffer.from(text), fsync);
+      expect(readFileSync(join(directory, 'nodes.conf'), 'latin1')).toBe(text);
+    }
+    expect(readdirSync(directory)).toEqual(['nodes.conf']);
+  },
+);
 
-it("reports write errors with the system's text", () => {
+it("the storage of a node's files reports a write error with the operating system's message", () => {
   const { storage } = openStorage();
   for (const write of ['overwrite', 'write'] as const)
     expect(() => storage[write]('no/such/file', Buffer.from('text'), true)).toThrow(

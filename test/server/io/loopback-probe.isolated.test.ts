@@ -37,7 +37,7 @@ it.each([
   ['darwin', '0', false],
   ['win32', undefined, true],
 ] as const)(
-  'on %s, with its environment variable set to %j, the marker connection is used: %s',
+  'on %s with REDIS_TEST_CLUSTER_LATE_LOOPBACK set to %j, the loopback probe is used: %s',
   (platform, value, isUsed) => {
     vi.stubEnv(SWITCH, value);
     using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
@@ -47,7 +47,7 @@ it.each([
   },
 );
 
-it('the marker connection opens on first use, keeps no process alive, and closes with its last user', async () => {
+it('the loopback probe connects on first use, keeps no process alive, and closes when its last user releases it', async () => {
   using open = watchOpenResources();
   const [first, second] = [acquire(), acquire()];
   expect(open.count()).toEqual({});
@@ -62,7 +62,7 @@ it('the marker connection opens on first use, keeps no process alive, and closes
   expect(await open.countAtEnd()).toEqual({});
 });
 
-it('releasing the marker connection while it opens ends a pending wait and leaves nothing open', async () => {
+it('releasing the loopback probe while it is connecting ends a pending wait and leaves no socket open', async () => {
   using open = watchOpenResources();
   const marker = acquire();
   const turns = turnsOf(marker);
@@ -71,7 +71,7 @@ it('releasing the marker connection while it opens ends a pending wait and leave
   expect(await open.countAtEnd()).toEqual({});
 });
 
-it('the marker connection works if its client socket does not know its port, as under nock and MSW', async () => {
+it('the loopback probe works if its client socket has no localPort, as under nock and MSW', async () => {
   const marker = acquire();
   onTestFinished(() => marker.release());
   const { connect } = Socket.prototype;
@@ -85,7 +85,7 @@ it('the marker connection works if its client socket does not know its port, as 
 });
 
 it.each(['', 'GET / HTTP/1.1\r\n\r\n'])(
-  "the marker's listener closes a foreign connection that comes first and sends %j",
+  'the loopback probe closes an unrelated connection that arrives before its own and sends %j',
   async (text) => {
     const marker = acquire();
     onTestFinished(() => marker.release());
@@ -117,7 +117,7 @@ it.each([
   ['listen() throws', () => vi.spyOn(Server.prototype, 'listen').mockImplementation(forbid)],
   ['connect() throws', () => vi.spyOn(Socket.prototype, 'connect').mockImplementation(forbid)],
   ['the connection fails', () => vi.spyOn(Socket.prototype, 'connect').mockImplementation(refuse)],
-])('a wait for a marker falls back to turns of the event loop if %s', async (_, mock) => {
+])('the loopback probe falls back to waiting one turn of the event loop if %s', async (_, mock) => {
   const marker = acquire();
   onTestFinished(() => marker.release());
   const attempt = mock();
@@ -126,14 +126,18 @@ it.each([
   expect(attempt).toHaveBeenCalledOnce();
 });
 
-it('a lost marker causes a warning and a fallback to turns of the event loop', SLOW, async () => {
-  const marker = acquire();
-  onTestFinished(() => marker.release());
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  vi.spyOn(Socket.prototype, 'write').mockReturnValue(true);
-  await turnsOf(marker);
-  expect(await turnsOf(marker)).toBe(1);
-  expect(warn.mock.calls.map(([message]) => String(message))).toEqual([
-    expect.stringContaining(`${SWITCH}=0`),
-  ]);
-});
+it(
+  'the loopback probe warns and falls back to one turn of the event loop if its test byte never arrives',
+  SLOW,
+  async () => {
+    const marker = acquire();
+    onTestFinished(() => marker.release());
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    vi.spyOn(Socket.prototype, 'write').mockReturnValue(true);
+    await turnsOf(marker);
+    expect(await turnsOf(marker)).toBe(1);
+    expect(warn.mock.calls.map(([message]) => String(message))).toEqual([
+      expect.stringContaining(`${SWITCH}=0`),
+    ]);
+  },
+);

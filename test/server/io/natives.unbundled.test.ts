@@ -96,7 +96,7 @@ describe('native timers and clocks that were captured before timers are faked', 
     expect(now).not.toHaveBeenCalled();
   });
 
-  it('report which fakes are installed', () => {
+  it('do not report nextTick as faked when only other timers are', () => {
     expect([natives.isNextTickFaked()]).toEqual([false]);
     vi.useFakeTimers(EVERYTHING);
     expect([natives.isNextTickFaked()]).toEqual([false]);

@@ -24,7 +24,7 @@ function temporaryFolder(): string {
 it.each([
   ['win32', 'EPERM'],
   ['linux', 'EINVAL'],
-] as const)('saves on %s when fsync of a directory gives %s', (platform, code) => {
+] as const)("a node's file is still saved on %s when fsync of its directory gives %s", (platform, code) => {
   const folder = temporaryFolder();
   imitatePlatform(platform);
   vi.spyOn(fs, 'fsyncSync').mockImplementation((descriptor) => {
@@ -37,7 +37,7 @@ it.each([
   expect(fs.readFileSync(join(folder, 'dump.rdb'), 'utf8')).toBe('data');
 });
 
-it('skips a bus port that the system reserves', async () => {
+it('startCluster() skips a bus port that the system reserves (EACCES)', async () => {
   const { listen } = Server.prototype;
   let reserved = 0;
   vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args) {
@@ -51,7 +51,7 @@ it('skips a bus port that the system reserves', async () => {
   expect(cluster.nodes[0]?.busPort).not.toBe(reserved);
 });
 
-it('reports a missing engine and cleans up without a shell', async () => {
+it('startCluster() with a missing engine rejects and removes its temporary files, even without a shell on the PATH', async () => {
   const folder = temporaryFolder();
   vi.stubEnv('PATH', folder);
   vi.stubEnv('TMPDIR', folder);

@@ -5,7 +5,7 @@ import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
 
 const namesIn = (text: string): string[] => [...commandNamesIn(Buffer.from(text, 'latin1'))];
 
-it('finds the commands of a pipeline, whatever their arguments contain', () => {
+it('the scan for command names finds every command of a pipeline, whatever the arguments contain', () => {
   const name = fc.constantFrom('GET', 'set', 'EvalSha', 'eval_ro', 'restore-asking');
   const argument = fc.oneof(fc.string(), fc.constant('\r\n*1\r\n$4\r\nPING\r\n'));
   fc.assert(
@@ -17,16 +17,16 @@ it('finds the commands of a pipeline, whatever their arguments contain', () => {
   );
 });
 
-it('finds inline commands', () => {
+it('the scan for command names finds inline commands', () => {
   expect(namesIn('PING\r\nEVAL "return 1" 0\r\n')).toEqual(['ping', 'eval']);
 });
 
-it('finds the next command in a chunk that starts inside a request', () => {
+it('the scan for command names finds the next command in a chunk that starts inside a request', () => {
   expect(namesIn(`${'x'.repeat(100)}\r\n$2\r\nPX\r\n${encodeRequest(['XADD', 'key'])}`)).toEqual(['xadd']);
 });
 
 it.each(['*', '*1\r\n$', '*1\r\n$4\r\nEV', `*1\r\n$${'9'.repeat(400)}\r\n`, '$-1\r\n', '\0\n\n'])(
-  'finds nothing in the malformed or incomplete request %j',
+  'the scan for command names finds nothing in the malformed or incomplete request %j',
   (request) => {
     expect(namesIn(request).filter((name) => /^[a-z]/.test(name))).toEqual([]);
   },

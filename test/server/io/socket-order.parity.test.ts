@@ -22,9 +22,12 @@ describe('a closed connection', needs(redisServer()), () => {
   afterAll(() => Promise.all([real.stop(), engine.stop()]));
 
   describe.each(Object.entries(WAYS_TO_LEAVE))('of a client that %s it', (_way, leave) => {
-    it.each(SCENARIOS)('leaves the same data on a real server as on ours after $after', async (scenario) => {
-      expect(await play(real.port, scenario, leave, { meanwhile: untilAlone })).toEqual(scenario.expected);
-    });
+    it.each(SCENARIOS)(
+      'leaves the same data on a real server as on a built-in node after $after',
+      async (scenario) => {
+        expect(await play(real.port, scenario, leave, { meanwhile: untilAlone })).toEqual(scenario.expected);
+      },
+    );
 
     // CLIENT KILL would count the handle's own connections. The retry is for a server that is slower than the relay waits.
     it.each(SCENARIOS.filter(({ expected }) => !('CLIENT KILL TYPE normal' in expected)))(

@@ -12,7 +12,7 @@ async function start(): Promise<Server> {
 
 describe.each(Object.entries(WAYS_TO_LEAVE))('a client that %s its connection', (_way, leave) => {
   it.each(SCENARIOS)(
-    "is disconnected after $after before another client's next command runs",
+    "after $after is disconnected before another client's next command runs",
     async (scenario) => {
       const { port } = await start();
       expect(await play(port, scenario, leave)).toEqual(scenario.expected);
@@ -21,7 +21,7 @@ describe.each(Object.entries(WAYS_TO_LEAVE))('a client that %s its connection', 
   );
 });
 
-it('blocked workers that close in the same tick as a push leave the job to the worker that stays connected', async () => {
+it('an LPUSH goes to the BLPOP client that stays connected, not to those that disconnect in the same tick', async () => {
   const server = await start();
   const [producer, stays, ...leaving] = await Promise.all(
     Array.from({ length: 12 }, () => openSocket(server.port)),
@@ -36,7 +36,7 @@ it('blocked workers that close in the same tick as a push leave the job to the w
   expect(await readFromSocket(stays!, 23)).toBe('*2\r\n$4\r\njobs\r\n$3\r\njob\r\n');
 });
 
-it('commands of many clients run in the order sent, also of those that close, before advance() moves time', async () => {
+it('commands of many clients, even of clients that then disconnect, run in the order sent before advance() moves time', async () => {
   const server = await start();
   const sockets = await Promise.all(Array.from({ length: 20 }, () => openSocket(server.port)));
   await server.advance(0);

@@ -3,7 +3,7 @@ import { startServer } from '../../../src/index.js';
 import { warmUpFully } from '../../../src/server/io/warm-up.js';
 import type { NodeProcess } from '../../../src/server/virtual-network/node-process.js';
 
-it('a warm-up leaves no trace in the data, scripts or statistics of a node', async () => {
+it("the warm-up of a node's code leaves no trace in its data, scripts or statistics", async () => {
   await using server = await startServer({ clock: 'manual' });
   const { primary } = server;
   const luaMemory = async () =>

@@ -18,19 +18,23 @@ it.each([
   { kind: 'client', wildcard: '::', probes: false },
   { kind: 'bus', wildcard: '0.0.0.0', probes: false },
   { kind: 'bus', wildcard: '::', probes: true },
-])('skips a port whose $kind port has a listener on $wildcard', async ({ kind, wildcard, probes }) => {
-  vi.mocked(isPortInUse).mockImplementation(
-    (address, port) => address === wildcard && port % 2 === 1 && kind === (port < 20_000 ? 'client' : 'bus'),
-  );
-  expect((await portsOn('darwin', probes)).filter((port) => port % 2 === 1)).toEqual([]);
-});
+])(
+  'on macOS, port selection skips a port whose $kind port has a listener on $wildcard',
+  async ({ kind, wildcard, probes }) => {
+    vi.mocked(isPortInUse).mockImplementation(
+      (address, port) =>
+        address === wildcard && port % 2 === 1 && kind === (port < 20_000 ? 'client' : 'bus'),
+    );
+    expect((await portsOn('darwin', probes)).filter((port) => port % 2 === 1)).toEqual([]);
+  },
+);
 
-it('reserves no port range whose guard port has a listener on all addresses', async () => {
+it('on Windows, port selection skips a range whose first port, which reserves it, has a listener on all addresses', async () => {
   vi.mocked(isPortInUse).mockImplementation((_, port) => port % 200 === 0);
   expect(Math.min(...(await portsOn('win32', true)))).toBeGreaterThanOrEqual(18_000);
 });
 
-it('does not check for listeners on all addresses on Linux', async () => {
+it('on Linux, port selection does not check for listeners on all addresses', async () => {
   vi.mocked(isPortInUse).mockReset();
   await portsOn('linux', true);
   expect(isPortInUse).not.toHaveBeenCalled();

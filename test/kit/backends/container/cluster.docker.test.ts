@@ -5,15 +5,15 @@ import { describeInContainer, engine } from './in-container.js';
 
 /** These tests need faults between nodes, which a container refuses. */
 const without = [
-  'aborts a migration whose promoted source',
-  'injects client and bus faults',
-  "freezes a node's view",
+  'abort() ends a migration whose source has failed over',
+  "inject() fails a client's command, and a partition",
+  'staleView() keeps a real node',
 ];
 
 describeInContainer('a cluster', { without }, () => {
   defineClusterTests(engine);
 
-  it('refuses the drill of a lost host before any call', async () => {
+  it("refuses the drill 'host-loss' before it calls the code under test", async () => {
     const cluster = await startTestCluster({ engine, masters: 1, replicas: 0 });
     await expect(cluster.drill('host-loss', () => expect.unreachable())).rejects.toMatchObject(
       errorMatching('UNSUPPORTED', "Use 'freeze'"),

@@ -38,7 +38,7 @@ describeInContainer('the servers of a cluster', {}, () => {
     expect(cluster.problem('converged')).toBeNull();
   });
 
-  it('outlast a paused test process, and end within ten seconds of a killed one, without Ryuk', async () => {
+  it('keep running while the test process is paused, and end within ten seconds after it is killed, without Ryuk', async () => {
     const env = { ...(await envForContainer()), TESTCONTAINERS_RYUK_DISABLED: 'true' };
     const run = startProgram(['start', '1', '0', '--json'], env);
     const { seeds } = JSON.parse(await firstLine(run));

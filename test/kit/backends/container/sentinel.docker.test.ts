@@ -3,11 +3,11 @@ import { describeInContainer, engine } from './in-container.js';
 
 const without = [
   // These call partition() or lag(), which a container refuses.
-  'applies a partition',
-  'is in sync when a lagging replica',
-  'serves clients, ages and restores data',
+  'a partition cuts the links',
+  "waitFor('in-sync') returns once a lagging replica",
+  'a Sentinel group serves clients, expires and restores data',
   // A server in a container listens on all interfaces, so the wrong loopback address reaches it too.
-  'starts with a wrong replica-announce-ip',
+  'a Sentinel group starts with a wrong replica-announce-ip',
 ];
 
 // The tests mostly wait for the Sentinels' timers.

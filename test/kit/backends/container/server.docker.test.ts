@@ -4,8 +4,8 @@ import { describeInContainer, engine } from './in-container.js';
 
 /** These tests need faults between nodes, which a container refuses. */
 const without = [
-  'lets the old primary accept a write after a failover during a partition',
-  'is in sync when a lagging replica',
+  'the old primary still accepts a write after a failover during a partition',
+  "waitFor('in-sync') returns once a lagging replica",
 ];
 
 describeInContainer('startServer()', { without }, () => {

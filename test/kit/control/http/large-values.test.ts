@@ -14,7 +14,7 @@ it.each([
   [2n ** 53n + 1n, '9007199254740993'],
   [2n ** 63n - 1n, '9223372036854775807'],
   [-(2n ** 63n), '-9223372036854775808'],
-])('keeps every digit of %s in arguments and replies', async (integer, reply) => {
+])('the HTTP API keeps every digit of the integer %s in arguments and replies', async (integer, reply) => {
   const { cluster, url, token } = await openControlWithManualClock(ONE_NODE);
   const node = cluster.nodeForSlot(0);
   const post = async (query: string, body: string | null = null): Promise<unknown> => {
@@ -30,7 +30,7 @@ it.each([
   );
 });
 
-it('tags long integers, but no fractions, exponents or digits in strings', () => {
+it('tagLongIntegers() marks long integers in JSON, but no fractions, exponents or digits in strings', () => {
   const digits = fc.bigInt({ min: -(10n ** 25n), max: 10n ** 25n });
   const text = fc
     .array(fc.constantFrom('"', '\\', ' ', ',', '12345678901234567890'))
@@ -51,7 +51,7 @@ it('tags long integers, but no fractions, exponents or digits in strings', () =>
   );
 });
 
-it('restores a snapshot whose body is longer than other calls may be', SLOW, async () => {
+it('the HTTP API restores a snapshot that exceeds the body size limit of other routes', SLOW, async () => {
   const { cluster, url, token, call } = await openControlWithManualClock(ONE_NODE);
   const node = cluster.nodeForSlot(0);
   await node.command('SET', 'key', 'value', 'PX', 2n ** 62n);

@@ -5,7 +5,7 @@ import { errorMatching } from '../../testkit/testkit.js';
 /** JSON takes six characters for each of these. */
 const LARGE = '\x01'.repeat(45 * 2 ** 20);
 
-it('refuses a request or a result above 256 MiB of JSON, and keeps the connection', async () => {
+it('a shared server refuses a request or a result above 256 MiB of JSON, and keeps the connection', async () => {
   await using server = await startServer();
   await using shared = await connectServer((await shareCluster(server)).address);
   await expect(shared.primary.command('SET', 'large', LARGE)).rejects.toMatchObject(

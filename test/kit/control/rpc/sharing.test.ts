@@ -202,7 +202,7 @@ describe('the control connection', () => {
   });
 });
 
-describe('the protocol', () => {
+describe('the protocol of a shared cluster', () => {
   /** Sends the lines, and collects the replies until `answers` of them have arrived. */
   async function talk(lines: readonly string[], answers: number): Promise<unknown[]> {
     const cluster = await startWithManualClock({ masters: 1, replicas: 0 });
@@ -316,7 +316,7 @@ describe('the protocol', () => {
     expect(await talk([line, hello], 1)).toEqual([]);
   });
 
-  it('survives an id that is nested deeply, and hangs up', async () => {
+  it('closes the connection, without crashing, on a request whose id is a deeply nested array', async () => {
     const nested = `{"id":${'['.repeat(20_000)}${']'.repeat(20_000)},"method":"now"}`;
     expect(await talk([hello, nested], 2)).toMatchObject([{ id: 1 }]);
   });
@@ -326,7 +326,7 @@ describe('the protocol', () => {
   });
 });
 
-it('shares a standalone server, whose endpoint follows the primary', async () => {
+it('shareCluster() shares a standalone server, and connectServer() sees the new primary at the same URL after a failover', async () => {
   await using server = await startServer({ replicas: 1, clock: 'manual' });
   const { address } = await shareCluster(server);
   await expect(connectCluster(address)).rejects.toThrow('use connectServer()');
@@ -336,7 +336,7 @@ it('shares a standalone server, whose endpoint follows the primary', async () =>
   expect([shared.host, shared.port, shared.url]).toEqual([server.host, server.port, server.url]);
 });
 
-it('does not mistake a node of another cluster for one of its own', async () => {
+it('the handle of a shared cluster refuses a node of another cluster with NO_SUCH_NODE', async () => {
   const connected = async () =>
     await connectCluster(
       (await shareCluster(await startWithManualClock({ masters: 2, replicas: 0 }))).address,

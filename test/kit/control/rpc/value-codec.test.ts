@@ -16,10 +16,10 @@ it.each([
   [JSON.parse('{"__proto__":1,"b":2}') as object],
   [new Map([['$a', new Date(5)]])],
   [{ pattern: /a+/gi, number: Number.NaN, big: 5n }],
-])('round-trips %o', (value) => {
+])('%o is unchanged after encoding to JSON and decoding', (value) => {
   expect(andBack(value)).toEqual(value);
 });
 
-it('encodes a byte array from another vm context as bytes', () => {
+it('a Uint8Array from another vm context is encoded as bytes, and decoded as a Buffer', () => {
   expect(andBack(runInNewContext('new Uint8Array([0, 255])'))).toEqual(Buffer.from([0, 255]));
 });

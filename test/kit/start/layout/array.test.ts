@@ -71,13 +71,13 @@ describe('a cluster with a layout', () => {
     );
   });
 
-  it('takes the slots of running nodes, and ranges in any order', async () => {
+  it('accepts the slots of a running cluster as its layout, with the ranges in any order', async () => {
     const layout = layoutOf(await startWithManualClock({ layout: UNEVEN_LAYOUT }));
     const reversed = layout.map((shard) => ({ ...shard, slots: shard.slots.toReversed() }));
     expect(layoutOf(await startWithManualClock({ layout: reversed }))).toEqual(UNEVEN_LAYOUT);
   });
 
-  it("numbers the replicas round by round, on consecutive ports and in the zones after their master's", async () => {
+  it('orders the nodes as masters, first replicas, then second replicas, on consecutive ports and in rotating zones', async () => {
     const port = await freePorts(6);
     const layout = [{ replicas: 2 }, { replicas: 0 }, { replicas: 1 }];
     const { nodes } = await startWithManualClock({

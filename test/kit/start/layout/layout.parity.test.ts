@@ -22,7 +22,7 @@ function withoutAddresses(reply: unknown) {
   });
 }
 
-it('copies a real cluster that redis-cli has scaled out', {
+it('the option layout copies a real cluster that redis-cli has scaled out', {
   ...needs(redisServer(), redisCli()),
   timeout: 180_000,
 }, async () => {

@@ -46,7 +46,7 @@ async function followWarning(cluster: Cluster): Promise<void> {
     await new Function('cluster', `return ${code}`)(cluster);
 }
 
-describe('the text of CLUSTER NODES', () => {
+describe('the output of CLUSTER NODES as the option layout', () => {
   it('gives the shards, slots and ids, ordered by the first slot, also after a reset', async () => {
     const cluster = await startWithManualClock({ layout: TEXT, replicas: 3 });
     expect(shardsOf(cluster)).toEqual(SHARDS);
@@ -120,8 +120,8 @@ describe('the text of CLUSTER NODES', () => {
   );
 });
 
-describe('the warning about differences from the text', () => {
-  it('lists all of them at once, and only once', async () => {
+describe('the warning about what a cluster cannot copy from the CLUSTER NODES output in layout', () => {
+  it('lists all differences at once, and only once', async () => {
     const layout = withLines(
       line('2 handshake -'),
       line('3 master,fail,noaddr -', '', ':0@0'),
@@ -143,7 +143,7 @@ describe('the warning about differences from the text', () => {
     ]);
   });
 
-  it('keeps an entry without an address if it has slots or a replica', async () => {
+  it('lists a noaddr node as starting healthy if it has slots or a replica', async () => {
     const layout = withLines(line('2 slave 1'))
       .replace(/master - .* connected\n/, 'master,noaddr - 0 0 0 disconnected\n')
       .replace('myself,master', 'master,noaddr');
@@ -153,7 +153,7 @@ describe('the warning about differences from the text', () => {
     ]);
   });
 
-  it('advises a kill() that fails the node again', async () => {
+  it('advises a kill() that makes a node with the flag fail failed again', async () => {
     const cluster = await startWithManualClock({
       layout: TEXT.replace(`slave ${idOf('a')}`, `slave,fail ${idOf('a')}`),
     });
@@ -165,13 +165,16 @@ describe('the warning about differences from the text', () => {
   it.each([
     ['source', TEXT.replace('4243-5999', `4243-5999 [100->-${idOf('c')}]`)],
     ['target', TEXT.replace('12000-16383', `12000-16383 [100-<-${idOf('a')}]`)],
-  ])('advises a migrateSlot() that opens the slot again, from the view of its %s', async (_, layout) => {
-    const cluster = await startWithManualClock({ layout });
-    const get = () => cluster.node(idOf('a')).command('GET', keyForSlot(100));
-    expect(await get()).toBeNull();
-    await followWarning(cluster);
-    await expect(get()).rejects.toThrow(`ASK 100 ${cluster.node(idOf('c')).name}`);
-  });
+  ])(
+    'advises a migrateSlot() that reopens a migration which the output shows at its %s',
+    async (_, layout) => {
+      const cluster = await startWithManualClock({ layout });
+      const get = () => cluster.node(idOf('a')).command('GET', keyForSlot(100));
+      expect(await get()).toBeNull();
+      await followWarning(cluster);
+      await expect(get()).rejects.toThrow(`ASK 100 ${cluster.node(idOf('c')).name}`);
+    },
+  );
 
   it.each(['9', 'a', 'd'])('advises no migration to node %s, which cannot take the slot', async (to) => {
     await startWithManualClock({ layout: TEXT.replace('4243-5999', `4243-5999 [100->-${idOf(to)}]`) });
@@ -216,7 +219,7 @@ describe('the warning about differences from the text', () => {
   });
 });
 
-describe('a wrong text', () => {
+describe('invalid CLUSTER NODES output as the option layout', () => {
   it.each([
     [
       'a missing master',
@@ -328,7 +331,7 @@ describe('a wrong text', () => {
   });
 });
 
-it('a text with a range for every slot is accepted', async () => {
+it('the option layout accepts CLUSTER NODES output with a separate range for every slot', async () => {
   const slotsOf = (parity: number) =>
     Array.from({ length: 8192 }, (_, index) => 2 * index + parity).join(' ');
   const layout = [line('a master -', slotsOf(0)), line('b master -', slotsOf(1))].join('\n');
@@ -340,7 +343,7 @@ it('a text with a range for every slot is accepted', async () => {
 describe('a nodes.conf in the option files', () => {
   const own = `${line('a myself,master -', '0-16383', '127.0.0.1:0@0')}\nvars currentEpoch 7 lastVoteEpoch 0\n`;
 
-  it('gets a warning, until its text is the layout', async () => {
+  it('causes a warning that advises passing its text as the option layout', async () => {
     expect((await startWithManualClock({ files: { 'nodes.conf': own } })).masters).toHaveLength(3);
     expect(warnings.splice(0)).toEqual([
       expect.stringMatching(/^No node reads 'nodes.conf'.* the option layout\.$/),

@@ -119,7 +119,7 @@ describe('mapAddresses() of a group', () => {
 });
 
 describe('the option domain', () => {
-  it('names the members, also added ones and after reset()', SLOW, async () => {
+  it('gives hostnames to the members, also to added ones and after reset()', SLOW, async () => {
     await using group = await start({ domain, replicas: 1, startTime: 1e12 });
     expect(group.now()).toBe(1e12);
     const added = await group.addNode();

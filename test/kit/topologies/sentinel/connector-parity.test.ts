@@ -125,24 +125,28 @@ const SCENARIOS: Record<string, Scenario> = {
   },
 };
 
-it.each(Object.entries(SCENARIOS))('%s, with and without the Connector', SLOW, async (_title, scenario) => {
-  await using group = await startSentinel({ clock: 'manual', seed: 1, downAfter: '2s', ...scenario.group });
-  for (const hasConnector of [false, true]) {
-    const result = await group.inVirtualTime(async () => {
-      const redis = new Redis({
-        name: group.name,
-        sentinels: group.sentinels,
-        maxRetriesPerRequest: null,
-        ...(hasConnector && { Connector: group.Connector }),
-        ...scenario.client?.(group),
-      }).on('error', () => undefined);
-      try {
-        return await scenario.run(group, redis);
-      } finally {
-        redis.disconnect();
-      }
-    });
-    expect(result, hasConnector ? 'Connector' : 'ioredis').toEqual(scenario.expected);
-    await group.reset();
-  }
-});
+it.each(Object.entries(SCENARIOS))(
+  'ioredis behaves the same with and without the Connector: %s',
+  SLOW,
+  async (_title, scenario) => {
+    await using group = await startSentinel({ clock: 'manual', seed: 1, downAfter: '2s', ...scenario.group });
+    for (const hasConnector of [false, true]) {
+      const result = await group.inVirtualTime(async () => {
+        const redis = new Redis({
+          name: group.name,
+          sentinels: group.sentinels,
+          maxRetriesPerRequest: null,
+          ...(hasConnector && { Connector: group.Connector }),
+          ...scenario.client?.(group),
+        }).on('error', () => undefined);
+        try {
+          return await scenario.run(group, redis);
+        } finally {
+          redis.disconnect();
+        }
+      });
+      expect(result, hasConnector ? 'Connector' : 'ioredis').toEqual(scenario.expected);
+      await group.reset();
+    }
+  },
+);

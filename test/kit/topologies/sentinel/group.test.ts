@@ -100,7 +100,7 @@ describe('a Sentinel failover', () => {
     expect(group.lostWrites()).toEqual([]);
   });
 
-  it('keeps the roles and the view of restarted nodes and Sentinels', async () => {
+  it('is remembered by nodes and Sentinels after they restart', async () => {
     await using group = await start();
     const { promoted, demoted } = await group.failover();
     await group.waitFor('ok');

@@ -6,8 +6,8 @@ import { SLOW } from '../../../support/slow.js';
 const start = (options: SentinelOptions = {}) =>
   startSentinel({ clock: 'manual', seed: 1, downAfter: '2s', ...options });
 
-describe('the members of a Sentinel group', () => {
-  it('points a new replica at the primary that is promoted before its discovery', async () => {
+describe('a Sentinel group whose members change', () => {
+  it('points a new replica at the new primary if a failover happens before the Sentinels discover that replica', async () => {
     await using group = await start({ domain: 'redis.test', downAfter: '30s' });
     const former = group.primary;
     await group.reschedule(former, { data: 'kept', delay: '20s' });
@@ -40,7 +40,7 @@ describe('the members of a Sentinel group', () => {
     ['addNode', 'slaves=3,sentinels=3'],
     ['addSentinel', 'slaves=2,sentinels=4'],
     ['removeNode', 'slaves=2,sentinels=3'],
-  ] as const)('replaces a blackholed primary in spite of %s()', async (method, counts) => {
+  ] as const)('still replaces a blackholed primary if %s() is called meanwhile', async (method, counts) => {
     await using group = await start();
     const old = group.primary;
     old.blackhole();
@@ -87,7 +87,7 @@ describe('the members of a Sentinel group', () => {
     expect(group.problem('ok')).toContain('needs the votes of 3 Sentinels');
   });
 
-  it('changes and maps members from another process', SLOW, async () => {
+  it('lets another process add and remove members and map their addresses', SLOW, async () => {
     await using group = await start({ replicas: 0, sentinels: 1 });
     await using shared = await connectSentinel((await shareCluster(group)).address);
     const [replica, sentinel] = [await shared.addNode(), await shared.addSentinel()];
@@ -153,7 +153,7 @@ describe('a member whose hostname does not lead to it', () => {
   );
 });
 
-describe('the messages of a Sentinel group', () => {
+describe('an error message of a Sentinel group', () => {
   it('names a refused login', SLOW, async () => {
     const user = ['default off', 'copy on >secret +psync +replconf +ping'];
     await expect(start({ config: { user, masteruser: 'copy', masterauth: 'secret' } })).rejects.toThrow(
@@ -171,7 +171,7 @@ describe('the messages of a Sentinel group', () => {
   });
 
   it.each([{ 'parallel-syncs': 2 }, { sentinel: ['parallel-syncs other 2'] }, { maxclients: 'many' }])(
-    'blames sentinelConfig for %j',
+    'names the option sentinelConfig if it has the invalid value %j',
     async (sentinelConfig) => {
       await expect(start({ sentinelConfig })).rejects.toThrow(/^(startSentinel\(\): )?sentinelConfig: /);
     },
@@ -215,7 +215,7 @@ describe('a change that follows another at once', SLOW, () => {
   );
 
   it.each(['Sentinel', 'replica'])(
-    'removing a %s waits for a former primary that is back under its hostname',
+    'removing a %s waits until the Sentinels have found a rescheduled former primary by its hostname',
     async (kind) => {
       await using group = await start({ domain: 'redis.test', ownAddresses: true });
       const old = group.primary;

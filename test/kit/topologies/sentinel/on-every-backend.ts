@@ -34,7 +34,9 @@ const published = ({ events }: SentinelGroup, node?: TestNode): string[] =>
 export function defineGroupTests(backend: SentinelOptions): void {
   const start = (options: SentinelOptions = {}) => startSentinel({ ...backend, ...options });
 
-  it('serves clients, ages and restores data, and keeps them connected in a reset()', async ({ expect }) => {
+  it('a Sentinel group serves clients, expires and restores data, and keeps clients connected through reset()', async ({
+    expect,
+  }) => {
     await using group = await start({ name: 'orders', replicas: 1 });
     const [sentinel] = group.sentinels as [SentinelNode];
     expect([...group.nodes, sentinel].map(({ role }) => role)).toEqual(['master', 'replica', 'sentinel']);
@@ -62,7 +64,7 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect(fields[fields.indexOf('quorum') + 1]).toBe('2');
   });
 
-  it('fails over with TLS and passwords, and keeps the roles in restarts until reset()', async ({
+  it('a Sentinel group fails over with TLS and passwords, and keeps the roles in restarts until reset()', async ({
     expect,
   }) => {
     const password = 'secret';
@@ -97,7 +99,9 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect([await redis.incr('a'), await demoted.command('GET', 'a')]).toEqual([1, '1']);
   });
 
-  it('loses the writes that the old primary accepts after a manual failover', async ({ expect }) => {
+  it('a Sentinel group loses the writes that the old primary accepts after a manual failover', async ({
+    expect,
+  }) => {
     await using group = await start();
     using redis = clientOf(group);
     await redis.ping();
@@ -108,7 +112,7 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect(group.eventsWith({ kind: 'became-replica', node: demoted })).toHaveLength(1);
   });
 
-  it('applies a partition to the links of just the Sentinels that it separates', async ({ expect }) => {
+  it('a partition cuts the links of only those Sentinels that it separates', async ({ expect }) => {
     await using group = await start({ replicas: 1 });
     const { primary } = group;
     const [first, second] = group.sentinels as [SentinelNode, SentinelNode];
@@ -127,7 +131,7 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect([partition?.isActive, await promoted.command('GET', 'split')]).toEqual([true, null]);
   });
 
-  it('promotes the chosen replica while a Sentinel is dead, and restores its priority', async ({
+  it('failover() promotes the chosen replica while a Sentinel is dead, and restores its replica-priority', async ({
     expect,
   }) => {
     await using group = await start();
@@ -142,7 +146,7 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect((await Promise.all(priorities)).map((reply) => (reply as string[])[1])).toEqual(['1', '100']);
   });
 
-  it('adds and removes replicas and Sentinels, until reset()', async ({ expect }) => {
+  it('a Sentinel group adds and removes replicas and Sentinels, until reset()', async ({ expect }) => {
     await using group = await start({ replicas: 1, sentinels: 2 });
     const first = [...group.nodes, ...group.sentinels];
     const [replica, sentinel] = [await group.addNode(), await group.addSentinel()];
@@ -158,9 +162,7 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect([replica.state, sentinel.state, group.problem('ok')]).toEqual(['stopped', 'stopped', null]);
   });
 
-  it('restarts a Sentinel without its state, which then learns of an earlier failover', async ({
-    expect,
-  }) => {
+  it('a Sentinel that restarts without its state learns of an earlier failover', async ({ expect }) => {
     await using group = await start({ replicas: 1 });
     const [sentinel, other] = group.sentinels as [SentinelNode, SentinelNode];
     const { id } = sentinel;
@@ -178,7 +180,7 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect([sentinel.id, await sentinel.command('SENTINEL', 'MYID')]).toEqual([id, id]);
   });
 
-  it('gives clients mapped addresses in replies and events', async ({ expect }) => {
+  it('a Sentinel group gives clients mapped addresses in replies and events', async ({ expect }) => {
     await using group = await start({ replicas: 1, mapAddresses: (_node, index) => `10.0.0.${index}:6379` });
     const [sentinel] = group.sentinels as [SentinelNode];
     for (const list of ['GET-MASTER-ADDR-BY-NAME', 'MASTER', 'REPLICAS', 'SENTINELS']) {
@@ -198,7 +200,7 @@ export function defineGroupTests(backend: SentinelOptions): void {
     );
   });
 
-  it('passes over the preferred replica right after it has frozen', async ({ expect }) => {
+  it('failover() chooses another replica if the preferred one has just frozen', async ({ expect }) => {
     await using group = await start({ replicas: 2, downAfter: '2s' });
     const [frozen, healthy] = group.replicas as [TestNode, TestNode];
     await frozen.command('CONFIG', 'SET', 'replica-priority', 7);
@@ -209,14 +211,18 @@ export function defineGroupTests(backend: SentinelOptions): void {
     expect((await group.failover()).promoted.name).toBe(healthy.name);
   });
 
-  it('starts with a wrong replica-announce-ip, and then finds no replica to promote', async ({ expect }) => {
+  it('a Sentinel group starts with a wrong replica-announce-ip, and then finds no replica to promote', async ({
+    expect,
+  }) => {
     await using group = await start({ replicas: 1, config: { 'replica-announce-ip': '127.0.0.9' } });
     const failover = group.sentinels[0]?.command('SENTINEL', 'FAILOVER', group.name);
     await expect(failover).rejects.toThrow('NOGOODSLAVE');
     await expect(group.failover()).rejects.toThrow("announces '127.0.0.9:");
   });
 
-  it('is in sync when a lagging replica has every write, with hellos still in flight', async ({ expect }) => {
+  it("waitFor('in-sync') returns once a lagging replica has every write, although Sentinel hellos are still in flight", async ({
+    expect,
+  }) => {
     await using group = await start({ replicas: 1 });
     const [replica] = group.replicas as [TestNode];
     replica.lag('2500ms');

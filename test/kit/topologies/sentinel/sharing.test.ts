@@ -8,7 +8,7 @@ import {
   startServer,
 } from '../../../../src/index.js';
 
-it('shows the state of a shared Sentinel group in another handle, which can inject faults into its Sentinels', async () => {
+it('connectSentinel() shows the state of a shared group, and can inject faults into its Sentinels', async () => {
   await using group = await startSentinel({ clock: 'manual', name: 'orders', downAfter: '2s' });
   await using shared = await connectSentinel((await shareCluster(group)).address);
   const [sentinel] = shared.sentinels as [RemoteSentinelNode];
@@ -28,7 +28,7 @@ it('shows the state of a shared Sentinel group in another handle, which can inje
   expect(await named()).toContain(String(to.port));
 });
 
-it('repairs a dead Sentinel for the next holder of the lease', async () => {
+it('a shared group restarts a killed Sentinel for the next holder of the lease', async () => {
   await using group = await startSentinel({ clock: 'manual' });
   const { address } = await shareCluster(group);
   await using first = await connectSentinel(address);
@@ -41,7 +41,7 @@ it('repairs a dead Sentinel for the next holder of the lease', async () => {
   expect(second.sentinels[0]?.state).toBe('running');
 });
 
-it('names the right function for the address of another topology', async () => {
+it('connectCluster() and connectSentinel() name the right function when given another kind of deployment', async () => {
   await using group = await startSentinel({ clock: 'manual', replicas: 0, sentinels: 1 });
   await using server = await startServer();
   await expect(connectCluster((await shareCluster(group)).address)).rejects.toThrow('use connectSentinel()');

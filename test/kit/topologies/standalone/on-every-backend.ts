@@ -6,7 +6,7 @@ import { clientOf, startTestServer } from './standalone.js';
 export function defineServerTests(backend: () => ServerOptions): void {
   const start = (options: ServerOptions = {}) => startTestServer({ ...backend(), ...options });
 
-  it('serves any keys and databases, and expires them by advance()', async () => {
+  it('a standalone server serves keys of any slots and databases, and expires them at advance()', async () => {
     const server = await start({ hazards: true });
     const redis = clientOf(server);
     expect(server.url).toBe(`redis://127.0.0.1:${server.nodes[0]?.port}`);
@@ -17,7 +17,7 @@ export function defineServerTests(backend: () => ServerOptions): void {
     expect(server.clusterHazards().map(({ command }) => command)).toEqual(['EXEC', 'MGET', 'SELECT']);
   });
 
-  it('keeps its URL in a failover, while open connections get READONLY', async () => {
+  it('a standalone server keeps its URL in a failover, while open connections get READONLY', async () => {
     const server = await start({ replicas: 2 });
     const { url, primary, replicas } = server;
     const old = clientOf(server);
@@ -31,7 +31,7 @@ export function defineServerTests(backend: () => ServerOptions): void {
   });
 
   it.each(['partition', 'pause'])(
-    'lets the old primary accept a write after a failover during a %s',
+    'the old primary still accepts a write after a failover during a %s',
     async (fault) => {
       const server = await start({ replicas: 1, config: { 'repl-diskless-sync-delay': 0 } });
       const old = clientOf(server);
@@ -48,7 +48,7 @@ export function defineServerTests(backend: () => ServerOptions): void {
     },
   );
 
-  it('keeps the data for one restart, after which the disk has only what the node has saved', async () => {
+  it("restart({ data: 'kept' }) keeps unsaved data once, and a later restart() loads only what the node has saved", async () => {
     const { primary } = await start({});
     const afterRestart = async (options = {}) => {
       await primary.restart(options);
@@ -63,7 +63,7 @@ export function defineServerTests(backend: () => ServerOptions): void {
     expect([await afterRestart({ data: 'kept' }), await afterRestart()]).toEqual(['unsaved', 'saved']);
   });
 
-  it('restarts nodes in their current roles, and reset() brings back the first ones', async () => {
+  it("restart() keeps a node's current role, and reset() restores the original roles", async () => {
     const server = await start({ replicas: 1, config: { requirepass: 'secret', masterauth: 'secret' } });
     await server.primary.command('SET', 'a', 1);
     await server.waitFor('in-sync');
@@ -82,14 +82,14 @@ export function defineServerTests(backend: () => ServerOptions): void {
     expect(await clientOf(server, { password: 'secret' }).incr('a')).toBe(1);
   });
 
-  it('speaks TLS at the primary endpoint', async () => {
+  it('a standalone server speaks TLS at the primary endpoint', async () => {
     const server = await start({ replicas: 1, tls: true });
     expect(server.url).toBe(`rediss://127.0.0.1:${server.port}`);
     await server.failover();
     expect(await clientOf(server, { tls: { ca: server.tls?.ca } }).set('a', 1)).toBe('OK');
   });
 
-  it('is in sync when a lagging replica has every write, with pings still in flight', async () => {
+  it("waitFor('in-sync') returns once a lagging replica has every write, although pings are still in flight", async () => {
     const server = await start({ replicas: 1, config: { 'repl-ping-replica-period': 1 } });
     const [replica] = server.replicas;
     replica!.lag('2500ms');
@@ -98,7 +98,7 @@ export function defineServerTests(backend: () => ServerOptions): void {
     expect(await replica!.command('GET', 'a')).toBe('1');
   });
 
-  it('restores a snapshot after reset(), which keeps clients connected', async () => {
+  it('restore() brings the data back after reset(), while clients stay connected', async () => {
     const server = await start({ replicas: 1 });
     const redis = clientOf(server);
     await redis.mset('a', 1, 'b', 2);
@@ -109,7 +109,7 @@ export function defineServerTests(backend: () => ServerOptions): void {
     expect(await redis.mget('a', 'b')).toEqual(['1', '2']);
   });
 
-  it('applies client faults behind the primary endpoint', async () => {
+  it('inject() and refuseConnections() affect clients of the primary endpoint', async () => {
     const server = await start({ replicas: 1 });
     server.inject({ error: 'LOADING' }, { command: 'GET' });
     await expect(clientOf(server).get('a')).rejects.toThrow('LOADING');

@@ -56,7 +56,7 @@ describe('startServer()', () => {
     );
   });
 
-  it('gives the wanted port to the endpoint, and releases all ports', async () => {
+  it('gives the option port to the primary endpoint, and frees all ports at stop() or a failed start', async () => {
     const port = await freePorts(3);
     const server = await startTestServer({ port, replicas: 1 });
     expect([server, ...server.nodes].map((one) => one.port - port)).toEqual([0, 1, 2]);
@@ -111,7 +111,7 @@ describe('startServer()', () => {
     expect(readFileSync(message.split('\nreport: ')[1]!, 'utf8')).toContain('no automatic failover');
   });
 
-  it('holds the replication stream when a filter names no scope', async () => {
+  it('lets holdMessages() without a filter hold the replication stream', async () => {
     const server = await startTestServer({ replicas: 1 });
     expect(() => server.holdMessages({ type: 'PING' })).toThrow('no cluster bus');
     server.holdMessages();
@@ -122,7 +122,7 @@ describe('startServer()', () => {
   });
 });
 
-it('lets ioredis disconnect and reconnect through the Connector', async () => {
+it("ioredis can disconnect and reconnect through a server's Connector", async () => {
   const server = await startTestServer();
   const redis = clientOf(server, { Connector: server.Connector, retryStrategy: () => 1 });
   const id = await redis.client('ID');

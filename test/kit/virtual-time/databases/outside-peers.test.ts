@@ -67,7 +67,7 @@ describe("outsidePeers: 'databases'", () => {
       await expectRealSpeed();
     }));
 
-  it('runs at real speed after a client has given up a write', () =>
+  it('runs at real speed after a client has closed its connection with a write unanswered', () =>
     inside(async (port) => {
       const socket = await openDatabaseSession(port);
       socket.write(postgresMessages('Q', 'INSERT INTO orders VALUES (1)'));
@@ -90,7 +90,7 @@ describe("outsidePeers: 'databases'", () => {
       socket.destroy();
     }));
 
-  it('runs at real speed after KILL until the connections of that moment have closed', () =>
+  it('runs at real speed after an SQL KILL until the connections that were open then have closed', () =>
     inside(async (port) => {
       const victim = await openDatabaseSession(port);
       (await openDatabaseSession(port, 'KILL 1')).destroy();
@@ -100,7 +100,7 @@ describe("outsidePeers: 'databases'", () => {
       await sleep(DAY_MS);
     }));
 
-  it('stops jumping for good after a comparison with now(), in that application only', async () => {
+  it('stops jumping for the rest of that inVirtualTime() call after SQL has compared a column with now()', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     await inside(async (port) => {
       await sleep(DAY_MS);
@@ -129,7 +129,7 @@ describe("outsidePeers: 'databases'", () => {
   });
 });
 
-describe('the other values of outsidePeers', () => {
+describe('virtual time with other values of outsidePeers', () => {
   it('keeps real speed beside an idle database by default', async () => {
     const port = await pausingDatabase();
     await (await server()).inVirtualTime(
@@ -150,7 +150,7 @@ describe('the other values of outsidePeers', () => {
     );
   });
 
-  it("delivers a reply within a few turns with 'always-real-time'", async () => {
+  it("delivers a reply within a few event loop turns with 'always-real-time'", async () => {
     const redis = await server();
     await redis.inVirtualTime(
       async () => {
@@ -165,7 +165,7 @@ describe('the other values of outsidePeers', () => {
     );
   });
 
-  it("connects in one turn with 'always-real-time'", async () => {
+  it("connects in one event loop turn with 'always-real-time'", async () => {
     const redis = await server();
     await redis.inVirtualTime(
       async () => {
@@ -179,7 +179,7 @@ describe('the other values of outsidePeers', () => {
     );
   });
 
-  it("waits with 'replies-only' for a request that the handler of a reply sends from outside", async () => {
+  it("waits with 'replies-only' for a follow-up request that a listener from before the call sends", async () => {
     const port = await listenOnFreePort(
       createServer((peer) => peer.on('data', () => setTimeout(() => peer.write('r'), 10))),
     );

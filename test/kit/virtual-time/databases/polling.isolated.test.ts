@@ -5,7 +5,7 @@ import { client, server } from '../helpers.js';
 import { openDatabaseSession, pausingDatabase, sendRequest } from './fake-database.js';
 import { postgresMessages } from './messages.js';
 
-it('warns of a loop that queries a database until a key expires', SLOW, async () => {
+it('virtual time warns of a loop that queries a database until a key expires', SLOW, async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   onTestFinished(() => warn.mockRestore());
   const [port, redis] = [await pausingDatabase(), await server()];

@@ -45,7 +45,7 @@ function expectOwedUntilEnd(start: readonly Step[], exchange: readonly Step[]): 
 
 const POSTGRES = [send(POSTGRES_STARTUP), get(postgresMessages('RSKZ'))];
 
-describe('the PostgreSQL reader', () => {
+describe("the parser of PostgreSQL's wire protocol", () => {
   it.for([
     ['idle_session_timeout', '200', 'all'],
     ['idle_session_timeout', '0', undefined],
@@ -128,7 +128,7 @@ function mysqlStart(capabilities: number): Step[] {
   return [get(mysqlPackets(0, [10, 0])), send(mysqlPackets(1, response)), get(mysqlPackets(2, [1, 3], OK))];
 }
 
-describe('the MySQL reader', () => {
+describe("the parser of MySQL's wire protocol", () => {
   it.for([
     ['rows', 0x03, [[1], COLUMN, EOF, ROW, ROW, EOF]],
     ['several results', 0x03, [MORE, [1], COLUMN, EOF, [0xfe, 0, 0, 10, 0], OK]],
@@ -148,7 +148,7 @@ describe('the MySQL reader', () => {
     expectOwedUntilEnd(mysqlStart(1 << 24), [send(mysqlPackets(0, [0x03])), get(replies)]);
   });
 
-  it('does not take a row of 16 MB for the end', () => {
+  it('does not take a row of 16 MB for the end of the result', () => {
     const rows = mysqlPackets(1, [1], COLUMN, EOF, Buffer.alloc(0xff_ff_ff, 0xfe), EOF);
     const conversation = following([...mysqlStart(0), send(mysqlPackets(0, [0x03])), get(rows)]);
     expect(conversation.whyActive).toBe('owes a reply');
@@ -166,7 +166,7 @@ describe('the MySQL reader', () => {
 
 const MONGODB = [send(mongoDbMessage()), get(mongoDbMessage())];
 
-describe('the MongoDB reader', () => {
+describe("the parser of MongoDB's wire protocol", () => {
   it('waits for the last reply of a stream, and expects no reply to an unacknowledged write', () => {
     expectOwedUntilEnd(
       [...MONGODB, send(mongoDbMessage(2))],
@@ -207,7 +207,7 @@ describe('a tracked database connection', () => {
   });
 });
 
-it('passes on the name of a write to MongoDB, and no word of a document', () => {
+it('the MongoDB parser reports the names of write commands, and nothing from their documents', () => {
   const statements: string[] = [];
   const { requests } = new MongoDbProtocol((statement) => statements.push(statement));
   for (const name of ['find', 'insert', 'findAndModify']) {

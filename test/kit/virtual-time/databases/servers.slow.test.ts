@@ -42,7 +42,7 @@ function raceWith(name: string, driver: Driver, url: () => string): void {
     ['TCP', false],
     ['TLS', true],
   ] as const)(
-    `never overtakes ${name} over %s, and jumps after each reply`,
+    `the clock never jumps past a pending reply of ${name} over %s, and jumps after each reply`,
     { timeout: 120_000 + ROUNDS * 10_000 },
     async ([transport, hasTls]) => {
       const lost: string[] = [];
@@ -104,7 +104,7 @@ describe('PostgreSQL', needs(postgres()), () => {
       await client.end();
     }));
 
-  it('keeps following a connection between two calls', async () => {
+  it('is still awaited for a query that was sent between two inVirtualTime() calls', async () => {
     const redis = await server();
     const options = { ...LONG_MAX_HOLD, outsidePeers: 'databases' } as const;
     const client = await redis.inVirtualTime(() => connected(), options);

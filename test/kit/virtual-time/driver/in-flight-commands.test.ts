@@ -34,7 +34,7 @@ describe("with strict: 'latest'", () => {
     },
   );
 
-  it('runUntil() and advance(0) end on time beside a client that never rests', async () => {
+  it('runUntil() and advance(0) end on time beside a client that sends commands nonstop', async () => {
     const nodes = await server({ strict: 'latest' });
     await nodes.inVirtualTime(async () => {
       const job = await importer(nodes);
@@ -47,7 +47,7 @@ describe("with strict: 'latest'", () => {
     });
   });
 
-  it('advance() does not take the timer of when() for one of the application', async () => {
+  it('advance() does not mistake the internal timer of when() for an application timer', async () => {
     const nodes = await server({ strict: 'latest' });
     await nodes.inVirtualTime(async () => {
       const job = await importer(nodes);
@@ -63,18 +63,21 @@ it.for([
   ['latest', 'timed out'],
   [true, 'in time'],
   [false, 'in time'],
-] as const)('with strict: %s, a slow request across two advances ends as "%s"', async ([strict, outcome]) => {
-  const nodes = await server({ strict });
-  const scenario = async () => {
-    const done = (await importer(nodes)).write(30).then(() => 'in time');
-    const first = Promise.race([done, sleep(100, 'timed out')]);
-    await nodes.advance(50);
-    await nodes.advance(150);
-    await done;
-    return first;
-  };
-  expect(await nodes.inVirtualTime(scenario, { roundTrip: 10 })).toBe(outcome);
-});
+] as const)(
+  'with strict: %s, a request that races a timeout across two advance() calls ends as "%s"',
+  async ([strict, outcome]) => {
+    const nodes = await server({ strict });
+    const scenario = async () => {
+      const done = (await importer(nodes)).write(30).then(() => 'in time');
+      const first = Promise.race([done, sleep(100, 'timed out')]);
+      await nodes.advance(50);
+      await nodes.advance(150);
+      await done;
+      return first;
+    };
+    expect(await nodes.inVirtualTime(scenario, { roundTrip: 10 })).toBe(outcome);
+  },
+);
 
 it('with strict: true, runUntil() and advance() do not speed up a loop of writes', async () => {
   const nodes = await server({ strict: true });
@@ -93,7 +96,7 @@ describe.for([
   [true, 1],
   ['latest', 1],
 ] as const)('with strict: %s and a round trip of %i ms', ([strict, roundTrip]) => {
-  it("advance() completes a timer's commands beside a client that never rests", async () => {
+  it("advance() completes a timer's commands beside a client that sends commands nonstop", async () => {
     const nodes = await server({ strict });
     const scenario = async () => {
       const [job, load] = [await importer(nodes), await importer(nodes)];
@@ -106,14 +109,17 @@ describe.for([
     await nodes.inVirtualTime(scenario, { roundTrip });
   });
 
-  it.for([0, 90, 150])('advance(0) completes a series after %i earlier commands', async (earlier) => {
-    const nodes = await server({ strict });
-    const scenario = async () => {
-      const job = await importer(nodes);
-      await job.write(earlier);
-      void job.write(earlier + 99);
-      expect([await measureMs(() => nodes.advance(0)), job.rows]).toEqual([0, earlier + 99]);
-    };
-    await nodes.inVirtualTime(scenario, { roundTrip });
-  });
+  it.for([0, 90, 150])(
+    'advance(0) completes a series of commands after %i earlier commands',
+    async (earlier) => {
+      const nodes = await server({ strict });
+      const scenario = async () => {
+        const job = await importer(nodes);
+        await job.write(earlier);
+        void job.write(earlier + 99);
+        expect([await measureMs(() => nodes.advance(0)), job.rows]).toEqual([0, earlier + 99]);
+      };
+      await nodes.inVirtualTime(scenario, { roundTrip });
+    },
+  );
 });

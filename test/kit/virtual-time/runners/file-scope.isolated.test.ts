@@ -87,7 +87,7 @@ describe('the option timers', () => {
     expect([seen, Date.now() - startMs]).toEqual([['1', null], HOUR]);
   });
 
-  it('starts the fake timer of a client at the time of its reply', async () => {
+  it('fires a fake timer that is set after a reply at its delay from that reply', async () => {
     await redis.ping();
     fake();
     const startMs = Date.now();
@@ -143,8 +143,8 @@ describe('a command that is not awaited', () => {
   });
 });
 
-describe('a slow clock', () => {
-  it('is measured beside a loop that reads it and sets no timer', async () => {
+describe('the time for which the clock could not jump', () => {
+  it('is measured during a loop that polls Date.now() and sets no timer', async () => {
     const { slowClock } = file.application;
     await sleep(60_000);
     slowClock.clear();
@@ -153,7 +153,7 @@ describe('a slow clock', () => {
     expect(slowClock.slowMs).toBeGreaterThan(0);
   });
 
-  it('counts short blocking calls once they add up to a second', needs(program('sleep')), async () => {
+  it('includes short blocking calls once they add up to a second', needs(program('sleep')), async () => {
     const block = () => execFileSync('sleep', ['0.02']);
     file.application.shortBlocksMs = 990;
     block();
@@ -162,7 +162,7 @@ describe('a slow clock', () => {
 });
 
 describe('a whole file in virtual time', () => {
-  it('moves beside a fake Date that advances by itself', async () => {
+  it('times out a BLPOP while a fake Date advances by itself', async () => {
     vi.useFakeTimers({ toFake: ['Date'] }).setTimerTickMode('nextTimerAsync');
     onTestFinished(() => void vi.useRealTimers());
     expect(areTimersSelfAdvancing()).toBe(true);
@@ -183,7 +183,7 @@ describe('a whole file in virtual time', () => {
     expect(turns).toBeLessThan(4000);
   });
 
-  it('answers between the steps of fake timers, as a local server does', async () => {
+  it('answers commands between the steps of fake timers, as a local server does', async () => {
     await redis.ping();
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
@@ -199,7 +199,7 @@ describe('a whole file in virtual time', () => {
   });
 
   it.each(['setTimeout', 'setInterval', 'setImmediate'])(
-    'answers after fake timers have deleted %s',
+    'answers commands after fake timers have deleted the global %s',
     async (name) => {
       vi.stubGlobal(name, undefined);
       onTestFinished(() => void vi.unstubAllGlobals());
@@ -241,7 +241,7 @@ describe('a whole file in virtual time', () => {
     });
   });
 
-  it('is kept alive by an open client, and not by the clock', async () => {
+  it('lets an open client keep the process alive, but not the clock itself', async () => {
     const timers = () => process.getActiveResourcesInfo().filter((type) => type === 'Timeout').length;
     await redis.ping();
     const held = timers();
@@ -390,7 +390,7 @@ describe('a whole file in virtual time', () => {
     expect(realWork()).toEqual([]);
   });
 
-  it('takes a whole round trip to connect, and delivers a reply of the same moment first', async () => {
+  it('takes a whole round trip to connect, and delivers a reply that is due at the same moment first', async () => {
     const order: string[] = [];
     const connectAndPing = async () => {
       const socket = connect(first.port, '127.0.0.1');
@@ -417,7 +417,7 @@ describe('a whole file in virtual time', () => {
     });
   });
 
-  it('names roundTrip only if a key has expired during a round trip', async () => {
+  it('mentions roundTrip in the note on a failed test only if a key has expired during a round trip', async () => {
     await redis.set('lock', 'held', 'PX', 50);
     await sleep(60);
     await redis.get('lock');
@@ -427,7 +427,7 @@ describe('a whole file in virtual time', () => {
     expect(file.noteOnFailure()).toMatch(/^Keys expired .* took 63 ms .* the option roundTrip/);
   });
 
-  it('still fires and lists a timer whose callback has been set very often', async () => {
+  it('still fires and reports a timer whose callback has been passed to setTimeout() very often', async () => {
     let fired = 0;
     const guard = () => setTimeout(() => fired++, 5000);
     for (let count = 0; count < 150; count++) clearTimeout(guard());
@@ -529,7 +529,7 @@ describe('a whole file in virtual time', () => {
       expect(await Promise.all([...sent, redis.get('lock')])).toEqual([1, 'OK', null]);
     });
 
-    it('answers beside an interval that is always overdue', async () => {
+    it('answers a command while an interval is always overdue', async () => {
       const interval = setInterval(block, 1, 2);
       onTestFinished(() => clearInterval(interval));
       await sleep(5);
@@ -537,7 +537,7 @@ describe('a whole file in virtual time', () => {
     });
   });
 
-  it('keeps no stack for the sleeps of a large batch, which still end on time', async () => {
+  it('captures no stack trace for sleeps beyond the first thousand, which still end on time', async () => {
     const sleeps = Array.from({ length: 1100 }, () => new Promise((resolve) => setTimeout(resolve, 7)));
     expect(file.application.timers.pending.filter(({ stack }) => stack === '')).toHaveLength(100);
     expect(await measureMs(() => Promise.all(sleeps))).toBe(7);
@@ -552,7 +552,7 @@ describe('a whole file in virtual time', () => {
     expect(sockets()).toBe(open - 1);
   });
 
-  it('ends a sleep beside a loop of messages', SLOW, async () => {
+  it('ends a sleep while a MessageChannel sends messages in an endless loop', SLOW, async () => {
     const { port1, port2 } = new MessageChannel();
     onTestFinished(() => port1.close());
     port1.on('message', () => port2.postMessage(1));
@@ -560,7 +560,7 @@ describe('a whole file in virtual time', () => {
     expect(await measureMs(() => sleep(500))).toBe(500);
   });
 
-  it('does not count the synchronous wait of a compiler', () => {
+  it('does not move the clock for an Atomics.wait() inside esbuild', () => {
     const code = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)';
     const startMs = Date.now();
     runInThisContext(code, { filename: '/shop/node_modules/esbuild/lib/main.js' });
@@ -575,7 +575,7 @@ describe('a whole file in virtual time', () => {
     expect(await redis.get('lock')).toBeNull();
   });
 
-  it('refuses a caller that is no known runner', async () => {
+  it('refuses to begin the tests if no known test runner is calling', async () => {
     const error = await new Promise((resolve) => {
       setImmediate(() => {
         try {

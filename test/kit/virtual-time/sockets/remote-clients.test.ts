@@ -7,7 +7,7 @@ it.each([
   [0, null],
   [700, expect.stringContaining(' 700 ms behind')],
 ])(
-  'reports the clock of a child as it was at its exit (%i ms behind), and ignores later jumps',
+  "the note on a failed test gives a child's clock as it was at its exit (%i ms behind), and ignores later jumps",
   (gapMs, note) => {
     const [clients, child] = [new RemoteClients(), new EventEmitter()];
     clients.readGapMs = () => gapMs;

@@ -73,7 +73,7 @@ describe('an HTTP server in virtual time', () => {
     expect(await upload(`${HEAD}\r\na`, 400_000)).toEqual(['408 at 301']);
   });
 
-  it('times each request of a connection by itself, and not the pause between them', async () => {
+  it('applies requestTimeout to each request of a connection separately, and not to the pause between them', async () => {
     const slow = [`${HEAD}\r\na`, 200_000, 'b'];
     expect(await upload(...slow, 400_000, ...slow)).toEqual(['200 at 200', '200 at 800']);
   });

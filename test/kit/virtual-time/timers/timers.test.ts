@@ -43,7 +43,7 @@ describe('timers inside inVirtualTime()', () => {
     });
   });
 
-  it('fires in order, with arguments, microtasks and the async context, and honours clearing and refresh()', async () => {
+  it('fire in order, with their arguments, microtasks and async context, and honour clearing and refresh()', async () => {
     const storage = new AsyncLocalStorage<string>();
     const seen: unknown[] = [];
     await (await server()).inVirtualTime(async () => {
@@ -93,7 +93,7 @@ describe('timers inside inVirtualTime()', () => {
     });
   });
 
-  it('moves every clock together', async () => {
+  it('move Date, performance.now(), process.hrtime() and process.uptime() together', async () => {
     const redis = await server({ clock: 'manual', startTime: new Date('2030-01-01') });
     await redis.inVirtualTime(async () => {
       const [now, hrtime, bigint, uptime] = [
@@ -138,7 +138,7 @@ describe('timers inside inVirtualTime()', () => {
     expect(await redis.inVirtualTime(() => measureMs(() => long))).toBe(600_000);
   });
 
-  it('goes on after the nodes have been stopped inside', async () => {
+  it('keep working after the nodes have been stopped', async () => {
     const redis = await server();
     await redis.inVirtualTime(async () => {
       await redis.stop();
