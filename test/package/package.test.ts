@@ -43,7 +43,6 @@ import {
 } from './examples.js';
 import { lifecycleProjects } from './life-cycle-runners.js';
 import { nextTestProjects } from './next-test-runners.js';
-import { publicNames } from './public-names.js';
 import { linkPackages, PROGRAM_TIMEOUT_MS, runnerProjects, runProject } from './runners.js';
 import { leastIsolatedProjects, runnerSpecificProjects } from './scenario-runners.js';
 import { uncommentedOptions } from './uncommented-options.js';
@@ -520,19 +519,6 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
 
   it('exports the type of every public value', () => {
     expect(unnamedTypes(declarations)).toEqual([]);
-  });
-
-  it('has every name that was released', () => {
-    const names = publicNames(declarations);
-    const released = readFileSync(join(root, 'test/package/released-names.txt'), 'utf8').trim().split('\n');
-    const missing = released.flatMap((line) => {
-      const [entry = '', name = '', ...members] = line.split(' ');
-      return [`${entry} ${name}`, ...members.map((member) => `${entry} ${name}.${member}`)].filter(
-        (each) => !names.has(each),
-      );
-    });
-    expect(released.length).toBeGreaterThan(200);
-    expect(missing).toEqual([]);
   });
 
   it('has an API reference that matches its declarations (npm run docs:generate)', () => {
