@@ -2,7 +2,7 @@
  * Asks the launcher to release the published port of a Compose service, before a server of the suite binds
  * it.
  */
-import { beforeBindListeners } from '../../../kit/addresses/own-servers.js';
+import { beforeBindListeners, heldPorts } from '../../../kit/addresses/own-servers.js';
 import type { Journal } from '../../member/journal.js';
 
 // The original Atomics.wait() is saved here, because it is later patched to follow the shared clock.
@@ -18,14 +18,13 @@ const [POLL_MS, MAX_POLLS] = [5, 1000];
  * read.
  */
 export function claimPublishedPorts(journal: Journal): void {
-  const open = new Set<number>();
   journal.onEntry((entry) => {
-    if (entry.kind === 'published' && entry.state === 'open') open.add(entry.port);
-    if (entry.kind === 'published' && entry.state === 'closed') open.delete(entry.port);
+    if (entry.kind === 'published' && entry.state === 'open') heldPorts.add(entry.port);
+    if (entry.kind === 'published' && entry.state === 'closed') heldPorts.delete(entry.port);
   });
   beforeBindListeners.add((port) => {
-    if (open.has(port)) journal.append({ kind: 'published', port, state: 'wanted' });
-    for (let polls = 0; open.has(port) && polls < MAX_POLLS; polls++) {
+    if (heldPorts.has(port)) journal.append({ kind: 'published', port, state: 'wanted' });
+    for (let polls = 0; heldPorts.has(port) && polls < MAX_POLLS; polls++) {
       wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
       journal.catchUp();
     }
