@@ -81,7 +81,7 @@ const WORDS: readonly [event: NodeEvent, words: string][] = [
   [{ kind: 'replica-migration', to: A }, 'migrates to the orphaned master 127.0.0.1:7001'],
   [{ kind: 'reset', hard: true }, 'was reset (hard)'],
   [{ kind: 'reset', hard: false }, 'was reset (soft)'],
-  [{ kind: 'sync-started', host: '127.0.0.1', port: 7001 }, 'starts to replicate from 127.0.0.1:7001'],
+  [{ kind: 'sync-started', host: '127.0.0.1', port: 7001 }, 'tries to replicate from 127.0.0.1:7001'],
   [{ kind: 'full-resync', replicationId: A, offset: 14 }, 'starts a full resync (offset 14)'],
   [{ kind: 'partial-resync', replicationId: A, offset: 14 }, 'starts a partial resync at offset 14'],
   [{ kind: 'in-sync', offset: 14 }, 'is in sync with its master (offset 14)'],
@@ -210,9 +210,9 @@ describe('the timeline', () => {
       entry(400, 'a', 'y'),
     ];
     expect(formatTimeline(entries, 0, (id) => id).split('\n')).toEqual([
-      '    +0.000s  a                starts to replicate from x:1 (3 times until +0.300s)',
-      '    +0.100s  b                starts to replicate from x:1',
-      '    +0.400s  a                starts to replicate from y:1',
+      '    +0.000s  a                tries to replicate from x:1 (3 times until +0.300s)',
+      '    +0.100s  b                tries to replicate from x:1',
+      '    +0.400s  a                tries to replicate from y:1',
     ]);
   });
 });

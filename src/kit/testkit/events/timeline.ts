@@ -120,7 +120,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNameL
     case 'reset':
       return `was reset (${event.hard ? 'hard' : 'soft'})`;
     case 'sync-started':
-      return `starts to replicate from ${event.host}:${event.port}`;
+      return `tries to replicate from ${event.host}:${event.port}`;
     case 'full-resync':
       return `starts a full resync (offset ${event.offset})`;
     case 'partial-resync':
