@@ -13,12 +13,13 @@ import { giveBackPort } from './port-range.js';
 import type { ReservedPort } from './reserved-port.js';
 import type { TlsSettings } from './tls-settings.js';
 import type { UnixSocket } from './unix-socket.js';
+import { WorkQueue } from './work-queue.js';
 
 const HIGHEST_PORT = 65535;
 
 /** Another process's search for a free port can hold ours briefly, so a restart retries for a second. */
 const REOPEN_ATTEMPTS = 40;
-const REOPEN_DELAY_MS = 25;
+export const REOPEN_DELAY_MS = 25;
 
 /** Listens on the bus ports of cluster nodes. */
 export interface BusPorts {
@@ -32,11 +33,12 @@ export class NodePorts {
   readonly busPort: number;
   /** The node's Unix socket, which opens and closes with the client port. */
   unixSocket: UnixSocket | null = null;
+  /** Called when `admitsClients` may have changed. */
+  onAdmissionChanged: (() => void) | null = null;
   readonly #client: ClientListener;
   readonly #bus: BusPorts | null;
   readonly #tls: TlsSettings | null;
-  /** Serializes opening and closing. */
-  #work: Promise<void> = Promise.resolve();
+  readonly #work = new WorkQueue();
   #isOpen = true;
   /** The number of injected faults that keep the client port closed. */
   #refusals = 0;
@@ -151,6 +153,7 @@ export class NodePorts {
     this.#refusals++;
     this.#client.refuse();
     this.unixSocket?.refuse();
+    this.onAdmissionChanged?.();
   }
 
   get admitsClients(): boolean {
@@ -161,19 +164,29 @@ export class NodePorts {
     return this.#refusals > 0;
   }
 
-  /** Ends one refuseClients(). */
+  /** Ends one refuseClients(). A client of this thread can connect right after the call, without awaiting it. */
   admitClients(): Promise<void> {
     this.#refusals--;
-    const opening = this.#enqueue(async () => {
-      if (this.#isOpen && this.hasSockets) await this.#listenForClients();
-      if (this.unixSocket !== null) await this.#openUnixSocket();
+    const listens = (): boolean => this.admitsClients && this.hasSockets;
+    // The first attempt does not wait for earlier work, and the second one reports what is still wrong.
+    const first = Promise.allSettled([
+      listens() && this.#listenForClients(),
+      this.admitsClients && this.unixSocket?.admit(this.#client.process),
+    ]);
+    this.onAdmissionChanged?.();
+    const opening = this.#work.add(async () => {
+      await first;
+      if (listens()) await this.#listenForClients();
+      else this.#client.refuse();
+      if (this.#refusals > 0) this.unixSocket?.refuse();
+      else await this.#openUnixSocket();
     });
     return withFakeTicksFlushed(opening);
   }
 
   /** Resolves when the ports have opened or closed as requested so far. */
   settled(): Promise<void> {
-    return this.#work;
+    return this.#work.settled;
   }
 
   /** Takes over the active refuseClients() calls from the node's former ports. */
@@ -182,8 +195,7 @@ export class NodePorts {
   }
 
   async #listenForClients(): Promise<void> {
-    await releaseForwardedPort(this.host, this.port);
-    if (this.#refusals > 0) return;
+    if (this.#refusals > 0 || this.#client.isOpen) return;
     await this.#client.listen(this.host, this.port, this.#tls);
     if (this.#refusals > 0) this.#client.refuse();
   }
@@ -196,10 +208,11 @@ export class NodePorts {
 
   /** Refuses connections and breaks the open ones. */
   close(): Promise<void> {
-    if (!this.hasSockets) return this.#work;
-    return this.#enqueue(async () => {
+    if (!this.hasSockets) return this.#work.settled;
+    return this.#work.add(async () => {
       if (!this.#isOpen) return;
       this.#isOpen = false;
+      this.onAdmissionChanged?.();
       await Promise.all([
         this.#client.close(),
         this.unixSocket?.close(this.#client.process),
@@ -217,10 +230,11 @@ export class NodePorts {
 
   /** Listens again on the same ports. @throws RedisTestClusterError PORT_IN_USE when another process took one meanwhile. */
   reopen(): Promise<void> {
-    if (!this.hasSockets) return this.#work;
-    return this.#enqueue(async () => {
+    if (!this.hasSockets) return this.#work.settled;
+    return this.#work.add(async () => {
       for (let attempt = 1; !this.#isOpen; attempt++) {
         try {
+          await releaseForwardedPort(this.host, this.port);
           await this.#listenForClients();
           await this.#bus?.listen(this.host, this.busPort, this.#tls !== null);
           this.#isOpen = true;
@@ -231,14 +245,9 @@ export class NodePorts {
           await realDelay(REOPEN_DELAY_MS);
         }
       }
+      this.onAdmissionChanged?.();
       if (this.unixSocket !== null) await this.#openUnixSocket();
     });
-  }
-
-  #enqueue(work: () => Promise<void>): Promise<void> {
-    const done = this.#work.then(work);
-    this.#work = done.catch(() => undefined);
-    return done;
   }
 }
 

@@ -1,10 +1,11 @@
 /** The `unixsocket` of a test node. It stays when the node changes its address and gets new TCP ports. */
-import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, unlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import { ClientListener } from './client-listener.js';
 import type { ClockController } from './clock-controller.js';
+import { WorkQueue } from './work-queue.js';
 
 /** The size of `sun_path` without its terminator. Node.js would truncate a longer path. */
 const LONGEST_PATH = process.platform === 'linux' ? 107 : 103;
@@ -13,9 +14,7 @@ export class UnixSocket {
   readonly #path: string;
   readonly #mode: number;
   readonly #listener: ClientListener;
-  #isListening = false;
-  /** Opening and closing run in sequence. */
-  #work: Promise<void> = Promise.resolve();
+  readonly #work = new WorkQueue();
 
   /** @param mode the file's permissions; 0 leaves them to the umask. */
   constructor(clockController: ClockController, path: string, mode: number) {
@@ -30,9 +29,9 @@ export class UnixSocket {
 
   /** Accepts clients for this node. @throws RedisTestClusterError PORT_IN_USE, START_FAILED */
   open(node: ClientHost | null): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#work.add(async () => {
       this.#listener.process = node;
-      if (this.#isListening) return;
+      if (this.#listener.isOpen) return;
       await this.#listen().catch((cause: NodeJS.ErrnoException) => {
         const isTaken = cause.code === 'EADDRINUSE';
         const message = `cannot listen on the unixsocket ${this.#path}: ${cause.message}. Choose an unused path in a folder that exists, or remove the directive.`;
@@ -43,15 +42,20 @@ export class UnixSocket {
 
   /** Stops listening and keeps the open connections. */
   refuse(): void {
-    this.#isListening = false;
     this.#listener.refuse();
+  }
+
+  /** Ends refuse(). Unlike open(), it listens before it returns, and does nothing if the path is taken. */
+  async admit(node: ClientHost | null): Promise<void> {
+    if (existsSync(this.#path)) return;
+    this.#listener.process = node;
+    await this.#listen();
   }
 
   /** Removes the socket and closes its connections, unless another node has taken it over. */
   close(node: ClientHost | null): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#work.add(async () => {
       if (this.#listener.process !== node) return;
-      this.#isListening = false;
       await this.#listener.close();
     });
   }
@@ -60,16 +64,9 @@ export class UnixSocket {
     const path = this.#path;
     if (Buffer.byteLength(path) > LONGEST_PATH)
       throw new Error(`the path is longer than ${LONGEST_PATH} bytes`);
-    if (await isStaleSocket(path)) unlinkSync(path);
+    if (existsSync(path) && (await isStaleSocket(path))) unlinkSync(path);
     await this.#listener.listenOn({ path });
-    this.#isListening = true;
     if (this.#mode !== 0) chmodSync(path, this.#mode);
-  }
-
-  #enqueue(work: () => Promise<void>): Promise<void> {
-    const done = this.#work.then(work);
-    this.#work = done.catch(() => undefined);
-    return done;
   }
 }
 

@@ -100,6 +100,7 @@ describe.skipIf(process.platform === 'win32')('unixsocket', () => {
     const fault = node.refuseConnections();
     await expect(pinged(unixsocket)).rejects.toThrow('ENOENT');
     fault.dispose();
+    await pinged(unixsocket);
     await cluster.changeAddress(node);
     await pinged(unixsocket);
     expect(await node.command('CLIENT', 'LIST')).toContain(`addr=${unixsocket}:0`);

@@ -293,8 +293,27 @@ describe('connections', () => {
     await expect(connect()).rejects.toMatchObject({ code: 'ECONNREFUSED' });
     expect(await ask(socket, 'PING\r\n', 7)).toBe('+PONG\r\n');
     fault.dispose();
-    await cluster.kit.time.settle();
     expect(await ask(await connect(), 'PING\r\n', 7)).toBe('+PONG\r\n');
+  });
+
+  it.each([1, 3])('are accepted as soon as heal() has returned, after %i faults in a row', async (count) => {
+    for (let round = 0; round < count; round++) {
+      node.refuseConnections();
+      cluster.heal();
+    }
+    expect(await ask(await connect(), 'PING\r\n', 7)).toBe('+PONG\r\n');
+  });
+
+  it('stay refused if the node is killed just as a fault ends', async () => {
+    const [dying] = (await startWithManualClock({ replicas: 0 })).nodes as [TestNode];
+    const fault = dying.refuseConnections();
+    const killing = dying.kill();
+    fault.dispose();
+    await killing;
+    await dying.ports.settled();
+    expect(await isListening(dying.port)).toBe(false);
+    await dying.restart();
+    expect(await isListening(dying.port)).toBe(true);
   });
 
   it('are refused until the last of several faults ends', async () => {

@@ -859,11 +859,11 @@ describe('a connection that does not open', () => {
     });
   });
 
-  it('gets ECONNRESET from the primary endpoint while the primary is dead', async () => {
+  it('is refused at the primary endpoint while the primary is dead', async () => {
     await using server = await start({ replicas: 1 });
     await server.primary.kill();
     const attempt = async () => (await errorOf({ host: server.host, port: server.port })).code;
-    expect([await attempt(), await server.inVirtualTime(attempt)]).toEqual(['ECONNRESET', 'ECONNRESET']);
+    expect([await attempt(), await server.inVirtualTime(attempt)]).toEqual(['ECONNREFUSED', 'ECONNREFUSED']);
   });
 });
 

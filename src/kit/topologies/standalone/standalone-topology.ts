@@ -10,7 +10,10 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type HealthCondition, READY_TIMEOUT_MS, type Topology } from '../../testkit/topology.js';
 import { withoutCutOffPrimary } from '../cut-off.js';
 import { isLoadingData, syncProblem, syncReplicasNow } from '../replication.js';
-import { openPrimaryEndpoint } from './primary-endpoint.js';
+import { PrimaryEndpoint } from './primary-endpoint.js';
+
+/** The events after which the primary may be another node, or have other ports. */
+const PRIMARY_CHANGES = new Set(['promoted', 'in-sync', 'started', 'process']);
 
 export class StandaloneTopology implements Topology {
   readonly kind = 'standalone';
@@ -20,7 +23,7 @@ export class StandaloneTopology implements Topology {
   readonly #ids = new Map<TestNode, string>();
   #primary: TestNode | null = null;
   readonly #formerPrimaries = new Set<TestNode>();
-  #endpointPort: number | null = null;
+  #endpoint: PrimaryEndpoint | null = null;
   #failovers = 0;
   /** Nodes that missed a failover, because they are paused, loading or partitioned, each with the node that it takes for the primary. */
   readonly #uninformed = new Map<TestNode, TestNode>();
@@ -35,6 +38,7 @@ export class StandaloneTopology implements Topology {
       // Remember the current primary now, because a role swap by FAILOVER or REPLICAOF can be detected only
       // while both nodes run.
       if (event.kind === 'in-sync') this.#primary = this.primary;
+      if (PRIMARY_CHANGES.has(event.kind)) this.#endpoint?.follow();
       if (this.#uninformed.size === 0 || !['fault', 'process', 'loaded'].includes(event.kind)) return;
       // Tell the nodes that missed a failover about the new primary. Errors are ignored, because problem()
       // reports a node that has kept its old role.
@@ -53,7 +57,7 @@ export class StandaloneTopology implements Topology {
 
   get endpoint(): { readonly port: number; readonly primary: TestNode } {
     const { primary } = this;
-    return { port: this.#endpointPort ?? primary.port, primary };
+    return { port: this.#endpoint?.port ?? primary.port, primary };
   }
 
   get seeds(): Topology['seeds'] {
@@ -70,12 +74,9 @@ export class StandaloneTopology implements Topology {
     for (const backendNode of backendNodes) this.#add(backendNode);
     await this.start();
     if (replicas === 0) return;
-    this.#endpointPort = await openPrimaryEndpoint(
-      this.primary.host,
-      port,
-      () => this.primary.ports,
-      lifecycle,
-    );
+    const endpoint = await PrimaryEndpoint.open(this.primary.host, port, () => this.primary.ports);
+    this.#endpoint = endpoint;
+    lifecycle.onStop(() => endpoint.close());
   }
 
   /** As form(), but synchronously, for a built-in server without replicas. Such a server is ready as soon as it runs. */
@@ -147,6 +148,7 @@ export class StandaloneTopology implements Topology {
     this.#primary = null;
     this.#formerPrimaries.clear();
     this.#failovers = 0;
+    this.#endpoint?.follow();
   }
 
   async start(): Promise<void> {

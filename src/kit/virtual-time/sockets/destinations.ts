@@ -51,7 +51,7 @@ export function destinationAt(kits: readonly Kit[], port: number): Destination |
 }
 
 function destinationOf(kit: Kit, host: string, port: number): Destination {
-  const { topology, network, clockController } = kit;
+  const { network, clockController } = kit;
   const find = () => nodeAt(kit, port);
   const hasLeft = watchMachine(find());
   return {
@@ -101,10 +101,7 @@ function destinationOf(kit: Kit, host: string, port: number): Destination {
       if (node === undefined) return null;
       if (node.isRunning && node.ports.admitsClients) return node.ports;
       node.ports.onRefused();
-      // The port of `server.url` keeps listening while the primary is down, so a connection to it is accepted
-      // and then reset, instead of being refused.
-      const isEndpoint = port === topology.endpoint?.port && port !== node.port;
-      return isEndpoint && !node.ports.isRefusing ? node.ports : null;
+      return null;
     },
   };
 }

@@ -1,6 +1,7 @@
 /** What a standalone server does on built-in nodes and on real servers alike. */
 import { expect, it } from 'vitest';
 import type { ServerOptions } from '../../../../src/index.js';
+import { isListening } from '../../testkit/testkit.js';
 import { clientOf, startTestServer } from './standalone.js';
 
 export function defineServerTests(backend: () => ServerOptions): void {
@@ -107,6 +108,29 @@ export function defineServerTests(backend: () => ServerOptions): void {
     expect(await redis.dbsize()).toBe(0);
     await server.restore(saved);
     expect(await redis.mget('a', 'b')).toEqual(['1', '2']);
+  });
+
+  it('the primary endpoint refuses connections exactly while the primary does', async () => {
+    const server = await start({ replicas: 1 });
+    const endings = [
+      () => server.primary.restart(),
+      () => server.failover({ mode: 'force' }),
+      () => server.reset(),
+    ];
+    for (const end of endings) {
+      await server.waitFor('ok');
+      await server.primary.kill();
+      expect(await isListening(server.port)).toBe(false);
+      await end();
+      expect(await isListening(server.port)).toBe(true);
+      for (const node of server.nodes) if (node.state === 'stopped') await node.restart();
+    }
+    const fault = server.primary.refuseConnections();
+    expect(await isListening(server.port)).toBe(false);
+    fault.dispose();
+    expect(await isListening(server.port)).toBe(true);
+    await server.stop();
+    expect(await isListening(server.port)).toBe(false);
   });
 
   it('inject() and refuseConnections() affect clients of the primary endpoint', async () => {
