@@ -155,6 +155,11 @@ export class Installation {
     if (this.#reservation !== null) saveCodeCache();
   }
 
+  /** Whether a timer may still start a test, after node:test has run out of them. */
+  awaitsTimers(): boolean {
+    return this.#time.scope?.overtime.isNeeded() === true;
+  }
+
   warnOfLeftTimers(): void {
     this.#time.scope?.warnOfLeftTimers();
   }

@@ -185,6 +185,55 @@ describe.each(RUNNERS)('the setup entry with clients left open, in %s', (_name, 
   });
 });
 
+describe('in node:test, an unref()ed timer beside an open client', () => {
+  const SLEEP = `
+    const redis = new Redis();
+    const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+    const sweep = (ms) => new Promise((resolve) => setTimeout(resolve, ms).unref());`;
+
+  it.each([
+    ['at once', 'await sweep(60_000)'],
+    ['after a timer that keeps the process alive', 'await sleep(800); await sweep(60_000)'],
+    [
+      'again after a late test',
+      `await sweep(200_000); await it('is late', () => redis.ping()); await sweep(200_000)`,
+    ],
+  ])('starts a failing test if it is set %s', async (_when, wait) => {
+    const main = `(async () => {
+      await it('connects', () => redis.ping());
+      ${wait};
+      await it('is last', () => assert.fail('as intended'));
+    })().finally(() => redis.quit());`;
+    const { code, output, warnings } = await run(nodeTest(), { tests: [SLEEP + main] });
+    expect({ code, warnings }, output).toEqual({ code: 1, warnings: [] });
+    expect(output).toContain('as intended');
+  });
+
+  it('runs for five minutes, and then lets the process exit', async () => {
+    const polling = `
+      let polls = 0;
+      it('connects', async () => {
+        await redis.ping();
+        setInterval(() => redis.ping().then(() => polls++), 70_000).unref();
+      });
+      process.on('exit', () => print('polls: ' + polls));`;
+    const { code, output, warnings } = await run(nodeTest(), { tests: [SLEEP + polling] });
+    expect({ code, warnings }, output).toEqual({ code: 0, warnings: leftOpen(1) });
+    expect(output).toContain('polls: 4');
+  });
+
+  it('does not fire once the client has closed', async () => {
+    const closing = `it('connects', async () => {
+      await redis.ping();
+      void sweep(10_000).then(() => redis.disconnect());
+      void sweep(20_000).then(() => print('too late'));
+    });`;
+    const { code, output, warnings } = await run(nodeTest(), { tests: [SLEEP + closing] });
+    expect({ code, warnings }, output).toEqual({ code: 0, warnings: [] });
+    expect(output).not.toContain('too late');
+  });
+});
+
 describe('a later file and a slow global teardown get their replies', () => {
   // The timer does not keep the process alive, so the teardown depends on the open clients for that.
   const TEARDOWN = `async () => {

@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import { escapeControlCharacters } from '../../base/arguments.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
-import { type RealTimer, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
+import { keepProcessAliveUntil, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import { type ClientKeepingAlive, clientsKeepingAlive } from './client-activity.js';
 
@@ -40,8 +40,10 @@ let inUse = new Map<Socket, { readonly sinceMs: number; readonly timeoutAtMs: nu
 let finishedAtMs: number | null = null;
 /** A shutdown may close all clients after a consumer's last poll, so the time until a warning counts from here. */
 let lastPollAtMs = 0;
+/** Whether a connection has been released since the runner finished. It may be in use again. */
+let hasReleased = false;
 let isListening = false;
-let poll: RealTimer | null = null;
+let isPolling = false;
 
 /**
  * Releases the idle connections once the runner has set its exit code.
@@ -57,17 +59,27 @@ export function unrefClientsAfter(functionName: string): void {
   });
 }
 
-/** From now on, releases the idle connections whenever the runner has nothing left to run. */
-export function unrefClientsWhile(hasFinished: () => boolean): void {
-  if (poll !== null) return;
+/**
+ * From now on, releases the idle connections whenever the runner has nothing left to run.
+ * @param awaitsTimers is asked while only this release lets the process exit. The process stays alive as long as it returns true.
+ */
+export function unrefClientsWhile(hasFinished: () => boolean, awaitsTimers = (): boolean => false): void {
+  if (isPolling) return;
+  isPolling = true;
   // It counts the connections before another listener can use or close them.
   process.prependListener('beforeExit', warnOfReleased);
   const look = (): void => {
-    poll = startRealTimer(POLL_MS, look);
+    const waiting = new Promise<void>((resolve) =>
+      startRealTimer(POLL_MS, () => {
+        look();
+        resolve();
+      }),
+    );
     if (hasFinished()) releaseIdle();
     else refClientsAgain();
+    if (hasReleased && awaitsTimers()) void keepProcessAliveUntil(waiting);
   };
-  poll = startRealTimer(POLL_MS, look);
+  startRealTimer(POLL_MS, look);
 }
 
 /** Makes the released connections keep the process alive again, as for a test that was defined late. */
@@ -75,6 +87,7 @@ export function refClientsAgain(): void {
   for (const socket of released) retain(socket);
   inUse.clear();
   finishedAtMs = null;
+  hasReleased = false;
 }
 
 function releaseIdle(): void {
@@ -100,6 +113,7 @@ function mayBeInLastPoll({ socket, timeoutAtMs }: ClientKeepingAlive): boolean {
 
 function release(socket: Socket): void {
   released.add(socket.unref());
+  hasReleased = true;
   if (watched.has(socket)) return;
   watched.add(socket);
   socket.on('close', () => released.delete(socket));
