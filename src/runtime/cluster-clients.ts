@@ -83,12 +83,13 @@ export class ReconnectStrategies {
 
 /**
  * Wraps the client classes that are loaded now, except those whose methods a test has replaced.
- * @param onChange is called whenever the slot map of a client changes. `identity` is the same each time.
+ * @param onChange is called whenever the slot map of a client changes. `identity` is the same each time. `lacksNode` is true if
+ * the client has dropped a node, as ioredis does when its connection ends.
  */
 export function watchClusterClients(
   patches: Patches,
   strategies: ReconnectStrategies,
-  onChange: (identity: object, client: ClusterClient) => void,
+  onChange: (identity: object, client: ClusterClient, lacksNode: boolean) => void,
 ): void {
   for (const Class of loadedClusterClasses()) {
     const methods = Object(Class.prototype);
@@ -97,14 +98,15 @@ export function watchClusterClients(
     if (areOriginal(refresh, methods.emit)) {
       const onEvent: PatchHandler = (emit, self, args) => {
         const cluster = self as IoredisCluster;
-        if (args[0] === 'refresh' || args[0] === '-node') onChange(cluster, ioredisClient(cluster, refresh));
+        if (args[0] === 'refresh' || args[0] === '-node')
+          onChange(cluster, ioredisClient(cluster, refresh), args[0] === '-node');
         return emit.apply(self, args);
       };
       patches.intercept('Cluster.prototype.emit', onEvent, Class);
     } else if (areOriginal(rediscover, methods.connect)) {
       const onDiscovery: PatchHandler = (discover, self, args) => {
         const slots = self as NodeRedisSlots;
-        onChange(slots, nodeRedisClient(slots, rediscover));
+        onChange(slots, nodeRedisClient(slots, rediscover), false);
         strategies.save(args[0] as NodeRedisConnection | undefined);
         return discover.apply(self, args);
       };

@@ -31,8 +31,8 @@ const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
     'To warn if [all clients go to another Redis](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until a client has used the nodes, or until their file or suite ends.',
   ],
   'changed topology': [
-    'After a change of the topology',
-    'These functions are replaced when a node of a cluster stops, joins or leaves, when roles or slots change, or when a reset restarts real servers. They stay replaced until a reset has waited for the clients, or the cluster stops.',
+    'After an outage or a change of the topology',
+    'These functions are replaced when a cluster gets a fault, closes a connection, or changes its nodes, roles or slots. They stay replaced until a reset has waited for the clients, or the cluster stops.',
   ],
   cancellation: [
     'After a cancelled call',

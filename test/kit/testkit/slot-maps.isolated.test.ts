@@ -2,6 +2,7 @@
 import { Cluster as Ioredis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../../src/index.js';
+import { repairerOf } from '../../../src/session/repair.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
 import { startWithManualClock } from './testkit.js';
 
@@ -119,17 +120,17 @@ describe('a reset that waits for clients', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('reloads no slot map if it closes the connections only because of clock skew', async () => {
+  it('gives ioredis back the master whose connections it closes because of clock skew', async () => {
     const cluster = await start();
     await cluster.inVirtualTime(async () => {
       const redis = ioredis(cluster);
       await redis.get('a');
-      const [onRefresh, onNodeLost] = [vi.fn(), vi.fn()];
-      redis.on('refresh', onRefresh).on('-node', onNodeLost);
+      const onNodeLost = vi.fn();
+      redis.on('-node', onNodeLost);
       cluster.nodeForKey('a').jumpClock('1h');
       await cluster.reset(WAITING);
       expect(onNodeLost).toHaveBeenCalled();
-      expect(onRefresh).not.toHaveBeenCalled();
+      expect(mastersOf(redis)).toEqual(portsOf(cluster.masters));
       expect(await redis.incr('a')).toBe(1);
     });
   });
@@ -152,12 +153,52 @@ describe('a reset that waits for clients', () => {
   });
 });
 
-it("ioredis's emit() is patched only from a topology change until the next reset or stop()", async () => {
+describe.each(['reset', 'repair'])('a %s between tests', (kind) => {
+  const prepare = (cluster: Cluster) =>
+    kind === 'reset' ? () => cluster.reset(WAITING) : repairerOf(cluster);
+  const LOSSES: Record<string, (cluster: Cluster) => unknown> = {
+    'resetConnections()': (cluster) => cluster.nodeForKey('a').resetConnections(),
+    'CLIENT KILL': (cluster) => cluster.nodeForKey('a').command('CLIENT', 'KILL', 'TYPE', 'normal'),
+    'a crash': (cluster) => cluster.nodeForKey('a').kill(),
+  };
+
+  it.for(Object.entries(LOSSES))(
+    'gives ioredis back the master that it has dropped after %s',
+    async ([, lose]) => {
+      const cluster = await start();
+      const redis = ioredis(cluster);
+      await Promise.all([redis.get('a'), redis.get('b')]);
+      const endTest = prepare(cluster);
+      const dropped = new Promise((resolve) => redis.once('-node', resolve));
+      await lose(cluster);
+      await dropped;
+      expect(mastersOf(redis)).toHaveLength(2);
+      await endTest();
+      expect(mastersOf(redis)).toEqual(portsOf(cluster.masters));
+    },
+  );
+
+  it('reloads no slot map after a fault that has closed no connection', async () => {
+    const cluster = await start();
+    const redis = ioredis(cluster);
+    await redis.get('a');
+    const endTest = prepare(cluster);
+    cluster.inject({ error: 'TRYAGAIN' }, { command: 'GET', times: 1 });
+    await refresh(redis);
+    const onRefresh = vi.fn();
+    redis.on('refresh', onRefresh);
+    await endTest();
+    expect(onRefresh).not.toHaveBeenCalled();
+  });
+});
+
+it("ioredis's emit() is patched only from an outage or a topology change until the next reset or stop()", async () => {
   const { emit } = Ioredis.prototype;
   const cluster = await start();
   await ioredis(cluster).set('a', 1);
+  expect(Ioredis.prototype.emit).toBe(emit);
   cluster.inject({ error: 'TRYAGAIN' });
-  await cluster.reset();
+  await cluster.reset(WAITING);
   expect(Ioredis.prototype.emit).toBe(emit);
   for (const end of [() => cluster.reset(WAITING), () => cluster.stop()]) {
     await failOver(cluster);

@@ -93,7 +93,7 @@ export class ReconnectingClients {
    */
   #lateRetries: RetryTimers | null = null;
   /**
-   * Tracks the clients' stale slot maps, from a change of the topology until a reset has waited for the
+   * Tracks the clients' stale slot maps, from an outage or a change of the topology until a reset has waited for the
    * clients.
    */
   #slotMaps: ClientSlotMaps | null = null;
@@ -142,11 +142,16 @@ export class ReconnectingClients {
   }
 
   get haveStaleSlotMaps(): boolean {
-    return this.#slotMaps?.areStale === true;
+    return this.#slotMaps?.areStale(true) === true;
+  }
+
+  onTopologyChange(): void {
+    this.#watchSlotMaps();
+    if (this.#slotMaps !== null) this.#slotMaps.hasMoved = true;
   }
 
   /** Starts to note the cluster clients whose slot maps change. */
-  onTopologyChange(): void {
+  #watchSlotMaps(): void {
     if (this.#topology.hasClusterMode && this.#canWatch) this.#slotMaps ??= new ClientSlotMaps(this.#kit);
   }
 
@@ -227,10 +232,12 @@ export class ReconnectingClients {
    * @param waitedMs the real time that this reset has already waited for clients.
    * @returns whether any map was stale.
    */
-  async reloadSlotMaps({ waitMs, application }: BetweenTestsPlan, waitedMs: number): Promise<boolean> {
+  async reloadSlotMaps({ nodes, waitMs, application }: BetweenTestsPlan, waitedMs: number): Promise<boolean> {
     const [phase, kept] = [this.#phase, this.#kept];
-    const areBack = this.#slotMaps?.areStale ? this.#slotMaps.reload() : null;
-    this.forgetSlotMaps();
+    const isAfterReset = nodes === 'reset';
+    const areBack = this.#slotMaps?.areStale(isAfterReset) ? this.#slotMaps.reload(isAfterReset) : null;
+    // A changed topology makes the maps stale at a later reset.
+    if (isAfterReset || this.#slotMaps?.hasMoved !== true) this.forgetSlotMaps();
     if (areBack === null) return false;
     // Reloading the slot maps gets at least a fifth of `waitMs`, even if the wait for reconnects has used all
     // of it. That still fits into the timeout of a hook.
@@ -398,6 +405,7 @@ export class ReconnectingClients {
    * promise, so it runs only from the first fault until the next reset, repair or stop.
    */
   #watch(): Outage | null {
+    this.#watchSlotMaps();
     if (this.#outage !== null || !this.#canWatch) return this.#outage;
     const retries = this.#lateRetries ?? new RetryTimers();
     // Also watch for retries that sleep on a promise, unless all clients are known to be ioredis. The library
