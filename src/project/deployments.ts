@@ -97,6 +97,7 @@ export class Deployments implements RedirectNodes {
     book.list(options.addresses, planned[0]?.list === SENTINEL_NODES ? SENTINEL_NODES : DEFAULT_NODES);
     book.list(options.unreachable, REFUSED_ADDRESSES);
     book.list(options.passThrough, PASS_THROUGH);
+    book.allowPrograms(options.allowPrograms);
     const secure = planned.filter((one) => Boolean(one.options.tls));
     // The guard outlives this file's sandbox, so it gets no array of it.
     redirector.expectTls(

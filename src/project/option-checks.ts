@@ -50,6 +50,7 @@ function setupOptions() {
       addresses,
       unreachable: addresses,
       passThrough: addresses,
+      allowPrograms: optional(list(text())),
       betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing', 'rollback')),
       rewind: optional(flag()),
       strict: optional(flagOrLatest()),

@@ -29,7 +29,7 @@ computed: $(STEPS)
 \tnode a.js
 `,
 );
-writeFileSync(join(cwd, 'including.mk'), 'include other.mk\ntest: seed\n\tnode a.js\n');
+writeFileSync(join(cwd, 'including.mk'), 'include other.mk\ntest: seed\n\truby a.rb\n');
 writeFileSync(join(cwd, 'test.sh'), 'set -e\nnpm test\n');
 writeFileSync(join(cwd, 'seed.sh'), 'ruby seed.rb\nnpm test\n');
 afterAll(() => rmSync(cwd, { recursive: true }));
@@ -43,18 +43,19 @@ describe('the programs that run reports as not sharing its clock or redirects', 
   it.each([
     [['turbo', 'run', 'test'], []],
     [['bash', 'test.sh'], []],
-    [['bash', 'seed.sh'], ['bash']],
+    [['bash', 'seed.sh'], ['ruby']],
     [['ruby', 'runner.rb', 'sh', 'test.sh'], ['ruby']],
     [['tput', 'cols'], []],
     [['chrome-headless-shell'], []],
     [['make'], []],
     [['make', '-j', '2', 'test', 'CI=1'], []],
     [['make', 'again'], []],
-    [['make', 'integration'], ['make']],
-    [['make', 'reseed'], ['make']],
-    [['make', 'computed'], ['make']],
-    [['make', '-f', 'including.mk', 'test'], ['make']],
-    [['make', '-f', 'absent.mk'], ['make']],
+    [['make', 'integration'], ['ruby']],
+    [['make', 'reseed'], ['ruby']],
+    [['make', 'computed'], ['ruby']],
+    [['make', '-f', 'including.mk', 'test'], ['ruby']],
+    [['make', '-f', 'absent.mk'], []],
+    [['docker', 'compose', 'up'], ['docker']],
     [['node', '--run', 'test'], []],
     [['node', '--run', 'seed'], ['ruby']],
     [['sh', '-c', 'node --run=seed'], ['ruby']],

@@ -76,11 +76,11 @@ describe('the run command', LONG, () => {
 
   it(
     'sets REDIS_URL for a program that is not Node.js, and says once that the program is not covered',
-    needs(program('printenv')),
+    needs(program('perl')),
     async () => {
       const { result, stderr } = await project.run('nodes.cjs', 'variables');
       expect(result).toEqual([expect.stringMatching(/^redis:\/\/127\.0\.0\.1:\d+$/)]);
-      expect(stderr.match(/printenv is not covered/g)).toHaveLength(1);
+      expect(stderr.match(/perl is not covered/g)).toHaveLength(1);
     },
   );
 

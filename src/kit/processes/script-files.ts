@@ -30,8 +30,14 @@ const READS_ALL = process.platform !== 'linux';
  * Returns the scripts that a command runs.
  * @param given the script file, if the command passes one to a shell.
  * @param root the child's working directory, to which file names in messages are relative.
+ * @param isComplete whether to return every script, including the `pre` and `post` scripts of package.json.
  */
-export function scriptsRunBy(step: ProgramCall, given: ExpandedWord | undefined, root: string): Script[] {
+export function scriptsRunBy(
+  step: ProgramCall,
+  given: ExpandedWord | undefined,
+  root: string,
+  isComplete: boolean,
+): Script[] {
   const { name, folder } = step;
   const [program, ...args] = step.fields;
   const read = (
@@ -46,7 +52,8 @@ export function scriptsRunBy(step: ProgramCall, given: ExpandedWord | undefined,
   };
   const find = (): Script[] => {
     if (given !== undefined) return [read(given, 'indirect')];
-    if (NODE_PROGRAM_NAME.test(name) || /^(npm|pnpm|yarn)$/.test(name)) return packageScriptOf(step);
+    if (NODE_PROGRAM_NAME.test(name) || /^(npm|pnpm|yarn)$/.test(name))
+      return packageScriptsOf(step, isComplete);
     // A file that is printed in a command substitution may set variables, as in `env $(cat .env) node`.
     if (step.isSubstituted && /^(cat|e?grep|sed)$/.test(name))
       return args.slice(-1).map((one) => read(one, 'guess'));
@@ -66,7 +73,8 @@ export function scriptsRunBy(step: ProgramCall, given: ExpandedWord | undefined,
   };
   return find().filter(
     ({ text, origin }) =>
-      text !== '' && (READS_ALL || name === 'make' || origin === 'inner' || OF_INTEREST.test(text)),
+      text !== '' &&
+      (READS_ALL || isComplete || name === 'make' || origin === 'inner' || OF_INTEREST.test(text)),
   );
 }
 
@@ -90,20 +98,22 @@ function executed(script: Script): Script[] {
   return isScript ? [{ ...script, isCmd: /\.(bat|cmd)$/i.test(file) }] : [];
 }
 
-function packageScriptOf(step: ProgramCall): Script[] {
+function packageScriptsOf(step: ProgramCall, hasHooks: boolean): Script[] {
   const args = step.words.slice(1);
   const isNode = NODE_PROGRAM_NAME.test(step.name);
   const name = isNode ? nameOfRunScript(step) : args.find((word) => !/^(-|run(-script)?$)/.test(word));
   const more = args.includes('--') ? args.slice(args.indexOf('--') + 1) : [];
+  if (!name) return [];
   try {
-    const text: unknown =
-      name &&
-      JSON.parse(readFileStart(resolve(step.folder, 'package.json'), MAX_PACKAGE_BYTES, 'utf8')).scripts[
-        name
-      ];
-    return typeof text === 'string'
-      ? [{ text: [text, ...more.map(quote)].join(' '), origin: isNode ? 'inner' : 'indirect' }]
-      : [];
+    const { scripts } = JSON.parse(
+      readFileStart(resolve(step.folder, 'package.json'), MAX_PACKAGE_BYTES, 'utf8'),
+    );
+    return (hasHooks && !isNode ? [`pre${name}`, name, `post${name}`] : [name])
+      .filter((one) => typeof scripts[one] === 'string')
+      .map((one) => ({
+        text: [scripts[one], ...(one === name ? more : []).map(quote)].join(' '),
+        origin: isNode ? 'inner' : 'indirect',
+      }));
   } catch {
     return [];
   }

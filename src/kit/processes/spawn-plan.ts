@@ -45,14 +45,19 @@ export function spawnPlanOf(options: SpawnOptions): SpawnPlan {
   return plan;
 }
 
-function newPlan(options: SpawnOptions): SpawnPlan {
+/** The plan with every script read, also those that do not mention Redis or Node.js. */
+export function completePlanOf(options: SpawnOptions): SpawnPlan {
+  return withRealFiles(() => newPlan(options, true));
+}
+
+function newPlan(options: SpawnOptions, isComplete = false): SpawnPlan {
   const variables = userEnvironmentOf(options);
   const folder = folderOf(options);
   const argv = [options.file, ...options.args.slice(1)].map(String);
   const all = predictProgramCalls(argv, {
     variables: { ...variables, PATH: variables['PATH'] ?? variables['Path'] ?? process.env['PATH'] },
     folder,
-    scriptsOf: (step, file) => scriptsRunBy(step, file, folder),
+    scriptsOf: (step, file) => scriptsRunBy(step, file, folder, isComplete),
   });
   const hasShell = all[1]?.origin === 'command';
   const steps = all.slice(Number(hasShell));

@@ -127,7 +127,7 @@ const scenarios = {
 
   visit: async () => [await connect().incr('visits')],
 
-  variables: () => [execSync('printenv REDIS_URL', { encoding: 'utf8' }).trim()],
+  variables: () => [execSync(`perl -e 'print $ENV{REDIS_URL}'`, { encoding: 'utf8' }).trim()],
 
   /** The address is in no variable of Redis, so nothing redirects it. */
   async unlisted() {

@@ -4,6 +4,7 @@ import { readlinkSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { realNowMs } from '../../../runtime/natives.js';
+import { WANTS_REAL_SERVER } from '../../processes/engine-variable.js';
 import type { ServerProgram } from './engine.js';
 import { sleepInRealTime, withRealTimeout } from './real-time.js';
 import type { ServerDisk } from './server-disk.js';
@@ -43,7 +44,7 @@ export class LocalServer implements ServerRunner {
     this.#detachedAtMs = Number.POSITIVE_INFINITY;
     const child = spawn(program, [...args, join(disk.path, CONFIG_FILE), ...flags], {
       cwd: disk.path,
-      env: { ...process.env, ...this.#engine.env },
+      env: { ...process.env, ...this.#engine.env, [WANTS_REAL_SERVER]: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
       // The server gets a process group of its own, so that signals reach whatever a wrapper forks.
       detached: process.platform !== 'win32',

@@ -1,6 +1,0 @@
-/**
- * An environment variable that is set while `--version` checks the program that the option `engine` names.
- * `redis-test-cluster run` puts a fake redis-server on the PATH. The fake refuses to run when it sees this
- * variable, so that it is not mistaken for a real server.
- */
-export const WANTS_REAL_SERVER = 'REDIS_TEST_CLUSTER_WANTS_REAL_SERVER';
