@@ -1,10 +1,8 @@
 /** Random faults: what one step of a simulation does to its cluster. */
 
-import type { ClusterNode } from '../../server/cluster/membership/cluster-node.js';
 import type { Random } from '../../server/time/random.js';
 import type { Fault } from '../testkit/faults/fault.js';
 import type { Partition } from '../testkit/faults/link-faults.js';
-import { clusterStateOf } from '../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { SimulationContext } from './context.js';
 import { oneChanceIn, pick } from './pick.js';
@@ -157,7 +155,7 @@ export class RandomFaults {
     const data = oneChanceIn(KEPT_DATA_ONCE_IN, this.#random) ? 'kept' : 'lost';
     const { cluster, formerIds } = this.#run;
     // A majority of the masters must keep their ids, or no replica could be elected.
-    const masters = cluster.nodes.filter((node) => (entryOf(node, cluster.nodes)?.slots.count ?? 0) > 0);
+    const masters = cluster.nodes.filter((node) => node.role === 'master' && node.slots.length > 0);
     if (formerIds.size >= Math.floor((masters.length - 1) / 2)) return;
     this.#run.note(`${node.name} (${node.role}) comes back without its nodes.conf, data ${data}`);
     formerIds.set(node.id, node);
@@ -245,15 +243,4 @@ export class RandomFaults {
       this.#messageFault = this.#run.cluster.dropMessages({ from, probability: percent / 100 });
     }
   }
-}
-
-/**
- * A node's entry in its own view or, while it is stopped, in the first view whose state is ok. Seeds depend on
- * this rule, so `node.slots` cannot replace it: that also has an answer while the cluster is down.
- */
-function entryOf(node: TestNode, nodes: readonly TestNode[]): ClusterNode | undefined {
-  const seen = nodes
-    .map(clusterStateOf)
-    .flatMap((view) => (view?.ok === true && view.nodes.get(node.id)) || []);
-  return clusterStateOf(node)?.myself ?? seen[0];
 }

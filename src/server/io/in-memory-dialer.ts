@@ -54,8 +54,8 @@ export function inMemoryDialer(from: ProcessWithClock, to: InProcessTarget): Str
     const connecting = from.clockController.clock.scheduleAfter(MIN_CONNECT_MS, () =>
       deliver(to, () => {
         const { network, name } = target;
-        const retries = from.process.network.hasOwnHosts ? network.retransmissions : undefined;
-        if (!isClosed) giveUp = simulateTcpHandshake(network, name, onHandshake, hasMoved, retries);
+        if (!isClosed)
+          giveUp = simulateTcpHandshake(network, name, onHandshake, hasMoved, network.retransmissions);
       }),
     );
     return {

@@ -170,14 +170,13 @@ class WaitingEnd implements BlockingConnection {
       if (!this.#isBroken && isLost?.() !== true) this.#enter(() => this.#handlers?.onData(frame.payload));
       this.#closeFarEnd();
     });
-    // The last retransmission is due exactly at ORPHAN_LIMIT_MS. Where nodes wait for retransmissions, the
-    // limit is 1 ms later, so that the last one still happens.
-    const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS + (network.hasOwnHosts ? 1 : 0), () => {
+    // The last retransmission is due exactly at ORPHAN_LIMIT_MS, and must still happen.
+    const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS + 1, () => {
       queue.clear();
       this.#closeFarEnd();
     });
     queue.push(frame, network.clock.nowMs());
-    if (network.hasOwnHosts) queue.orphan(() => false);
+    queue.orphan(() => false);
   }
 
   #closeFarEnd(): void {

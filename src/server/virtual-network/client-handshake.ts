@@ -7,7 +7,7 @@ import { FrameQueue, type FrameQueueNetwork } from './frame-queue.js';
 import { CLIENTS_HOST, type FrameInfo, type HostId } from './frames.js';
 
 /** When Linux gives up connecting, with the default tcp_syn_retries of 6. */
-export const CONNECT_TIMEOUT_MS = 127_000;
+export const CONNECT_TIMEOUT_MS = 131_000;
 
 /** When Linux repeats a SYN, counted from the first, with the default tcp_syn_linear_timeouts of 4. */
 export const SYN_RETRIES_MS = [1000, 2000, 3000, 4000, 5000, 7000, 11_000, 19_000, 35_000, 67_000];

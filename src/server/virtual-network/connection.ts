@@ -57,7 +57,6 @@ export interface Listener {
 }
 
 export interface ConnectionNetwork extends FrameQueueNetwork {
-  readonly hasOwnHosts: boolean;
   readonly latencyMs: number;
   readonly isWatched: boolean;
   readonly backlogs: ReadonlySet<(frame: FrameInfo) => boolean>;
@@ -142,7 +141,7 @@ export class NetworkConnection {
 
   /** The server's IP as both ends see it. A host that dials itself over loopback sees the loopback address. */
   get reachedIp(): string {
-    return this.network.hasOwnHosts && this.clientIp === LOOPBACK_IP ? LOOPBACK_IP : this.serverIp;
+    return this.clientHost === this.serverHost && this.clientIp === LOOPBACK_IP ? LOOPBACK_IP : this.serverIp;
   }
 
   /** Whether the connection request has yet to reach the server's host. */
@@ -384,12 +383,11 @@ class End implements ConnectionEnd {
     const isLost = this.#connection.network.dropsPackets(from, to, traffic);
     queue.dropExcess(isLost ? sendBufferBytes(this.largestWrite) : BUFFER_BYTES);
     // Linux retransmits only the first request. The reply to it resets the closed socket, which discards the others.
-    if (isLost && this.#isClient && traffic === 'replication' && this.#connection.network.hasOwnHosts) {
+    if (isLost && this.#isClient && traffic === 'replication') {
       const [first] = queue.waiting;
       queue.dropData((frame) => frame !== first?.frame);
     }
-    const hasPeerSent = (): boolean => this.#connection.hasFramesFor(this.#isClient);
-    if (isLost) queue.orphan(this.#connection.network.hasOwnHosts ? hasPeerSent : undefined);
+    if (isLost) queue.orphan(() => this.#connection.hasFramesFor(this.#isClient));
   }
 
   get hasWaitingFrames(): boolean {

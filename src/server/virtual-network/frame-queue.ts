@@ -36,6 +36,8 @@ export interface WaitingFrame {
   drop(): boolean;
 }
 
+const nothingSent = (): boolean => false;
+
 /**
  * The waiting frames form a linked list, so adding or removing one takes constant time. Frames with a known
  * arrival time come before the held ones.
@@ -56,7 +58,7 @@ export class FrameQueue {
    * monotonic time.
    */
   #givesUpAtMs: number | null = null;
-  #hasPeerSent: (() => boolean) | undefined;
+  #hasPeerSent = nothingSent;
   /** The timer for the next retransmission of a closed socket's data, after the partition has healed. */
   #retransmission: Timer | null = null;
 
@@ -220,9 +222,9 @@ export class FrameQueue {
    * The close frame arrives even after that time. It stands for the reset that answers the peer's next
    * heartbeat.
    * @param hasPeerSent whether the partition also blocks data from the peer. Such data resets a closed
-   * socket. If this is omitted, the sender's data arrives as soon as the partition heals.
+   * socket.
    */
-  orphan(hasPeerSent?: () => boolean): void {
+  orphan(hasPeerSent: () => boolean): void {
     if (this.#first === null) return;
     this.#hasPeerSent = hasPeerSent;
     const { clock } = this.#network;
@@ -238,9 +240,8 @@ export class FrameQueue {
     const leftMs = this.#givesUpAtMs - this.#network.clock.steadyMs();
     if (leftMs > 0 && this.#network.isCut(this.#first.frame)) return;
     this.#givesUpAtMs = null;
-    if (leftMs <= 0 || this.#hasPeerSent?.() === true) this.dropData(() => true);
-    else if (this.#hasPeerSent !== undefined)
-      this.#retransmitAfter(nextRetransmissionMs(ORPHAN_LIMIT_MS - leftMs));
+    if (leftMs <= 0 || this.#hasPeerSent()) this.dropData(() => true);
+    else this.#retransmitAfter(nextRetransmissionMs(ORPHAN_LIMIT_MS - leftMs));
   }
 
   #retransmitAfter(delayMs: number): void {

@@ -124,12 +124,6 @@ export class Network implements ConnectionNetwork {
    * Functions that each retransmit now, for a socket that waits to resend its SYN, or its data after a close.
    */
   readonly retransmissions = new Set<() => void>();
-  /**
-   * Whether each node has its own machine. If so, lost SYNs and the data of closed sockets wait for a
-   * retransmission, and a restarting node refuses pending connects. Otherwise nodes connect as soon as they
-   * can, so that the random seeds of earlier versions of this package still give the same runs.
-   */
-  hasOwnHosts = false;
   /** For each connection between nodes whose SYN is lost, a function that ends the attempt. */
   readonly #handshakes = new Map<NetworkConnection, () => void>();
   /** For each open connection to a node's simulated IP address, the address that was dialed. */
@@ -331,8 +325,7 @@ export class Network implements ConnectionNetwork {
     this.#remember(connection);
     if (route === 'swallowed') this.lost.add(connection);
     else if (route !== undefined) this.#dialed.set(connection, ip);
-    if (this.hasOwnHosts) this.#startWithRetries(connection);
-    else connection.start();
+    this.#startWithRetries(connection);
     return connection.client;
   }
 

@@ -323,7 +323,7 @@ export class NodeProcess implements NodeHost {
     if (this.#node !== null) return;
     // Refuse the pending connects. A replica reconnects as soon as its master has ended, and a real restart takes
     // longer than that attempt.
-    if (this.network.hasOwnHosts && this.#hasRun) this.network.refuseAttemptsAt(this.name);
+    if (this.#hasRun) this.network.refuseAttemptsAt(this.name);
     this.#hasRun = true;
     this.#clock = this.#newClock();
     this.timing = new Random(this.random.nextUint32());

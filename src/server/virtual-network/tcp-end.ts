@@ -232,9 +232,8 @@ export class TcpEnd {
     }
     const isUnwanted = this.queuedBytes > 0 || (this.isWaiting && peer.hasGivenUp);
     if (peer.state === 'closed' || (peer.state === 'orphan' && isUnwanted)) {
-      // Linux would discard the closed peer's unsent data even if its reset is lost. Here the data is kept,
-      // because seeds from earlier versions of this package rely on that.
-      if (!peer.isCut) peer.reset();
+      // The closed peer discards its unsent data, even if its reset is lost.
+      peer.reset();
       return false;
     }
     const room = peer.#program.room();

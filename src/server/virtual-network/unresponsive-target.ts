@@ -38,7 +38,7 @@ export function migrateStallOf(
   return {
     limitMs: losesSyn ? target.connectTimeoutMs : target.timeoutMs,
     watch(onOver) {
-      let isConnected = !(losesSyn && network.hasOwnHosts);
+      let isConnected = !losesSyn;
       const check = (): void => {
         // Check from a timer, because an injected fault that is just ending still blocks packets during this
         // call.

@@ -193,13 +193,13 @@ describe('a blackholed node', () => {
     await expect(socketClosed(socket)).resolves.toBeUndefined();
   });
 
-  it('accepts a waiting in-memory connection when the blackhole ends, unless that has timed out after 127 s', async () => {
+  it('accepts a waiting in-memory connection when the blackhole ends, unless that has timed out after 131 s', async () => {
     await using server = await startServer(STILL);
     const hole = server.primary.blackhole();
     const failed = once(server.connect(), 'error');
     await server.advance('100s');
     const late = server.connect();
-    await server.advance('27s');
+    await server.advance('31s');
     expect(await failed).toMatchObject([{ code: 'ETIMEDOUT' }]);
     expect(server.counters.connections.opened).toBe(0);
     hole.heal();

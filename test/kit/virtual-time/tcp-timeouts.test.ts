@@ -407,7 +407,7 @@ describe('a dead node behind a blackhole', () => {
       await sleep(1000);
       await server.reschedule(server.primary);
       dark.dispose();
-      expect(await end).toMatch(/^connect ETIMEDOUT .* after 127 s/);
+      expect(await end).toMatch(/^connect ETIMEDOUT .* after 131 s/);
     });
   });
 
@@ -431,7 +431,7 @@ describe('a dead node behind a blackhole', () => {
     const dark = server.primary.blackhole();
     await server.primary.kill();
     await server.inVirtualTime(async () => {
-      expect(await endOf(net.connect(6379, 'redis.test'))).toMatch(/^connect ETIMEDOUT .* after 127 s/);
+      expect(await endOf(net.connect(6379, 'redis.test'))).toMatch(/^connect ETIMEDOUT .* after 131 s/);
       setTimeout(() => dark.dispose(), 4500);
       expect(await endOf(net.connect(6379, 'redis.test'))).toMatch(/^connect ECONNREFUSED .* after 5 s/);
     });

@@ -36,7 +36,7 @@ interface Disturbance<Item> {
 
 const entry = <Item>(disturbance: Disturbance<Item>): Disturbance<unknown> => disturbance;
 
-/** The disturbances are undone in this order, on which seeded timelines depend. */
+/** The disturbances are undone in this order. */
 const DISTURBANCES = {
   pausedClock: entry({
     find: ({ time }) => (time.isPaused ? [time] : []),

@@ -17,7 +17,7 @@ import { takeOverSlots } from './takeover.js';
 
 const RETRY_AFTER_MS = 1000;
 /** Linux gives up connecting after six retransmissions of the SYN. */
-const CONNECT_TIMEOUT_MS = 127_000;
+const CONNECT_TIMEOUT_MS = 131_000;
 
 /** Imported keys are kept outside the dataset until the takeover, so they are invisible and a failed task leaves nothing. */
 export class ImportTask extends MigrationTask {

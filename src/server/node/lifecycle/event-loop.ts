@@ -30,13 +30,10 @@ interface LoopNode {
 
 /**
  * Redis writes last to the client that had output first (putClientInPendingWriteQueue in networking.c), so PUBLISH returns
- * before the subscriber has its message. Links between nodes are not reordered, because seeded runs depend on their order.
+ * before the subscriber has its message.
  */
 function inOrderOfWriting(sessions: ClientSession[]): ClientSession[] {
-  const isClient = (session: ClientSession): boolean => session.isIntercepted;
-  if (sessions.findIndex(isClient) === sessions.findLastIndex(isClient)) return sessions;
-  const clients = [...new Set(sessions)].filter(isClient);
-  return sessions.flatMap((session) => (session.isIntercepted ? (clients.pop() ?? []) : session));
+  return sessions.length < 2 ? sessions : [...new Set(sessions)].reverse();
 }
 
 export class EventLoop {

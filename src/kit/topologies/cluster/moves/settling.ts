@@ -87,8 +87,7 @@ function isStaleAt({ network }: Kit, viewer: TestNode, node: TestNode): boolean 
 /**
  * Waits until a replica has bus links with enough masters to win an election. A master sends its vote on the
  * link that it has opened itself, which is missing for a moment after the replica restarts. The replica would
- * lose the election, and retry only after four node timeouts. If the links are already there, no time passes,
- * so that existing seeds keep their timelines.
+ * lose the election, and retry only after four node timeouts.
  */
 export async function untilVotersAreLinked(kit: Kit, replica: TestNode): Promise<void> {
   const canWin = (): boolean => hasLinkedVoters(kit, replica);
