@@ -41,8 +41,7 @@ export const TOPOLOGIES: Readonly<Record<TopologyKind, TopologyFacts>> = {
   },
   standalone: {
     label: 'a standalone server',
-    // Users match the messages of earlier releases.
-    noun: 'cluster',
+    noun: 'server',
     startFunction: 'startServer',
     connectFunction: 'connectServer',
     startFailure: 'the server did not start',

@@ -200,7 +200,11 @@ describe('a fault with invalid options', () => {
       "type must be 'PING', 'PONG', 'MEET'",
     ],
     ['a foreign node', (c) => c.dropMessages({ from: {} as never }), 'from must be a node of this cluster'],
-    ['no node', (c) => c.dropMessages({ to: [] }), 'to must be a node of this cluster or a non-empty array'],
+    [
+      'no node',
+      (c) => c.dropMessages({ to: [] }),
+      'to must be a node of this cluster or server or a non-empty array',
+    ],
     [
       'a probability above 1',
       (c) => c.dropMessages({ probability: 2 }),

@@ -2,7 +2,7 @@
 export const REMEDIES = {
   idempotence:
     'Make the write idempotent: give the operation an id, and check and record it in the same script as the write.',
-  jobId: 'Give the job a jobId: BullMQ ignores a second job with the same id. Bull does the same.',
+  jobId: 'Give the job a jobId: BullMQ and Bull ignore a second job with the same id.',
   messageId: 'Give each message an id, and let subscribers ignore ids that they have seen.',
   ownToken:
     'A retry can find the effect of its own first attempt. Write a unique token, and after a refusal check whether the stored token is yours.',

@@ -37,7 +37,7 @@ export async function failOverServer(
   if (mode === 'graceful' && oldMaster === 'partitioned')
     throwInvalidArgument(
       CALL,
-      "a graceful failover needs a running, reachable primary. Use mode: 'force'. A graceful failover cannot have oldMaster: 'partitioned'.",
+      "a graceful failover cannot have oldMaster: 'partitioned'. Use mode: 'force'.",
     );
   if (mode === 'graceful' && !isReachable)
     throwInvalidArgument(CALL, "a graceful failover needs a running, reachable primary. Use mode: 'force'.");
