@@ -1,7 +1,7 @@
 import dns from 'node:dns/promises';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer, type TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 
@@ -434,12 +434,14 @@ describe('a connection by hostname', () => {
     });
   });
 
-  it('through the Connector causes a warning if the hostname is unknown', async () => {
+  it.each([
+    ['nowhere.invalid', 'ENOTFOUND'],
+    ['192.0.2.1', 'ECONNREFUSED'],
+  ])('through the Connector fails for the unknown host %s with %s', async (host, code) => {
     await using server = await startServer();
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    const redis = new Redis({ host: 'nowhere.invalid', port: server.port, Connector: server.Connector });
-    expect(await redis.ping().finally(() => redis.disconnect())).toBe('PONG');
-    expect(String(warn.mock.calls)).toContain('does not know the host "nowhere.invalid"');
+    const redis = new Redis({ host, port: server.port, Connector: server.Connector });
+    const [error] = await once(redis, 'error').finally(() => redis.disconnect());
+    expect(error).toMatchObject({ code, message: expect.stringContaining('pointHostname()') });
   });
 });
 

@@ -2,21 +2,18 @@
 import { Duplex } from 'node:stream';
 import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime/natives.js';
 import { connectError, lookupError } from '../../../runtime/net/system-errors.js';
-import { warn } from '../../../runtime/warning.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
-import { canonicalHost, isMalformedHost } from '../../routing/hosts.js';
+import { canonicalHost, isMalformedHost, needsLookup } from '../../routing/hosts.js';
 import type { DnsTable } from '../../routing/name-table.js';
 import { acceptsClients } from '../../routing/rule.js';
 import type { DeploymentState } from '../deployment-state.js';
 import { MemorySocket } from './memory-socket.js';
 
-const warned = new WeakSet<DeploymentState>();
-
 /**
  * Opens an in-memory connection to a host of the DNS table. Of several addresses, it takes the first that
  * accepts clients.
- * @returns null if the table does not have the host.
+ * @returns null if the host is the nodes' own, so that the port alone chooses the node.
  */
 export function connectByHostname(
   kit: DeploymentState & { readonly dnsTable: DnsTable },
@@ -36,8 +33,8 @@ export function connectByHostname(
     routes.find(({ route }) => typeof route === 'object' && acceptsClients(route) && route.isDark !== true) ??
     routes[0];
   if (chosen === undefined) {
-    warnOfIgnoredHost(kit, name);
-    return null;
+    const isOwn = name === 'localhost' || members.some((member) => canonicalHost(member.host) === name);
+    return isOwn ? null : new FailingSocket(kit, unknownHostError(host, port), 0);
   }
   if (isMalformedHost(host)) return new FailingSocket(kit, lookupError(host, 'ENOTFOUND'), 0);
   const { address, route } = chosen;
@@ -48,16 +45,12 @@ export function connectByHostname(
   return new MemorySocket(kit.clockController, node.backendNode, true);
 }
 
-/**
- * Warns once that `Connector` ignores an unknown host. The connection is allowed, for backward compatibility.
- */
-function warnOfIgnoredHost(kit: DeploymentState, name: string): void {
-  if (name === 'localhost' || warned.has(kit) || kit.members.some(({ host }) => canonicalHost(host) === name))
-    return;
-  warned.add(kit);
-  warn(
-    `Connector does not know the host ${JSON.stringify(name)}, and chooses the node by its port alone. A socket might not reach that host. Define the name with pointHostname(), or make it fail with failHostname().`,
-  );
+/** The error of a socket for a host that leads nowhere, with the remedy. */
+function unknownHostError(host: string, port: number): Error {
+  const error = needsLookup(host) ? lookupError(host, 'ENOTFOUND') : connectError('ECONNREFUSED', host, port);
+  error.message +=
+    ". Connector does not know this host. Use the node's host, or a name from pointHostname().";
+  return error;
 }
 
 export function refusedConnection(kit: DeploymentState, address: string, port: number): Duplex {
