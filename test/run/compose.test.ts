@@ -533,16 +533,9 @@ describe('Compose services that share a network namespace through network_mode',
     });
   }
 
-  it('keep a node that --cluster create does not list, with a notice', async () => {
-    const { seats, options, warnings } = await readWithAddedNode(0);
-    expect(options.cluster).toMatchObject({ masters: 4, replicas: 0 });
-    expect(seats.at(-1)?.addresses).toContain('localhost:7009');
-    expect(warnings).toContain('as if --cluster create listed them: added. --cluster add-node is not run');
-  });
-
-  it('skip an unlisted node that would make the shards unequal', async () => {
-    const { options, warnings } = await readWithAddedNode(1);
-    expect(options.cluster).toMatchObject({ masters: 3, replicas: 1 });
+  it.each([0, 1])('skip a node that --cluster create does not list (replicas: %i)', async (replicas) => {
+    const { options, warnings } = await readWithAddedNode(replicas);
+    expect(options.cluster).toMatchObject({ masters: 3, replicas });
     expect(options.unreachable).toContain('localhost:7009');
     expect(warnings).toMatch(/skipped added, because .*add-node is not run/);
   });

@@ -331,7 +331,6 @@ function warningsOf(groups: readonly ServerGroup[]): string[] {
     const { quorum } = group.options as { quorum?: number };
     const isPromotable =
       group.kind === 'sentinel' || (group.kind === 'cluster' && Number(group.options.replicas) > 0);
-    const { unlisted = [] } = group;
     const seeded = group.nodes.filter(({ dataFiles }) => dataFiles.length > 0);
     const lockedOut = group.nodes.filter(
       (one) => group.nodes.length > 1 && !acceptsLogin(first, ...replicationLoginOf(one)),
@@ -343,8 +342,6 @@ function warningsOf(groups: readonly ServerGroup[]): string[] {
         `${namesOf(lockedOut)} can replicate here, but not under Docker, for lack of the right masterauth.`,
       differences.length > 0 &&
         `The members of the group of ${first.service.name} share the settings of its first node${group.sentinels.length > 0 ? ' and its first Sentinel' : ''}, so their own are not applied: ${differences.join(', ')}.`,
-      unlisted.length > 0 &&
-        `These nodes join the cluster as if --cluster create listed them: ${namesOf(unlisted)}. --cluster add-node is not run, so only --cluster-replicas makes replicas.`,
       seeded.length > 0 &&
         `These data files of ${namesOf(seeded)} are not loaded: ${[...new Set(seeded.flatMap(({ dataFiles }) => dataFiles))].join(', ')}. To seed the nodes from an RDB file, call restore(await readSnapshot(file)) on the handle from ${CONNECT_CALLS[group.kind]}.`,
       monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',

@@ -18,8 +18,6 @@ export interface ServerGroup {
   /** The data nodes of the group, in the same order as the `nodes` of its deployment. */
   readonly nodes: readonly [ComposedServer, ...ComposedServer[]];
   readonly sentinels: readonly ComposedServer[];
-  /** The nodes that are in the cluster although `--cluster create` does not list them. */
-  readonly unlisted?: readonly ComposedServer[];
   readonly options: NonNullable<SetupOptions['server' | 'cluster' | 'sentinel']>;
 }
 
@@ -115,12 +113,7 @@ function clusterOf(
   // several addresses then match the same server, it is unknown which servers form the cluster.
   const isRepeated = new Set(listed).size < listed.length && addresses.some(([host]) => host === '');
   const isKnown = listed.length > 1 && !listed.includes(undefined) && !isRepeated;
-  // With `network_mode: service:NAME`, the cluster also gets the nodes that `--cluster create` does not list,
-  // provided that all nodes divide into equal shards. This keeps the behaviour of release 0.8.0.
-  const takesAll =
-    listed.some((one) => one !== undefined && one.networkOwner !== one.service.name) &&
-    all.length % (1 + replicas) === 0;
-  const [first, ...rest] = isKnown && !takesAll ? new Set(listed as ComposedServer[]) : all;
+  const [first, ...rest] = isKnown ? new Set(listed as ComposedServer[]) : all;
   if (first === undefined) return [];
   const nodes = [first, ...rest] as const;
   const addedNodes = added.map((address) => all.find((one) => address !== null && isAt(one, address)));
@@ -142,17 +135,8 @@ function clusterOf(
     for (const one of nodes) skip(one, '--cluster create lists a node twice, which is not supported');
     return [];
   }
-  const unlisted = isKnown ? nodes.filter((one) => !listed.includes(one)) : [];
   if (Number.isInteger(masters))
-    return [
-      {
-        kind: 'cluster',
-        nodes,
-        sentinels: [],
-        unlisted,
-        options: { ...optionsOf(nodes), masters, replicas },
-      },
-    ];
+    return [{ kind: 'cluster', nodes, sentinels: [], options: { ...optionsOf(nodes), masters, replicas } }];
   for (const one of nodes)
     skip(one, `${nodes.length} nodes cannot be divided into masters with ${replicas} replicas each`);
   return [];
