@@ -40,7 +40,7 @@ function ownFlags(): FieldSchemas {
     ...sentinelOptions(),
     faults: optional(
       nonEmpty(oneOf('all', 'latest', ...FAULT_NAMES)),
-      `${metadataOf(options.faults).about} Separate them with commas: ${EXPLORE_FAULT_KINDS.join(', ')}, or all, or latest.`,
+      `${metadataOf(options.faults).about} Separate them with commas: ${EXPLORE_FAULT_KINDS.join(', ')}, or all.`,
     ),
     accept: optional(
       list(text()),
@@ -129,7 +129,7 @@ function setAmong(names: readonly unknown[]): string | undefined {
   const set = (['latest', 'all'] as const).find((one) => names.includes(one));
   if (set === undefined) return undefined;
   const ignored = EXPLORE_FAULT_KINDS.filter(
-    (kind) => names.includes(kind) && !faultKindsInSet(set).includes(kind),
+    (kind) => names.includes(kind) && !faultKindsInSet('all').includes(kind),
   );
   if (ignored.length > 0)
     process.stderr.write(

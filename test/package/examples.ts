@@ -126,7 +126,7 @@ export function shownExplorations(root: string) {
     examples.find((one) => one.name === name)!.code;
   const guide = codeOf(tests, 'explore-1');
   const onSentinel = guide
-    .replace("standalone: true, faults: 'latest'", "sentinel: true, faults: ['failover']")
+    .replace("standalone: true, faults: 'all'", "sentinel: true, faults: ['failover']")
     .replace('{ server,', '{ group,')
     .replace(/new Redis\(.*/, 'new Redis({ name: group.name, sentinels: group.sentinels });')
     .replace("charge(redis, 'order-1')", "redis.set('order', 'paid')")

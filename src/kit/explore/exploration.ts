@@ -156,7 +156,7 @@ class Exploration {
   }
 
   async #explore(): Promise<readonly FailureGroup[]> {
-    const { maxRuns, timeoutMs } = this.#plan;
+    const { kinds, maxRuns, timeoutMs } = this.#plan;
     const deadlineMs = realNowMs() + timeoutMs;
     const baseline = await this.#record();
     const baselines: [RunTrace, ...RunTrace[]] = [baseline];
@@ -166,7 +166,9 @@ class Exploration {
       baselines.push(await this.#runWithoutFaults(baseline.schedule));
     const needsSites = mayHavePollingLoop(faultTargetsOf(baseline)) && hasSpareRuns();
     const sites = needsSites ? await this.#findCallSites(baseline.schedule) : new Map();
-    const hasTwoOrders = this.#plan.triesArrivalOrder && baselines.some((run) => run.leftArrivalOrder);
+    // `reorder` and `stall` make clients run one after the other. The other faults are then tried in both
+    // orders, so that selecting those two loses no coverage.
+    const hasTwoOrders = !kinds.every(needsSerialRun) && baselines.some((run) => run.leftArrivalOrder);
     const arrivals =
       hasTwoOrders && usedRuns() < maxRuns ? await this.#recordArrivalOrder(baseline, hasSpareRuns) : [];
     const race = arrivals.find(hasFailed);

@@ -25,7 +25,7 @@ import type { ExploreRedirect } from '../start/current-deployment.js';
 import type { SentinelOptions } from '../start/launch-sentinel.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { acceptedFindingSchema } from './accept.js';
-import { FAULT_NAMES, faultKindsInSet, needsSerialRun, selectedFaultKinds } from './faults.js';
+import { FAULT_NAMES, faultKindsInSet, selectedFaultKinds } from './faults.js';
 import { type FaultSchedule, failoverStageOf, parseReplayString } from './schedule.js';
 import type { SearchLimits } from './search.js';
 import { Secrets } from './secrets.js';
@@ -182,14 +182,6 @@ export function resolveExploreOptions(options: unknown, isProgram = false): Reso
     requireComplete: given.requireComplete,
     seed: replay?.seed ?? seed,
     kinds,
-    addsMasters: faults !== undefined,
-    movesUnnamed: faults !== undefined && faults !== 'all',
-    crashesLater: faults !== 'all',
-    splitsTransactions: faults !== undefined && faults !== 'all',
-    silencesWaits: faults !== 'all',
-    lagsOneReplica: faults !== undefined && faults !== 'all',
-    variesStalls: faults !== undefined && faults !== 'all',
-    triesArrivalOrder: faults !== undefined && faults !== 'all' && !kinds.every(needsSerialRun),
     depth: given.depth ?? 1,
     maxRuns: given.maxRuns ?? 1000,
     concurrency,

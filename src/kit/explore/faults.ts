@@ -2,10 +2,8 @@
 import { throwInvalidArgument } from '../../base/arguments.js';
 import { EXPLORE_FAULT_KINDS, type ExploreFaultKind } from './schedule.js';
 
-/**
- * The sets of faults. Each set includes those before it. `default` and `all` are released and never change.
- */
-const SETS = ['default', 'all', 'latest', 'by name'] as const;
+/** The sets of faults. Each set includes those before it. */
+const SETS = ['default', 'all', 'by name'] as const;
 
 /** What a deployment or a scenario must have for a fault to be possible. */
 export type FaultRequirement =
@@ -49,7 +47,7 @@ interface FaultFacts {
 
 export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
   reorder: { set: 'default', needsSerial: true, when: 'before', needsRequest: true, mayOvertake: true },
-  'slow-task': { set: 'latest', needs: ['virtual time'], when: 'command', mayOvertake: true },
+  'slow-task': { set: 'all', needs: ['virtual time'], when: 'command', mayOvertake: true },
   'lost-request': { set: 'default', when: 'command', atSentinel: true },
   'lost-reply': { set: 'default', when: 'reply', atSentinel: true, mayOvertake: true },
   'script-flush': { set: 'default', when: 'before', needsRequest: true, mayOvertake: true },
@@ -71,7 +69,7 @@ export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
     changesPrimary: true,
     mayOvertake: true,
   },
-  'key-expiry': { set: 'latest', when: 'command', needsRequest: true, mayOvertake: true },
+  'key-expiry': { set: 'all', when: 'command', needsRequest: true, mayOvertake: true },
   stall: { set: 'all', needsSerial: true, when: 'before', needsRequest: true, mayOvertake: true },
   'cluster-down': { set: 'all', needs: ['shards'], when: 'before' },
   'cut-reply': { set: 'all', when: 'reply', atSentinel: true, mayOvertake: true },
@@ -87,15 +85,15 @@ export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
   'silent-connection': { set: 'all', when: 'before', atSentinel: true },
   'sentinel-down': { set: 'default', needs: ['spare Sentinel'], when: 'before', atSentinel: true },
   'node-frozen': {
-    set: 'latest',
+    set: 'all',
     needs: ['elections', 'replicas'],
     when: 'before',
     changesPrimary: true,
     isOutage: true,
   },
-  'false-recovery': { set: 'latest', when: 'before', atSentinel: true, isOutage: true },
+  'false-recovery': { set: 'all', when: 'before', atSentinel: true, isOutage: true },
   'rolling-restart': {
-    set: 'latest',
+    set: 'all',
     when: 'before',
     atSentinel: true,
     changesPrimary: true,
@@ -132,7 +130,9 @@ export function selectedFaultKinds(
   missing: Readonly<Record<FaultRequirement, string | null>>,
 ): ExploreFaultKind[] {
   const isNamed = typeof faults === 'object';
-  const wanted = isNamed ? faults.map(faultKindOf) : faultKindsInSet(faults ?? 'default');
+  const wanted = isNamed
+    ? faults.map(faultKindOf)
+    : faultKindsInSet(faults === undefined ? 'default' : 'all');
   return EXPLORE_FAULT_KINDS.filter((kind) => {
     if (!wanted.includes(kind)) return false;
     const lack = FAULTS[kind].needs?.map((need) => missing[need]).find(Boolean);

@@ -39,38 +39,10 @@ const LOOP_ROUNDS = 3;
 type Variant = Omit<PlannedFault, 'kind' | 'at'>;
 type Target = TracedCommand & { readonly id: CommandId };
 
-/** The faults, and the variants of them, that a search tries. */
+/** The faults that a search tries. */
 export interface FaultSelection {
   /** The selected fault kinds that the topology allows. */
   readonly kinds: readonly ExploreFaultKind[];
-  /** Whether a `migration` also moves the slot to a master that has just joined. */
-  readonly addsMasters: boolean;
-  /** Whether a `migration` also moves only the keys that a script does not declare. */
-  readonly movesUnnamed: boolean;
-  /** Whether the master of a `lost-write` also serves further commands before it dies. */
-  readonly crashesLater: boolean;
-  /**
-   * Whether a `silent-connection` also begins while a client waits for a message or in a blocking command.
-   */
-  readonly silencesWaits: boolean;
-  /** Whether a `lost-request` also hits each command of a transaction that is sent step by step. */
-  readonly splitsTransactions: boolean;
-  /**
-   * Whether the search also tries `stale-read` faults in which only one replica lags. Such a lag continues
-   * after the first WAIT.
-   */
-  readonly lagsOneReplica: boolean;
-  /**
-   * Whether a `stall` is also tried with other lengths: ending before and after each command that overtakes
-   * it, and lasting until a late conflicting command.
-   */
-  readonly variesStalls: boolean;
-  /**
-   * Whether the search also tries faults with commands running as they arrive. This matters if `reorder` or
-   * `stall` is selected, which makes clients run one after the other. The remaining faults are then tried in
-   * both orders, so selecting those two loses no coverage.
-   */
-  readonly triesArrivalOrder: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
 }
 
@@ -133,7 +105,7 @@ export function candidateFaultsOf(
       for (const variant of variants)
         if (isEquivalent && variant.stage !== 'after') equivalent++;
         else candidates.push({ target, fault: { kind, at: target.id, ...variant } });
-      if (kind === 'lost-request' && choice.splitsTransactions)
+      if (kind === 'lost-request')
         for (let nthQueued = 1, steps = stepsAfter(target, run); nthQueued <= steps; nthQueued++)
           candidates.push({ target, fault: { kind, at: target.id, nthQueued } });
       const isCutShort = [race, unnamed].some(
@@ -224,14 +196,10 @@ export function withMovingDate({ schedule, triggered, entries }: RunTrace): Faul
  * tries the longest delay, during which as many commands as possible run. Each variant ends the delay after
  * fewer commands, and so gives a new order.
  */
-export function shorterDelayVariants(
-  run: RunTrace,
-  { variesStalls }: FaultSelection,
-  sites: CallSiteHashes,
-): CandidateFaults {
+export function shorterDelayVariants(run: RunTrace, sites: CallSiteHashes): CandidateFaults {
   const last = run.triggered.at(-1);
   const wait = last?.fault.wait;
-  const isStall = variesStalls && last?.fault.kind === 'stall';
+  const isStall = last?.fault.kind === 'stall';
   if (
     !(isStall || last?.fault.kind === 'slow-task') ||
     wait?.commands !== (isStall ? OVERTAKE_LOOKAHEAD : MAX_OVERTAKING_COMMANDS)
@@ -336,15 +304,7 @@ function variantsOf(
   kind: ExploreFaultKind,
   target: Target,
   commandIndex: TracedCommandLookup,
-  {
-    addsMasters,
-    movesUnnamed,
-    crashesLater,
-    silencesWaits,
-    lagsOneReplica,
-    variesStalls,
-    topology,
-  }: FaultSelection,
+  { topology }: FaultSelection,
 ): Variant[] {
   const when = (applies: boolean): Variant[] => (applies ? [{}] : []);
   switch (kind) {
@@ -361,7 +321,7 @@ function variantsOf(
     case 'late-reply':
       return when(target.isAnsweredDuringFaults);
     case 'silent-connection': {
-      const atReply: Variant[] = silencesWaits ? [{ stage: 'after' }] : [];
+      const atReply: Variant[] = [{ stage: 'after' }];
       if (target.role === 'push') return atReply;
       const hasData = target.isAnsweredDuringFaults && target.reply !== 'nil';
       return BLOCKING_COMMANDS.test(target.name) && hasData && !target.isPassive ? [{}, ...atReply] : [{}];
@@ -379,7 +339,7 @@ function variantsOf(
         : [{}];
     case 'lost-write':
       if (!(target.wrote && target.isAnsweredDuringFaults && target.hasReplica)) return [];
-      return crashesLater && commandIndex.isMasterUsedAfter(target) ? [{}, { stage: 'later' }] : [{}];
+      return commandIndex.isMasterUsedAfter(target) ? [{}, { stage: 'later' }] : [{}];
     case 'script-flush':
       return when(target.usesScriptCache && target.errorCode !== 'NOSCRIPT');
     case 'cluster-down':
@@ -389,12 +349,12 @@ function variantsOf(
       return [
         ...when(commandIndex.isReadFromReplicaAfter(target)),
         ...(commandIndex.isReadUnnamedFromReplicaAfter(target) ? [{ stage: 'unnamed' } as const] : []),
-        ...(lagsOneReplica ? commandIndex.replicasToLagAfter(target).map((replica) => ({ replica })) : []),
+        ...commandIndex.replicasToLagAfter(target).map((replica) => ({ replica })),
       ];
     case 'migration':
       return [
-        ...stagesFor(target, addsMasters).map((stage) => ({ stage })),
-        ...(movesUnnamed && derivesKeys(commandIndex.endOf(target)) ? [{ stage: 'unnamed' } as const] : []),
+        ...stagesFor(target).map((stage) => ({ stage })),
+        ...(derivesKeys(commandIndex.endOf(target)) ? [{ stage: 'unnamed' } as const] : []),
       ];
     case 'key-expiry':
       return target.expirable;
@@ -417,7 +377,7 @@ function variantsOf(
       const other = commandIndex.firstConcurrentWith(target);
       if (other === undefined) return [{}];
       const ms = Math.min(waitMs(other.arrivedAtMs - target.arrivedAtMs), SHORT_WAIT_MS);
-      const rival = variesStalls ? commandIndex.rivalsOf(target).rivals[0] : undefined;
+      const rival = commandIndex.rivalsOf(target).rivals[0];
       const rivalMs = rival === undefined ? 0 : waitMs(rival.arrivedAtMs - target.arrivedAtMs);
       return [{ wait: { commands: OVERTAKE_LOOKAHEAD, ms: Math.max(ms, rivalMs) } }];
     }
@@ -431,14 +391,11 @@ function derivesKeys({ slot, isOnReplica, calls, derivedKeys }: TracedCommand): 
   return calls.some(({ name, keys }) => name !== 'PUBLISH' && keys.some((key) => derivedKeys.has(key)));
 }
 
-function stagesFor(
-  { slot, keys, isOnReplica, isPassive }: TracedCommand,
-  addsMasters: boolean,
-): MigrationStage[] {
+function stagesFor({ slot, keys, isOnReplica, isPassive }: TracedCommand): MigrationStage[] {
   if (slot === null) return [];
-  if (isOnReplica || isPassive) return addsMasters ? ['moved', 'moved-new'] : ['moved'];
+  if (isOnReplica || isPassive) return ['moved', 'moved-new'];
   const stages: MigrationStage[] = keys.length > 1 ? ['moved', 'ask', 'tryagain'] : ['moved', 'ask'];
-  return addsMasters ? [...stages, 'moved-new', 'ask-new'] : stages;
+  return [...stages, 'moved-new', 'ask-new'];
 }
 
 /**

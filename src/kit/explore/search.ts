@@ -179,10 +179,7 @@ export async function searchSchedules(
       const run = corrected === null ? first : await host.run(corrected);
       if (run.failure !== null) await host.onFailure(run);
       const forks =
-        limits.triesArrivalOrder &&
-        run.leftArrivalOrder &&
-        !hasForked &&
-        !schedule.faults.some(({ kind }) => needsSerialRun(kind));
+        run.leftArrivalOrder && !hasForked && !schedule.faults.some(({ kind }) => needsSerialRun(kind));
       if (forks) {
         tally.schedules++;
         sample.add({
@@ -202,7 +199,7 @@ export async function searchSchedules(
           tieBreaker + 1,
           schedule.faults.at(-1)?.kind === 'reorder'
             ? longerDelayVariant(run)
-            : shorterDelayVariants(run, limits, host.sites),
+            : shorterDelayVariants(run, host.sites),
           hasForked || forks,
         );
         if (run.failure === null && depth < limits.depth)

@@ -17,10 +17,9 @@ export interface ExploreSettings {
    *
    * - Default: `lost-request`, `lost-reply`, `crash`, `failover`, `migration`, `stale-read`, `script-flush`, `reorder` and
    *   `sentinel-down`. Idempotent code with retries survives them.
-   * - `'all'` adds `lost-write`, `stall`, `cluster-down`, `cut-reply`, `late-reply`, `outage`, `node-down` and `silent-connection`.
-   *   It never changes.
-   * - `'latest'` adds `node-frozen`, `false-recovery`, `rolling-restart`, `key-expiry` and, with `virtualTime`, `slow-task`. With
-   *   it, the master of a `lost-write` also dies later. It may grow with each release.
+   * - `'all'` adds `lost-write`, `stall`, `cluster-down`, `cut-reply`, `late-reply`, `outage`, `node-down`, `silent-connection`,
+   *   `node-frozen`, `false-recovery`, `rolling-restart`, `key-expiry` and, with `virtualTime`, `slow-task`. `'latest'` is the
+   *   same set.
    *
    * `app-crash`, `out-of-memory` and `empty-restart` are in no set. `migrate`, as in `simulate()`, means `migration`.
    */

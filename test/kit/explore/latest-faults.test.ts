@@ -15,18 +15,30 @@ describe('the option faults of explore()', () => {
   const kindsOf = (faults?: unknown) =>
     resolveExploreOptions({ sentinel: true, virtualTime: true, faults }).kinds;
 
-  it("has a fixed list of faults in 'all', and five more in 'latest'", () => {
+  it("has the same faults in 'all' and 'latest'", () => {
     expect(kindsOf('all').join(' ')).toBe(
-      'reorder lost-request lost-reply script-flush stale-read failover crash lost-write stall cut-reply late-reply outage node-down silent-connection sentinel-down',
+      'reorder slow-task lost-request lost-reply script-flush stale-read failover crash lost-write key-expiry stall cut-reply late-reply outage node-down silent-connection sentinel-down node-frozen false-recovery rolling-restart',
     );
-    expect(kindsOf('latest').filter((kind) => !kindsOf('all').includes(kind))).toEqual([
-      'slow-task',
-      'key-expiry',
-      'node-frozen',
-      'false-recovery',
-      'rolling-restart',
-    ]);
+    expect(kindsOf('latest')).toEqual(kindsOf('all'));
   });
+
+  it.each([undefined, 'all'] as const)(
+    'has the same schedules with the set %s as with a list of its faults',
+    SLOW,
+    async (set) => {
+      const count = async (faults: ExploreOptions['faults']) => {
+        const options = { virtualTime: true, faults, maxRuns: 3, progress: false };
+        const { coverage } = await explore(options, async (context) => {
+          const [one, other] = [ioredis(context), ioredis(context)];
+          await Promise.all([one.ping(), other.ping()]);
+          await context.withFaults(() => Promise.allSettled([one.set('a', 1), other.set('a', 2)]));
+        });
+        return coverage.schedules;
+      };
+      const { kinds } = resolveExploreOptions({ virtualTime: true, faults: set });
+      expect(await count(set)).toBe(await count(kinds));
+    },
+  );
 
   it("takes both 'migrate' and 'migration', as simulate() does", () => {
     expect(resolveExploreOptions({ faults: ['migrate'], accept: [{ fault: 'migrate' }] }).kinds).toEqual([

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { type Cluster, Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { type ExploreContext, explore } from '../../../src/index.js';
-import { resolveExploreOptions } from '../../../src/kit/explore/explore-options.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { failureOf, ioredis } from './support.js';
@@ -63,13 +62,6 @@ it(
     expect(accepted).toMatchObject([{ schedules: 2, replay: expect.stringMatching(/^lost-write@/) }]);
   },
 );
-
-it("lost-write also delays the crash until after later commands with faults: 'latest', but not with 'all'", () => {
-  expect(['latest', 'all'].map((faults) => resolveExploreOptions({ faults }).crashesLater)).toEqual([
-    true,
-    false,
-  ]);
-});
 
 it('explore() with lost-write passes code that reads its write back from the replica', SLOW, async () => {
   const confirm = async (redis: Cluster) => {

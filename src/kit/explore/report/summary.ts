@@ -6,7 +6,7 @@ const NO_RACE = {
   'nothing overlaps': 'No race was tried: no two tasks were under way at the same time.',
   'not triggered': 'No race was tried.',
   'needs slow-task':
-    "No race was tried: reorder needs concurrent commands on two connections. For tasks that share one, use faults: 'latest' with virtualTime: true.",
+    "No race was tried: reorder needs concurrent commands on two connections. For tasks that share one, use faults: 'all' with virtualTime: true.",
 };
 
 export interface ExplorationStatus {
