@@ -6,12 +6,11 @@ import { type ByteString, fromByteString } from '../../server/resp/byte-string.j
 import { globMatches } from '../../server/structures/glob.js';
 import { clientErrorText } from './diagnosis/client-error.js';
 import type { Diagnosis } from './diagnosis/diagnose.js';
-import { commandGroupOf, evidenceOf, type SuspectedCause } from './diagnosis/evidence.js';
+import { evidenceOf, type SuspectedCause } from './diagnosis/evidence.js';
 import { CommandHistory, commandHistoryOf } from './diagnosis/history.js';
-import { legacyCauseOf } from './diagnosis/legacy-causes.js';
 import { likelyCausesOf, suspectedCauseBatches } from './diagnosis/suspected-causes.js';
 import { failureIdOf, hasGeneratedMessage, legacyFailureId, oldestFailureIds } from './failure-id.js';
-import { FAULT_NAMES, faultKindOf, faultKindsInSet } from './faults.js';
+import { FAULT_NAMES, faultKindOf } from './faults.js';
 import { thrownMessageOf } from './report/error-text.js';
 import { commandFamilyOf } from './run/command-facts.js';
 import type { Secrets } from './secrets.js';
@@ -87,42 +86,24 @@ export function matchesCauseAndCommand(
 }
 
 /**
- * The causes and commands that an `accept` entry may name to match this diagnosis. An entry without `faults`
- * may have been copied from an earlier release, so it also matches what releases 0.2 and 0.3 reported.
+ * The causes and commands that an `accept` entry may name to match this diagnosis. A stored entry with a
+ * failure id of release 0.3 or 0.10 names what that release reported for the same failure.
  */
-function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refuted }: Diagnosis): Blame[] {
+function blamedFor({ failure: id, faults }: FindingPattern, { run, causes }: Diagnosis): Blame[] {
+  if (id === undefined) return causes.slice(0, 1);
   const failure = run.failure as RunFailure;
-  const isOld = faults === undefined;
-  if (id !== undefined) {
-    // A replay does not rerun the scenario to test suspected causes. So it cannot tell which of them the
-    // original search reported, and the `accept` entry may match any of them.
-    const current = run.baseline === null ? [...suspectedCauseBatches(evidenceOf(run))].flat() : causes;
-    const released = isOld && oldestFailureIds(run).includes(id) ? guessesOfRelease3(run) : [];
-    if (id !== legacyFailureId(failure))
-      return [...(id === failureIdOf(failure) ? current : []), ...released];
-    // The frames that release 0.10 could not read may also have hidden that a client threw the error.
-    const clientText = clientErrorText(failure.error, withLegacyFramesOnly);
-    const misread =
-      clientText === clientErrorText(failure.error)
-        ? []
-        : [...suspectedCauseBatches({ ...evidenceOf(run), clientText })];
-    return [...current, ...misread.flat(), ...released];
-  }
-  if (!isOld) return causes.slice(0, 1);
-  const released: Blame[] = guessesOfRelease3(run).slice(0, 1);
-  if (run.triggered.every(({ fault }) => faultKindsInSet('all').includes(fault.kind))) {
-    const [cause, subject] = legacyCauseOf(asReleased(run));
-    released.push({ cause, subject });
-  }
-  // An `accept` entry without a failure id matches any failure, so it could hide a second bug in the run. To
-  // prevent that, ignore a cause that an earlier release reported if its command is harmless: the scenario
-  // still failed in a rerun that skipped the command.
-  const isAt = (one: Blame, { subject }: Blame): boolean =>
-    commandGroupOf(one.subject) === commandGroupOf(subject);
-  const isHarmless = (guess: Blame): boolean =>
-    refuted.some((one) => one.experiment?.removals[0]?.kind === 'effect' && isAt(one, guess)) &&
-    !causes.some((one) => one.remedy !== '' && isAt(one, guess));
-  return [causes[0], ...released.filter((guess) => !isHarmless(guess))];
+  // A replay does not rerun the scenario to test suspected causes. So it cannot tell which of them the
+  // original search reported, and the `accept` entry may match any of them.
+  const current = run.baseline === null ? [...suspectedCauseBatches(evidenceOf(run))].flat() : causes;
+  const released = faults === undefined && oldestFailureIds(run).includes(id) ? guessesOfRelease3(run) : [];
+  if (id !== legacyFailureId(failure)) return [...(id === failureIdOf(failure) ? current : []), ...released];
+  // The frames that release 0.10 could not read may also have hidden that a client threw the error.
+  const clientText = clientErrorText(failure.error, withLegacyFramesOnly);
+  const misread =
+    clientText === clientErrorText(failure.error)
+      ? []
+      : [...suspectedCauseBatches({ ...evidenceOf(run), clientText })];
+  return [...current, ...misread.flat(), ...released];
 }
 
 /**

@@ -128,6 +128,19 @@ describe('the id by which an accept entry recognizes a failed assertion', () => 
   });
 });
 
+it('an accept entry with a cause alone does not match a finding with another cause', SLOW, async () => {
+  const scenario = async (context: ExploreServerContext) => {
+    const redis = await connect(context);
+    const add = async () => redis.set('n', Number(await redis.get('n')) + 1);
+    await context.withFaults(() => Promise.all([add(), sleep(20).then(add)]));
+    assert.equal(await redis.get('n'), '2');
+  };
+  const options = virtualTimeOptions('late-reply');
+  const { findings } = await failureOf(explore({ ...options, accept: ['timeout'] }, scenario));
+  expect(findings).toMatchObject([{ cause: 'race' }]);
+  expect((await explore({ ...options, accept: ['race'] }, scenario)).accepted).toHaveLength(1);
+});
+
 /** Release 0.3.0 printed these entries. Never record them again. */
 describe('an accept entry of release 0.3', SLOW, () => {
   it('still matches the finding for which that release blamed the wrong repeated command', async () => {

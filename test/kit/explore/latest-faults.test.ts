@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
-import { type ExploreServerContext, explore } from '../../../src/index.js';
+import { type ExploreOptions, type ExploreServerContext, explore } from '../../../src/index.js';
 import { resolveExploreOptions } from '../../../src/kit/explore/explore-options.js';
 import { planSimulations } from '../../../src/kit/simulation/simulation-options.js';
 import { SLOW } from '../../support/slow.js';

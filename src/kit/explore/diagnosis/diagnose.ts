@@ -24,8 +24,6 @@ export interface Diagnosis {
   readonly run: RunTrace;
   /** The main cause, followed by others that also explain the failure. */
   readonly causes: readonly [TestedCause, ...TestedCause[]];
-  /** The suspected causes that were ruled out, because the scenario still failed in a rerun without them. */
-  readonly refuted: readonly SuspectedCause[];
   /**
    * Set if this failure was hidden, because the original run failed earlier for a different cause.
    * `run.failure` then comes from a rerun with that earlier cause removed.
@@ -79,19 +77,17 @@ export class Diagnoser {
    * @returns one diagnosis, or one for each cause that breaks the run on its own.
    */
   async diagnose(run: RunTrace): Promise<Diagnosis[]> {
-    const refuted: SuspectedCause[] = [];
     for (const proposals of suspectedCauseBatches(evidenceOf(run))) {
       const { verdicts, masked } = await this.#resultsOn(run, proposals);
-      refuted.push(...proposals.filter(({ key }) => verdicts.get(key) === 'stays'));
       const [first, ...others] = bestOf(proposals, verdicts);
       if (first === undefined) continue;
       const apart = [first, ...others].filter(({ key }) => verdicts.get(key) === 'suffices');
       if (apart.length > 0)
         return [
-          ...apart.map((one): Diagnosis => ({ run, causes: [one], refuted })),
+          ...apart.map((one): Diagnosis => ({ run, causes: [one] })),
           ...proposals.flatMap((one) => maskedBy(run, one, masked?.get(one.key))),
         ];
-      return [{ run, causes: [first, ...others], refuted }];
+      return [{ run, causes: [first, ...others] }];
     }
     throw new Error('the last proposal has no experiment, so it always stands');
   }
@@ -125,7 +121,7 @@ function maskedBy(run: RunTrace, one: SuspectedCause, failure: RunFailure | unde
   if (failure === undefined) return [];
   const detail = 'an accepted failure ends this run; the error below comes when its cause is removed';
   const cause = { ...one, detail, proof: proofOf(one, 'suffices') };
-  return [{ run: { ...run, failure }, causes: [cause], refuted: [], isMasked: true }];
+  return [{ run: { ...run, failure }, causes: [cause], isMasked: true }];
 }
 
 type Trial = (without: readonly SuspectedCause[]) => Promise<Outcome>;
