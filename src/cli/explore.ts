@@ -59,7 +59,7 @@ ${flagTable(ownFlags(), false)}
 
 The cluster takes the options of start, such as --masters, --replicas, --version, --config and --report.
 Exit code: 0 if nothing was found, ${PROBLEMS_FOUND} with findings, 1 if the command fails without faults or sends nothing,
-if no fault was tried, or if --require-complete finds a gap.
+if no fault was tried, if a default limit ends the search, or if --require-complete finds a gap.
 `;
 }
 
@@ -72,7 +72,7 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
   const { command, options } = parse(args);
   const { exploreCodeUnderTest } = await import('../kit/explore/exploration.js');
   const interruption = new AbortController();
-  const plan = resolveExploreOptions({ timeout: '10m', ...options, signal: interruption.signal }, true);
+  const plan = resolveExploreOptions({ ...options, signal: interruption.signal }, true);
   const exitWatcher = new ExitWatcher(true);
   exitWatcher.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   try {

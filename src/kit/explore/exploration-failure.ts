@@ -11,7 +11,7 @@ export class ExplorationFailure extends RedisTestClusterError {
 
   /**
    * Whether faults broke the scenario, it fails even without them, it sent no command inside `withFaults()`, or the search
-   * covered less than `requireComplete` asks for.
+   * tried no fault, reached a default limit, or covered less than `requireComplete` asks for.
    */
   declare readonly reason: 'findings' | 'fails-without-faults' | 'no-commands' | 'incomplete';
   /**

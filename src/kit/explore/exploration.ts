@@ -85,6 +85,8 @@ class Exploration {
   #hasLostClient = false;
   #located: RunTrace | null = null;
   #stoppedBy: string | null = null;
+  /** A limit that the user has not chosen has ended the search. */
+  #isCutShort = false;
 
   constructor(plan: ResolvedExploreOptions, subject: CodeUnderTest) {
     this.#plan = plan;
@@ -126,7 +128,7 @@ class Exploration {
     const result = this.#reporter.result();
     const { complete, covered } = result.coverage;
     const mustTry = requireComplete === undefined && replay === null;
-    if (requireComplete === true ? !complete : mustTry && covered === 0)
+    if (requireComplete === true ? !complete : mustTry && (covered === 0 || this.#isCutShort))
       throw this.#reporter.incomplete(result);
     const remarks = result.accepted.length + result.unconfirmed.length + this.#tally.slowRunsMs.length;
     if (!this.#subject.isProgram)
@@ -156,12 +158,15 @@ class Exploration {
   }
 
   async #explore(): Promise<readonly FailureGroup[]> {
-    const { kinds, maxRuns, timeoutMs } = this.#plan;
-    const deadlineMs = realNowMs() + timeoutMs;
+    const { kinds, maxRuns, timeoutMs, mayStopAt } = this.#plan;
+    const startMs = realNowMs();
     const baseline = await this.#record();
     const baselines: [RunTrace, ...RunTrace[]] = [baseline];
     const usedRuns = (): number => this.#runner.runs - this.#runner.experiments;
-    const hasSpareRuns = (): boolean => usedRuns() < maxRuns / 2 && realNowMs() < deadlineMs - timeoutMs / 2;
+    // Runs are saved only for a limit that ends with a pass. Otherwise a busy machine would get a weaker search.
+    const hasSpareRuns = (): boolean =>
+      !(mayStopAt.maxRuns && usedRuns() >= maxRuns / 2) &&
+      !(mayStopAt.timeout && realNowMs() - startMs >= timeoutMs / 2);
     while (baseline.isAmbiguous && baselines.length < MAX_ATTEMPTS && hasSpareRuns())
       baselines.push(await this.#runWithoutFaults(baseline.schedule));
     const needsSites = mayHavePollingLoop(faultTargetsOf(baseline)) && hasSpareRuns();
@@ -182,9 +187,10 @@ class Exploration {
         ),
       onFailure: (run) => this.#onFailure(run),
       mayContinue: () => {
-        if (usedRuns() >= maxRuns) this.#stoppedBy ??= `maxRuns (${maxRuns})`;
-        if (realNowMs() >= deadlineMs) this.#stoppedBy ??= `timeout (${timeoutMs / 1000} s)`;
-        if (this.#failures.size >= MAX_CAUSES) this.#stoppedBy ??= `the limit of ${MAX_CAUSES} findings`;
+        if (usedRuns() >= maxRuns) this.#stop(`maxRuns (${maxRuns})`, mayStopAt.maxRuns);
+        if (realNowMs() - startMs >= timeoutMs)
+          this.#stop(`timeout (${timeoutMs / 1000} s)`, mayStopAt.timeout);
+        if (this.#failures.size >= MAX_CAUSES) this.#stop(`the limit of ${MAX_CAUSES} findings`, false);
         return this.#stoppedBy === null;
       },
     });
@@ -192,6 +198,12 @@ class Exploration {
     // only if the search found nothing, because a finding of the search would explain the race better.
     if (race !== undefined && this.#failures.size + this.#accepted.size === 0) await this.#onFailure(race);
     return await this.#confirm(baseline.schedule);
+  }
+
+  #stop(limit: string, mayPass: boolean): void {
+    if (this.#stoppedBy !== null) return;
+    this.#stoppedBy = limit;
+    this.#isCutShort = !mayPass;
   }
 
   /**

@@ -38,6 +38,7 @@ import {
 import type { AcceptedFinding, ExploreSettings } from './types.js';
 
 const CALL = 'explore()';
+const DEFAULT_TIMEOUT_MS = { scenario: 60_000, program: 600_000 };
 
 export interface ResolvedExploreOptions extends SearchLimits {
   readonly topology: ExploredTopology;
@@ -51,7 +52,10 @@ export interface ResolvedExploreOptions extends SearchLimits {
   readonly accept: readonly AcceptedFinding[];
   readonly requireComplete: boolean | undefined;
   readonly seed: number;
+  /** Infinite by default in virtual time, so that the verdict does not depend on the machine. */
   readonly timeoutMs: number;
+  /** Whether a search that this limit has ended can pass. A default limit needs `requireComplete: false`. */
+  readonly mayStopAt: Readonly<Record<'maxRuns' | 'timeout', boolean>>;
   readonly runTimeoutMs: number | null;
   readonly stallForMs: number | null;
   readonly outageForMs: number | null;
@@ -75,8 +79,8 @@ export const exploreOptionSchemas = () => ({
   accept: optional(list(acceptedFindingSchema()), 'Findings that are listed but do not fail.'),
   requireComplete: optional(flag(), 'Fail unless every schedule was covered.'),
   depth: optional(integer(1, 10), 'The maximum number of faults in one run. Default 1.'),
-  maxRuns: optional(integer(1), 'Stop searching after this many runs. Default 1000.'),
-  timeout: optional(duration(), 'Stop searching after this much real time. Default 10m.'),
+  maxRuns: optional(integer(1), 'Stop searching after this many runs. Default: fail after 1000.'),
+  timeout: optional(duration(), 'Stop searching after this much real time. Default: fail after 10m.'),
   runTimeout: optional(duration(), 'Real time after which a run counts as hung.'),
   seed: optional(integer(Number.MIN_SAFE_INTEGER), 'Chooses the sample and seeds the cluster. Default 1.'),
   replay: optional(text(), 'Run only the schedule of this finding.'),
@@ -185,7 +189,11 @@ export function resolveExploreOptions(options: unknown, isProgram = false): Reso
     depth: given.depth ?? 1,
     maxRuns: given.maxRuns ?? 1000,
     concurrency,
-    timeoutMs: positiveMs('timeout', given.timeout) ?? 60_000,
+    timeoutMs: positiveMs('timeout', given.timeout) ?? defaultTimeoutMs(given, isProgram),
+    mayStopAt: {
+      maxRuns: given.maxRuns !== undefined || given.requireComplete === false,
+      timeout: given.timeout !== undefined || given.requireComplete === false,
+    },
     runTimeoutMs: positiveMs('runTimeout', given.runTimeout),
     stallForMs: positiveMs('stallFor', given.stallFor),
     outageForMs: positiveMs('outageFor', given.outageFor),
@@ -212,6 +220,12 @@ export function resolveExploreOptions(options: unknown, isProgram = false): Reso
       return topology.start(complete);
     },
   };
+}
+
+function defaultTimeoutMs({ virtualTime }: Given, isProgram: boolean): number {
+  return virtualTime === true
+    ? Number.POSITIVE_INFINITY
+    : DEFAULT_TIMEOUT_MS[isProgram ? 'program' : 'scenario'];
 }
 
 function topologyOf(given: Given, sentinelOptionNames: readonly string[]): ExploredTopology {

@@ -27,8 +27,8 @@ export interface ExploreSettings {
   /** Known findings, as in a library that you cannot change. They are listed in the result and do not fail the exploration. */
   readonly accept?: readonly AcceptedFinding[];
   /**
-   * True: the exploration fails unless every schedule was covered. False: it passes even if no fault was tried. Default: it
-   * fails if no fault was tried, except in a replay.
+   * True: the exploration fails unless every schedule was covered. False: it passes with any coverage. Default: it fails if
+   * the default of `maxRuns` or `timeout` has ended the search, or if no fault was tried, except in a replay.
    */
   readonly requireComplete?: boolean;
   /**
@@ -39,10 +39,13 @@ export interface ExploreSettings {
   readonly depth?: number;
   /**
    * The search stops after this many runs. The reruns that diagnose, simplify and confirm a failure do not
-   * count. Default 1000.
+   * count. Default: 1000, after which the exploration fails as `incomplete`.
    */
   readonly maxRuns?: number;
-  /** The search tries no further faults after this much real time. The runs that confirm and explain a finding can go on beyond it. Default `'60s'`. */
+  /**
+   * The search tries no further faults after this much real time. The runs that confirm and explain a finding can go on
+   * beyond it. Default: none with `virtualTime`; otherwise `'60s'`, after which the exploration fails as `incomplete`.
+   */
   readonly timeout?: Duration;
   /**
    * Real time after which a run counts as hung. Default: 10 seconds for the first run and for a replay. Later runs get five

@@ -24,6 +24,8 @@ export interface RunArguments {
   /** The settings of --explore, or null without that flag. */
   readonly explore: {
     readonly timeoutMs: number;
+    /** Whether a search that runs out of time can pass, because the user has chosen the limit. */
+    readonly hasOwnTimeout: boolean;
     readonly replay: string | undefined;
     /** The flags of `run` to include in the printed command that replays a finding. */
     readonly flags: readonly string[];
@@ -62,7 +64,7 @@ export function runFlags(): FieldSchemas {
     ),
     timeout: optional(
       duration(),
-      'With --explore: try no further place after this much real time. Default 10m.',
+      'With --explore: try no further place after this much real time. Default: fail after 10m.',
     ),
     replay: optional(text(), 'With --explore: repeat one finding, and show the whole output of the command.'),
   };
@@ -126,6 +128,7 @@ function exploreArgumentsOf(
   if (explore !== true) return null;
   return {
     timeoutMs: toMilliseconds(timeout as Duration, '--timeout'),
+    hasOwnTimeout: values['timeout'] !== undefined,
     replay: replay as string | undefined,
     flags: args.filter(
       (arg, index) =>

@@ -49,7 +49,7 @@ class Notices extends RunSummary {
 /** Runs the search of --explore, prints its findings, and returns the exit code. */
 export async function exploreRuns(
   given: RunArguments,
-  { timeoutMs, replay, flags }: NonNullable<RunArguments['explore']>,
+  { timeoutMs, hasOwnTimeout, replay, flags }: NonNullable<RunArguments['explore']>,
   options: ConstructorParameters<typeof LauncherRun>[0],
   maySkip: boolean,
 ): Promise<number> {
@@ -93,7 +93,13 @@ export async function exploreRuns(
     progress.clear();
     process.stdout.write(`${text}\n`);
     if (signal.aborted) return 128 + constants.signals[signal.reason as NodeJS.Signals];
-    return result.findings.length > 0 ? HAZARDS_EXIT_CODE : 0;
+    if (result.findings.length > 0) return HAZARDS_EXIT_CODE;
+    if (result.ending === 'timeout' && !hasOwnTimeout)
+      throw new RedisTestClusterError(
+        'EXPLORATION_FAILED',
+        'run --explore: the default time limit has ended the search. Pass --timeout, or run fewer test files.',
+      );
+    return 0;
   } catch (error) {
     progress.clear();
     if (signal.aborted) return 128 + constants.signals[signal.reason as NodeJS.Signals];

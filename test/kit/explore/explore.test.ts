@@ -4,7 +4,9 @@ import { connect } from 'node:net';
 import { inspect } from 'node:util';
 import type { Redis } from 'ioredis';
 import { describe, expect, it, vi } from 'vitest';
+import { exploreTimeoutMs } from '../../../src/hooks/explore-timeout.js';
 import { explore, type Server } from '../../../src/index.js';
+import { exploreCodeUnderTest } from '../../../src/kit/explore/exploration.js';
 import { resolveExploreOptions } from '../../../src/kit/explore/explore-options.js';
 import { ProgressLine } from '../../../src/kit/explore/report/progress.js';
 import { type CodeUnderTest, runSchedule } from '../../../src/kit/explore/run/scenario-run.js';
@@ -207,6 +209,26 @@ describe('the coverage check of explore()', () => {
   it('fails when the timeout ends the search before any fault', async () => {
     const { message } = await failureOf(explore({ ...ON_SERVER, timeout: 1 }, scenarioOf(fourWrites)));
     expect(message).toMatch(/tried no fault.*Stopped by timeout \(0.001 s\) with 4 left/);
+  });
+
+  it('fails when a default limit ends the search, unless requireComplete is false', SLOW, async () => {
+    const search = (limit: object, options = {}) =>
+      exploreCodeUnderTest(
+        { ...resolveExploreOptions({ ...ON_SERVER, progress: false, ...options }), ...limit },
+        { isProgram: false, run: (server, tools) => scenarioOf(fourWrites)({ server, ...tools } as never) },
+      );
+    // A limit that the user has set does not excuse the default of the other one.
+    const failure = await failureOf(search({ maxRuns: 3 }, { timeout: '10m' }));
+    expect(failure).toMatchObject({ reason: 'incomplete', coverage: { covered: 1, notRun: 3 } });
+    expect(failure.message).toMatch(/Covered 1 of 4 .*Raise timeout or maxRuns.*requireComplete: false/);
+    expect((await search({ maxRuns: 3 }, { requireComplete: false })).coverage.covered).toBe(1);
+  });
+
+  it('has no default timeout in virtual time', () => {
+    expect(resolveExploreOptions({})).toMatchObject({ timeoutMs: 60_000, mayStopAt: { timeout: false } });
+    expect(resolveExploreOptions({ virtualTime: true }).timeoutMs).toBe(Number.POSITIVE_INFINITY);
+    expect(exploreTimeoutMs({ virtualTime: true })).toBe(2 ** 31 - 1);
+    expect(exploreTimeoutMs({ virtualTime: true, timeout: '1m' })).toBe(11 * 60_000);
   });
 
   it('prints the coverage of a partial search, which fails with requireComplete', async () => {

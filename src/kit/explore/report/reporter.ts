@@ -142,10 +142,7 @@ export class ExploreReporter {
   incomplete(result: ExploreResult): ExplorationFailure {
     const { covered, notRun } = result.coverage;
     const problem = covered === 0 ? 'tried no fault' : 'did not cover every schedule';
-    const limits = this.#isProgram
-      ? '--timeout or --max-runs'
-      : `timeout or maxRuns${this.#plan.virtualTime ? '' : ', or set virtualTime: true'}`;
-    const advice = notRun > 0 ? ` Raise ${limits}.` : '';
+    const advice = notRun > 0 ? ` ${this.#limitAdvice(covered > 0)}` : '';
     return new ExplorationFailure(
       `${this.#name} ${problem}. ${result.summary}${advice}`,
       { reason: 'incomplete', findings: [], report: null },
@@ -173,6 +170,17 @@ export class ExploreReporter {
       : usual;
     const message = `${this.#name}: ${problem}, so there is nothing to explore. ${result.runs > 1 ? 'The first run did: create clients and caches again in each run.' : advice}`;
     return new ExplorationFailure(message, { reason: 'no-commands', findings: [], report: null }, result);
+  }
+
+  /** Names the options that let the search end, or let a part of it pass. */
+  #limitAdvice(hasTriedFaults: boolean): string {
+    const { virtualTime, timeoutMs, requireComplete } = this.#plan;
+    const timeOr = Number.isFinite(timeoutMs) ? 'timeout or ' : '';
+    const [limits, partial] = this.#isProgram
+      ? ['--timeout or --max-runs', '--no-require-complete']
+      : [`${timeOr}maxRuns${virtualTime ? '' : ', or set virtualTime: true'}`, 'requireComplete: false'];
+    const isByDefault = hasTriedFaults && requireComplete === undefined;
+    return `Raise ${limits}.${isByDefault ? ` To pass with a part of the search, set ${partial}.` : ''}`;
   }
 
   get #name(): string {
