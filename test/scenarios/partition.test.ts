@@ -124,7 +124,8 @@ describe('a master that is cut off from the majority ("Write safety")', () => {
       await cluster.waitFor(() => internalStateOf(minority).ok);
       const [back] = eventsOf(cluster, 'state-changed', { since: healedAtMs, by: minority });
       expect(back!.atMs - healedAtMs).toBeGreaterThanOrEqual(delay - CRON_MS);
-      expect(back!.atMs - healedAtMs).toBeLessThanOrEqual(delay + 4 * CRON_MS);
+      // A lost SYN is repeated after a second.
+      expect(back!.atMs - healedAtMs).toBeLessThanOrEqual(delay + 1000 + 4 * CRON_MS);
       await minority.command('SET', keyForNode(minority), 'value');
     },
   );

@@ -3,6 +3,7 @@
  * partition keeps the handshake from completing.
  */
 
+import type { Timer } from '../time/clock.js';
 import { FrameQueue, type FrameQueueNetwork } from './frame-queue.js';
 import { CLIENTS_HOST, type FrameInfo, type HostId } from './frames.js';
 
@@ -55,15 +56,19 @@ export function simulateTcpHandshake(
   const retry = (): void => {
     if (!isCut() && !hasMoved()) end('reached');
   };
-  const timers = [clock.schedule(clock.nowMs() + CONNECT_TIMEOUT_MS, () => end('timeout'))];
-  if (retries !== undefined) {
-    retries.add(retry);
-    for (const ms of SYN_RETRIES_MS) timers.push(clock.schedule(clock.nowMs() + ms, retry));
-  }
-  const queue = new FrameQueue(
-    network,
-    ({ step }) => step === 'accept' && retries === undefined && !hasMoved() && end('reached'),
-  );
+  // Nodes dial for as long as a partition lasts. Their attempts must not keep the clock from skipping that time.
+  const after = (ms: number, run: () => void): Timer =>
+    clock[traffic === 'clients' ? 'schedule' : 'scheduleHeartbeat'](clock.nowMs() + ms, run);
+  const timers = retries === undefined ? [] : SYN_RETRIES_MS.map((ms) => after(ms, retry));
+  timers.push(after(CONNECT_TIMEOUT_MS, () => end('timeout')));
+  retries?.add(retry);
+  const queue = new FrameQueue(network, ({ step }) => {
+    if (step !== 'accept' || hasMoved()) return;
+    if (retries === undefined) return end('reached');
+    // The partition has healed, so no skip may postpone the next attempt.
+    const next = timers.find(({ dueAtMs }) => dueAtMs > clock.nowMs());
+    if (next !== undefined) timers.push(clock.schedule(next.dueAtMs, retry));
+  });
   for (const frame of frames) queue.push(frame, clock.nowMs());
   return giveUp;
 }

@@ -526,7 +526,9 @@ export class Network implements ConnectionNetwork {
       else connection.breakOf(from);
     };
     if (isLost()) {
-      const timer = this.clock.scheduleAfter(CONNECT_TIMEOUT_MS, () => done('timeout'));
+      const timer = this.clock.scheduleHeartbeat(this.clock.nowMs() + CONNECT_TIMEOUT_MS, () =>
+        done('timeout'),
+      );
       this.#handshakes.set(connection, () => timer.cancel());
     } else if (this.dropsPackets(from, to, traffic) || this.dropsPackets(to, from, traffic)) {
       this.#handshakes.set(

@@ -61,6 +61,7 @@ describe.each(Object.entries(STARTS))('a %s', (kind, start) => {
     await primary.command('SET', 'lock', 'first');
     await primary.kill();
     handle.heal();
+    await handle.advance('250ms');
     if (kind === 'standalone server') await (handle as Server).failover();
     await handle.waitFor('ok');
     expect(await replica.command('GET', 'lock')).toBe('first');
@@ -225,10 +226,10 @@ describe('a blackholed node', () => {
       const hole = server.primary.blackhole();
       await server.primary.kill();
       const startedAtMs = Date.now();
-      setTimeout(() => hole.heal(), 129_500);
+      setTimeout(() => hole.heal(), 133_500);
       for (const [code, seconds] of [
-        ['ETIMEDOUT', 127],
-        ['ECONNREFUSED', 130],
+        ['ETIMEDOUT', 131],
+        ['ECONNREFUSED', 134],
       ]) {
         expect(await once(connect(server.primary.port), 'error')).toMatchObject([{ code }]);
         expect(Math.round((Date.now() - startedAtMs) / 1000)).toBe(seconds);

@@ -1215,12 +1215,12 @@ describe('a MIGRATE to a silent target', () => {
   }
 
   it.for([
-    ['blackhole', false, false, 1500, 'OK after 1500'],
+    ['blackhole', false, false, 1500, 'OK after 2000'],
     ['blackhole', false, true, 1500, 'OK after 2000'],
     ['blackhole', true, true, 1500, 'OK after 1500'],
     ['pause', false, false, 1500, 'OK after 1500'],
     ['pause', true, false, 1500, 'OK after 1500'],
-    ['blackhole', false, false, 7000, 'OK after 7000'],
+    ['blackhole', false, false, 6000, 'OK after 7000'],
     ['blackhole', false, false, 11_000, 'IOERR after 10000'],
     ['blackhole', true, false, 7000, 'IOERR after 5000'],
     ['pause', false, false, 7000, 'IOERR after 5000'],
