@@ -9,11 +9,11 @@ const PATIENT = { timeout: '10m', runTimeout: '2m' };
 describe.concurrent.each(APPLICATIONS)(
   '$name',
   { timeout: 300_000 },
-  ({ scenario, options, cause, fault }) => {
+  ({ scenario, options, cause, fault, further = [] }) => {
     it('is found when broken, and its replay fails the same way 20 times', async () => {
       const broken = (context: ExploreContext) => scenario(context, false);
       const { findings } = await failureOf(explore({ ...PATIENT, ...options }, broken));
-      expect(findings).toMatchObject([{ cause, faults: [{ kind: fault }] }]);
+      expect(findings).toMatchObject([{ cause, faults: [{ kind: fault }] }, ...further]);
       const { replay, error } = findings[0]!;
       for (let round = 0; round < 20; round++) {
         const again = await failureOf(explore({ ...PATIENT, replay }, broken));

@@ -28,6 +28,8 @@ interface Application {
   name: string;
   cause: string;
   fault: ExploreFaultKind;
+  /** The findings after the first. */
+  readonly further?: readonly object[];
   options?: ExploreOptions;
   scenario(context: ExploreContext, isCorrected: boolean): Promise<void>;
 }
@@ -207,6 +209,8 @@ export const APPLICATIONS: Application[] = [
     name: 'session store with node-redis',
     cause: 'connection-error',
     fault: 'lost-request',
+    // node-redis does not follow ASK to a master that has just joined.
+    further: [{ cause: 'error-reply', faults: [{ kind: 'migration' }] }],
     async scenario({ cluster, withFaults, defer }, isCorrected) {
       const redis = await createCluster({ rootNodes: cluster.rootNodes })
         .on('error', () => undefined)

@@ -46,8 +46,6 @@ it(
     );
     const { findings } = await failureOf(explore(virtualTimeOptions('rolling-restart'), scenario));
     expect(findings).toMatchObject([{ title: 'INCR a ran twice', proof: expect.any(String) }]);
-    // Release 0.3 named no cause.
-    await explore({ ...virtualTimeOptions('rolling-restart'), accept: ['unknown'] }, scenario);
   },
 );
 

@@ -51,10 +51,12 @@ it.each<[string, string, FindingPattern, (context: ExploreServerContext) => Prom
     withData((redis) => redis.lmove('ring', 'ring', 'LEFT', 'RIGHT')),
   ],
 ])(
-  '%s has the cause %s, and an entry with its former cause still matches',
+  '%s has the cause %s, which an entry for the similar cause does not accept',
   async (_, cause, entry, scenario) => {
-    const { accepted } = await explore({ ...virtualTimeOptions('lost-reply'), accept: [entry] }, scenario);
-    expect(accepted).toMatchObject([{ cause, proof: expect.any(String) }]);
+    const { findings } = await failureOf(
+      explore({ ...virtualTimeOptions('lost-reply'), accept: [entry] }, scenario),
+    );
+    expect(findings).toMatchObject([{ cause, proof: expect.any(String) }]);
   },
 );
 

@@ -109,7 +109,7 @@ describe('the fault', () => {
       await context.withFaults(() => ioredis(context).set('k', 'v'));
       assert.equal(await context.cluster.nodeForKey('k').command('GET', 'k'), 'v');
     };
-    expect((await explore(scenario)).coverage).toMatchObject({ covered: 6, complete: true });
+    expect((await explore(scenario)).coverage).toMatchObject({ covered: 8, complete: true });
     const { findings } = await failureOf(explore({ faults: ['lost-write'] }, scenario));
     expect(findings).toMatchObject([{ title: 'SET k v was acknowledged and then lost' }]);
   });
