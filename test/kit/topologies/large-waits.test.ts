@@ -1,4 +1,4 @@
-/** A wait in a large cluster goes on beyond its usual limit while gossip is spreading a change, and only then. */
+/** A wait in a large cluster makes nodes announce their changes, and goes on beyond its usual limit only while such news is missing. */
 import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
@@ -27,20 +27,23 @@ const timeoutAfter = (ms: number, words = ''): object =>
   errorMatching('TIMEOUT', new RegExp(`waited ${ms} ms .*${words}`));
 
 describe('a wait while gossip spreads a change', () => {
-  it('outlasts the default timeout, and ends at the same time as with a long timeout', SLOW, async () => {
-    const [plain, patient] = [await start(MANY), await start(MANY)];
-    for (const cluster of [plain, patient]) await takeOver(cluster);
-    const waitedMs = await plain.waitFor('ok');
-    expect(waitedMs).toBeGreaterThan(USUAL_LIMIT_MS);
-    expect(await patient.waitFor('ok', { timeout: '1h' })).toBe(waitedMs);
+  it.each(['ok', 'converged'] as const)('ends within seconds for %s', async (condition) => {
+    const cluster = await start();
+    await takeOver(cluster);
+    expect(await cluster.waitFor(condition)).toBeLessThan(2000);
   });
 
-  it('outlasts the default timeout in runUntil() too', SLOW, async () => {
-    const cluster = await start(MANY);
+  it('takes as long as a fault delays the bus', async () => {
+    const cluster = await start();
     await takeOver(cluster);
-    const startMs = cluster.now();
-    expect(await cluster.runUntil('converged')).toBe(true);
-    expect(cluster.now() - startMs).toBeGreaterThan(USUAL_LIMIT_MS);
+    cluster.delayMessages('10s', { to: cluster.nodes.at(-1)!, scope: 'bus' });
+    expect(await cluster.waitFor('ok')).toBeGreaterThanOrEqual(10_000);
+  });
+
+  it('leaves the news to ordinary heartbeats in a small cluster', async () => {
+    const cluster = await start(5);
+    await takeOver(cluster);
+    expect(await cluster.waitFor('ok')).toBeGreaterThan(5000);
   });
 
   it('gets a timeout of ten seconds per node, also while a write is on its way to a replica', async () => {
@@ -59,6 +62,7 @@ describe('a wait while gossip spreads a change', () => {
     const cluster = await start();
     await takeOver(cluster);
     await cluster.waitFor('in-sync');
+    cluster.delayMessages('10s', { scope: 'bus' });
     await expect(cluster.waitFor('ok', { timeout: '1s' })).rejects.toMatchObject(
       timeoutAfter(1000, 'does not know'),
     );
@@ -104,24 +108,36 @@ describe('a wait in a large cluster ends at the default timeout', SLOW, () => {
   });
 });
 
-describe('a topology change waits for gossip to spread', SLOW, () => {
-  it.each<[string, (cluster: Cluster, master: TestNode) => Promise<unknown>]>([
-    ['addNode()', (cluster, master) => cluster.addNode({ replicaOf: master })],
-    ['announce()', (cluster, master) => cluster.announce(master, { hostname: 'redis.test' })],
-  ])('in %s', async (_, change) => {
-    const cluster = await start(MANY);
+describe('a topology change does not wait for gossip', () => {
+  it.each<[string, number, (cluster: Cluster, master: TestNode) => Promise<unknown>]>([
+    ['addNode() of a master', 3000, (cluster) => cluster.addNode()],
+    ['addNode() of a replica', 8000, (cluster, master) => cluster.addNode({ replicaOf: master })],
+    ['announce()', 1000, (cluster, master) => cluster.announce(master, { hostname: 'redis.test' })],
+    [
+      'a failover after another',
+      2000,
+      (cluster, master) => cluster.failover(master).then(() => cluster.failover(cluster.nodeForSlot(9000))),
+    ],
+    ['rollingReplace()', 15 * 8000, (cluster) => cluster.rollingReplace()],
+  ])('%s takes less than %i ms', async (_, limitMs, change) => {
+    const cluster = await start(5);
     const startMs = cluster.now();
     await change(cluster, cluster.nodeForSlot(0));
-    expect(cluster.now() - startMs).toBeGreaterThan(USUAL_LIMIT_MS);
-    expect(cluster.problem('ok')).toBeNull();
+    expect(cluster.now() - startMs).toBeLessThan(limitMs);
   });
 
-  it('after an earlier failover in rollingReplace()', async () => {
+  it('unless a fault delays the bus', async () => {
+    const cluster = await start(5);
+    cluster.delayMessages('10s', { to: cluster.nodes.at(-1)!, scope: 'bus' });
+    const startMs = cluster.now();
+    await cluster.addNode();
+    expect(cluster.now() - startMs).toBeGreaterThanOrEqual(10_000);
+  });
+
+  it('unless it announces a port, which only the pings of the node carry', SLOW, async () => {
     const cluster = await start(MANY);
-    await takeOver(cluster);
-    const onStep = (): never => {
-      throw new Error('one node has been replaced');
-    };
-    await expect(cluster.rollingReplace({ onStep })).rejects.toThrow('one node has been replaced');
+    const startMs = cluster.now();
+    await cluster.announce(cluster.nodeForSlot(0), { port: 7000 });
+    expect(cluster.now() - startMs).toBeGreaterThan(USUAL_LIMIT_MS);
   });
 });

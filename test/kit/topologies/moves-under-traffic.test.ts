@@ -31,7 +31,7 @@ async function during(move: Promise<unknown>, request: () => Promise<unknown>): 
   await Promise.all([move.finally(end), traffic()]);
 }
 
-describe.each(Object.entries(MOVES))('%s', (_name, move) => {
+describe.each(Object.entries(MOVES))('%s', (name, move) => {
   it('answers a busy client with ASK, and loses none of its writes', async () => {
     const cluster = await startFilled();
     const redis = await nodeRedis(cluster);
@@ -57,14 +57,14 @@ describe.each(Object.entries(MOVES))('%s', (_name, move) => {
     expect(errors.join()).toContain('TRYAGAIN');
   });
 
-  it('takes no virtual time beside an idle client', async () => {
+  it('migrates without virtual time beside an idle client', async () => {
     const cluster = await startFilled();
     await cluster.inVirtualTime(async () => {
       await ioredis(cluster).ping();
       await cluster.advance('1s');
       const startMs = cluster.now();
       await move(cluster);
-      expect(cluster.now()).toBe(startMs);
+      expect(cluster.now() - startMs).toBe(name === 'removeNode()' ? 6000 : 0);
     });
   });
 
@@ -78,6 +78,33 @@ describe.each(Object.entries(MOVES))('%s', (_name, move) => {
       await crash;
     });
     expect(target!.slots[0]![0]).not.toBe(0);
+  });
+});
+
+describe('in virtual time, node-redis follows MOVED before its master stops', () => {
+  it.each<[string, (cluster: Cluster, master: TestNode) => Promise<unknown>]>([
+    ['removeNode()', (cluster, master) => cluster.removeNode(master)],
+    ['rollingReplace()', (cluster) => cluster.rollingReplace()],
+    [
+      'failover() and removeNode()',
+      (cluster, master) => cluster.failover(master).then(() => cluster.removeNode(master)),
+    ],
+    [
+      'rebalance() and removeNode()',
+      (cluster, master) =>
+        cluster.rebalance({ weights: new Map([[master, 0]]) }).then(() => cluster.removeNode(master)),
+    ],
+  ])('in %s', async (_, change) => {
+    const cluster = await startWithManualClock();
+    await cluster.inVirtualTime(async () => {
+      const redis = await nodeRedis(cluster);
+      let calls = await redis.incr('visits');
+      await during(change(cluster, cluster.nodeForKey('visits')), async () => {
+        await sleep(1000);
+        expect(await redis.incr('visits')).toBe(++calls);
+      });
+      expect(calls).toBeGreaterThan(5);
+    });
   });
 });
 

@@ -16,11 +16,12 @@ import { zoneDirective } from '../../testkit/nodes/zones.js';
 import type { MissedNews } from '../../testkit/types.js';
 import { isCutOffFromBus, isLoadingData } from '../replication.js';
 import type { ClusterKit } from './cluster-topology.js';
+import { conditionWithEarlyHeartbeats } from './early-heartbeats.js';
 import { requireRunningMaster } from './moves/node-commands.js';
 import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/settling.js';
 import { changesView, withoutViewChanges } from './moves/stale-view.js';
 import { createBackendNode } from './new-node.js';
-import { nodeObstacles, nodeSubsetOf, noObstaclesCondition, willLearnByPing } from './obstacles.js';
+import { nodeSubsetOf, unawareViewers } from './obstacles.js';
 
 /** Matches Redis 6, which has no hostnames, and whose CONFIG SET takes only one directive. */
 const isRedis6 = until('7.0');
@@ -204,9 +205,7 @@ async function untilKnown(kit: ClusterKit, node: TestNode, ip = ''): Promise<voi
     );
   };
   await kit.time.waitFor(
-    noObstaclesCondition(kit, () =>
-      nodeObstacles(viewers, isOutdated, (viewer) => willLearnByPing(kit, viewer, node)),
-    ),
+    conditionWithEarlyHeartbeats(kit, () => unawareViewers(kit, viewers, node, isOutdated)),
     { what: `all nodes to know where ${node.name} is` },
   );
 }

@@ -9,7 +9,7 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { ExtendableCondition } from '../../testkit/time/conditions.js';
 
 /** In a cluster of up to this many nodes, news spreads well within the usual limit of a wait. */
-const FEW_NODES = 32;
+export const FEW_NODES = 32;
 /**
  * What each node adds to the longest wait for news. A node learns the role and offset of another only from a
  * direct ping, and may ping as little as one random node per second. The last of n nodes then hears the news
@@ -22,7 +22,9 @@ export interface WaitObstacle {
   /** A quick check. It may be true only if a full search would find an obstacle too. */
   stands(): boolean;
   /** Whether it ends by itself, when a node gets a message that no fault keeps from it. */
-  isNews?(): boolean;
+  readonly isNews?: () => boolean;
+  /** The node whose heartbeat carries that news. */
+  readonly subject?: TestNode;
 }
 
 /** The nodes that a goal is about. They can change during the wait. */
@@ -46,17 +48,20 @@ export function nodeSubsetOf(members: readonly TestNode[], counts: (node: TestNo
 /**
  * A goal that holds when there is no obstacle.
  * @param search yields the obstacles one by one, so that a check can stop at the first.
+ * @param onObstacle is called with the obstacle that a check has stopped at.
  */
 export function noObstaclesCondition(
   { members }: Pick<Kit, 'members'>,
   search: () => Iterable<WaitObstacle>,
+  onObstacle?: (obstacle: WaitObstacle) => void,
 ): ExtendableCondition {
   let last: WaitObstacle | undefined;
   return {
     holds() {
-      if (last?.stands() === true) return false;
-      [last] = search();
-      return last === undefined;
+      if (last?.stands() !== true) [last] = search();
+      if (last === undefined) return true;
+      onObstacle?.(last);
+      return false;
     },
     longerLimitMs() {
       if (members.length <= FEW_NODES) return 0;
@@ -70,11 +75,25 @@ export function noObstaclesCondition(
 export function* nodeObstacles(
   scope: NodeSubset,
   isInTheWay: (node: TestNode) => boolean,
-  isNews: (node: TestNode) => boolean = () => false,
 ): Generator<WaitObstacle> {
   for (const node of scope.nodes)
-    if (isInTheWay(node))
-      yield { stands: () => scope.has(node) && isInTheWay(node), isNews: () => isNews(node) };
+    if (isInTheWay(node)) yield { stands: () => scope.has(node) && isInTheWay(node) };
+}
+
+/** Yields an obstacle for each of the viewers that lacks some news about the subject. */
+export function* unawareViewers(
+  kit: Pick<Kit, 'links'>,
+  viewers: NodeSubset,
+  subject: TestNode,
+  isUnaware: (viewer: TestNode) => boolean,
+): Generator<WaitObstacle> {
+  for (const viewer of viewers.nodes)
+    if (isUnaware(viewer))
+      yield {
+        stands: () => viewers.has(viewer) && isUnaware(viewer),
+        isNews: () => willLearnByPing(kit, viewer, subject),
+        subject,
+      };
 }
 
 /** Whether the viewer flags the subject as PFAIL or FAIL. */

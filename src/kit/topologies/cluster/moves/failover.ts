@@ -15,7 +15,7 @@ import {
   warnIfFailoverLostWrites,
 } from '../../replication.js';
 import type { ClusterKit } from '../cluster-topology.js';
-import { noObstaclesCondition } from '../obstacles.js';
+import { conditionWithEarlyHeartbeats } from '../early-heartbeats.js';
 import { onlyAwaitsMessages } from '../readiness.js';
 import { type FailoverPlan, planFailover } from './failover-plan.js';
 import {
@@ -283,12 +283,13 @@ class Failover {
     const isEarly = (): boolean => time.now() < atMs;
     const isUnlinked = (node: TestNode): boolean =>
       mode === 'graceful' && !links.isCutting && !isFullyLinked(node, master);
-    const ready = noObstaclesCondition(this.#kit, () =>
+    const ready = conditionWithEarlyHeartbeats(this.#kit, () =>
       [
         { stands: isEarly },
         ...this.#candidates.map((node) => ({
           stands: () => isUnlinked(node),
           isNews: () => node.master === master && onlyAwaitsMessages(this.#kit, node),
+          subject: node,
         })),
       ].filter(({ stands }) => stands()),
     );

@@ -17,14 +17,15 @@ import {
   isLoadingData,
   syncProblem,
 } from '../../replication.js';
+import { conditionWithEarlyHeartbeats } from '../early-heartbeats.js';
 import { cutOffNodes } from '../majority-side.js';
 import {
   flagsAsFailing,
   type NodeSubset,
   nodeObstacles,
   nodeSubsetOf,
-  noObstaclesCondition,
   type WaitObstacle,
+  willLearnByPing,
 } from '../obstacles.js';
 import { healthProblems, viewDisagreements, whyClusterIsNotOk } from '../readiness.js';
 
@@ -180,7 +181,7 @@ export function okApartFromLag(kit: Kit): ExtendableCondition {
       return nodes.includes(one) && nodes.includes(other);
     },
   };
-  return noObstaclesCondition(kit, () =>
+  return conditionWithEarlyHeartbeats(kit, () =>
     healthProblems(kit, scope, (replica) => hasReplicationFault(links, replica)),
   );
 }
@@ -203,10 +204,9 @@ export async function untilReplicasAreListed(kit: Kit): Promise<void> {
 
 /** The end of a topology change: waits for `'ok'`, but not for replicas that a fault keeps behind. */
 export async function untilOkApartFromLag(kit: Kit, options: LimitOptions = {}): Promise<void> {
-  const { members, links, time } = kit;
-  if (!members.some((node) => hasReplicationFault(links, node) || isCutOffFromBus(links, node)))
-    await time.waitFor('ok', options);
-  else await time.waitFor(okApartFromLag(kit), { ...options, what: 'the cluster to be ok' });
+  await kit.time.waitFor(okApartFromLag(kit), { ...options, what: 'the cluster to be ok' }, () =>
+    [problemApartFromLag(kit) ?? [], kit.topology.obstacle?.() ?? []].flat().join('\n'),
+  );
 }
 
 /** @param further finds further obstacles. It gets the nodes that have to agree. */
@@ -220,10 +220,10 @@ async function untilAgreed(kit: Kit, further: (scope: NodeSubset) => Iterable<Wa
     (node) => node.state === 'running' && !isLoadingData(node) && !isCutOffFromBus(links, node),
   );
   // The wait gets no longer limit in a large cluster, because the change begins anyway after it.
-  const { holds: isSettled } = noObstaclesCondition(kit, function* () {
+  const { holds: isSettled } = conditionWithEarlyHeartbeats(kit, function* () {
     yield* nodeObstacles(scope, (node) => isInProgress(clusterStateOf(node)));
     yield* viewDisagreements(kit, scope);
-    yield* unknownEpochs(scope);
+    yield* unknownEpochs(kit, scope);
     yield* further(scope);
   });
   if (isSettled()) return;
@@ -241,7 +241,7 @@ function hasBusFault({ members, links, network }: Kit): boolean {
  * Finds the nodes that do not know the config epoch of a master. A migration needs that: a target that wrongly
  * believes its epoch to be the highest does not raise it, and can then lose the slot to an older claim.
  */
-function* unknownEpochs(scope: NodeSubset): Generator<WaitObstacle> {
+function* unknownEpochs(kit: Kit, scope: NodeSubset): Generator<WaitObstacle> {
   const isUnknown = (viewer: TestNode, master: TestNode): boolean => {
     const own = clusterStateOf(master)?.myself;
     return (
@@ -253,7 +253,11 @@ function* unknownEpochs(scope: NodeSubset): Generator<WaitObstacle> {
   for (const viewer of nodes)
     for (const master of masters)
       if (isUnknown(viewer, master))
-        yield { stands: () => scope.has(viewer, master) && isUnknown(viewer, master) };
+        yield {
+          stands: () => scope.has(viewer, master) && isUnknown(viewer, master),
+          isNews: () => willLearnByPing(kit, viewer, master),
+          subject: master,
+        };
 }
 
 /**
