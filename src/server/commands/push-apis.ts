@@ -1,15 +1,18 @@
 /** The interfaces through which commands reach a node's Pub/Sub, client tracking and MONITOR. */
 import type { ByteString } from '../resp/byte-string.js';
+import type { HashTable } from '../structures/hash-table.js';
 import type { ClientTracking, Session } from './session.js';
 
 /** What a subscription names: a channel, a pattern of channels, or a channel that lives in one shard. */
 export type SubscriptionKind = 'channel' | 'pattern' | 'shard-channel';
 
+/** The subscribers of each channel or pattern. */
+export type Subscribers = Pick<HashTable<ReadonlySet<Session>>, 'size' | 'get' | 'keys'>;
+
 export interface PubSubApi {
-  /** The subscribers of each channel, in order of first subscription. */
-  readonly channels: ReadonlyMap<ByteString, ReadonlySet<Session>>;
-  readonly patterns: ReadonlyMap<ByteString, ReadonlySet<Session>>;
-  readonly shardChannels: ReadonlyMap<ByteString, ReadonlySet<Session>>;
+  readonly channels: Subscribers;
+  readonly patterns: Subscribers;
+  readonly shardChannels: Subscribers;
   /** While true, publishing counts the subscribers, but delivers neither to them nor to other nodes. */
   readonly isMuted: boolean;
   subscribe(session: Session, kind: SubscriptionKind, name: ByteString): void;

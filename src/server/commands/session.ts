@@ -2,6 +2,7 @@
 import type { MigrationCommandReceiver } from '../cluster/slot-migration/migration-host.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Reply } from '../resp/reply.js';
+import type { HashSet } from '../structures/hash-table.js';
 import type { User } from './acl/user.js';
 import type { EffectiveCommandFlags, KnownCommand } from './known-command.js';
 
@@ -156,9 +157,9 @@ export interface ClientTracking {
 
 /** A session's subscriptions, in order of subscription. At least one set is non-empty. */
 export interface Subscriptions {
-  readonly channels: Set<ByteString>;
-  readonly patterns: Set<ByteString>;
-  readonly shardChannels: Set<ByteString>;
+  readonly channels: HashSet;
+  readonly patterns: HashSet;
+  readonly shardChannels: HashSet;
 }
 
 export interface BlockedState {

@@ -71,6 +71,7 @@ export class Database implements WatchedData {
   #accessKind: AccessPolicy['kind'] = 'lru';
   /** Estimated memory of all entries. */
   #entryBytes = 0;
+  #changedModuleKeys: Set<ByteString> | null = null;
 
   /** Only Keyspace creates databases. Use `keyspace.databases`. */
   constructor(owner: DatabaseOwner, index: number) {
@@ -240,6 +241,7 @@ export class Database implements WatchedData {
     const entry = this.#keys.get(key);
     if (entry === undefined) return false;
     this.#keys.delete(key);
+    this.#changedModuleKeys?.delete(key);
     this.#entryBytes -= entry.bytes;
     this.keySizes.move(entry.sizeBin, NO_BIN);
     this.#expiry.delete(key);
@@ -356,8 +358,17 @@ export class Database implements WatchedData {
   }
 
   /** Every key, expired ones too. The database must not change meanwhile. */
-  *keys(): IterableIterator<ByteString> {
-    for (const [key] of this.#keys.all()) yield key;
+  keys(): Iterable<ByteString> {
+    return this.#keys.keys();
+  }
+
+  /**
+   * The keys that may have a new or changed value of a module, for an index that catches up only when it is read. Its reader empties
+   * the set. After a flush there is a new one, which begins with all keys.
+   */
+  changedModuleKeys(): Set<ByteString> {
+    this.#changedModuleKeys ??= new Set(this.keys());
+    return this.#changedModuleKeys;
   }
 
   countInSlot(slot: number): number {
@@ -487,6 +498,7 @@ export class Database implements WatchedData {
     this.#expiry.clear();
     this.#fieldExpiry.clear();
     this.#entryBytes = 0;
+    this.#changedModuleKeys = null;
     this.keySizes = new KeySizes();
   }
 
@@ -497,6 +509,7 @@ export class Database implements WatchedData {
     [this.#fieldExpiry, other.#fieldExpiry] = [other.#fieldExpiry, this.#fieldExpiry];
     [this.#accessKind, other.#accessKind] = [other.#accessKind, this.#accessKind];
     [this.#entryBytes, other.#entryBytes] = [other.#entryBytes, this.#entryBytes];
+    [this.#changedModuleKeys, other.#changedModuleKeys] = [other.#changedModuleKeys, this.#changedModuleKeys];
     [this.keySizes, other.keySizes] = [other.keySizes, this.keySizes];
   }
 
@@ -507,6 +520,7 @@ export class Database implements WatchedData {
   #addPacked(key: ByteString, value: PackedValue): void {
     const entry = this.#addEntry(key, '');
     entry.packed = value;
+    this.#changedModuleKeys?.add(key);
     this.#account(key, entry, keyBytes(key) + value.bytes, value.sizeBin, value.fieldExpiryAtMs);
     this.#onAdded(key);
   }
@@ -533,6 +547,7 @@ export class Database implements WatchedData {
 
   #measure(key: ByteString, entry: KeyEntry): void {
     const { value } = entry;
+    if (this.#changedModuleKeys !== null && typeOfValue(value) === 'module') this.#changedModuleKeys.add(key);
     this.#account(key, entry, storedBytes(key, value), sizeBinOf(value), fieldExpiryOf(value));
   }
 

@@ -5,6 +5,7 @@
 
 import type { ByteString } from '../resp/byte-string.js';
 import { DeadlineHeap } from '../structures/deadline-heap.js';
+import { HashTable } from '../structures/hash-table.js';
 import type { Random } from '../time/random.js';
 import { HiddenSlots } from './hidden-slots.js';
 
@@ -13,7 +14,7 @@ const FREE_OUTDATED = 64;
 const NONE_HIDDEN = new HiddenSlots();
 
 export class ExpiryTable {
-  #times: Map<ByteString, number> | null = null;
+  #times: HashTable<number> | null = null;
   /** Holds an entry for each key that is not hidden, and outdated ones of keys whose time changed. */
   #due: DeadlineHeap | null = null;
   /** Expiry times above 2^53, which EXPIRETIME must report exactly. */
@@ -41,7 +42,7 @@ export class ExpiryTable {
   }
 
   set(key: ByteString, atMs: bigint | number): void {
-    this.#times ??= new Map();
+    this.#times ??= new HashTable();
     this.#due ??= new DeadlineHeap();
     const rounded = Number(atMs);
     if (!Number.isSafeInteger(rounded)) {
@@ -123,7 +124,7 @@ export class ExpiryTable {
 
   #rebuildHeap(): void {
     const heap = new DeadlineHeap();
-    for (const [key, atMs] of this.#times ?? []) if (!this.#hidden.hides(key)) heap.add(atMs, key);
+    for (const [key, atMs] of this.#times?.entries() ?? []) if (!this.#hidden.hides(key)) heap.add(atMs, key);
     this.#due = heap;
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import type { ByteString } from '../resp/byte-string.js';
+import { HashTable } from '../structures/hash-table.js';
 import type { Random } from '../time/random.js';
 import type { HiddenSlots } from './hidden-slots.js';
 import { NO_BIN } from './key-sizes.js';
@@ -42,7 +43,7 @@ export class KeyEntry {
 }
 
 export class KeyTable {
-  #entries: Map<ByteString, KeyEntry> | null = null;
+  #entries: HashTable<KeyEntry> | null = null;
   #slots: SlotIndex | null = null;
   /** Caches the last lookup, because most commands look a key up and then store under it. */
   #lastKey: ByteString = '';
@@ -67,7 +68,7 @@ export class KeyTable {
   add(key: ByteString, entry: KeyEntry): void {
     this.#lastKey = key;
     this.#lastEntry = entry;
-    this.#entries ??= new Map();
+    this.#entries ??= new HashTable();
     this.#entries.set(key, entry);
     if (this.#slots !== null) this.#slots.add(key);
     if (this.#drawn !== null) this.#drawn.push(key);
@@ -88,9 +89,13 @@ export class KeyTable {
     this.#lastEntry = undefined;
   }
 
-  /** Every entry, in insertion order. */
+  /** Every entry, in the order of the table. */
   all(): Iterable<[ByteString, KeyEntry]> {
-    return this.#entries ?? [];
+    return this.#entries?.entries() ?? [];
+  }
+
+  keys(): Iterable<ByteString> {
+    return this.#entries?.keys() ?? [];
   }
 
   countInSlot(slot: number): number {
@@ -149,7 +154,7 @@ export class KeyTable {
 
   /** The slot index, built on first use and then kept up to date. */
   #slotIndex(): SlotIndex {
-    this.#slots ??= new SlotIndex(this.#entries?.keys() ?? []);
+    this.#slots ??= new SlotIndex(this.keys());
     return this.#slots;
   }
 }

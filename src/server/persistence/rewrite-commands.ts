@@ -179,7 +179,7 @@ function* streamCommands(key: ByteString, stream: StreamValue): Generator<readon
       }
       if (!hasPending) yield ['XGROUP', 'CREATECONSUMER', key, group.name, consumer.name];
     }
-    for (const [id, { deliveries }] of group.released)
+    for (const [{ deliveries }, id] of group.released)
       yield [
         ...['XNACK', key, group.name, 'FAIL', 'IDS', '1', formatStreamId(id)],
         ...['RETRYCOUNT', String(deliveries), 'FORCE'],

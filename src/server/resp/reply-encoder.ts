@@ -12,6 +12,8 @@ export type RespVersion = 2 | 3;
 
 const OK_BYTES = '+OK\r\n';
 const CACHED_LENGTHS = 1024;
+/** How many items of a long reply are copied into one string at a time. */
+const JOINED_ITEMS = 256;
 
 const bulkHeaders = Array.from({ length: CACHED_LENGTHS }, (_, length) => `$${length}\r\n`);
 const arrayHeaders = Array.from({ length: CACHED_LENGTHS }, (_, length) => `*${length}\r\n`);
@@ -166,6 +168,16 @@ function encodeItems(
   version: RedisVersion,
 ): ByteString {
   let bytes = header;
-  for (const item of items) bytes += encodeReply(item, protocol, version);
+  if (items.length < JOINED_ITEMS) {
+    for (const item of items) bytes += encodeReply(item, protocol, version);
+    return bytes;
+  }
+  // With +=, V8 keeps several objects for each item until the reply is written, and collecting them costs more than encoding.
+  for (let start = 0; start < items.length; start += JOINED_ITEMS) {
+    bytes += items
+      .slice(start, start + JOINED_ITEMS)
+      .map((item) => encodeReply(item, protocol, version))
+      .join('');
+  }
   return bytes;
 }

@@ -90,11 +90,12 @@ function cosineSeries(x: Pair): Pair {
 /** Sums the series 1/first! - square/(first+2)! + square^2/(first+4)! ... */
 function evenSeries(square: Pair, first: 0 | 1): Pair {
   let term = LAST_TERM - 1 + first;
-  let sum = RECIPROCAL_FACTORIALS[term]!;
+  // Two numbers instead of a pair, which V8 would allocate in each round.
+  let { high, low } = RECIPROCAL_FACTORIALS[term]!;
   for (term -= 2; term >= 0; term -= 2) {
-    sum = add(RECIPROCAL_FACTORIALS[term]!, negated(multiply(square, sum)));
+    ({ high, low } = add(RECIPROCAL_FACTORIALS[term]!, negated(multiply(square, { high, low }))));
   }
-  return sum;
+  return { high, low };
 }
 
 function reciprocalFactorials(): Pair[] {

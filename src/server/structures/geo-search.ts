@@ -1,5 +1,13 @@
-/** Distances on the globe, and the cells of the geohash grid that cover an area (geohash_helper.c). */
-import { arcSine, arcTangent, cosine, sine } from './accurate-trigonometry.js';
+/** The shapes of a search, and the cells of the geohash grid that cover them (geohash_helper.c). */
+import { arcTangent, cosine, sine } from './accurate-trigonometry.js';
+import {
+  Distance,
+  distanceBetween,
+  distanceOfLatitudes,
+  EARTH_RADIUS_METERS,
+  RADIANS_PER_DEGREE,
+  radians,
+} from './geo-distance.js';
 import { areaOf, cellOf, type GeohashCell, type GeoPosition, MAX_STEP, neighbourOf } from './geohash.js';
 
 /** A circle or a rectangle around a position, or a polygon with its center; sizes in units of `unitMeters`. */
@@ -21,39 +29,24 @@ interface Bounds {
   readonly north: number;
 }
 
-/** The quadratic mean radius of the earth (WGS-84). */
-const EARTH_RADIUS_METERS = 6372797.560856;
 const MERCATOR_LIMIT_METERS = 20037726.37;
-const RADIANS_PER_DEGREE = Math.PI / 180;
 
 /** Cells become narrow towards the poles, so a search beyond each of these latitudes uses larger ones. */
 const HIGH_LATITUDE = 66;
 const HIGHEST_LATITUDE = 80;
 
-/** Meters along the great circle, by the haversine formula. */
-export function distanceBetween(from: GeoPosition, to: GeoPosition): number {
-  const sineOfWidth = sine((radians(to.longitude) - radians(from.longitude)) / 2);
-  if (sineOfWidth === 0) return distanceOfLatitudes(from.latitude, to.latitude);
-  const fromLatitude = radians(from.latitude);
-  const toLatitude = radians(to.latitude);
-  const sineOfHeight = sine((toLatitude - fromLatitude) / 2);
-  const haversine =
-    sineOfHeight * sineOfHeight + cosine(fromLatitude) * cosine(toLatitude) * sineOfWidth * sineOfWidth;
-  return 2 * EARTH_RADIUS_METERS * arcSine(Math.sqrt(haversine));
-}
-
-/** A position's distance from the center, in meters; null if it is outside the shape. */
-export function distanceWithin(shape: SearchShape, position: GeoPosition): number | null {
+/** A position's distance from the center; null if it is outside the shape. */
+export function distanceWithin(shape: SearchShape, position: GeoPosition): Distance | null {
   const { center, box, polygon, radius, unitMeters } = shape;
-  if (polygon !== undefined) return isInside(polygon, position) ? distanceBetween(center, position) : null;
+  if (polygon !== undefined) return isInside(polygon, position) ? new Distance(center, position) : null;
   if (box === null) {
-    const distance = distanceBetween(center, position);
-    return distance > radius * unitMeters ? null : distance;
+    const distance = new Distance(center, position);
+    return distance.exceeds(radius * unitMeters) ? null : distance;
   }
   if (distanceOfLatitudes(position.latitude, center.latitude) > (box.height * unitMeters) / 2) return null;
   const onSameLatitude = { longitude: center.longitude, latitude: position.latitude };
-  if (distanceBetween(position, onSameLatitude) > (box.width * unitMeters) / 2) return null;
-  return distanceBetween(center, position);
+  if (new Distance(position, onSameLatitude).exceeds((box.width * unitMeters) / 2)) return null;
+  return new Distance(center, position);
 }
 
 /** The cells to search, in Redis's order: the center cell, then those neighbours that the shape may reach. */
@@ -142,14 +135,6 @@ function stepFor(radiusMeters: number, latitude: number): number {
   if (Math.abs(latitude) > HIGH_LATITUDE) step--;
   if (Math.abs(latitude) > HIGHEST_LATITUDE) step--;
   return Math.max(1, Math.min(step, MAX_STEP));
-}
-
-function distanceOfLatitudes(from: number, to: number): number {
-  return EARTH_RADIUS_METERS * Math.abs(radians(to) - radians(from));
-}
-
-function radians(angle: number): number {
-  return angle * RADIANS_PER_DEGREE;
 }
 
 function degrees(angle: number): number {

@@ -41,7 +41,7 @@ export function cellOf(
   step: number,
   latitudeLimit = LATITUDE_LIMIT,
 ): GeohashCell {
-  const cells = 2 ** step;
+  const cells = 1 << step;
   const x = ((longitude + LONGITUDE_LIMIT) / (2 * LONGITUDE_LIMIT)) * cells;
   const y = ((latitude + latitudeLimit) / (latitudeLimit - -latitudeLimit)) * cells;
   return { x: Math.trunc(x), y: Math.trunc(y), step };
@@ -66,7 +66,7 @@ export function scoreToPosition(score: number): GeoPosition {
 }
 
 export function areaOf({ x, y, step }: GeohashCell): Area {
-  const cells = 2 ** step;
+  const cells = 1 << step;
   const width = 2 * LONGITUDE_LIMIT;
   const height = LATITUDE_LIMIT - -LATITUDE_LIMIT;
   // Redis computes the next cell in 32-bit arithmetic.

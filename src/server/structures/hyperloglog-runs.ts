@@ -25,11 +25,23 @@ export interface SparseBytes {
   readonly behind: number;
 }
 
-function runAt({ bytes, behind }: SparseBytes, at: number): RegisterRun {
-  const first = bytes[at] as number;
-  if ((first & 0x80) !== 0) return { value: ((first >> 2) & 31) + 1, length: (first & 3) + 1, bytes: 1 };
-  if ((first & 0x40) === 0) return { value: 0, length: (first & 63) + 1, bytes: 1 };
-  return { value: 0, length: (((first & 63) << 8) | (bytes[at + 1] ?? behind)) + 1, bytes: 2 };
+function runAt(sparse: SparseBytes, at: number): RegisterRun {
+  const code = sparse.bytes[at] as number;
+  return { value: valueOfCode(code), length: lengthAt(sparse, at), bytes: sizeOfCode(code) };
+}
+
+function valueOfCode(code: number): number {
+  return code < 0x80 ? 0 : ((code >> 2) & 31) + 1;
+}
+
+function sizeOfCode(code: number): number {
+  return code >> 6 === 1 ? 2 : 1;
+}
+
+function lengthAt({ bytes, behind }: SparseBytes, at: number): number {
+  const code = bytes[at] as number;
+  if (code >= 0x80) return (code & 3) + 1;
+  return code < 0x40 ? code + 1 : (((code & 63) << 8) | (bytes[at + 1] ?? behind)) + 1;
 }
 
 export function decodeRuns(sparse: SparseBytes, start: number): RegisterRun[] {
@@ -57,15 +69,15 @@ export function setSparseRegister(
   let at = start;
   let previousAt = start;
   let first = 0;
-  let run: RegisterRun | null = null;
   while (at < bytes.length) {
-    run = runAt(sparse, at);
-    if (index < first + run.length) break;
+    const length = lengthAt(sparse, at);
+    if (index < first + length) break;
     previousAt = at;
-    at += run.bytes;
-    first += run.length;
+    at += sizeOfCode(bytes[at] as number);
+    first += length;
   }
-  if (run === null || at >= bytes.length) return 'corrupted';
+  if (at >= bytes.length) return 'corrupted';
+  const run = runAt(sparse, at);
   if (run.value >= value) return 'unchanged';
   const codes = [
     ...codeOf(run.value, index - first),

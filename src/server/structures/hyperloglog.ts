@@ -3,7 +3,7 @@
  * six bits each or sparsely as runs (hyperloglog.c). https://redis.io/docs/latest/develop/data-types/probabilistic/hyperloglogs/
  */
 import { estimateCount } from './hyperloglog-count.js';
-import { decodeRuns, type RegisterRun, setSparseRegister } from './hyperloglog-runs.js';
+import { decodeRuns, type RegisterRun, type SparseBytes, setSparseRegister } from './hyperloglog-runs.js';
 import { murmurHash64 } from './murmur-hash.js';
 
 export const REGISTERS = 16_384;
@@ -17,6 +17,7 @@ const STALE = 128;
 const DENSE = 0;
 const SPARSE = 1;
 const REGISTER_BITS = 6;
+const REGISTER_VALUES = 2 ** REGISTER_BITS;
 const DENSE_BYTES = HEADER_BYTES + (REGISTERS * REGISTER_BITS) / 8;
 const INDEX_BITS = 14n;
 const HASH_BITS = 50n;
@@ -79,7 +80,7 @@ export class HyperLogLog {
   setAtLeast(index: number, value: number): boolean {
     if (!this.isSparse) return this.#setDense(index, value);
     if (value <= MAX_SPARSE_VALUE) {
-      const set = setSparseRegister(this, HEADER_BYTES, index, value, this.#sparseMaxBytes);
+      const set = setSparseRegister(this.#sparse, HEADER_BYTES, index, value, this.#sparseMaxBytes);
       if (set === 'corrupted') throw new CorruptedHyperLogLog();
       if (set === 'unchanged') return false;
       if (set !== 'too-long') {
@@ -139,7 +140,7 @@ export class HyperLogLog {
    * CorruptedHyperLogLog unless they cover exactly all registers.
    */
   runs(isStrict = this.#isStrict): readonly RegisterRun[] {
-    const runs = decodeRuns(this, HEADER_BYTES);
+    const runs = decodeRuns(this.#sparse, HEADER_BYTES);
     let registers = 0;
     let count = 0;
     for (const { value, length } of runs) {
@@ -159,17 +160,32 @@ export class HyperLogLog {
 
   /** Estimates the cardinality, and caches it in the header. Throws CorruptedHyperLogLog. */
   count(): bigint {
-    // This count validates the runs strictly in every release.
-    if (this.isSparse) this.runs(true);
-    const registers = new Uint8Array(REGISTERS);
-    this.mergeInto(registers);
-    const count = cardinalityOf(registers);
+    const count = cardinalityFrom(this.#histogram());
     this.#view().setBigUint64(COUNT_AT, count, true);
     return count;
   }
 
   forgetCount(): void {
     this.#bytes[STALE_AT]! |= STALE;
+  }
+
+  /** How many registers have each value. Throws CorruptedHyperLogLog. */
+  #histogram(): Uint32Array {
+    const histogram = new Uint32Array(REGISTER_VALUES);
+    if (this.isSparse) {
+      // A count validates the runs strictly in every release.
+      for (const { value, length } of this.runs(true)) histogram[value]! += length;
+      return histogram;
+    }
+    const bytes = this.#bytes;
+    for (let at = HEADER_BYTES; at < DENSE_BYTES; at += 3) {
+      const fourRegisters = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16);
+      histogram[fourRegisters & 63]!++;
+      histogram[(fourRegisters >> 6) & 63]!++;
+      histogram[(fourRegisters >> 12) & 63]!++;
+      histogram[fourRegisters >> 18]!++;
+    }
+    return histogram;
   }
 
   #setDense(index: number, value: number): boolean {
@@ -185,6 +201,10 @@ export class HyperLogLog {
     return true;
   }
 
+  get #sparse(): SparseBytes {
+    return { bytes: this.#bytes, behind: this.#behind };
+  }
+
   #view(): DataView {
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset, this.#bytes.byteLength);
   }
@@ -198,8 +218,12 @@ export function isHyperLogLog(bytes: Uint8Array): boolean {
 }
 
 export function cardinalityOf(registers: Uint8Array): bigint {
-  const histogram = new Uint32Array(64);
-  for (const value of registers) histogram[value]!++;
+  const histogram = new Uint32Array(REGISTER_VALUES);
+  for (let index = 0; index < REGISTERS; index++) histogram[registers[index]!]!++;
+  return cardinalityFrom(histogram);
+}
+
+function cardinalityFrom(histogram: Uint32Array): bigint {
   const count = estimateCount(histogram);
   return Number.isFinite(count) ? BigInt.asUintN(64, BigInt(count)) : 2n ** 63n;
 }

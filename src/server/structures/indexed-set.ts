@@ -1,10 +1,13 @@
 /**
  * A set with access by index, so that picking a random member is O(1), like adding and deleting. Deleting changes the order.
  */
+import { sdsAllocationSize } from './allocation-size.js';
+import { HashTable } from './hash-table.js';
 
 export class IndexedSet {
   readonly #members: string[] = [];
-  readonly #numbers = new Map<string, number>();
+  readonly #numbers = new HashTable<number>();
+  #allocatedBytes = 0;
 
   constructor(members: Iterable<string> = []) {
     for (const member of members) this.add(member);
@@ -12,6 +15,11 @@ export class IndexedSet {
 
   get size(): number {
     return this.#members.length;
+  }
+
+  /** What Redis allocates for the members' strings. */
+  get allocatedBytes(): number {
+    return this.#allocatedBytes;
   }
 
   has(member: string): boolean {
@@ -29,6 +37,7 @@ export class IndexedSet {
     if (this.#numbers.has(member)) return false;
     this.#numbers.set(member, number);
     this.#members.push(member);
+    this.#allocatedBytes += sdsAllocationSize(member.length);
     return true;
   }
 
@@ -37,6 +46,7 @@ export class IndexedSet {
     const number = this.#numbers.get(member);
     if (number === undefined) return false;
     this.#numbers.delete(member);
+    this.#allocatedBytes -= sdsAllocationSize(member.length);
     const last = this.#members.pop() as string;
     if (last !== member) {
       this.#members[number] = last;

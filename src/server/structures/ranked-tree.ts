@@ -38,7 +38,7 @@ const MAX_INNER = 64;
 const MIN_LEAF = 32;
 const MIN_INNER = 16;
 
-export class RankedTree {
+export class RankedTree<Entry extends RankedEntry = RankedEntry> {
   #root: TreeNode = { isLeaf: true, items: [] };
 
   get size(): number {
@@ -46,7 +46,7 @@ export class RankedTree {
   }
 
   /** The member must not be in the tree yet. */
-  insert(entry: RankedEntry): void {
+  insert(entry: Entry): void {
     const split = insertInto(this.#root, entry);
     if (split === null) return;
     const items = [this.#root, split.node];
@@ -108,8 +108,8 @@ export class RankedTree {
   }
 
   /** All entries; the tree must not change meanwhile. */
-  *entries(): IterableIterator<RankedEntry> {
-    yield* entriesOf(this.#root);
+  entries(): IterableIterator<Entry> {
+    return entriesOf(this.#root) as IterableIterator<Entry>;
   }
 }
 

@@ -1,5 +1,6 @@
 /** The entries of a stream, in nodes. Its metadata is in keyspace/values/stream-value.ts. */
 import { Deque } from './deque.js';
+import { radixTreeNodes } from './radix-tree-size.js';
 import type { StreamId } from './stream-id.js';
 import { type StreamEntry, StreamNode } from './stream-node.js';
 
@@ -15,12 +16,15 @@ export type TrimTarget =
 
 /** The hard limit on a node's size (STREAM_LISTPACK_MAX_SIZE in Redis). */
 const MAX_NODE_BYTES = 2 ** 30;
+const ID_BYTES = 16;
 
 export class StreamEntries {
   readonly nodes: Deque<StreamNode>;
   /** The number of entries that are not deleted. */
   length: number;
   #bytes = 0;
+  /** The result of `radixNodeCount` for this number of nodes. Only a new node can undo a change of that number. */
+  #radix: { readonly keys: number; readonly nodes: number } | null = null;
 
   constructor(nodes: readonly StreamNode[] = [], length = 0) {
     this.nodes = new Deque(nodes);
@@ -33,6 +37,15 @@ export class StreamEntries {
     return this.#bytes;
   }
 
+  /** The number of nodes in the radix tree in which Redis keeps the stream's nodes. */
+  get radixNodeCount(): number {
+    if (this.#radix?.keys !== this.nodes.length) {
+      const ids = this.nodes.toArray().map((node) => node.masterId);
+      this.#radix = { keys: ids.length, nodes: radixTreeNodes(ids, ID_BYTES) };
+    }
+    return this.#radix.nodes;
+  }
+
   /** @param id has to be greater than that of any entry. */
   append(id: StreamId, fields: readonly string[], values: readonly string[], limits: StreamLimits): void {
     let node = this.nodes.length === 0 ? null : this.nodes.at(this.nodes.length - 1);
@@ -40,6 +53,7 @@ export class StreamEntries {
     if (node === null) {
       node = new StreamNode(id, fields);
       this.nodes.pushTail(node);
+      this.#radix = null;
       this.#bytes += node.bytes;
     }
     const { bytes } = node;

@@ -8,6 +8,9 @@ import {
   typeOfValue,
 } from '../../../src/server/keyspace/values/stored-value.js';
 import { isSharedInteger, nonIntStringValue } from '../../../src/server/keyspace/values/string-value.js';
+import { sdsAllocationSize } from '../../../src/server/structures/allocation-size.js';
+import { Random } from '../../../src/server/time/random.js';
+import { SEED } from '../../support/seed.js';
 
 describe('RawString', () => {
   it('supports appending and overwriting a range', () => {
@@ -131,6 +134,20 @@ describe('HashValue', () => {
     expect(hash.fieldList()).toEqual(['a', 'b']);
     hash.delete('a');
     expect(hash.fieldList()).toEqual(['b']);
+  });
+
+  it('keeps the fields for random draws and their memory up to date as a hash table', () => {
+    const random = new Random(SEED);
+    const hash = new HashValue('hashtable');
+    for (let step = 0; step < 2000; step++) {
+      const field = `f${random.below(100)}`;
+      if (random.below(3) === 0) hash.delete(field);
+      else hash.set(field, 'v'.repeat(random.below(300)), limits);
+      if (step % 100 !== 99) continue;
+      expect(hash.numbered().toSorted()).toEqual(hash.fieldList().sort());
+      const sizes = [...hash.entries()].flat().map(({ length }) => sdsAllocationSize(length));
+      expect(hash.allocatedBytes).toBe(sizes.reduce((sum, size) => sum + size));
+    }
   });
 
   it('is scanned in one step as a listpack, else in steps that survive changes', () => {

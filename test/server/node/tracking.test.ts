@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClientTracking, Session } from '../../../src/server/commands/session.js';
 import { commandTableOf } from '../../../src/server/modules/command-table.js';
 import { Tracking } from '../../../src/server/node/notifications/tracking.js';
+import { HashSet } from '../../../src/server/structures/hash-table.js';
 import { type FakeSession, fakeSession } from './fake-session.js';
 
 const OPTIONS: ClientTracking = {
@@ -172,7 +173,12 @@ describe('REDIRECT', () => {
     reads(session, 'GET', 'k');
     tracking.onKeyModified('k', false);
     expect(receiver.sent).toEqual([]);
-    receiver.subscriptions = { channels: new Set(['x']), patterns: new Set(), shardChannels: new Set() };
+    receiver.subscriptions = {
+      channels: new HashSet(),
+      patterns: new HashSet(),
+      shardChannels: new HashSet(),
+    };
+    receiver.subscriptions.channels.add('x');
     reads(session, 'GET', 'k');
     tracking.onKeyModified('k', false);
     expect(receiver.sent).toEqual([

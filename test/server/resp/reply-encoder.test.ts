@@ -168,3 +168,10 @@ describe('a request', () => {
     expect(encodeRequest([])).toBe('*0\r\n');
   });
 });
+
+describe('a long array', () => {
+  it.each([255, 256, 257, 1100])('of %i items has each of them once, in order', (length) => {
+    const items = Array.from({ length }, (_, index) => (index % 2 === 0 ? `v${index}` : [index]));
+    expect(encodeReply(items, 2)).toBe(`*${length}\r\n${items.map((item) => encodeReply(item, 2)).join('')}`);
+  });
+});

@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { countBits, findBit, readBits, writeBits } from '../../../src/server/structures/bitmap.js';
+import {
+  type BitOperation,
+  combineBits,
+  countBits,
+  findBit,
+  readBits,
+  writeBits,
+} from '../../../src/server/structures/bitmap.js';
 import { Random } from '../../../src/server/time/random.js';
 
 function textOf(bytes: Uint8Array): string {
@@ -22,6 +29,34 @@ describe('bitmaps', () => {
           const at = part.indexOf(String(bit));
           expect(findBit(bytes, bit, first, last)).toBe(at < 0 ? -1 : first + at);
         }
+      }
+    }
+  });
+
+  it('find a single bit after any number of equal words', () => {
+    for (let position = 0; position < 160; position++) {
+      const zeros = new Uint8Array(21).subarray(1);
+      zeros[position >> 3] = 128 >> (position & 7);
+      const ones = zeros.map((byte) => ~byte);
+      const expected = position >= 3 && position <= 150 ? position : -1;
+      expect([findBit(zeros, 1, 3, 150), findBit(ones, 0, 3, 150)]).toEqual([expected, expected]);
+    }
+  });
+
+  it.each<[string, BitOperation]>([
+    ['AND', (first, second) => first & second],
+    ['OR', (first, second) => first | second],
+    ['XOR', (first, second) => first ^ second],
+    ['NOT', (first) => ~first],
+    ['DIFF', (first, second) => first & ~second],
+    ['DIFF1', (first, second) => second & ~first],
+  ])('combine strings of any length with %s as byte by byte', (_, operation) => {
+    for (let length = 0; length < 14; length++) {
+      for (let sourceLength = 0; sourceLength <= length; sourceLength++) {
+        const [target, source] = [bytes.slice(0, length), bytes.subarray(5, 5 + sourceLength)];
+        const expected = target.map((byte, index) => operation(byte, source[index] ?? 0));
+        combineBits(target, source, operation);
+        expect(target).toEqual(expected);
       }
     }
   });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { arcSine, cosine, sine } from '../../../src/server/structures/accurate-trigonometry.js';
-import { cellsCovering, distanceBetween, distanceWithin } from '../../../src/server/structures/geo-search.js';
+import { distanceBetween } from '../../../src/server/structures/geo-distance.js';
+import { cellsCovering, distanceWithin } from '../../../src/server/structures/geo-search.js';
 import {
   areaOf,
   cellOf,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decodeStreamNode, encodeStreamNode } from '../../../src/server/rdb/stream-node-codec.js';
+import { radixTreeNodes } from '../../../src/server/structures/radix-tree-size.js';
 import { StreamEntries, type TrimTarget } from '../../../src/server/structures/stream-entries.js';
 import { MAX_STREAM_ID, streamId } from '../../../src/server/structures/stream-id.js';
 import { Random } from '../../../src/server/time/random.js';
@@ -26,6 +27,8 @@ function expectConsistent(entries: StreamEntries, ids: readonly bigint[]): void 
   expect([...entries.range(0n, MAX_STREAM_ID)].map((entry) => entry.id)).toEqual(ids);
   expect([...entries.reverseRange(0n, MAX_STREAM_ID)].map((entry) => entry.id)).toEqual(ids.toReversed());
   expect(entries.length).toBe(ids.length);
+  const masterIds = entries.nodes.toArray().map((node) => node.masterId);
+  expect(entries.radixNodeCount).toBe(radixTreeNodes(masterIds, 16));
   for (const node of entries.nodes.toArray()) {
     const listpack = encodeStreamNode(node);
     expect(listpack.length).toBe(node.bytes);

@@ -12,7 +12,7 @@ describe('StreamIdMap', () => {
     const map = new StreamIdMap<number>();
     const model = new Map<bigint, number>();
     for (let step = 0; step < 6000; step++) {
-      const id = BigInt(random.below(400));
+      const id = BigInt(random.below(900)) << 64n;
       if (random.below(5) < (step % 1000 < 500 ? 3 : 1)) {
         map.set(id, step);
         model.set(id, step);
@@ -21,8 +21,9 @@ describe('StreamIdMap', () => {
       }
       if (step % 40 !== 0) continue;
       const ids = [...model.keys()].sort((a, b) => Number(a - b));
-      const start = BigInt(random.below(400));
+      const start = BigInt(random.below(1800)) << 63n;
       expect(idsFrom(map, start)).toEqual(ids.filter((each) => each >= start));
+      expect([map.get(start), map.has(start), map.ids()]).toEqual([model.get(start), model.has(start), ids]);
       expect([map.size, map.firstId, map.lastId]).toEqual([ids.length, ids[0], ids.at(-1)]);
     }
   });

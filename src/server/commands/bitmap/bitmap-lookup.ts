@@ -42,6 +42,20 @@ export function bytesOfString(value: StringValue): Uint8Array {
   return value instanceof RawString ? value.bytes() : byteStringToBytes(value.toString());
 }
 
+/** The bytes that contain the bits from `first` to `last`, and the position of their first bit in the string. */
+export function bytesAround(
+  value: StringValue,
+  first: number,
+  last: number,
+): { readonly bytes: Uint8Array; readonly offset: number } {
+  if (value instanceof RawString) return { bytes: value.bytes(), offset: 0 };
+  const start = Math.floor(first / 8);
+  return {
+    bytes: byteStringToBytes(value.toString().slice(start, Math.floor(last / 8) + 1)),
+    offset: 8 * start,
+  };
+}
+
 export function byteReader(value: StringValue | null): (index: number) => number {
   if (value === null) return () => 0;
   if (value instanceof RawString) return (index) => value.byteAt(index);

@@ -6,6 +6,7 @@ import { isSince, type Since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { BITOP_NOT_NEEDS_ONE_KEY, bitopNeedsTwoKeys, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
+import { type BitOperation, combineBits } from '../../structures/bitmap.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
@@ -13,23 +14,23 @@ import { bytesOfString, stringForRead } from './bitmap-lookup.js';
 
 const NOTHING = new Uint8Array();
 
-type OfTwo = (first: number, second: number) => number;
-
 interface Operation {
   readonly since?: Since;
   readonly keys?: 'one' | 'two or more';
   combine(sources: readonly Uint8Array[], length: number): Uint8Array;
 }
 
-const either: OfTwo = (first, second) => first | second;
+const either: BitOperation = (first, second) => first | second;
+const both: BitOperation = (first, second) => first & second;
+const onlyFirst: BitOperation = (first, second) => first & ~second;
 
 /** An operation applied to all strings in turn. */
-const inTurn = (operation: OfTwo): Operation => ({
+const inTurn = (operation: BitOperation): Operation => ({
   combine: (sources, length) => fold(sources, length, operation),
 });
 
 /** An operation between the first string and the OR of the others. */
-const withOthers = (operation: OfTwo): Operation => ({
+const withOthers = (operation: BitOperation): Operation => ({
   since: { redis: '8.2.0' },
   keys: 'two or more',
   combine([first = NOTHING, ...others], length) {
@@ -38,13 +39,16 @@ const withOthers = (operation: OfTwo): Operation => ({
 });
 
 const OPERATIONS: Readonly<Record<string, Operation>> = {
-  and: inTurn((first, second) => first & second),
+  and: inTurn(both),
   or: inTurn(either),
   xor: inTurn((first, second) => first ^ second),
-  not: { keys: 'one', combine: ([source = NOTHING]) => source.map((byte) => byte ^ 255) },
-  diff: withOthers((first, others) => first & ~others),
+  not: {
+    keys: 'one',
+    combine: ([source = NOTHING], length) => fold([source, NOTHING], length, (first) => ~first),
+  },
+  diff: withOthers(onlyFirst),
   diff1: withOthers((first, others) => others & ~first),
-  andor: withOthers((first, others) => first & others),
+  andor: withOthers(both),
   one: { since: { redis: '8.2.0' }, combine: onlyOnce },
 };
 
@@ -80,15 +84,11 @@ function runBitop(context: CommandContext, argv: readonly ByteString[]): Reply {
 function fold(
   [first = NOTHING, ...others]: readonly Uint8Array[],
   length: number,
-  operation: OfTwo,
+  operation: BitOperation,
 ): Uint8Array {
   const result = new Uint8Array(length);
   result.set(first);
-  for (const source of others) {
-    for (let index = 0; index < length; index++) {
-      result[index] = operation(result[index] as number, source[index] ?? 0);
-    }
-  }
+  for (const source of others) combineBits(result, source, operation);
   return result;
 }
 
@@ -97,13 +97,10 @@ function onlyOnce(sources: readonly Uint8Array[], length: number): Uint8Array {
   const seen = new Uint8Array(length);
   const repeated = new Uint8Array(length);
   for (const source of sources) {
-    for (let index = 0; index < source.length; index++) {
-      const byte = source[index] as number;
-      repeated[index] = (repeated[index] as number) | (byte & (seen[index] as number));
-      seen[index] = (seen[index] as number) | byte;
-    }
+    combineBits(repeated, fold([seen, source], length, both), either);
+    combineBits(seen, source, either);
   }
-  return seen.map((byte, index) => byte & ~(repeated[index] as number));
+  return fold([seen, repeated], length, onlyFirst);
 }
 
 export const bitop = {

@@ -10,7 +10,7 @@ import { countBits, findBit } from '../../structures/bitmap.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
-import { bytesOfString, parseBitUnit, resolveNegativeIndex, stringForRead } from './bitmap-lookup.js';
+import { bytesAround, parseBitUnit, resolveNegativeIndex, stringForRead } from './bitmap-lookup.js';
 
 const hasUnits = since('7.0');
 /** Since Redis 7.4 and Valkey 8, all arguments are checked before the key is looked up. */
@@ -34,7 +34,8 @@ function runBitcount(context: CommandContext, argv: readonly ByteString[]): Repl
   if (start < 0 && end < 0 && start > end) return 0;
   if (unit === null) return SYNTAX_ERROR;
   const { first, last } = bitRange(start, end, value.length, unit);
-  return countBits(bytesOfString(value), first, last);
+  const { bytes, offset } = bytesAround(value, first, last);
+  return countBits(bytes, first - offset, last - offset);
 }
 
 interface Range {
@@ -75,9 +76,11 @@ function runBitpos(context: CommandContext, argv: readonly ByteString[]): Reply 
   if (range instanceof ErrorReply) return range;
   const { first, last } = bitRange(range.start, range.end, value.length, range.unit ?? 'byte');
   if (first > last) return -1;
-  const position = findBit(bytesOfString(value), bit, first, last);
+  const { bytes, offset } = bytesAround(value, first, last);
+  const position = findBit(bytes, bit, first - offset, last - offset);
+  if (position >= 0) return offset + position;
   // Without an end argument, the string counts as padded with zeros.
-  return position < 0 && bit === 0 && argv.length <= 4 ? value.length * 8 : position;
+  return bit === 0 && argv.length <= 4 ? value.length * 8 : -1;
 }
 
 function bitRange(

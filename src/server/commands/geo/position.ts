@@ -3,7 +3,7 @@ import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { ErrorReply, NULL_ARRAY, type Reply } from '../../resp/reply.js';
-import { distanceBetween } from '../../structures/geo-search.js';
+import { distanceBetween } from '../../structures/geo-distance.js';
 import { type GeoPosition, geohashText, positionToScore } from '../../structures/geohash.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';

@@ -3,6 +3,7 @@ import { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
+import type { Distance } from '../../structures/geo-distance.js';
 import { cellsCovering, distanceWithin, type SearchShape } from '../../structures/geo-search.js';
 import { type GeohashCell, type GeoPosition, scoresOf, scoreToPosition } from '../../structures/geohash.js';
 import { sortFirst } from '../../structures/partial-sort.js';
@@ -21,7 +22,7 @@ import { type GeoSearchRequest, type GeoSearchVariant, parseGeoSearch } from './
 interface Found {
   readonly entry: RankedEntry;
   readonly position: GeoPosition;
-  readonly meters: number;
+  readonly distance: Distance;
 }
 
 const INT64_LIMIT = 2 ** 63;
@@ -47,8 +48,8 @@ export function runGeoSearch(
   if (destination === null)
     return results.map((result) => resultReply(result, request, size.unitMeters, context.node.version));
   const stored = new SortedSetValue('skiplist');
-  for (const { entry, meters } of results) {
-    stored.add(entry.member, request.storesDistance ? meters / size.unitMeters : entry.score);
+  for (const { entry, distance } of results) {
+    stored.add(entry.member, request.storesDistance ? distance.meters / size.unitMeters : entry.score);
   }
   stored.convertToListpackIfSmall(sortedSetLimits(context));
   const event = form.stores === 'destination' ? 'geosearchstore' : 'georadiusstore';
@@ -80,8 +81,8 @@ function addFromCell(
   const { start, end } = ranksWithin(set, scoresBetween(min, max));
   for (const entry of set.slice(start, end)) {
     const position = scoreToPosition(entry.score);
-    const meters = distanceWithin(shape, position);
-    if (meters !== null) found.push({ entry, position, meters });
+    const distance = distanceWithin(shape, position);
+    if (distance !== null) found.push({ entry, position, distance });
     if (limit > 0 && found.length >= limit) return;
   }
 }
@@ -99,8 +100,7 @@ function ordered(found: Found[], { count, any, order }: GeoSearchRequest): Found
 }
 
 function nearestFirst(a: Found, b: Found): number {
-  if (a.meters > b.meters) return 1;
-  return a.meters === b.meters ? 0 : -1;
+  return a.distance.compare(b.distance);
 }
 
 function farthestFirst(a: Found, b: Found): number {
@@ -112,14 +112,14 @@ function isSame(a: GeohashCell, b: GeohashCell): boolean {
 }
 
 function resultReply(
-  { entry, position, meters }: Found,
+  { entry, position, distance }: Found,
   { withDistance, withHash, withPosition }: GeoSearchRequest,
   unitMeters: number,
   version: RedisVersion,
 ): Reply {
   if (!withDistance && !withHash && !withPosition) return entry.member;
   const reply: Reply[] = [entry.member];
-  if (withDistance) reply.push(distanceReply(meters / unitMeters));
+  if (withDistance) reply.push(distanceReply(distance.meters / unitMeters));
   if (withHash) reply.push(asInt64(entry.score));
   if (withPosition) reply.push(positionReply(position, version));
   return reply;

@@ -18,7 +18,7 @@ function runHrandfield(context: CommandContext, argv: readonly ByteString[]): Re
   if (argv.length === 2) {
     const hash = hashToDrawFrom(context, argv[1]!);
     if (hash === null || hash instanceof ErrorReply) return hash;
-    return anyOf(hash.fieldList(), random);
+    return anyOf(hash.numbered(), random);
   }
   const options = parseRandomOptions(argv, 'withvalues');
   if (options instanceof ErrorReply) return options;
@@ -46,14 +46,14 @@ function hashToDrawFrom(context: CommandContext, key: ByteString): HashValue | n
 
 /** `count` random fields, with repetitions. */
 function drawn(hash: HashValue, count: number, random: Random): ByteString[] {
-  const fields = hash.fieldList();
+  const fields = hash.numbered();
   return Array.from({ length: count }, () => anyOf(fields, random));
 }
 
 /** Up to `wanted` distinct random fields. */
 function chosen(hash: HashValue, wanted: Int64, random: Random): ByteString[] {
-  const fields = hash.fieldList();
-  if (wanted >= fields.length) return [...fields];
+  const fields = hash.numbered();
+  if (wanted >= fields.length) return hash.fieldList();
   return distinctIndexes(fields.length, Number(wanted), hash.encoding === 'hashtable', random).map(
     (index) => fields[index]!,
   );

@@ -5,7 +5,7 @@ import type { Reply } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
 import type { Command } from '../command.js';
 import { helpReply } from '../help.js';
-import type { Session } from '../session.js';
+import type { Subscribers } from '../push-apis.js';
 
 const subcommands = [
   {
@@ -95,8 +95,6 @@ export const pubsub = {
   flags: [],
   subcommands,
 } as const satisfies Command;
-
-type Subscribers = ReadonlyMap<ByteString, ReadonlySet<Session>>;
 
 function listChannels(subscribers: Subscribers, argv: readonly ByteString[]): Reply {
   if (argv.length > 3) return unknownSubcommandOrArity(argv[0]!, argv[1]!);

@@ -75,23 +75,20 @@ function valueBytes(value: StoredValue, version: RedisVersion): number {
     if (value.encoding === 'listpackex') bytes += LISTPACKEX_BYTES + 2 * value.size + 8 * value.expiringCount;
     return OBJECT_BYTES + allocationSize(bytes);
   }
-  let bytes = OBJECT_BYTES + DICT_BYTES + dictTableBytes(value.size);
-  for (const [field, fieldValue] of value.entries()) {
-    bytes += DICT_ENTRY_BYTES + sdsAllocationSize(field.length) + sdsAllocationSize(fieldValue.length);
-  }
-  return bytes + FIELD_EXPIRY_BYTES * value.expiringCount;
+  return hashTableBytes(value.size) + value.allocatedBytes + FIELD_EXPIRY_BYTES * value.expiringCount;
+}
+
+function hashTableBytes(size: number): number {
+  return OBJECT_BYTES + DICT_BYTES + dictTableBytes(size) + DICT_ENTRY_BYTES * size;
 }
 
 function setBytes(set: SetValue): number {
   if (set.intWidth !== null)
     return OBJECT_BYTES + allocationSize(INTSET_HEADER_BYTES + set.intWidth * set.size);
-  let bytes = 0;
-  if (set.encoding === 'listpack') {
-    for (const member of set.members()) bytes += listpackEntryBytes(member);
-    return OBJECT_BYTES + allocationSize(LISTPACK_FRAME_BYTES + bytes);
-  }
-  for (const member of set.members()) bytes += DICT_ENTRY_BYTES + sdsAllocationSize(member.length);
-  return OBJECT_BYTES + DICT_BYTES + dictTableBytes(set.size) + bytes;
+  if (set.allocatedBytes !== null) return hashTableBytes(set.size) + set.allocatedBytes;
+  let bytes = LISTPACK_FRAME_BYTES;
+  for (const member of set.members()) bytes += listpackEntryBytes(member);
+  return OBJECT_BYTES + allocationSize(bytes);
 }
 
 /** A quicklist's size is extrapolated from its first nodes. */
@@ -140,9 +137,9 @@ function streamBytes(stream: StreamValue): number {
       ? sum
       : Math.floor(sum / sampled.length) * last + nodeBytes(nodes[last] as StreamNode, true);
   for (const { pending, consumers } of stream.groups.values()) {
-    bytes += STREAM_GROUP_BYTES + radixTreeBytes([...pending.ids()]) + PENDING_BYTES * pending.size;
+    bytes += STREAM_GROUP_BYTES + radixTreeBytes(pending.ids()) + PENDING_BYTES * pending.size;
     for (const consumer of consumers.values()) {
-      bytes += STREAM_CONSUMER_BYTES + consumer.name.length + radixTreeBytes([...consumer.pending.ids()]);
+      bytes += STREAM_CONSUMER_BYTES + consumer.name.length + radixTreeBytes(consumer.pending.ids());
     }
   }
   return bytes;

@@ -124,8 +124,7 @@ class Claimant {
   ): Reply {
     const context = this.#context;
     this.#consumer ??= consumerOf(context, this.#place, this.#name);
-    this.#place.group.assign(id, pending, this.#consumer);
-    pending.deliveredAtMs = claim.deliveredAtMs;
+    this.#place.group.assign(id, pending, this.#consumer, claim.deliveredAtMs);
     if (claim.deliveries !== null) pending.deliveries = claim.deliveries;
     else if (!claim.justId) pending.deliveries = addInt64(pending.deliveries, 1) ?? pending.deliveries;
     this.#consumer.activeAtMs = context.nowMs;

@@ -74,9 +74,8 @@ export function deliverNew(
     if (!noAck) {
       // After XGROUP SETID the entry may already be pending.
       const pending = group.pending.get(id) ?? { consumer: null, deliveredAtMs: 0, deliveries: 1 };
-      pending.deliveredAtMs = context.nowMs;
       pending.deliveries = 1;
-      group.assign(id, pending, consumer);
+      group.assign(id, pending, consumer, context.nowMs);
       consumer.activeAtMs = context.nowMs;
       const told = reportsLastIdOnce(version) ? lastIdBefore : group.lastId;
       propagateClaim(context, place, formatStreamId(id), pending, told);
@@ -90,7 +89,7 @@ export function deliverNew(
 /** The consumer's pending entries from `start` on. A deleted entry has only its ID. */
 export function deliverPending(
   { nowMs }: CommandContext,
-  stream: StreamValue,
+  { stream, group }: KeyAndGroup,
   consumer: Consumer,
   start: StreamId,
   count: bigint | number,
@@ -102,7 +101,7 @@ export function deliverPending(
       replies.push([formatStreamId(id), NULL_ARRAY]);
     } else {
       replies.push(entryReply(entry));
-      pending.deliveredAtMs = nowMs;
+      group.redeliver(id, pending, nowMs);
       pending.deliveries = addInt64(pending.deliveries, 1) ?? pending.deliveries;
     }
     if (replies.length === count) break;
@@ -121,17 +120,11 @@ export function claimableEntries(
   count: bigint | number,
 ): readonly ClaimableEntry[] {
   const found: ClaimableEntry[] = [];
-  // Entries released by XNACK come first, and the stable sort keeps their order.
-  const owned = [...group.pending.from(0n)].filter(([, { consumer }]) => consumer !== null);
-  for (const [id, pending] of [...group.released, ...owned]) {
-    if (nowMs - pending.deliveredAtMs >= minIdleMs && stream.entries.get(id) !== undefined)
-      found.push([id, pending]);
+  for (const { id, entry } of group.byIdleTime()) {
+    if (nowMs - entry.deliveredAtMs < minIdleMs) break;
+    if (stream.entries.get(id) !== undefined && found.push([id, entry]) === count) break;
   }
-  found.sort(
-    ([, one], [, other]) =>
-      one.deliveredAtMs - other.deliveredAtMs || (one.sequence ?? 0) - (other.sequence ?? 0),
-  );
-  return count === 0 ? found : found.slice(0, Number(count));
+  return found;
 }
 
 /** Assigns pending entries to the consumer. Each reply includes the idle time and previous delivery count. */
@@ -145,9 +138,8 @@ export function deliverClaimed(
     const entry = place.stream.entries.get(id);
     if (entry === undefined) return [];
     const reply = [...entryReply(entry), context.nowMs - pending.deliveredAtMs, pending.deliveries];
-    pending.deliveredAtMs = context.nowMs;
     pending.deliveries = addInt64(pending.deliveries, 1) ?? pending.deliveries;
-    place.group.assign(id, pending, consumer);
+    place.group.assign(id, pending, consumer, context.nowMs);
     consumer.activeAtMs = context.nowMs;
     propagateClaim(context, place, formatStreamId(id), pending);
     return [reply];
@@ -162,10 +154,11 @@ export function propagateClaim(
   { consumer, deliveredAtMs, deliveries }: PendingEntry,
   lastId: StreamId = group.lastId,
 ): void {
+  // biome-ignore format: the command reads best in groups of words.
   context.alsoPropagate([
-    ...['XCLAIM', key, group.name, consumer?.name ?? '', '0', id],
-    ...['TIME', String(deliveredAtMs), 'RETRYCOUNT', String(deliveries)],
-    ...['FORCE', 'JUSTID', 'LASTID', formatStreamId(lastId)],
+    'XCLAIM', key, group.name, consumer?.name ?? '', '0', id,
+    'TIME', String(deliveredAtMs), 'RETRYCOUNT', String(deliveries),
+    'FORCE', 'JUSTID', 'LASTID', formatStreamId(lastId),
   ]);
 }
 

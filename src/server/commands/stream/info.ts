@@ -18,7 +18,6 @@ import {
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
-import { radixTreeNodes } from '../../structures/radix-tree-size.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID, type StreamId } from '../../structures/stream-id.js';
 import type { StreamIdMap } from '../../structures/stream-id-map.js';
 import type { CommandContext } from '../context.js';
@@ -30,7 +29,6 @@ import { hasIdempotentAdd } from './trim-arguments.js';
 const countsReleased = since({ redis: '8.8.0' });
 const reportsActivity = since('7.2');
 
-const ID_BYTES = 16;
 const COUNT_UNLESS_GIVEN = 10;
 
 export function runXinfoStream(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -109,10 +107,9 @@ function parseFull(argv: readonly ByteString[]): bigint | number | ErrorReply {
 }
 
 function countersOf(stream: StreamValue, version: RedisVersion): Reply[] {
-  const keys = stream.entries.nodes.toArray().map((node) => node.masterId);
   const counters = [
-    ...['length', stream.length, 'radix-tree-keys', keys.length],
-    ...['radix-tree-nodes', radixTreeNodes(keys, ID_BYTES)],
+    ...['length', stream.length, 'radix-tree-keys', stream.entries.nodes.length],
+    ...['radix-tree-nodes', stream.entries.radixNodeCount],
     ...['last-generated-id', formatStreamId(stream.lastId)],
   ];
   if (!hasEntriesRead(version)) return counters;

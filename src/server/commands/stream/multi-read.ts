@@ -175,7 +175,7 @@ function readOne(
   if (!isPendingRead && !hasNew && claimable.length === 0) return null;
   // Count a change, even if the delivery below replicates nothing.
   countChange(context);
-  if (isPendingRead) return deliverPending(context, stream, consumer, after + 1n, count);
+  if (isPendingRead) return deliverPending(context, place, consumer, after + 1n, count);
   if (minIdleMs === null) return deliverNew(context, place, consumer, group.lastId, count, noAck);
   const claimed = deliverClaimed(context, place, consumer, claimable);
   if (!hasNew || (count !== 0 && claimed.length === count)) return claimed;
@@ -203,8 +203,8 @@ function wait(
   );
   const sentArgv = hasPosition ? argv : sentCommands.get(argv);
   if (sentArgv !== undefined) sentCommands.set(waiting, sentArgv);
-  const request = {
-    type: 'stream' as const,
+  return context.blockOnKeys({
+    type: 'stream',
     keys,
     timeoutAtMs,
     argv: waiting,
@@ -217,10 +217,9 @@ function wait(
       return narrowed;
     },
     hasNews: (key: ByteString) => hasNews(context, reads, key, group?.name),
-  };
-  if (context.command.fullName !== 'xreadgroup') return context.blockOnKeys(request);
-  const retryAtMs = minIdleMs === null ? null : nextClaimAtMs(context, reads, minIdleMs);
-  return context.blockOnKeys({ ...request, withoutKey: BLOCKED_STREAM_GONE, retryAtMs });
+    withoutKey: group === null ? undefined : BLOCKED_STREAM_GONE,
+    retryAtMs: minIdleMs === null ? null : nextClaimAtMs(context, reads, minIdleMs),
+  });
 }
 
 /** When the first pending entry will have been idle for `minIdleMs`; null if there is none. */
@@ -233,9 +232,10 @@ function nextClaimAtMs(
   for (const { key, after, group } of reads) {
     const stream = streamForRead(context, key);
     if (after !== null || group === null || stream === null || stream instanceof ErrorReply) continue;
-    for (const [id, { deliveredAtMs }] of group.pending.from(MIN_STREAM_ID)) {
-      if (stream.entries.get(id) !== undefined)
-        earliest = Math.min(earliest, deliveredAtMs + Number(minIdleMs));
+    for (const { id, entry } of group.byIdleTime()) {
+      if (stream.entries.get(id) === undefined) continue;
+      earliest = Math.min(earliest, entry.deliveredAtMs + Number(minIdleMs));
+      break;
     }
   }
   return earliest === Number.POSITIVE_INFINITY ? null : earliest;

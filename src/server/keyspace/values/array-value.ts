@@ -1,8 +1,12 @@
 /** A sparse array: strings at unsigned 64-bit indexes, and an insert cursor. https://redis.io/docs/latest/develop/data-types/arrays/ */
 import type { ByteString } from '../../resp/byte-string.js';
+import { HashTable } from '../../structures/hash-table.js';
 import { RankedTree } from '../../structures/ranked-tree.js';
 
 export const MAX_ARRAY_INDEX = 2n ** 64n - 2n;
+
+/** How many indexes an iteration takes from the tree at a time. */
+const BATCH = 128;
 
 export class ArrayValue {
   readonly type = 'array';
@@ -11,7 +15,7 @@ export class ArrayValue {
   readonly sliceSize: number;
   /** The index that ARINSERT writes next. */
   cursor = 0n;
-  readonly #values = new Map<string, ByteString>();
+  readonly #values = new HashTable<ByteString>();
   /** The indexes, sorted by their nearest double, with ties broken by their zero-padded digits. */
   readonly #order = new RankedTree();
   #textLength = 0;
@@ -61,9 +65,12 @@ export class ArrayValue {
     const isReversed = from > to;
     const first = this.#rankOf(isReversed ? to : from);
     const count = this.#rankOf((isReversed ? from : to) + 1n) - first;
-    for (let step = 0; step < count; step++) {
-      const { member } = this.#order.at(first + (isReversed ? count - 1 - step : step));
-      yield [BigInt(member), this.#values.get(member) as ByteString];
+    for (let done = 0; done < count; done += BATCH) {
+      const size = Math.min(BATCH, count - done);
+      const start = first + (isReversed ? count - done - size : done);
+      const batch = this.#order.slice(start, start + size);
+      for (const { score, member } of isReversed ? batch.reverse() : batch)
+        yield [BigInt(Number.isSafeInteger(score) ? score : member), this.#values.get(member) as ByteString];
     }
   }
 

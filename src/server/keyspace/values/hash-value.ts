@@ -3,6 +3,9 @@
  * https://redis.io/docs/latest/develop/data-types/hashes/
  */
 import type { ByteString } from '../../resp/byte-string.js';
+import { sdsAllocationSize } from '../../structures/allocation-size.js';
+import { HashTable } from '../../structures/hash-table.js';
+import { IndexedSet } from '../../structures/indexed-set.js';
 import { DEFAULT_SCAN_ORDER, OpenScans } from '../../structures/scan-index.js';
 import { ExpiryTable } from '../expiry-table.js';
 
@@ -19,24 +22,24 @@ export type HashEncoding = 'listpack' | 'listpackex' | 'hashtable';
 
 export class HashValue {
   readonly type = 'hash';
-  // The fields in insertion order, except in a listpackex. See commands/hash-table-order.ts for the order in which a hash table is
-  // read.
-  #fields: Map<ByteString, ByteString>;
+  // A listpack is in insertion order. See commands/hash-table-order.ts for the order in which a hash table is read.
+  readonly #fields: HashTable<ByteString>;
   #encoding: HashEncoding;
   #textLength = 0;
+  #allocatedBytes = 0;
   /** The fields' expiry times in Unix ms; null until a field gets a TTL. */
   #expiries: ExpiryTable | null = null;
   /** Created by the first HSCAN of a large hash. */
   #scans: OpenScans | null = null;
-  /** The fields as an array, cached for HRANDFIELD until a field is added or removed. */
-  #numbered: readonly ByteString[] | null = null;
+  /** Created by the first HRANDFIELD of a hash table. */
+  #numbered: IndexedSet | null = null;
   /** The cached result of `withoutExpired`. */
   #unexpired: HashValue | null = null;
 
   constructor(encoding: HashEncoding = 'listpack', fields: Iterable<readonly [ByteString, ByteString]> = []) {
     this.#encoding = encoding;
-    this.#fields = new Map(fields);
-    for (const [field, value] of this.#fields) this.#textLength += field.length + value.length;
+    this.#fields = new HashTable(fields);
+    for (const [field, value] of this.#fields.entries()) this.#count(field, value, 1);
   }
 
   get size(): number {
@@ -50,6 +53,11 @@ export class HashValue {
   /** Length of all fields and values together. */
   get textLength(): number {
     return this.#textLength;
+  }
+
+  /** What Redis allocates for the fields and values of a hash table. */
+  get allocatedBytes(): number {
+    return this.#allocatedBytes;
   }
 
   /** The number of fields with a TTL. */
@@ -81,10 +89,11 @@ export class HashValue {
     this.#fields.set(field, value);
     this.#unexpired = null;
     const isNew = previous === undefined;
-    this.#textLength += isNew ? field.length + value.length : value.length - previous.length;
+    if (!isNew) this.#count(field, previous, -1);
+    this.#count(field, value, 1);
     if (isNew) {
       this.#scans?.add(field);
-      this.#numbered = null;
+      this.#numbered?.add(field);
     } else if (this.#expiries !== null && !keepsExpiry) {
       this.removeExpiry(field);
     }
@@ -132,11 +141,11 @@ export class HashValue {
   delete(field: ByteString): boolean {
     const value = this.#fields.get(field);
     if (value === undefined) return false;
-    this.#numbered = null;
+    this.#numbered?.delete(field);
     this.#unexpired = null;
-    this.#textLength -= field.length + value.length;
+    this.#count(field, value, -1);
     this.#expiries?.delete(field);
-    return this.#fields.delete(field);
+    return this.#fields.delete(field, this.#encoding !== 'hashtable');
   }
 
   /** Removes the expired fields. @returns their names, earliest first. */
@@ -170,10 +179,15 @@ export class HashValue {
     return unexpired;
   }
 
-  /** The fields in their order, as an array; valid until the next change. */
-  fieldList(): readonly ByteString[] {
-    this.#numbered ??= [...this.#fields.keys()];
-    return this.#numbered;
+  fieldList(): ByteString[] {
+    return [...this.#fields.keys()];
+  }
+
+  /** The fields as an array, for random access; valid until the next change. Those of a hash table are in any order. */
+  numbered(): readonly ByteString[] {
+    if (this.#encoding !== 'hashtable') return this.fieldList();
+    this.#numbered ??= new IndexedSet(this.#fields.keys());
+    return this.#numbered.members();
   }
 
   fields(): IterableIterator<ByteString> {
@@ -189,7 +203,7 @@ export class HashValue {
   }
 
   copy(): HashValue {
-    const copy = new HashValue(this.#encoding, this.#fields);
+    const copy = new HashValue(this.#encoding, this.#fields.entries());
     if (this.expiringCount > 0) {
       copy.#expiries = new ExpiryTable();
       for (const field of this.#fields.keys()) {
@@ -206,7 +220,7 @@ export class HashValue {
     count: number,
     order = DEFAULT_SCAN_ORDER,
   ): { readonly cursor: number; readonly fields: ByteString[] } {
-    if (this.#encoding !== 'hashtable') return { cursor: 0, fields: [...this.#fields.keys()] };
+    if (this.#encoding !== 'hashtable') return { cursor: 0, fields: this.fieldList() };
     this.#scans ??= new OpenScans(this.#fields);
     const step = this.#scans.take(cursor, count, order);
     return { cursor: step.next ?? 0, fields: step.members };
@@ -217,22 +231,24 @@ export class HashValue {
     return atMs !== undefined && atMs <= nowMs;
   }
 
+  #count(field: ByteString, value: ByteString, sign: 1 | -1): void {
+    this.#textLength += sign * (field.length + value.length);
+    this.#allocatedBytes += sign * (sdsAllocationSize(field.length) + sdsAllocationSize(value.length));
+  }
+
   /** Repositions a listpackex field: before all fields that expire no earlier, or at the end if it has no TTL. */
   #place(field: ByteString, atMs: number): void {
     const value = this.#fields.get(field) as ByteString;
-    this.#numbered = null;
-    this.#fields.delete(field);
-    if (atMs === Number.POSITIVE_INFINITY) {
-      this.#fields.set(field, value);
-      return;
+    this.#fields.delete(field, true);
+    const later: [ByteString, ByteString][] = [];
+    if (atMs !== Number.POSITIVE_INFINITY) {
+      for (const entry of this.#fields.entries())
+        if (later.length > 0 || (this.#expiries?.get(entry[0]) ?? atMs) >= atMs) later.push(entry);
     }
-    const placed = new Map<ByteString, ByteString>();
-    for (const [other, otherValue] of this.#fields) {
-      const isLater = (this.#expiries?.get(other) ?? Number.POSITIVE_INFINITY) >= atMs;
-      if (isLater && !placed.has(field)) placed.set(field, value);
-      placed.set(other, otherValue);
+    this.#fields.set(field, value);
+    for (const [other, otherValue] of later) {
+      this.#fields.delete(other, true);
+      this.#fields.set(other, otherValue);
     }
-    placed.set(field, value);
-    this.#fields = placed;
   }
 }

@@ -67,6 +67,11 @@ export class SetValue {
     return this.#textLength;
   }
 
+  /** What Redis allocates for the members of a hash table; null for other encodings. */
+  get allocatedBytes(): number | null {
+    return this.#members instanceof IndexedSet ? this.#members.allocatedBytes : null;
+  }
+
   /** Bytes per member of an intset; null for other encodings. */
   get intWidth(): 2 | 4 | 8 | null {
     return this.#members instanceof IntSet ? this.#members.width : null;

@@ -1,5 +1,6 @@
 /** A sorted set: members in the order of their scores. https://redis.io/docs/latest/develop/data-types/sorted-sets/ */
 import type { ByteString } from '../../resp/byte-string.js';
+import { HashTable } from '../../structures/hash-table.js';
 import { type EntryPredicate, type RankedEntry, RankedTree } from '../../structures/ranked-tree.js';
 import { DEFAULT_SCAN_ORDER, OpenScans } from '../../structures/scan-index.js';
 
@@ -15,7 +16,7 @@ export type SortedSetEncoding = 'listpack' | 'skiplist';
 
 export class SortedSetValue {
   readonly type = 'zset';
-  readonly #byMember = new Map<ByteString, RankedEntry>();
+  readonly #byMember = new HashTable<RankedEntry>();
   readonly #byScore = new RankedTree();
   #encoding: SortedSetEncoding;
   #textLength = 0;

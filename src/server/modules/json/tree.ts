@@ -3,6 +3,7 @@
  * and its parent, so a change updates just its own size and those of its ancestors.
  */
 import type { ByteString } from '../../resp/byte-string.js';
+import { HashTable } from '../../structures/hash-table.js';
 import { type FloatFormat, widenFormatFor } from './floats.js';
 
 export type Json = null | boolean | bigint | number | ByteString | JsonArray | JsonObject;
@@ -103,7 +104,7 @@ const INDEXED_FROM = 9;
 export class JsonObject extends JsonContainer {
   readonly names: ByteString[] = [];
   readonly items: Json[] = [];
-  #positions: Map<ByteString, number> | null = null;
+  #positions: HashTable<number> | null = null;
 
   get(name: ByteString): Json | undefined {
     const position = this.#positionOf(name);
@@ -123,7 +124,7 @@ export class JsonObject extends JsonContainer {
     this.names.push(name);
     this.items.push(value);
     if (this.#positions === null && this.names.length >= INDEXED_FROM)
-      this.#positions = new Map(this.names.map((each, index) => [each, index]));
+      this.#positions = new HashTable(this.names.map((each, index) => [each, index] as const));
   }
 
   /** As in Redis, the last member moves into the gap. */

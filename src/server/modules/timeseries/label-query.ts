@@ -12,7 +12,7 @@ export interface Grouping {
   readonly reducer: Reducer;
 }
 
-interface Filter {
+export interface Filter {
   readonly label: ByteString;
   /** The values to match; null for any value. */
   readonly values: ReadonlySet<ByteString> | null;

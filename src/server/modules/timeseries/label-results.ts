@@ -4,13 +4,14 @@ import type { Database } from '../../keyspace/database.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { MapReply, type Reply, SetReply } from '../../resp/reply.js';
 import { Bucket } from './bucket.js';
-import { type Grouping, type LabelQuery, matchesLabelFilters } from './label-query.js';
+import { seriesMatching } from './label-index.js';
+import type { Grouping, LabelQuery } from './label-query.js';
 import type { KeyedSeries } from './links.js';
 import { EmptyBucketLimit, type RangeRow } from './range.js';
 import type { RangeQuery } from './range-query.js';
 import { newestRows, rangeRows } from './read-commands.js';
 import { isResp3, labelsReply, rowReply } from './replies.js';
-import { type Label, Series } from './series.js';
+import type { Label } from './series.js';
 
 export interface MatchedSeries {
   readonly key: ByteString;
@@ -39,8 +40,7 @@ export function findLocalSeries(
   const databases: readonly Database[] = reads === 'key' ? context.node.keyspace.databases : [context.db];
   const found: MatchedSeries[] = [];
   for (const db of databases) {
-    for (const [key, series] of db.entries()) {
-      if (!(series instanceof Series) || !matchesLabelFilters(series, filters)) continue;
+    for (const { key, series } of seriesMatching(db, filters)) {
       if (db.isExpired(key) || context.node.keyspace.hidden.hides(key)) continue;
       found.push({ key, labels: series.settings.labels, rows: rowsOf({ key, series }) });
     }

@@ -99,11 +99,11 @@ function runVrandmember(context: CommandContext, argv: readonly ByteString[]): R
   const count = argv.length === 3 ? parseInteger(argv[2]!) : 1;
   if (count === null) return errors.RANDOM_COUNT_NOT_AN_INTEGER;
   return readSet(context, argv, argv.length === 2 ? null : [], (set) => {
-    const names = [...set.names()];
-    if (argv.length === 2) return names[random.below(names.length)]!;
-    if (count < 0) return Array.from({ length: -Number(count) }, () => names[random.below(names.length)]!);
-    if (count >= names.length) return names;
-    return distinctIndexes(names.length, Number(count), true, random).map((index) => names[index]!);
+    const nameAt = (rank: number): ByteString => set.sortedNames().at(rank).member;
+    if (argv.length === 2) return nameAt(random.below(set.size));
+    if (count < 0) return Array.from({ length: -Number(count) }, () => nameAt(random.below(set.size)));
+    if (count >= set.size) return [...set.names()];
+    return distinctIndexes(set.size, Number(count), true, random).map(nameAt);
   });
 }
 
@@ -124,12 +124,15 @@ function runVrange(context: CommandContext, argv: readonly ByteString[]): Reply 
   if (end === null) return errors.INVALID_RANGE_END;
   const count = argv.length === 5 ? parseInteger(argv[4]!) : -1;
   if (count === null) return errors.INVALID_RANGE_COUNT;
-  const isWithin = (name: ByteString): boolean =>
-    (from === '-' || name > start.name || (start.isIncluded && name === start.name)) &&
-    (to === '+' || name < end.name || (end.isIncluded && name === end.name));
   return readSet(context, argv, [], (set) => {
-    const names = [...set.names()].filter(isWithin).sort((one, other) => (one < other ? -1 : 1));
-    return count < 0 ? names : names.slice(0, Number(count));
+    const names = set.sortedNames();
+    const rankOf = (name: ByteString, isAfter: boolean): number =>
+      names.rankOfFirst(({ member }) => (isAfter ? member > name : member >= name));
+    const first = from === '-' ? 0 : rankOf(start.name, !start.isIncluded);
+    const stop = to === '+' ? set.size : rankOf(end.name, end.isIncluded);
+    return names
+      .slice(first, count < 0 ? stop : Math.min(stop, first + Number(count)))
+      .map(({ member }) => member);
   });
 }
 

@@ -1,6 +1,7 @@
 /** A vector set: elements by name, each with a vector and maybe attributes. https://redis.io/docs/latest/develop/data-types/vector-sets/ */
 import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/values/module-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
+import { RankedTree } from '../../structures/ranked-tree.js';
 import { bytesOfVector, distanceOf, projectVector, type StoredVector, storedVectorOf } from './vector.js';
 import type { VectorElement, VectorSetOptions } from './vector-set.js';
 import { readVectorSet, writeVectorSet } from './vector-set-codec.js';
@@ -23,6 +24,8 @@ export class VectorSetValue extends ModuleValue {
   readonly moduleType = vectorSetType;
   readonly shape: VectorSetOptions;
   readonly #elements = new Map<ByteString, VectorElement>();
+  /** Created by the first VRANGE or VRANDMEMBER. */
+  #sorted: RankedTree | null = null;
   #lastId = 0;
   #attributeCount = 0;
   /** Total length of all names and attributes. */
@@ -72,6 +75,7 @@ export class VectorSetValue extends ModuleValue {
       return false;
     }
     this.#elements.set(name, { id: ++this.#lastId, vector, attributes: null });
+    this.#sorted?.insert({ score: 0, member: name });
     this.#textLength += name.length;
     return true;
   }
@@ -90,12 +94,22 @@ export class VectorSetValue extends ModuleValue {
     if (element === undefined) return false;
     if (element.attributes !== null) this.#attributeCount--;
     this.#textLength -= name.length + (element.attributes?.length ?? 0);
+    this.#sorted?.remove(0, name);
     return this.#elements.delete(name);
   }
 
   /** In insertion order. */
   names(): IterableIterator<ByteString> {
     return this.#elements.keys();
+  }
+
+  /** The names in the order of their bytes. */
+  sortedNames(): Pick<RankedTree, 'at' | 'rankOfFirst' | 'slice'> {
+    if (this.#sorted === null) {
+      this.#sorted = new RankedTree();
+      for (const member of this.names()) this.#sorted.insert({ score: 0, member });
+    }
+    return this.#sorted;
   }
 
   entries(): IterableIterator<[ByteString, VectorElement]> {
@@ -108,12 +122,18 @@ export class VectorSetValue extends ModuleValue {
     count: number,
     accepts: (element: VectorElement, distance: number) => boolean,
   ): FoundElement[] {
-    const found: FoundElement[] = [];
+    const nearestOf = (some: FoundElement[]): FoundElement[] =>
+      some.sort((one, other) => one[2] - other[2]).slice(0, count);
+    let found: FoundElement[] = [];
+    let farthest = Number.POSITIVE_INFINITY;
     for (const [name, element] of this.#elements) {
       const distance = distanceOf(vector, element.vector, this.shape.quantization);
-      if (accepts(element, distance)) found.push([name, element, distance]);
+      if (!accepts(element, distance) || distance > farthest) continue;
+      if (found.push([name, element, distance]) <= 2 * count) continue;
+      found = nearestOf(found);
+      farthest = found.at(-1)?.[2] ?? farthest;
     }
-    return found.sort(([, , one], [, , other]) => one - other).slice(0, count);
+    return nearestOf(found);
   }
 
   write(fields: ModuleWriter): void {

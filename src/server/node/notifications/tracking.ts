@@ -8,6 +8,7 @@ import type { TrackingApi } from '../../commands/push-apis.js';
 import type { ClientTracking, Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { encodeArrayHeader, encodeBulk, encodeInteger } from '../../resp/reply-encoder.js';
+import { HashTable } from '../../structures/hash-table.js';
 import { PrefixTable } from './tracking-prefixes.js';
 
 export interface TrackingHost {
@@ -30,7 +31,7 @@ export class Tracking implements TrackingApi {
   readonly #host: TrackingHost;
   readonly #clients = new Set<Session>();
   /** The ids of the sessions that read each key. Closed sessions stay until the key is invalidated. */
-  readonly #readers = new Map<ByteString, Set<number>>();
+  #readers = new HashTable<Set<number>>();
   readonly #prefixes = new PrefixTable();
   /** Invalidations for the current client, sent after its reply. Null invalidates all keys. */
   #pending: (ByteString | null)[] = [];
@@ -111,7 +112,7 @@ export class Tracking implements TrackingApi {
       if (session === runsFor) this.#pending.push(null);
       else this.#send(session, nullFor(session));
     }
-    this.#readers.clear();
+    this.#readers = new HashTable();
     this.#itemCount = 0;
   }
 
@@ -140,6 +141,10 @@ export class Tracking implements TrackingApi {
     if (this.#clients.size === 0) return;
     const maxKeys = this.#host.maxKeys();
     if (maxKeys === 0) return;
+    if (this.#readers.size <= maxKeys) {
+      this.#failedRounds = 0;
+      return;
+    }
     let effort = EVICTION_EFFORT * (this.#failedRounds + 1);
     for (const key of this.#readers.keys()) {
       if (this.#readers.size <= maxKeys || effort === 0) break;

@@ -14,7 +14,7 @@ import {
   sequenceOf,
   streamId,
 } from '../../structures/stream-id.js';
-import type { StreamIdMap } from '../../structures/stream-id-map.js';
+import { StreamIdMap } from '../../structures/stream-id-map.js';
 import type { StreamNode } from '../../structures/stream-node.js';
 import { RDB_VERSION_72, RDB_VERSION_86, RDB_VERSION_88, RDB_VERSION_VALKEY } from '../rdb-file.js';
 import { RdbFormatError } from '../rdb-format-error.js';
@@ -91,7 +91,7 @@ export const streamCodec: RdbValueCodec = {
       writeGroup(writer, group, rdbVersion >= HAS_ACTIVE_TIMES);
       if (!hasReleased(rdbVersion)) continue;
       writer.len(group.released.size);
-      for (const id of group.released.keys()) writeRawId(writer, id);
+      for (const id of group.released.values()) writeRawId(writer, id);
     }
     if (hasProducers(rdbVersion)) writeProducers(writer, stream.producers);
   },
@@ -135,7 +135,7 @@ function readProducers(reader: RdbReader, producers: StreamProducers): void {
 }
 
 function readNodes(reader: RdbReader): StreamNode[] {
-  const byId = new Map<StreamId, StreamNode>();
+  const byId = new StreamIdMap<StreamNode>();
   for (let left = reader.count(2); left > 0; left--) {
     const key = reader.blob();
     if (key.length !== ID_BYTES)
@@ -144,7 +144,7 @@ function readNodes(reader: RdbReader): StreamNode[] {
     if (byId.has(id)) throw new RdbFormatError('Listpack re-added with existing key');
     byId.set(id, decodeStreamNode(id, reader.blob()));
   }
-  return [...byId.values()].sort((a, b) => (a.masterId < b.masterId ? -1 : 1));
+  return Array.from(byId.from(0n), ([, node]) => node);
 }
 
 function readGroup(type: number, reader: RdbReader, stream: StreamValue): ConsumerGroup {
@@ -153,7 +153,7 @@ function readGroup(type: number, reader: RdbReader, stream: StreamValue): Consum
   const entriesRead =
     type === RDB_TYPE.streamListpacks ? stream.entriesUpTo(lastId) : BigInt.asIntN(64, reader.length64());
   const group = new ConsumerGroup(name, lastId, entriesRead);
-  const unowned = new Map<StreamId, PendingEntry>();
+  const unowned = new StreamIdMap<PendingEntry>();
   for (let left = reader.count(ID_BYTES + 9); left > 0; left--) {
     const id = rawId(reader.bytes(ID_BYTES));
     if (unowned.has(id))
@@ -168,7 +168,7 @@ function readGroup(type: number, reader: RdbReader, stream: StreamValue): Consum
     if (entry === undefined || group.pending.has(id)) throw new RdbFormatError('Invalid released PEL entry');
     group.release(id, entry.deliveries);
   }
-  for (const id of unowned.keys()) {
+  for (const id of unowned.ids()) {
     if (!group.pending.has(id)) throw new RdbFormatError('Stream CG PEL entry without consumer');
   }
   return group;
@@ -178,7 +178,7 @@ function readConsumer(
   type: number,
   reader: RdbReader,
   group: ConsumerGroup,
-  unowned: ReadonlyMap<StreamId, PendingEntry>,
+  unowned: StreamIdMap<PendingEntry>,
 ): void {
   const name = reader.string();
   if (group.consumers.has(name)) throw new RdbFormatError('Duplicate stream consumer detected.');

@@ -1,6 +1,6 @@
 /** The functions that APPLY and FILTER expressions can call. */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
-import { distanceBetween } from '../../../structures/geo-search.js';
+import { distanceBetween } from '../../../structures/geo-distance.js';
 import type { GeoPosition } from '../../../structures/geohash.js';
 import { badArguments, MAX_STRING_BYTES, overLimit } from '../errors.js';
 import { parseGeoField } from '../indexing/positions.js';

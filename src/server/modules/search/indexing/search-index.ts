@@ -3,6 +3,7 @@ import type { DefinitionCommand } from '../../../commands/modules-api.js';
 import { PackedValue } from '../../../keyspace/packed-value.js';
 import type { StoredValue } from '../../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../../resp/byte-string.js';
+import { HashTable } from '../../../structures/hash-table.js';
 import { type RankedEntry, RankedTree } from '../../../structures/ranked-tree.js';
 import type { RowProperties } from '../aggregate/expression.js';
 import { isTrue } from '../aggregate/functions.js';
@@ -32,7 +33,7 @@ export class SearchIndex {
   readonly documents = new Set<Document>();
   readonly words = new TermTable();
   readonly stems = new TermTable();
-  readonly #byKey = new Map<ByteString, Document>();
+  readonly #byKey = new HashTable<Document>();
   readonly #tags = new Map<SchemaField, TermTable>();
   readonly #numbers = new Map<SchemaField, RankedTree>();
   readonly #missing = new Map<SchemaField, Set<Document>>();

@@ -1,6 +1,7 @@
 /** Turns a parsed query into matchers over one index, with BM25 scores. */
 import { type ByteString, fromByteString } from '../../../resp/byte-string.js';
-import { cellsCovering, distanceBetween } from '../../../structures/geo-search.js';
+import { Distance } from '../../../structures/geo-distance.js';
+import { cellsCovering } from '../../../structures/geo-search.js';
 import { scoresOf, scoreToPosition } from '../../../structures/geohash.js';
 import { globMatches } from '../../../structures/glob.js';
 import type { SearchConfig } from '../directives.js';
@@ -296,7 +297,7 @@ export class QueryCompiler {
     return this.#numbers(
       field,
       ranges,
-      (geohash) => distanceBetween(center, scoreToPosition(geohash)) <= meters,
+      (geohash) => !new Distance(center, scoreToPosition(geohash)).exceeds(meters),
     );
   }
 
