@@ -23,6 +23,7 @@ const ROLES = {
   rollback: async () => (await import('./children/rollback.js')).rollBack,
   scale: async () => (await import('./children/scale.js')).scale,
   server: async () => (await import('./children/server.js')).serve,
+  'standalone-server': async () => (await import('./children/standalone-server.js')).serveStandalone,
   'virtual-time': async () => (await import('./children/virtual-time.js')).runInVirtualTime,
 } as const satisfies Record<string, () => Promise<(args: readonly string[]) => Promise<unknown>>>;
 

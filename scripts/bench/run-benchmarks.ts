@@ -15,6 +15,7 @@ import { benchFailover } from './parts/failover.js';
 import { benchFaults } from './parts/faults.js';
 import { benchFirstJobs } from './parts/first-jobs.js';
 import { benchFirstTest } from './parts/first-test.js';
+import { benchJobs } from './parts/jobs.js';
 import { benchJson } from './parts/json.js';
 import { benchLayout } from './parts/layout.js';
 import { benchLeftClusters } from './parts/left-clusters.js';
@@ -73,6 +74,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   scale: benchScale,
   throughput: benchThroughput,
   values: benchValues,
+  jobs: benchJobs,
   json: benchJson,
   timeseries: benchTimeSeries,
   search: benchSearch,
@@ -97,6 +99,7 @@ const NEEDS_REDIS: ReadonlySet<Part> = new Set([
   'queue',
   'throughput',
   'values',
+  'jobs',
   'scripts',
   'run-overhead',
   'profile',

@@ -27,6 +27,7 @@ export const PARTS = [
   'scale',
   'throughput',
   'values',
+  'jobs',
   'json',
   'timeseries',
   'search',
@@ -61,16 +62,19 @@ export interface Settings {
   readonly hasRedis: boolean;
   /** The file to which all rows are written as JSON, or null for none. */
   readonly jsonFile: string | null;
+  /** Chooses by name among the jobs of the part `jobs`. */
+  readonly jobs: RegExp;
   /** A git revision to compare with, instead of real Redis. */
   readonly against: string | null;
 }
 
-export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE] [part ...]]
+export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE] [--jobs PATTERN] [part ...]]
        npm run bench -- --against REVISION|BUILT_FOLDER [--quick] [first-test|setup|virtual-time]
   parts    ${PARTS.join(', ')} (default: all but ${NEEDS_DOCKER}, which needs Docker)
   --quick  fewer repetitions and commands; profile, drills and failover only by name, the real failover at 1 s node timeout
   --large  also start 300 and 1,000 nodes, which takes minutes
   --json   write all rows to that file too
+  --jobs   in the part jobs, run only those whose name matches this regular expression
   --against  build that revision, measure it and this one in turn, and say what is slower beyond noise;
              with first-test, compare only README's first test and warm failovers;
              with setup, compare what the setup entry adds to a file without Redis;
@@ -86,6 +90,7 @@ export function readSettings(args: readonly string[], hasRedis: boolean): Settin
         quick: { type: 'boolean' },
         large: { type: 'boolean' },
         json: { type: 'string' },
+        jobs: { type: 'string' },
         against: { type: 'string' },
         help: { type: 'boolean', short: 'h' },
       },
@@ -101,6 +106,7 @@ export function readSettings(args: readonly string[], hasRedis: boolean): Settin
       large: values.large === true,
       hasRedis,
       jsonFile: values.json ?? null,
+      jobs: new RegExp(values.jobs ?? ''),
       against: values.against ?? null,
     };
   } catch {
