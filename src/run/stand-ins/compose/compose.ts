@@ -1,7 +1,7 @@
 /** `run --compose FILE`: the launcher's nodes and their addresses, from the Redis services of a Compose file. */
 
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { describeValue, escapeControlCharacters, throwInvalidArgument } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { ownValue } from '../../../base/own-values.js';
@@ -16,7 +16,7 @@ import {
   clusterCreationIn,
   type HostPortPair,
 } from './cluster-creation.js';
-import { type DeclaredService, readDeclaredServices, withEnvFiles } from './compose-file.js';
+import { DeclaredProject, type DeclaredService } from './compose-file.js';
 import { Dockerfile } from './dockerfile.js';
 import { differingDirectives, groupServers, type ServerGroup } from './groups.js';
 import { guessedTopologyWarning } from './guessed-topology.js';
@@ -25,7 +25,6 @@ import { acceptsLogin, replicationLoginOf } from './links.js';
 import { type ComposedServer, serversOf } from './servers.js';
 import { Service } from './service.js';
 import { networkOwnerOf } from './shared-network.js';
-import type { VariableLookup } from './variables.js';
 
 /** The addresses that a Compose file gives to one node or Sentinel. */
 export interface ServiceAddresses {
@@ -77,13 +76,10 @@ export async function readCompose(
   const call = `run ${files.map((one) => `--compose ${escapeControlCharacters(one)}`).join(' ')}`;
   const file = files.join(' and ');
   const paths = files.map((one) => resolve(one));
-  const folder = dirname(paths[0] ?? '');
   const reading = new Reading();
   try {
-    const own: VariableLookup = (name) => ownValue(environment, name);
-    const lookUp = withEnvFiles(own, folder);
-    const all = readDeclaredServices(paths, lookUp, folder);
-    for (const declared of all) await reading.add(declared, all, lookUp);
+    const all = new DeclaredProject(paths, (name) => ownValue(environment, name)).services;
+    for (const declared of all) await reading.add(declared, all);
   } catch (error) {
     if (!(error instanceof UnsupportedContainer)) throw error;
     throwInvalidArgument(
@@ -181,11 +177,7 @@ class Reading {
     ];
   }
 
-  async add(
-    declared: DeclaredService,
-    all: readonly DeclaredService[],
-    lookUp: VariableLookup,
-  ): Promise<void> {
+  async add(declared: DeclaredService, all: readonly DeclaredService[]): Promise<void> {
     let service: Service | undefined;
     try {
       service = new Service(declared);
@@ -193,9 +185,10 @@ class Reading {
       const reference = dockerfile?.base ?? service.text('image') ?? '';
       const image = imageOf(reference);
       if (image === null && !mayBeRedis(service)) return void this.#others.push(service.name);
-      const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
+      // Without the variable, the empty profile is active.
+      const active = (declared.project.lookUp('COMPOSE_PROFILES') ?? '').split(',').map((one) => one.trim());
       const { profiles } = service;
-      if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
+      if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one)))
         throw new UnsupportedContainer(
           `its profile ${describeValue(profiles[0])} is not in COMPOSE_PROFILES`,
         );

@@ -5,7 +5,7 @@ import { describeValue } from '../../../base/arguments.js';
 import { splitCommand } from '../../../shell/compose-words.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Mount, MountedFiles } from '../images/mounted-files.js';
-import { readTextFile } from './compose-file.js';
+import { readTextFile } from './documents.js';
 import { interpolate } from './variables.js';
 
 /** The key `build` of a service. */

@@ -4,17 +4,17 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { posix, resolve } from 'node:path';
 import { describeValue, isPlainObject } from '../../../base/arguments.js';
-import { ownValue } from '../../../base/own-values.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
 import { type SplitCommand, splitCommand } from '../../../shell/compose-words.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { CONTAINER_NAME } from '../images/image.js';
 import { type Mount, MountedFiles } from '../images/mounted-files.js';
-import { asList, type DeclaredService, readTextFile } from './compose-file.js';
+import { asList, type DeclaredProject, type DeclaredService } from './compose-file.js';
 import type { Build } from './dockerfile.js';
+import { readTextFile } from './documents.js';
 import { isIgnored } from './keys.js';
-import { dedupeKeepingLast, type Fields, type ServiceDefinition } from './merge.js';
-import { interpolate, parseEnvFile, type VariableLookup } from './variables.js';
+import { type Definition, dedupeKeepingLast, type Fields } from './merge.js';
+import { interpolate, readEnvFile, type VariableLookup } from './variables.js';
 
 export interface PortMapping {
   readonly host: number;
@@ -22,8 +22,11 @@ export interface PortMapping {
 }
 
 type Attachment = Mount | { readonly text: string; readonly target: string };
+/** A value whose variables are replaced, and the definition that it comes from. */
+type FieldValue = readonly [value: unknown, layer: Definition];
 
-const PORTS = /^(?:(?:\[.*\]|[\d.]+\.\d+):)?(?:(\d+)?(?:-(\d+))?:)?(\d+)(?:-(\d+))?(?:\/(\w+))?$/;
+const PORTS =
+  /^(?:(?:(?:\[.*\]|[\d.]+\.\d+|[\da-f]*:[\da-f:.]*)?:)??(\d+)?(?:-(\d+))?:)?(\d+)(?:-(\d+))?(?:\/(\w+))?$/i;
 const LISTS = ['ports', 'volumes', 'configs', 'secrets', 'profiles', 'expose'];
 const LISTS_OR_MAPS = ['environment', 'networks', 'depends_on'];
 const MAX_PORT = 65_535;
@@ -38,15 +41,13 @@ export class Service {
   readonly name: string;
   /** The interpolation variables that the service has used, and that are not set. */
   readonly unset = new Set<string>();
-  readonly #layers: readonly ServiceDefinition[];
-  readonly #lookUp: VariableLookup;
-  readonly #defines: DeclaredService['defines'];
+  readonly #layers: readonly Definition[];
+  readonly #project: DeclaredProject;
 
-  constructor(declared: DeclaredService) {
-    this.name = declared.name;
-    this.#layers = declared.layers();
-    this.#lookUp = declared.lookUp;
-    this.#defines = declared.defines;
+  constructor({ name, project }: DeclaredService) {
+    this.name = name;
+    this.#layers = project.layersOf('services', name);
+    this.#project = project;
   }
 
   has(field: string): boolean {
@@ -78,8 +79,8 @@ export class Service {
    */
   get isCutOff(): boolean {
     if (this.has('network_mode')) return this.text('network_mode') === 'none';
-    const declared = Object(this.#layers.at(-1)?.document['networks']);
-    return this.networks?.every((name) => declared[name]?.internal === 'true') ?? false;
+    const isInternal = (key: string): boolean => this.#settingOf('networks', key, 'internal')?.[0] === 'true';
+    return this.networks !== null && this.#networkKeys.every(isInternal);
   }
 
   /**
@@ -89,14 +90,14 @@ export class Service {
   get networks(): string[] | null {
     if (this.has('extra_hosts')) return null;
     if (this.has('network_mode')) return this.isOnHost ? [] : null;
-    const names = this.#all('networks').flatMap(([value, , document]) =>
-      (isPlainObject(value) ? Object.keys(value) : asList(value).map(String)).map((key) =>
-        String(Object(ownValue(Object(document['networks']), key)).name ?? key),
-      ),
+    return this.#networkKeys.map((key) => String(this.#settingOf('networks', key, 'name')?.[0] ?? key));
+  }
+
+  get #networkKeys(): string[] {
+    const keys = this.#all('networks').flatMap(([value]) =>
+      isPlainObject(value) ? Object.keys(value) : asList(value).map(String),
     );
-    return names.length > 0
-      ? names
-      : [String(Object(this.#layers.at(-1)?.document['networks']).default?.name ?? 'default')];
+    return keys.length > 0 ? keys : ['default'];
   }
 
   text(field: string): string | undefined {
@@ -147,7 +148,8 @@ export class Service {
     const missing = ['depends_on', 'networks', 'volumes', 'configs', 'secrets'].flatMap((field) =>
       namesIn(field)
         .filter(
-          (name) => name !== 'default' && !this.#defines(field === 'depends_on' ? 'services' : field, name),
+          (name) =>
+            name !== 'default' && !this.#project.defines(field === 'depends_on' ? 'services' : field, name),
         )
         .map(
           (name) =>
@@ -227,19 +229,30 @@ export class Service {
   }
 
   get variables(): [string, string][] {
-    const fromFiles = this.#items('env_file').flatMap(([item, folder]) => {
-      const { path, required } = isPlainObject(item) ? item : { path: item, required: 'true' };
-      const file = resolve(folder, String(path));
-      return required === 'false' && !existsSync(file)
-        ? []
-        : [...parseEnvFile(readTextFile(file), this.#lookUp)];
-    });
-    return [...fromFiles, ...this.#pairsIn(this.#all('environment').map(([value]) => value))];
+    const given = this.#pairsIn(this.#all('environment'));
+    const lookUp: VariableLookup = (name) => this.#project.lookUp(name) ?? given.get(name);
+    const files = this.#items('env_file').map(
+      ([item, { folder }]): Fields => ({ ...(isPlainObject(item) ? item : { path: item }), folder }),
+    );
+    const fromFiles = new Map<string, string>();
+    for (const { folder, path, required, format = '' } of dedupeKeepingLast(
+      files,
+      (one) => `${one['folder']} ${one['path']}`,
+    )) {
+      const file = hostPath(String(folder), String(path));
+      if (format !== '' && format !== 'raw')
+        throw new UnsupportedContainer(`Compose has no env_file format ${describeValue(format)}`);
+      if (existsSync(file) || !/^(false|no?|off)$/i.test(String(required)))
+        readEnvFile(readTextFile(file), lookUp, fromFiles, format === 'raw');
+    }
+    // A name without any value also unsets the variable of an env_file.
+    return withValues(new Map([...fromFiles, ...given]));
   }
 
   /** The `build` settings of the service, or null if it is not built from a Dockerfile. */
   get build(): Build | null {
-    const all = this.#all('build').map(([value, folder]): Fields => {
+    const builds = this.#all('build');
+    const all = builds.map(([value, { folder }]): Fields => {
       const given = isPlainObject(value) ? value : { context: value };
       return 'context' in given
         ? { ...given, context: resolve(folder, String(given['context'])) }
@@ -252,21 +265,25 @@ export class Service {
       dockerfile: last('dockerfile') ?? 'Dockerfile',
       inline: last('dockerfile_inline'),
       target: last('target'),
-      args: new Map(this.#pairsIn(all.map((one) => one['args']))),
+      args: new Map(withValues(this.#pairsIn(builds.map(([value, layer]) => [Object(value).args, layer])))),
     };
   }
 
-  /** Merges mappings and lists of `name=value`. A name without a value gets that of the project's variable. */
-  #pairsIn(values: readonly unknown[]): [string, string][] {
-    const pairs = values.flatMap((value): unknown[][] =>
-      isPlainObject(value)
-        ? Object.entries(value)
-        : asList(value).map((pair) => String(pair).split(/=(.*)/s, 2)),
-    );
-    return dedupeKeepingLast(pairs, ([name]) => String(name)).flatMap(([name, given]): [string, string][] => {
-      const value = given ?? this.#lookUp(String(name));
-      return value === undefined ? [] : [[String(name), String(value)]];
-    });
+  /**
+   * Merges mappings and lists of `name=value`. A name without a value gets that of the variable. As in Compose, only a list
+   * finds the variables of an included file.
+   */
+  #pairsIn(values: readonly FieldValue[]): Map<string, string | undefined> {
+    const pairs = new Map<string, string | undefined>();
+    for (const [value, { lookUp }] of values) {
+      if (isPlainObject(value))
+        for (const [name, given] of Object.entries(value))
+          pairs.set(name, given === null ? this.#project.lookUp(name) : String(given));
+      else
+        for (const [name = '', given] of asList(value).map((pair) => String(pair).split(/=(.*)/s, 2)))
+          pairs.set(name, given ?? lookUp(name));
+    }
+    return pairs;
   }
 
   /** The bind mounts of the service. */
@@ -283,13 +300,13 @@ export class Service {
   }
 
   get #volumes(): Mount[] {
-    const all = this.#items('volumes').map(([item, folder]) => {
+    const all = this.#items('volumes').map(([item, { folder }]) => {
       const [, short, target = item, mode = ''] = /^(.+?):(\/[^:]*)(?::([\w,]*))?$/s.exec(String(item)) ?? [];
       const given: Fields = isPlainObject(item) ? item : { source: short, target };
       const source = String(given['source'] ?? '');
       const isBind = given['type'] === 'bind' || /^[.~]|[\\/]/.test(source);
       return {
-        source: isBind ? resolve(folder, source.replace(/^~/, homedir())) : '',
+        source: isBind ? hostPath(folder, source) : '',
         target: posix.resolve('/', String(given['target'])),
         isReadOnly: given['read_only'] === 'true' || mode.split(',').includes('ro'),
       };
@@ -300,15 +317,15 @@ export class Service {
   /** The service's `configs` and `secrets`, each as a host file or an inline text. */
   get attachments(): Attachment[] {
     const all = (['configs', 'secrets'] as const).flatMap((kind) =>
-      this.#items(kind).flatMap(([item, folder, document]): Attachment | [] => {
+      this.#items(kind).flatMap(([item]): Attachment | [] => {
         const { source, target = source } = isPlainObject(item) ? item : { source: item, target: item };
-        const { file, content, environment } = Object(
-          this.#replaced(ownValue(Object(document[kind]), String(source)), 0),
+        const [file, content, variable] = ['file', 'content', 'environment'].map((field) =>
+          this.#settingOf(kind, String(source), field),
         );
         const path = String(target).replace(/^(?!\/)/, kind === 'secrets' ? '/run/secrets/' : '/');
-        if (typeof file === 'string')
-          return { source: resolve(folder, file), target: path, isReadOnly: true };
-        const text: unknown = content ?? this.#lookUp(String(environment));
+        if (file !== undefined)
+          return { source: hostPath(file[1].folder, String(file[0])), target: path, isReadOnly: true };
+        const text = content?.[0] ?? variable?.[1].lookUp(String(variable[0]));
         return typeof text === 'string' ? { text, target: path } : [];
       }),
     );
@@ -319,25 +336,38 @@ export class Service {
     return this.#all(field).at(-1)?.[0];
   }
 
-  #all(field: string): [value: unknown, folder: string, document: Fields][] {
-    return this.#layers
-      .filter(({ fields }) => fields[field] !== undefined && fields[field] !== null)
-      .map(({ fields, folder, document }) => [this.#replaced(fields[field], 0), folder, document]);
+  /** A field of one of the project's networks, configs or secrets. */
+  #settingOf(section: string, name: string, field: string): FieldValue | undefined {
+    return this.#all(field, this.#project.layersOf(section, name)).at(-1);
   }
 
-  #items(field: string): [item: unknown, folder: string, document: Fields][] {
-    return this.#all(field).flatMap(([value, ...rest]) =>
-      asList(value).map((item): [unknown, string, Fields] => [item, ...rest]),
+  #all(field: string, layers = this.#layers): FieldValue[] {
+    return layers
+      .filter(({ fields }) => fields[field] !== undefined && fields[field] !== null)
+      .map((layer) => [this.#replaced(layer.fields[field], layer.lookUp, 0), layer]);
+  }
+
+  #items(field: string): FieldValue[] {
+    return this.#all(field).flatMap(([value, layer]) =>
+      asList(value).map((item): FieldValue => [item, layer]),
     );
   }
 
-  #replaced(value: unknown, depth: number): unknown {
+  #replaced(value: unknown, lookUp: VariableLookup, depth: number): unknown {
     if (depth > MAX_DEPTH) throw new UnsupportedContainer('one of its fields contains itself');
-    if (typeof value === 'string') return interpolate(value, this.#lookUp, (name) => this.unset.add(name));
-    if (Array.isArray(value)) return value.map((item) => this.#replaced(item, depth + 1));
+    if (typeof value === 'string') return interpolate(value, lookUp, (name) => this.unset.add(name));
+    if (Array.isArray(value)) return value.map((item) => this.#replaced(item, lookUp, depth + 1));
     if (!isPlainObject(value)) return value;
     return Object.fromEntries(
-      Object.entries(value).map(([name, item]) => [name, this.#replaced(item, depth + 1)]),
+      Object.entries(value).map(([name, item]) => [name, this.#replaced(item, lookUp, depth + 1)]),
     );
   }
+}
+
+function hostPath(folder: string, path: string): string {
+  return resolve(folder, path.replace(/^~/, homedir()));
+}
+
+function withValues(pairs: ReadonlyMap<string, string | undefined>): [string, string][] {
+  return [...pairs].filter((pair): pair is [string, string] => pair[1] !== undefined);
 }

@@ -4,9 +4,15 @@ import { UnsupportedContainer } from '../../../shell/unsupported.js';
 
 export type VariableLookup = (name: string) => string | undefined;
 
+/** A comment, or a name with an optional value that is in single quotes, in double quotes or plain. */
 const ENTRY =
-  /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:'((?:\\'|[^'])*)'|"((?:\\.|[^"\\])*)"|([^\n]*))/gms;
+  /#[^\n]*|(?:export[ \t]+)?([\w.[\]-]+)[ \t]*(?:[=:][^\S\n]*(?:'((?:\\'|[^'])*)'|"((?:\\.|[^"\\])*)"|([^\n]*))|$|[^\n]*())/gms;
+const RAW_ENTRY = /^[ \t]*([^\s#=]+)(?:=([^\n]*))?$/gm;
 const ESCAPES: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  v: '\v',
   n: '\n',
   r: '\r',
   t: '\t',
@@ -56,17 +62,30 @@ function replacementOf(expression: string, lookUp: VariableLookup, onUnset: (nam
 }
 
 /**
- * Parses a .env file of Compose. Unlike in Node.js, variables are interpolated, except in single quotes.
+ * Reads an env file of Compose. Unlike in Node.js, variables are interpolated, except in single quotes.
+ * @param values gets the entries. It has those of the earlier files, which this one may use.
+ * @param isRaw whether the values are taken as they are, as with `format: raw`.
  * @throws UnsupportedContainer
  */
-export function parseEnvFile(text: string, lookUp: VariableLookup): Map<string, string> {
-  const values = new Map<string, string>();
-  for (const [, name = '', single, double, plain = ''] of text.replaceAll('\r\n', '\n').matchAll(ENTRY)) {
-    const given =
-      double?.replace(/\\(.)/gs, (all, letter: string) => ESCAPES[letter] ?? all) ??
-      plain.replace(/[ \t]+#.*/s, '').trim();
-    const known: VariableLookup = (other) => lookUp(other) ?? values.get(other);
-    values.set(name, single?.replaceAll("\\'", "'") ?? interpolate(given, known, () => undefined));
+export function readEnvFile(
+  text: string,
+  lookUp: VariableLookup,
+  values: Map<string, string>,
+  isRaw = false,
+): void {
+  const known: VariableLookup = (name) => lookUp(name) ?? values.get(name);
+  const expanded = (value: string | undefined) => value && interpolate(value, known, () => undefined);
+  const lines = text.replaceAll('\r\n', '\n');
+  for (const [, name, literal, double, plain, invalid] of lines.matchAll(isRaw ? RAW_ENTRY : ENTRY)) {
+    if (name === undefined || invalid !== undefined) continue;
+    const value =
+      (isRaw ? literal : literal?.replaceAll("\\'", "'")) ??
+      expanded(double?.replace(/\\(0[0-7]{3}|.)/gs, unescaped) ?? plain?.replace(/ #.*/s, '').trim()) ??
+      lookUp(name);
+    if (value !== undefined) values.set(name, value);
   }
-  return values;
+}
+
+function unescaped(written: string, code: string): string {
+  return code.length > 1 ? String.fromCharCode(Number.parseInt(code, 8)) : (ESCAPES[code] ?? written);
 }
