@@ -8,7 +8,7 @@ export interface BetweenTestsPlan {
   readonly rewinds: boolean;
   /** The longest wait for clients to reconnect. */
   readonly waitMs: number;
-  /** The clock of an application that may outlive the test, for which time must not run backwards. A direct reset() has none. */
+  /** The clock of an application that may outlive the test, for which time must not run backwards. */
   readonly application?: 'real-time' | 'virtual-time';
 }
 
@@ -30,5 +30,5 @@ export function betweenTestsPlanOf(
   };
 }
 
-/** The limit of `reset({ waitForClients: true })`. Mocha gives a hook two seconds. */
+/** How long reset() waits for clients. Mocha gives a hook two seconds. */
 export const DEFAULT_CLIENT_WAIT_MS = 1000;

@@ -91,7 +91,7 @@ export const startOptions = () => ({
   seed: nullish(integer(0), 'Seed of all randomness.'),
   strict: nullish(
     flagOrLatest(),
-    'Turn off the defaults that are kinder than production. --strict=latest turns off more of them.',
+    'Vary the order of unordered replies, the pages of scans and the delay of expired events with the seed. Default true.',
   ),
   bus: nullish(oneOf('memory', 'tcp'), 'Transport of the cluster bus. Default memory.'),
   formed: nullish(flag(), 'Start the nodes without knowing each other. The default is --formed.'),

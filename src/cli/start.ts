@@ -179,9 +179,7 @@ async function describe({ cluster, given: { json, topology }, control, caFile }:
     caFile && `--tls --cacert ${caFile}`,
   ];
   const lines = [
-    hasClusterMode
-      ? await runOnNode(cluster.nodes[0] as TestNode, cluster.kit.clockController, 'CLUSTER', 'NODES')
-      : String(cluster),
+    hasClusterMode ? await nodeLinesOf(cluster) : String(cluster),
     `redis-cli ${flags.filter(Boolean).join(' ')}`,
     control,
   ];
@@ -219,4 +217,11 @@ function startInBackground(args: readonly string[]): Promise<number> {
       resolve(0);
     });
   });
+}
+
+/** The reply of CLUSTER NODES, in the order of the nodes. */
+async function nodeLinesOf({ nodes, kit }: Deployment): Promise<string> {
+  const reply = await runOnNode(nodes[0] as TestNode, kit.clockController, 'CLUSTER', 'NODES');
+  const lines = String(reply).split(/(?<=\n)/);
+  return nodes.flatMap(({ id }) => lines.filter((line) => line.startsWith(id))).join('');
 }

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { test as base, type TestAPI, type TestContext } from 'vitest';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import { interceptExtend, withSourceText } from '../runners/fixture-definitions.js';
-import { isStrictLatest, withFixtureTime } from '../session/test-setup.js';
+import { withFixtureTime } from '../session/test-setup.js';
 import type { DeploymentPool } from './deployment-pool.js';
 import type { TestWithNodes } from './vitest-builder-types.js';
 import { DeploymentProvider } from './vitest-deployment-provider.js';
@@ -16,7 +16,6 @@ type Use<Value> = (value: Value) => Promise<void>;
 interface FixtureOptions {
   readonly scope?: 'file' | 'worker';
   readonly betweenTests?: 'reset' | 'rollback';
-  readonly strict?: boolean | 'latest';
   readonly port?: number | undefined;
   readonly sentinelPort?: number | undefined;
   readonly virtualTime?: boolean | VirtualTimeOptions;
@@ -46,7 +45,6 @@ export function withDeployment<
     betweenTests,
   });
   provider.isSingle = Boolean(given.port || given.sentinelPort);
-  provider.hasVirtualSetUp = virtualTime !== false && isStrictLatest(given.strict);
   const ofWorker = provider.workerPool === undefined ? {} : fixtureThatOwns(provider.workerPool);
   const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {
     const reservation = provider.reservationOf(context);

@@ -35,7 +35,7 @@ export function wrapHooksInVirtualTime(provider: DeploymentProvider<Deployment>)
   const collector = internals.currentCollector();
   providers.set(collector.tasks.at(-1) as object, provider);
   const file = currentTask()?.file;
-  if (file !== undefined && provider.hasVirtualSetUp) watchSubscriptionsOf(file);
+  if (file !== undefined) watchSubscriptionsOf(file);
   // The hooks are wrapped only when the suite starts, because more can be declared after the test.
   collector.on('beforeAll', wrapHooks);
 }

@@ -22,7 +22,7 @@ export interface FileTimeOptions {
    * passes after more virtual time than its timeout gets a warning.
    */
   readonly timeouts?: 'real' | 'both';
-  /** Virtual time from a command to its reply. Default 1 ms, or 0.5 ms with `strict`. */
+  /** Virtual time from a command to its reply. Each one takes up to twice as long. Default 0.2 ms. */
   readonly roundTrip?: Duration;
   /** Virtual time in one test after which the clock stops jumping. Default: one hour, plus the longest timer and all advances. */
   readonly timeout?: Duration;

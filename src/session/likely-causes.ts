@@ -48,6 +48,7 @@ const CAUSES: readonly Cause[] = [
   { errors: BATCH_ERRORS, canHang: false, explain: batchAcrossMasters },
   { errors: MOVED, canHang: false, explain: unfollowedRedirect },
   { errors: ANY_OUTAGE_ERROR, canHang: true, explain: impossibleFailover },
+  { errors: /Command timed out/, canHang: true, explain: pendingRetransmission },
   { errors: RESTART_ERRORS, canHang: false, explain: restartedMaster },
   { errors: NODE_REDIS_ERRORS, canHang: true, explain: waitingNodeRedis },
   { errors: ANY_OUTAGE_ERROR, canHang: false, explain: impatientClient },
@@ -143,6 +144,15 @@ function impossibleFailover(kit: Kit): string | undefined {
   const [master] = lostMasters(kit);
   const obstacle = master && kit.topology.obstacle?.();
   return obstacle && `A master is down, and its failover cannot happen.\n${obstacle}`;
+}
+
+function pendingRetransmission({ network, time }: Kit): string | undefined {
+  const inMs = network.nextClientRetransmissionMs - network.clock.nowMs();
+  if (!Number.isFinite(inMs)) return undefined;
+  const remedy = time.wasOutageVirtual
+    ? `${AS_IN_PRODUCTION} Give it a longer timeout, or handle the error.`
+    : "After heal(), await advance('2m') to skip that wait.";
+  return `The outage has ended, but a client's lost data waits for TCP's next retransmission in ${inMs} ms, as on a real network. ${remedy}`;
 }
 
 function restartedMaster(kit: Kit, { error }: Failure): string | undefined {

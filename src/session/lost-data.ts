@@ -21,16 +21,12 @@ export class DeletedDataHint {
   /** What the hooks of the latest test's blocks have stored, with the start of their tests' names. */
   #blocks: { readonly start: string; readonly file: string | undefined; readonly keys: Keys }[] = [];
 
-  /** What was stored before the file's first test. Only that survives a rollback without `strict: 'latest'`. */
-  #first: Keys = this.#stored;
-
   constructor(kit: Kit) {
     this.#kit = kit;
   }
 
   beginFile(): void {
     this.#stored = new Map();
-    this.#first = this.#stored;
     this.#blocks = [];
   }
 
@@ -69,9 +65,7 @@ export class DeletedDataHint {
       for (const node of nodes) if (node.onKeyAdded === onKeyAdded) node.onKeyAdded = null;
     });
     // A node that has started during the test was not watched.
-    test.noteOnFailure(() =>
-      this.#nodes.every((node) => nodes.includes(node)) ? noteOn(lost, this.#first) : '',
-    );
+    test.noteOnFailure(() => (this.#nodes.every((node) => nodes.includes(node)) ? noteOn(lost) : ''));
   }
 
   get #nodes(): Node[] {
@@ -100,11 +94,10 @@ function hasAny(nodes: readonly Node[], keys: Keys): boolean {
   return false;
 }
 
-function noteOn(lost: ReadonlySet<Keys>, first: Keys): string {
+function noteOn(lost: ReadonlySet<Keys>): string {
   const names = [...lost].flatMap((keys) => [...keys.values()]).flatMap((ofDatabase) => [...ofDatabase]);
   if (names.length === 0) return '';
   const named = names.slice(0, MAX_NAMED).map((name) => describeValue(toPropertyName(textOfBytes(name))));
   const others = names.length > MAX_NAMED ? ' and others' : '';
-  const strict = [...lost].every((keys) => keys === first) ? '' : " and strict: 'latest'";
-  return `redis-test-cluster: the reset between tests has deleted what setData() stored in beforeAll: ${named.join(', ')}${others}. If this test needs that data, store it in beforeEach, or set betweenTests: 'rollback'${strict}.`;
+  return `redis-test-cluster: the reset between tests has deleted what setData() stored in beforeAll: ${named.join(', ')}${others}. If this test needs that data, store it in beforeEach, or set betweenTests: 'rollback'.`;
 }

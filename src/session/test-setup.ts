@@ -2,7 +2,6 @@
  * Connects the vitest fixtures to virtual time. The vitest entry points are built separately, and load the
  * code for virtual time through this file on first use.
  */
-import { resolveStrict, type Strict } from '../base/strict.js';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import type { FixtureClock, SetUpFunction } from '../kit/virtual-time/runners/fixture-time.js';
 import { watchForSubscriptions } from '../kit/virtual-time/sockets/subscriptions.js';
@@ -27,11 +26,6 @@ export async function withFixtureTime<Handle extends Deployment>(
   const { FixtureClock } = await import('../kit/virtual-time/runners/fixture-time.js');
   times.set(handle, new FixtureClock(handle.kit, options === true ? {} : options));
   return handle;
-}
-
-/** Whether a fixture runs with `strict: 'latest'`, by its own option, the setup entry or the environment. */
-export function isStrictLatest(given: Strict | undefined): boolean {
-  return resolveStrict(given) === 'latest';
 }
 
 /** Notes subscriptions from now until the end of a vitest file, whose `beforeAll` hooks precede the fixture's start. */

@@ -1,6 +1,6 @@
 /** What the setup entry installs for a file: the guard, the deployments behind it, and a SuiteLifecycle. */
 import { type BetweenTestsPlan, betweenTestsPlanOf } from '../api/between-tests-plan.js';
-import { isStrict, suiteOptions } from '../base/strict.js';
+import { resolveStrict, suiteOptions } from '../base/strict.js';
 import { withRealTimeout } from '../kit/backends/process/real-time.js';
 import { warnOfOpenSockets } from '../kit/guard/early-connections.js';
 import { guardFile } from '../kit/guard/guard.js';
@@ -57,7 +57,7 @@ export class Installation {
     this.options = options;
     suiteOptions.strict = options.strict;
     this.redirector = guardFile(globalThis);
-    this.redirector.book.data.isStrict = isStrict();
+    this.redirector.book.data.isStrict = resolveStrict();
     this.#time = new FileVirtualTime(options, { resets: this.#resets });
     this.#deployments = new Deployments(this.redirector, options);
     this.#explorationHost = new SetupExplorationHost(this.#deployments, this.#time);

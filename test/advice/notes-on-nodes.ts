@@ -288,7 +288,30 @@ export const RESTARTS: readonly NoteRow[] = [
 const PREFIXED = { keyPrefix: 'shop:' };
 const readonly = /MOVED\. To read from its replica \S+, send READONLY there first\./;
 
+/** Sends a command into 8 s of lost packets, and reads its reply once they have ended and `afterHeal` has run. */
+function readAfterHeal(afterHeal: (server: Server) => unknown): NoteCase {
+  return serverCase({ clock: 'manual' }, async (server) => {
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const redis = client(server);
+    await redis.ping();
+    const outage = server.primary.blackhole();
+    const reply = redis.ping().catch(() => undefined);
+    await outage.whenHit();
+    await server.advance('8s');
+    server.heal();
+    await afterHeal(server);
+    await reply;
+  });
+}
+
 export const LIKELY_CAUSE_NOTES: readonly NoteRow[] = [
+  {
+    name: 'a command that waits for a retransmission after heal()',
+    note: /waits for TCP's next retransmission in 4600 ms, .* After heal\(\), await advance\('2m'\)/,
+    mistake: readAfterHeal(() => Promise.reject(new Error('Command timed out'))),
+    remedies: { 'advance()': readAfterHeal((server) => server.advance('2m')) },
+    nearMisses: { 'another failure after heal()': readAfterHeal(failNearMiss) },
+  },
   {
     name: 'MOVED that nobody follows',
     note: /follows MOVED\. Use a cluster client, .* nodeForKey\(key\), where the key includes a client's keyPrefix\./,
@@ -474,8 +497,10 @@ export const LOST_DATA_NOTE: NoteRow = {
   remedies: {
     beforeEach: serverCase({}, readCart, { before: (server) => beforeEach(() => store(server)) }),
     'a rollback': serverCase({ betweenTests: 'rollback' }, readCart, inBeforeAll),
+    'a rollback, in a later block': inSecondBlock({ betweenTests: 'rollback' }),
   },
   nearMisses: {
+    'a key that expires in a later block': inSecondBlock({ betweenTests: 'rollback' }, expireAndFail),
     'a key that expires after a rollback': serverCase(
       { betweenTests: 'rollback' },
       expireAndFail,
@@ -537,16 +562,6 @@ function inSecondBlock(options: ServerSetUp, body: (server: Server) => unknown =
     });
   };
 }
-
-export const LOST_BLOCK_DATA_NOTE: NoteRow = {
-  name: 'data of a later beforeAll, which a plain rollback deletes too',
-  note: /has deleted what setData\(\) stored in beforeAll: .* or set betweenTests: 'rollback' and strict: 'latest'\./,
-  mistake: inSecondBlock({ betweenTests: 'rollback' }),
-  remedies: { "strict: 'latest'": inSecondBlock({ betweenTests: 'rollback', strict: 'latest' }) },
-  nearMisses: {
-    'a key that expires': inSecondBlock({ betweenTests: 'rollback', strict: 'latest' }, expireAndFail),
-  },
-};
 
 /** Runs the tests under the setup entry. The last one is judged. */
 function underEntry(options: SetupOptions, ...bodies: (() => unknown)[]): NoteCase {

@@ -25,7 +25,7 @@ async function pings(redis: Redis, count: number): Promise<void> {
 async function holdLock(server: Server): Promise<void> {
   const redis = client(server);
   await redis.set('lock', 'held', 'PX', 50);
-  await pings(redis, 60);
+  await pings(redis, 240);
   expect(await redis.get('lock')).toBe('held');
 }
 
@@ -54,7 +54,7 @@ function afterSleep(options: ServerSetUp, sleepMs: number, end: () => void = () 
 
 /** A job begins after 5 s, and takes 150 commands. */
 function besideJob(wait: (server: Server, isDone: () => boolean) => Promise<unknown>): NoteCase {
-  return serverCase({ ...WITH_VIRTUAL_TIME, strict: 'latest' }, async (server) => {
+  return serverCase({ ...WITH_VIRTUAL_TIME }, async (server) => {
     const redis = client(server);
     let isDone = false;
     const job = sleep(5000).then(async () => {
@@ -180,7 +180,7 @@ export const VIRTUAL_TIME_NOTES: readonly NoteRow[] = [
           beforeAll(async () => {
             const redis = new Redis(server.url);
             await redis.set('lock', 'held', 'PX', 50);
-            await pings(redis, 60);
+            await pings(redis, 240);
             await redis.quit();
           }),
       }),

@@ -4,14 +4,7 @@
  */
 import { beforeEach, vi } from 'vitest';
 import { describeNotes } from './note-table.js';
-import {
-  BATCHES,
-  LIKELY_CAUSE_NOTES,
-  LOST_BLOCK_DATA_NOTE,
-  LOST_DATA_NOTE,
-  REDIRECT_NOTES,
-  RESTARTS,
-} from './notes-on-nodes.js';
+import { BATCHES, LIKELY_CAUSE_NOTES, LOST_DATA_NOTE, REDIRECT_NOTES, RESTARTS } from './notes-on-nodes.js';
 import { OTHER_PROGRAM_NOTES } from './notes-on-programs.js';
 import { VIRTUAL_TIME_NOTES } from './notes-on-time.js';
 
@@ -23,7 +16,6 @@ describeNotes([
   ...BATCHES,
   ...RESTARTS,
   LOST_DATA_NOTE,
-  LOST_BLOCK_DATA_NOTE,
   ...REDIRECT_NOTES,
   ...VIRTUAL_TIME_NOTES,
   ...OTHER_PROGRAM_NOTES,

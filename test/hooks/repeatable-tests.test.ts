@@ -18,7 +18,7 @@ function compute(durationMs: number): void {
   for (const endMs = realMonotonicMs() + durationMs; realMonotonicMs() < endMs; );
 }
 
-describe.each([false, true, 'latest'] as const)('the set-up of a fixture with strict: %s', (strict) => {
+describe.each([false, true])('the set-up of a fixture with strict: %s', (strict) => {
   const base = serverTest({ virtualTime: true, strict, startTime });
   const testAfter = (setUp: (redis: Redis) => Promise<unknown>) =>
     base.extend<{ result: unknown }>({
@@ -44,21 +44,30 @@ describe.each([false, true, 'latest'] as const)('the set-up of a fixture with st
     },
   );
 
-  // Node.js as the child could start so slowly that the idle time alone would count as a wait.
-  testAfter((redis) => once(spawn('sleep', ['0.02']), 'exit').then(() => redis.get('key'))).skipIf(
-    strict === 'latest',
-  )('sees a key expire while it waits for a child process', needs(program('sleep')), ({ result }) => {
-    expect(result).toBe(null);
-  });
-
   testAfter((redis) => redis.blpop('list', 0.05))('lets a blocking command time out', ({ result }) => {
     expect(result).toBe(null);
     expect(Date.now()).toBeGreaterThanOrEqual(startTime + 50);
   });
 });
 
-describe("with strict: 'latest'", () => {
-  const options = { virtualTime: true, strict: 'latest', seed: 5 } as const;
+describe("the set-up of a fixture with outsidePeers: 'always-real-time'", () => {
+  const test = serverTest({ virtualTime: { outsidePeers: 'always-real-time' }, startTime }).extend<{
+    result: unknown;
+  }>({
+    result: async ({ server }, use) => {
+      await server.primary.command('SET', 'key', 'value', 'PX', 10);
+      // Node.js as the child could start so slowly that the idle time alone would count as a wait.
+      await once(spawn('sleep', ['0.02']), 'exit');
+      await use(await server.primary.command('GET', 'key'));
+    },
+  });
+  test('sees a key expire while it waits for a child process', needs(program('sleep')), ({ result }) => {
+    expect(result).toBe(null);
+  });
+});
+
+describe('with a seed', () => {
+  const options = { virtualTime: true, seed: 5 } as const;
 
   describe('the set-up of a fixture', () => {
     const ids: string[] = [];
@@ -86,7 +95,7 @@ describe("with strict: 'latest'", () => {
     test.beforeEach(async ({ server }) => {
       const redis = new Redis(server.url);
       setUpMs = Date.now();
-      await redis.ping();
+      for (let count = 0; count < 5; count++) await redis.ping();
       await redis.quit();
     });
     test('the commands of a beforeEach hook take virtual time', () =>
@@ -118,7 +127,7 @@ describe("with strict: 'latest'", () => {
         const server = useServer({ ...options, betweenTests });
         it.each(names)('%s', async (name) => {
           const times = await timesOfReplies(server);
-          expect(times.at(-1)).toBeGreaterThan(15);
+          expect(times.at(-1)).toBeGreaterThan(5);
           if (name === 'measured') runs.push(times);
         });
       },
@@ -126,22 +135,17 @@ describe("with strict: 'latest'", () => {
   });
 });
 
-describe("a fixture without strict: 'latest', in a run that REDIS_TEST_CLUSTER_SEED repeats", () => {
+describe('a fixture in a run that REDIS_TEST_CLUSTER_SEED repeats', () => {
   const test = serverTest({ virtualTime: true });
-  let setUp: unknown[] = [];
+  let year = 0;
   beforeAll(() => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SEED', `1-${Date.parse('2020-06-01')}-00000000-0`);
     return () => void vi.unstubAllEnvs();
   });
-  test.beforeEach(async () => {
-    const outside = new Promise((resolve) => startRealTimer(20, () => resolve('ready')));
-    setUp = [
-      new Date().getFullYear(),
-      await Promise.race([outside, once(AbortSignal.timeout(60_000), 'abort')]),
-    ];
+  test.beforeEach(() => {
+    year = new Date().getFullYear();
   });
-  test('runs beforeEach at real speed, on the date of the repeated run', () =>
-    expect(setUp).toEqual([2020, 'ready']));
+  test('runs beforeEach on the date of the repeated run', () => expect(year).toBe(2020));
 });
 
 describe('advanceTo() beside a kept client', () => {

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
 
-const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true } as const;
+const options = { betweenTests: 'rollback', virtualTime: true } as const;
 /** These blocks test what one block leaves for the next, so they must not be shuffled. */
 const IN_ORDER: object = { shuffle: false };
 
@@ -151,10 +151,7 @@ describe.each([true, false])(
   },
 );
 
-describe.for([
-  [true, null],
-  ['latest', 'guest'],
-] as const)('with strict: %s', IN_ORDER, ([strict, role]) => {
+describe.for([true, false])('with strict: %s', IN_ORDER, (strict) => {
   // The rollback rightly warns that it restarts the server which a hook has stopped.
   beforeEach(() => void vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined));
   const server = useServer({ ...options, strict });
@@ -165,8 +162,8 @@ describe.for([
       await server.primary.command('SET', 'role', 'guest');
       await server.primary.kill();
     });
-    it(`makes GET role return ${role} in the test`, async () =>
-      expect(await server.primary.command('GET', 'role')).toBe(role));
+    it('keeps its write for the test', async () =>
+      expect(await server.primary.command('GET', 'role')).toBe('guest'));
   });
 });
 

@@ -20,7 +20,7 @@ function follow(redis: Redis, key: string, pauseMs = 0): string[] {
 }
 
 describe('on a clock that is behind the real date', () => {
-  const server = useServer({ strict: 'latest', virtualTime: { roundTrip: 0 } });
+  const server = useServer({ virtualTime: { roundTrip: 0 } });
   let ids: string[];
   beforeAll(async () => {
     server.kit.clockController.shift(-60_000);
@@ -45,7 +45,7 @@ describe.shuffle.each([
   { betweenTests: 'reset', version: '7.0' },
   { betweenTests: 'rollback', version: '8.0' },
 ] as const)('with startTime and %j', (options) => {
-  const server = useServer({ ...options, startTime, strict: 'latest', virtualTime: { roundTrip: 0 } });
+  const server = useServer({ ...options, startTime, virtualTime: { roundTrip: 0 } });
   const add = (key: string) => server.primary.command('XADD', key, '*', 'a', 1);
   const connect = () => new Redis(server.url).on('error', () => undefined);
 
@@ -100,14 +100,13 @@ describe.shuffle.each([
 });
 
 it.each([
-  { strict: 'latest', after: EXACT, next: `${startTime}-1` },
-  { strict: 'latest', after: '$', next: EXACT },
-  { strict: 'latest', after: `${startTime}000-0`, next: EXACT },
-  { strict: true, after: EXACT, next: EXACT },
+  { after: EXACT, next: `${startTime}-1` },
+  { after: '$', next: EXACT },
+  { after: `${startTime}000-0`, next: EXACT },
 ] as const)(
-  'with strict: $strict, after a test has left an XREAD blocked at $after, the next XADD gives the id $next',
-  async ({ strict, after, next }) => {
-    const server = await newServer({ strict, startTime, clock: 'manual' });
+  'after a test has left an XREAD blocked at $after, the next XADD gives the id $next',
+  async ({ after, next }) => {
+    const server = await newServer({ startTime, clock: 'manual' });
     const add = () => server.primary.command('XADD', 'feed', '*', 'a', 1);
     await server.betweenTests(betweenTestsPlanOf('reset', 1000));
     await add();
@@ -128,7 +127,7 @@ it.each([
   'a kept client blocked in XREAD on $streams streams, with the options $dates, causes $warnings warnings at reset',
   async ({ streams, dates, warnings }) => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    const server = await newServer({ strict: 'latest', clock: 'manual', ...dates });
+    const server = await newServer({ clock: 'manual', ...dates });
     const keys = Array.from({ length: streams }, (_, index) => `room:${index}`);
     client(server)
       .xread('BLOCK', 0, 'STREAMS', ...keys, ...keys.map(() => '$'))

@@ -15,7 +15,8 @@ it.each([
   { how: 'virtual time', client: 'closes', keepsDate: false, keepsIds: false },
   { how: 'real time', client: 'closes', keepsDate: false, keepsIds: false },
   { how: 'startTime', client: 'stays', keepsDate: false, keepsIds: false },
-  { how: 'a direct reset()', client: 'stays', keepsDate: false, keepsIds: false },
+  { how: 'a direct reset()', client: 'stays', keepsDate: false, keepsIds: true },
+  { how: 'a direct reset()', client: 'closes', keepsDate: false, keepsIds: false },
 ])(
   'with $how and a client that $client, a reset keeps the advanced date and stream ids only if the client needs them',
   async ({ how, client, keepsDate, keepsIds }) => {
@@ -32,7 +33,7 @@ it.each([
     await once(socket, 'data');
     if (client === 'closes') socket.destroy();
 
-    await (how === 'a direct reset()' ? server.reset({ rewind: true }) : server.betweenTests(plan));
+    await (how === 'a direct reset()' ? server.reset() : server.betweenTests(plan));
 
     expect(server.now() > laterMs).toBe(keepsDate);
     expect((await add('events')) > laterMs).toBe(keepsIds);

@@ -3,7 +3,7 @@ import { after, before, beforeEach, test } from 'node:test';
 import { useCluster } from 'redis-test-cluster/hooks';
 import { buildApp } from '../src/app.js';
 
-const cluster = useCluster(3, 1, { before, after, beforeEach }, { strict: 'latest', virtualTime: true });
+const cluster = useCluster(3, 1, { before, after, beforeEach }, { virtualTime: true });
 let app;
 
 before(async () => {

@@ -5,7 +5,7 @@ let cluster;
 test.beforeAll(async () => {
   cluster = await connectCluster();
 });
-test.afterEach(() => cluster.reset({ waitForClients: true }));
+test.afterEach(() => cluster.reset());
 test.afterAll(() => cluster.close());
 
 test.beforeEach(async ({ page }) => {

@@ -6,7 +6,6 @@ const cluster = useCluster(3, 1, {
   betweenTests: 'rollback',
   nodeTimeout: 1000,
   startTime: new Date('2030-01-01T12:00:00Z'),
-  strict: 'latest',
   virtualTime: { timeouts: 'both' },
 });
 let billing: Billing;

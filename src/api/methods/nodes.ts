@@ -180,12 +180,12 @@ export const NODE_METHODS = {
     options: () => ({
       rewind: optional(
         flag(),
-        'Also set the clock back to the start time, or to the present if there is none.',
+        'Set the clock back to the start time, or to the present if there is none. Default true.',
       ),
       cancel: optional(flag(), 'First end all pending calls, such as waits and armed failovers.'),
       waitForClients: optional(
         flag(),
-        'Wait up to a second for disconnected clients to reconnect, and delete the data after that.',
+        'Wait up to a second for disconnected clients to reconnect, and delete the data after that. Default true.',
       ),
     }),
     allow: ['flush'],

@@ -87,7 +87,10 @@ export const TIME_METHODS = {
         oneOf('real-time', 'replies-only', 'databases', 'always-real-time'),
         'What an open socket to another peer means.',
       ),
-      roundTrip: optional(duration(), 'Virtual time from a command to its reply. Default 0.'),
+      roundTrip: optional(
+        duration(),
+        'Virtual time from a command to its reply, which varies up to twice that. Default 0.2 ms.',
+      ),
       seed: optional(integer(0), 'The seed of the random values inside.'),
     }),
     result: () => v.unknown(),

@@ -61,13 +61,12 @@ export interface VirtualTimeOptions {
   readonly maxHold?: Duration;
   /**
    * What an open socket to a peer outside, such as a database, means for the clock. Default `'real-time'`.
-   * While it is not set, a fixture with `strict: 'latest'` can jump beside a socket that only its set-up has used.
+   * While it is not set, a fixture can jump beside a socket that only its set-up has used.
    */
   readonly outsidePeers?: OutsidePeers;
   /**
-   * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Set it if
-   * the code expects two timestamps around a command to differ. It also passes while `hold()` stops the clock. Default 0,
-   * or 0.5 ms with `strict`. With `strict: 'latest'`, each one takes between this time and twice as long.
+   * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Each one
+   * takes between this time and twice as long. It also passes while `hold()` stops the clock. Default 0.2 ms.
    */
   readonly roundTrip?: Duration;
   /**
@@ -102,25 +101,24 @@ export interface VirtualTime {
 /** Options of `reset()`. */
 export interface ResetOptions {
   /**
-   * Also sets the clock to where a new deployment would have it: `startTime`, or else the present. Without it (the
-   * default), the time that `advance()` has added stays, and a deadline from `Date.now()` can be in the nodes' past.
-   * @example
-   * afterEach(() => cluster.reset({ rewind: true }));
+   * Sets the clock to where a new deployment would have it: `startTime`, or else the present. With false, the time that
+   * `advance()` has added stays. Default true, except in virtual time without `startTime` while a client is connected,
+   * whose `Date` must not go back.
    */
   readonly rewind?: boolean;
   /**
    * First ends all pending calls, such as waits, armed failovers and `inVirtualTime()`, with the error `CANCELLED`. Without it (the
    * default), they continue. The hooks and fixtures end the calls of each test by themselves.
    * @example
-   * beforeEach(() => cluster.reset({ rewind: true, cancel: true }));
+   * beforeEach(() => cluster.reset({ cancel: true }));
    */
   readonly cancel?: boolean;
   /**
    * Waits up to a second for the clients that a fault or the reset has disconnected, and deletes the data after they have sent their
-   * queued commands. The hooks and fixtures do this by themselves. Default false. Since 0.5.0.
+   * queued commands. Default true.
    *
    * After a change of the topology, the cluster clients of ioredis, iovalkey and node-redis in the nodes'
-   * thread also reload their slot maps, for which they get up to another second (since 0.9.0).
+   * thread also reload their slot maps, for which they get up to another second.
    */
   readonly waitForClients?: boolean;
 }

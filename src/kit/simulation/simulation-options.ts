@@ -153,7 +153,7 @@ export function planSimulations(options: SimulateOptions, hasWorkload = false): 
     faults: options.faults?.map((kind) => (kind === 'migration' ? 'migrate' : kind)) ?? USUAL_FAULTS,
     nodeTimeoutMs: toMilliseconds(options.nodeTimeout ?? '2s', 'nodeTimeout'),
     boundMs: toMilliseconds(options.bound ?? '120s', 'bound'),
-    cluster: { ...options.cluster, ...(strict && { strict }) },
+    cluster: { ...options.cluster, ...(!strict && { strict }) },
     ...(options.report === undefined ? {} : { report: options.report }),
   };
   return seedsOf(options.seeds).map((seed) => {

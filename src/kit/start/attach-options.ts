@@ -7,7 +7,7 @@ import { checkFields } from '../../api/check-value.js';
 import { attachOptions } from '../../api/start-options.js';
 import type { AddressMap } from '../../api/types/nodes.js';
 import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
-import { resolveStrict, type Strict } from '../../base/strict.js';
+import { resolveStrict } from '../../base/strict.js';
 import type { AttachSettings } from '../backends/attached/discovery.js';
 import type { Address } from '../backends/attached/node-endpoint.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
@@ -69,7 +69,7 @@ export interface AttachOptions {
 export interface ResolvedAttachOptions extends AttachSettings {
   readonly onLog: LogListener | null;
   readonly hazards: boolean;
-  readonly strict: Strict;
+  readonly strict: boolean;
 }
 
 const CALL = 'attachCluster()';

@@ -16,7 +16,7 @@ export function startCallText(topology: TopologyKind, options: ResolvedClusterOp
   const { hasClusterMode, startFunction } = TOPOLOGIES[topology];
   const entries = Object.entries({
     ...given,
-    ...(strict && { strict }),
+    ...(!strict && { strict }),
     startTime: startTimeMs ?? undefined,
     seed,
   }).filter(

@@ -4,7 +4,7 @@
  */
 import { launchers } from '../../api/launcher.js';
 import { readEnvVariable } from '../../base/environment.js';
-import { resolveStrict, type Strict } from '../../base/strict.js';
+import { resolveStrict } from '../../base/strict.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { type ReservedPort, reservePort } from '../../server/io/reserved-port.js';
 import { resolveVersion } from '../../server/releases/read-version.js';
@@ -14,7 +14,7 @@ import type { ServerOptions } from './start-server.js';
 export interface ServerReservation {
   readonly port: ReservedPort;
   readonly seed: number;
-  readonly strict: Strict;
+  readonly strict: boolean;
   readonly options: Pick<ServerOptions, 'version'>;
 }
 

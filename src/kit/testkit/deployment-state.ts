@@ -8,7 +8,6 @@ import type { NodeDirectory } from '../../api/node-directory.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
 import type { ClusterLogEntry } from '../../api/types/events.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import type { Strict } from '../../base/strict.js';
 import type { ClockController } from '../../server/io/clock-controller.js';
 import type { Network } from '../../server/virtual-network/network.js';
 import type { Backend } from '../backends/backend.js';
@@ -20,7 +19,7 @@ import type { Topology } from './topology.js';
 export interface StartContext {
   readonly seed: number;
   /** The option `strict`, or its default. */
-  readonly strict?: Strict;
+  readonly strict?: boolean;
   /** Whether the option `seed` was set, so the user expects the same run each time. */
   readonly isSeedGiven?: boolean;
   /**

@@ -93,7 +93,6 @@ export class Kit<Formed extends Topology = Topology> extends DeploymentState {
     this.pushes.reset();
     this.time.restoreFlow();
     if (rewinds) this.time.rewind();
-    this.time.clockSkewWarnings.onReset();
     this.beginRun();
   }
 

@@ -40,7 +40,7 @@ export function runFlags(): FieldSchemas {
     realTime: optional(flag(), 'Skip no time. The nodes and the redirects stay.'),
     strict: optional(
       flagOrLatest(),
-      'Turn off the defaults that are kinder than production. --strict=latest turns off more of them.',
+      'Vary the order of unordered replies, the pages of scans and the delay of expired events with the seed. Default true.',
     ),
     hazards: optional(flag(), 'Record what clients do that breaks on a cluster, and print it at the end.'),
     accept: optional(

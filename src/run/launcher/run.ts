@@ -6,7 +6,7 @@
 import { launchers } from '../../api/launcher.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { readSeedVariable } from '../../base/seed-variable.js';
-import { isStrict, STRICT_VARIABLE } from '../../base/strict.js';
+import { resolveStrict, STRICT_VARIABLE } from '../../base/strict.js';
 import { ExitWatcher } from '../../cli/exit-watcher.js';
 import { HAZARDS_EXIT_CODE, reportHazards } from '../../cli/start.js';
 import { PRELOAD_PATH } from '../../kit/processes/preload.js';
@@ -32,8 +32,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   const options = resolveRunOptions(given, composition);
   const strict = given.strict ?? options.strict;
   // `strict` is set in the environment, so that it also applies to nodes that the command starts itself.
-  if (strict !== undefined)
-    process.env[STRICT_VARIABLE] = strict === 'latest' ? strict : String(Number(strict));
+  if (strict !== undefined) process.env[STRICT_VARIABLE] = strict ? '1' : '0';
   // Write errors, such as EPIPE after `| head`, must not stop the nodes or change the exit code.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const summary = new RunSummary((text) => process.stderr.write(text));
@@ -60,7 +59,8 @@ export async function runCommand(args: readonly string[]): Promise<number> {
       for (const text of [tree.standIns.usage, composition?.usage, unsaid]) if (text) summary.notice(text);
     }
     const exitCode = await conclude(tree, given, code, summary);
-    const isSeeded = maySkip || isStrict() || tree.nodes.handles.some(({ kit }) => kit.startContext.strict);
+    const isSeeded =
+      maySkip || resolveStrict() || tree.nodes.handles.some(({ kit }) => kit.startContext.strict);
     if (exitCode !== 0 && isSeeded) summary.noteRandomSeed(tree.hasHadClient);
     // The advice is printed last, so that the setting to paste ends the output.
     const hasAdvised = await tree.advise(given, code !== 0, composition);

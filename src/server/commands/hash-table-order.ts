@@ -11,16 +11,26 @@ import type { ByteString } from '../resp/byte-string.js';
 import { DEFAULT_SCAN_ORDER, type ScanOrder, scanHash } from '../structures/scan-index.js';
 import type { CommandContext } from './context.js';
 
+/** A sort key has 26 bits of an item's hash above its index, so that a typed array can be sorted without a comparator. */
+const INDEXES = 2 ** 27;
+
 /**
- * Scrambles names like a hash table. The order depends only on the names and the seed, so HKEYS and HVALS agree, and no random
- * number is consumed.
+ * Scrambles items like a hash table. The order depends only on their names and the seed, so HKEYS and HVALS agree, and no
+ * random number is consumed.
  */
-export function inHashTableOrder({ node: { hashSeed } }: CommandContext, names: ByteString[]): ByteString[] {
-  if (hashSeed === null) return names;
-  return names
-    .map((name) => ({ name, hash: scanHash(`${hashSeed} ${name}`) }))
-    .sort((one, other) => one.hash - other.hash)
-    .map(({ name }) => name);
+export function inHashTableOrder<Item extends ByteString | { readonly id: string }>(
+  { node: { hashSeed } }: CommandContext,
+  items: readonly Item[],
+): Item[] {
+  if (hashSeed === null) return items as Item[];
+  const keys = new Float64Array(items.length);
+  for (let index = 0; index < items.length; index++) {
+    const item = items[index]!;
+    keys[index] = (scanHash(typeof item === 'string' ? item : item.id, hashSeed) >>> 6) * INDEXES + index;
+  }
+  const scrambled: Item[] = [];
+  for (const key of keys.sort()) scrambled.push(items[key % INDEXES]!);
+  return scrambled;
 }
 
 /** @param names members or fields of the value. An intset or a listpack keeps its order, as in Redis. */
@@ -33,7 +43,7 @@ export function inEncodingOrder(
 }
 
 /**
- * Redis ends a page of SCAN only at the end of a bucket, so with `strict: 'latest'` about half of the pages exceed COUNT by
+ * Redis ends a page of SCAN only at the end of a bucket, so with `strict` about half of the pages exceed COUNT by
  * one or two.
  */
 export function scanPageSize({ node }: CommandContext, cursor: number, count: number): number {

@@ -70,12 +70,10 @@ export interface NodeHost {
   readonly scripting: ScriptingHost | null;
   readonly clock: Clock;
   readonly random: Random;
-  /** Scrambles the order of hash tables. Default: they keep insertion order. */
+  /** Varies the order of hash tables, the pages of scans and the removal of expired keys. Default: none of them varies. */
   readonly hashSeed?: number | null;
   /** Gives each start of the node its own scan order. Default: all nodes have the same one. */
   readonly hasOwnScanOrder?: boolean;
-  /** The seed for expiry sampling and SCAN page sizes; see `KeyspaceHost`. */
-  readonly samplingSeed?: number | null;
   /**
    * A separate random generator for heartbeats and elections, so they and commands such as SPOP do not affect
    * each other. Default: `random`.

@@ -2,6 +2,7 @@
 
 import { unlinkSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { resolveStrict } from '../../base/strict.js';
 import { realNowMs } from '../../runtime/natives.js';
 import type { ConfigValues } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
@@ -184,6 +185,7 @@ export class Server {
 
   #newProcess(port: number): NodeProcess {
     const { network = new Network(this.#clockController.clock), ip = '' } = this.#shared ?? {};
+    network.strict = resolveStrict();
     const { pid } = this.#log.environment;
     const seed = Math.floor((realNowMs() * 1000 + pid * 7919) % 0x1_0000_0000);
     const made = new NodeProcess(

@@ -138,18 +138,14 @@ export class ClientTcp {
     // After end(), the transport does not show that the client has also closed its socket.
     if (this.#hasClientEnded && !this.#isCarrierClosed && this.socket?.closure)
       this.#owner.closeClient('destroy');
-    const { network, name } = this.#host;
+    const { name } = this.#host;
     const [isClientCut, isNodeCut] = [this.#isCut(CLIENTS_HOST, name), this.#isCut(name, CLIENTS_HOST)];
     if (!this.isDisturbed && !isClientCut && !isNodeCut) return;
     this.#act(() => {
       const { client, node } = this;
-      const isHealed = (client.isCut && !isClientCut) || (node.isCut && !isNodeCut);
       client.isCut = isClientCut;
       node.isCut = isNodeCut;
       client.onWindowUpdate();
-      for (const end of isHealed ? [client, node] : [])
-        if (end.isWaiting && (end.peer.hasGivenUp || !this.#lost.has(end)))
-          network.clock.scheduleAfter(0, () => this.#onHealed(end));
     });
   };
 
@@ -298,10 +294,7 @@ export class ClientTcp {
   #onLost(end: TcpEnd, segment: Segment): void {
     if (this.#lost.has(end) || this.#owner.isLost) return;
     const { network, name } = this.#host;
-    const queue = new FrameQueue(network, () => {
-      this.#lost.delete(end);
-      this.#onHealed(end);
-    });
+    const queue = new FrameQueue(network, () => void this.#lost.delete(end));
     this.#lost.set(end, queue);
     const [from, to] = end === this.client ? [CLIENTS_HOST, name] : [name, CLIENTS_HOST];
     const step = segment === null ? 'close' : 'data';
@@ -309,12 +302,6 @@ export class ClientTcp {
       { from, to, traffic: 'clients', step, payload: segment ?? undefined, bytes: segment?.length ?? 0 },
       network.clock.nowMs(),
     );
-  }
-
-  #onHealed(end: TcpEnd): void {
-    if (this.#host.network.isStrict) return;
-    if (end.state === 'open' && end.peer.state === 'open') this.#act(() => end.retransmitNow());
-    else this.retransmitNow();
   }
 
   #onSegmentOfClient(segment: Segment): void {

@@ -4,7 +4,6 @@
  * "Faults" in src/DESIGN.md.
  */
 
-import type { Strict } from '../../base/strict.js';
 import type { ClientSession } from '../node/clients/client-session.js';
 import type { Clock, Timer } from '../time/clock.js';
 import { CONNECT_TIMEOUT_MS, simulateTcpHandshake } from './client-handshake.js';
@@ -94,12 +93,9 @@ export class Network implements ConnectionNetwork {
   readonly unansweredClients = new Set<{ destroy(): void }>();
   /** Client connections on which an injected fault is active, or its effects remain. */
   readonly disturbedClients = new Set<DisturbedClient>();
-  /**
-   * The option `strict`. If it is on, data lost on a client's connection waits for its TCP retransmission
-   * after a partition heals. Nodes also scramble the order of their hash tables.
-   */
-  strict: Strict = false;
-  /** If true, SCAN has the same order on all nodes, even with `strict: 'latest'`. */
+  /** The option `strict`: whether the nodes vary with their seeds what Redis leaves unspecified. */
+  strict = false;
+  /** If true, SCAN has the same order on all nodes, even with `strict`. */
   keepsCommonScanOrder = false;
   /** Resolves the hostnames and simulated IP addresses of nodes; null if nodes know only real addresses. */
   resolver: Resolver | null = null;
@@ -147,10 +143,6 @@ export class Network implements ConnectionNetwork {
 
   constructor(clock: Clock) {
     this.clock = clock;
-  }
-
-  get isStrict(): boolean {
-    return this.strict !== false;
   }
 
   /** One-way latency between nodes, in ms. */

@@ -299,16 +299,12 @@ export class NodeProcess implements NodeHost {
     return this.#inputs?.frozenUntilMs ?? 0;
   }
 
-  get samplingSeed(): number | null {
-    return this.network.strict === 'latest' ? this.random.seed : null;
-  }
-
   get hasOwnScanOrder(): boolean {
-    return this.network.strict === 'latest' && !this.network.keepsCommonScanOrder;
+    return this.network.strict && !this.network.keepsCommonScanOrder;
   }
 
   get hashSeed(): number | null {
-    return this.network.isStrict ? this.random.seed : null;
+    return this.network.strict ? this.random.seed : null;
   }
 
   get isRunning(): boolean {

@@ -56,7 +56,8 @@ describe('a drill on a cluster', () => {
   it('resets a connection while a reply is outstanding, so ioredis repeats the write', async () => {
     const { handle, node, calls, failed, visits, outageMs } = await drillCluster('disconnect');
     expect(node).toBe(handle.nodeForKey('visits'));
-    expect({ calls, failed, visits, outageMs }).toEqual({ calls: 9, failed: 0, visits: 10, outageMs: 0 });
+    expect({ calls, failed, visits }).toEqual({ calls: 9, failed: 0, visits: 10 });
+    expect(outageMs).toBeLessThan(5);
   });
 
   it('makes node-redis fail the call whose reply the reset has cut off', async () => {
@@ -190,7 +191,7 @@ describe('a drill on a server', () => {
       return handle.drill(name, () => redis.incr('visits'));
     });
     expect(handle.primary).toBe(replica);
-    expect({ outageMs, failed }).toEqual({ outageMs: 15_000, failed: 0 });
+    expect({ outageMs, failed }).toEqual({ outageMs: expect.closeTo(15_000, -1), failed: 0 });
   });
 
   it.each(['disconnect', 'short-freeze', 'restart-all'] as const)('needs no replica for %s', async (name) => {

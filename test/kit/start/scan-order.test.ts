@@ -1,4 +1,4 @@
-/** With `strict: 'latest'`, a cursor belongs to the node that gave it. */
+/** A cursor belongs to the node that gave it. */
 import { describe, expect, it } from 'vitest';
 import { explore, type TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
@@ -6,7 +6,7 @@ import { captureSummaries } from '../explore/support.js';
 import { client, cluster, server } from '../virtual-time/helpers.js';
 import { checkScans, DEPLOYMENTS, numberedKeys } from './scans-across-nodes.js';
 
-const LATEST = { strict: 'latest', clock: 'manual' } as const;
+const MANUAL = { clock: 'manual' } as const;
 const ITEMS = numberedKeys(600, '{key}');
 
 async function page(node: TestNode, line: string, cursor = '0') {
@@ -16,7 +16,7 @@ async function page(node: TestNode, line: string, cursor = '0') {
 it.each(DEPLOYMENTS)(
   'on a $kind of $version with $config, a scan that alternates between master and replica misses items only if it does on real servers',
   SLOW,
-  (one) => checkScans(one, { version: one.version, strict: 'latest' }),
+  (one) => checkScans(one, { version: one.version }),
 );
 
 describe.each([
@@ -29,12 +29,12 @@ describe.each([
     node.command(...write.split(' '), ...items.flatMap((item) => perItem.replace('%', item).split(' ')));
 
   it.each([
-    [true, 1],
-    ['latest', 3],
+    [false, 1],
+    [true, 3],
   ] as const)(
     'with strict: %s, has %i scan order(s) across a failover and a restart',
     async (strict, count) => {
-      const nodes = await server({ ...LATEST, strict, replicas: 1 });
+      const nodes = await server({ ...MANUAL, strict, replicas: 1 });
       await store(nodes.primary);
       const pages = [await page(nodes.primary, line)];
       await nodes.failover();
@@ -48,7 +48,7 @@ describe.each([
 
   it.each([server, cluster])('takes its order from the seed, also after reset() (%#)', async (start) => {
     const firstPage = async (seed: number, past?: (node: TestNode) => unknown) => {
-      const nodes = await start({ ...LATEST, seed });
+      const nodes = await start({ ...MANUAL, seed });
       const owner = () => ('primary' in nodes ? nodes.primary : nodes.nodeForKey('key'));
       if (past) {
         await store(owner());
@@ -65,7 +65,7 @@ describe.each([
   });
 
   it('returns every item once on one node while other items come and go, also after an abandoned scan', async () => {
-    const { primary } = await server(LATEST);
+    const { primary } = await server(MANUAL);
     await store(primary, ITEMS.slice(10));
     await page(primary, line);
     await store(primary, ITEMS.slice(0, 10));
@@ -88,7 +88,7 @@ describe('explore()', () => {
 
   it('keeps one scan order for all nodes, on which stored replay strings depend', async () => {
     const firstKeys = new Set<string | undefined>();
-    for (const strict of [false, 'latest'] as const) {
+    for (const strict of [false, true]) {
       await explore(
         { standalone: true, strict, faults: ['lost-reply'] },
         async ({ server, withFaults, defer }) => {

@@ -1,23 +1,15 @@
-/** What `strict` changes in one process. testkit/retransmission.test.ts has its effect on heal(). */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** The order of unordered replies, and short durations in virtual time. */
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { STRICT_PAGE, withStrictTable } from '../../../scripts/generate/catalogue/strict-table.js';
-import { type ServerOptions, startServer } from '../../../src/index.js';
+import { type ServerOptions, startCluster, startServer } from '../../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
-
-it("the manual's table of the effects of strict is up to date", () => {
-  const page = readFileSync(join(import.meta.dirname, '../../..', STRICT_PAGE), 'utf8');
-  expect(page).toBe(withStrictTable(page));
-});
 
 describe('the order of a hash table', () => {
   const NAMES = [...'abcdefghijkl'];
   const config = { 'set-max-listpack-entries': 4, 'hash-max-listpack-entries': 4 };
 
   async function replyTo(line: string, options: ServerOptions): Promise<string[]> {
-    await using server = await startServer({ config, seed: 1, strict: true, ...options });
+    await using server = await startServer({ config, seed: 1, ...options });
     const pairs = NAMES.flatMap((name) => [name, name]);
     await server.primary.command('MSET', ...pairs);
     await server.primary.command('HSET', 'hash', ...pairs);
@@ -38,7 +30,7 @@ describe('the order of a hash table', () => {
     'HKEYS hash',
     'HVALS hash',
     'HRANDFIELD hash 12',
-  ])('is scrambled in %s only with strict', async (line) => {
+  ])('is scrambled in %s, except with strict: false', async (line) => {
     const scrambled = await replyTo(line, {});
     expect(scrambled).not.toEqual(NAMES);
     expect(scrambled.toSorted()).toEqual(NAMES);
@@ -51,6 +43,46 @@ describe('the order of a hash table', () => {
     expect(await replyTo('HKEYS hash', { seed: 2 })).not.toEqual(fields);
   });
 
+  it.each([
+    ['7.4', false],
+    ['8.0', true],
+    ['8.8', true],
+    ['valkey-8.0', true],
+    ['valkey-8.1', false],
+  ] as const)('on %s applies to SUNION and SDIFF of listpacks: %s', async (version, isScrambled) => {
+    for (const line of ['SUNION set none', 'SDIFF set none']) {
+      const members = await replyTo(line, { config: {}, version });
+      expect(String(members) !== String(NAMES)).toBe(isScrambled);
+      expect(members.toSorted()).toEqual(NAMES);
+    }
+    expect(await replyTo('SINTER set set', { config: {}, version })).toEqual(NAMES);
+  });
+
+  it('does not apply to SUNION of intsets', async () => {
+    await using server = await startServer({ seed: 1, version: '8.8' });
+    await server.primary.command('SADD', 'numbers', ...'7193582');
+    expect(await server.primary.command('SUNION', 'numbers', 'none')).toEqual([...'1235789']);
+  });
+
+  it.each([
+    ['NODES', '7.2'],
+    ['SHARDS', '7.0'],
+    ['SHARDS', '7.2'],
+  ] as const)('decides whether a node comes first in its CLUSTER %s, on %s', async (subcommand, version) => {
+    const countFirst = async (strict: boolean) => {
+      await using cluster = await startCluster(6, 0, { seed: 1, strict, version, clock: 'manual' });
+      let count = 0;
+      for (const node of cluster.masters) {
+        const ids = JSON.stringify(await node.command('CLUSTER', subcommand)).match(/[\da-f]{40}/g);
+        expect(ids?.toSorted()).toEqual(cluster.masters.map(({ id }) => id).toSorted());
+        if (ids?.[0] === node.id) count++;
+      }
+      return count;
+    };
+    expect(await countFirst(true)).toBeLessThan(6);
+    expect(await countFirst(false)).toBe(6);
+  });
+
   it.each(['SMEMBERS set', 'SUNION set', 'HGETALL hash'])(
     'does not apply to %s of a listpack',
     async (line) => {
@@ -61,18 +93,18 @@ describe('the order of a hash table', () => {
 
 describe('short durations in virtual time', () => {
   it.each([
-    [false, {}, 0],
-    [true, {}, 50],
+    [false, {}, 30],
+    [true, {}, 30],
     [true, { roundTrip: 0 }, 0],
-  ])('with strict: %s and %j, 100 commands take %i ms', async (strict, options, tookMs) => {
-    await using server = await startServer({ strict });
+  ])('with strict: %s and %j, 100 commands take about %i ms', async (strict, options, tookMs) => {
+    await using server = await startServer({ strict, seed: 1 });
     await server.inVirtualTime(async () => {
       const redis = new Redis(server.url);
       await redis.ping();
       const startMs = Date.now();
       for (let count = 0; count < 100; count++) await redis.ping();
       redis.disconnect();
-      expect(Date.now() - startMs).toBe(tookMs);
+      expect(Math.abs(Date.now() - startMs - tookMs)).toBeLessThanOrEqual(tookMs / 10);
     }, options);
   });
 
@@ -80,7 +112,7 @@ describe('short durations in virtual time', () => {
     ['performance.now()', () => performance.now()],
     ['hrtime.bigint()', () => Number(process.hrtime.bigint() / 1000n)],
     ['hrtime()', () => process.hrtime().reduce((seconds, ns) => seconds * 1e6 + ns / 1000)],
-  ])('%s advances at each call with strict, in the same way in every run', async (_, read) => {
+  ])('%s advances at each call, in the same way in every run', async (_, read) => {
     const readings = async (strict: boolean) => {
       await using server = await startServer({
         strict,
@@ -92,12 +124,11 @@ describe('short durations in virtual time', () => {
     };
     const times = await readings(true);
     expect(times.filter((time, index) => time <= (times[index - 1] ?? 0))).toEqual([]);
-    expect(await readings(true)).toEqual(times);
-    expect(new Set(await readings(false)).size).toBe(1);
+    expect(await readings(false)).toEqual(times);
   });
 
   it('performance.now() measures a whole sleep, and Date advances with it in a busy wait', async () => {
-    await using server = await startServer({ strict: true });
+    await using server = await startServer();
     await server.inVirtualTime(async () => {
       const [startMs, dateMs] = [performance.now(), Date.now()];
       await sleep(100);

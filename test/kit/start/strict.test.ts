@@ -10,12 +10,15 @@ afterEach(() => void vi.unstubAllEnvs());
 
 describe('the option strict', () => {
   it.each([startServer, startCluster, startSentinel])('is taken by $name', async (start) => {
-    await using handle = await start({ strict: true, replicas: 0 });
-    expect(handle.kit.startContext.strict).toBe(true);
+    await using handle = await start({ strict: false, replicas: 0 });
+    expect(handle.kit.startContext.strict).toBe(false);
   });
 
   it.each([
-    ['', {}, false],
+    ['', {}, true],
+    ['0', {}, false],
+    ['0', { strict: 'latest' as const }, true],
+    ['latest', {}, true],
     ['0', { strict: true }, true],
     ['1', {}, true],
     ['1', { strict: false }, false],
@@ -25,21 +28,7 @@ describe('the option strict', () => {
       vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
       await using server = await startServer(options);
       expect(server.kit.startContext.strict).toBe(isOn);
-      expect(server.kit.events.repeatLine.includes('strict: true')).toBe(isOn);
-    },
-  );
-
-  it.each([
-    ['latest', {}, 'latest'],
-    ['1', { strict: 'latest' }, 'latest'],
-    ['latest', { strict: true }, true],
-  ] as const)(
-    'with REDIS_TEST_CLUSTER_STRICT="%s" and the options %j has the value %s',
-    async (text, options, value) => {
-      vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
-      await using server = await startServer(options);
-      expect(server.kit.startContext.strict).toBe(value);
-      expect(server.kit.events.repeatLine.includes("strict: 'latest'")).toBe(value === 'latest');
+      expect(server.kit.events.repeatLine.includes('strict: false')).toBe(!isOn);
     },
   );
 

@@ -124,6 +124,7 @@ describe('a partition', () => {
     expect(suspects(cluster)).toEqual(new Set());
     expect(cut.hits).toBe(1);
     cut.heal();
+    await cluster.advance('1m');
     expect(await readFromSocket(socket, 5)).toBe('+OK\r\n');
   });
 
@@ -137,6 +138,7 @@ describe('a partition', () => {
     expect(await master.command('GET', keyForSlot(0))).toBe('value');
     expect(socket.bytesRead).toBe(0);
     cut.heal();
+    await cluster.advance('1m');
     expect(await readFromSocket(socket, 5)).toBe('+OK\r\n');
   });
 
@@ -200,11 +202,7 @@ describe('a fault with invalid options', () => {
       "type must be 'PING', 'PONG', 'MEET'",
     ],
     ['a foreign node', (c) => c.dropMessages({ from: {} as never }), 'from must be a node of this cluster'],
-    [
-      'no node',
-      (c) => c.dropMessages({ to: [] }),
-      'to must be a node of this cluster or server or a non-empty array',
-    ],
+    ['no node', (c) => c.dropMessages({ to: [] }), 'to must be a node of this cluster or a non-empty array'],
     [
       'a probability above 1',
       (c) => c.dropMessages({ probability: 2 }),

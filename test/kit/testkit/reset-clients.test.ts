@@ -185,11 +185,12 @@ describe('reset({ waitForClients: true })', () => {
     await server.inVirtualTime(async () => {
       // Nothing tells whether an unknown client is going to come back.
       await once(connect(server.port).on('error', ignore).resume(), 'connect');
-      expect(await measureMs(() => reset(server))).toBe(0);
+      const resetMs = () => measureMs(() => server.reset({ rewind: false }));
+      expect(await resetMs()).toBe(0);
       await server.replicas[0]!.kill();
-      const withClient = await measureMs(() => reset(server));
+      const withClient = await resetMs();
       await server.replicas[0]!.kill();
-      expect(withClient - (await measureMs(() => reset(server)))).toBe(1000);
+      expect(withClient - (await resetMs())).toBeCloseTo(1000, -1);
     });
   });
 

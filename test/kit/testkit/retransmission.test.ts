@@ -18,9 +18,9 @@ async function connect(server: Server, options: object = {}): Promise<Redis> {
 
 describe('a command that was sent in an outage of 8 s', () => {
   it.each([
-    [{ strict: false }, 8000],
-    [{ strict: true }, 12_600],
-    [{ strict: true, tls: true }, 12_600],
+    [{}, 12_600],
+    [{ strict: false }, 12_600],
+    [{ tls: true }, 12_600],
   ])('with %j is answered after %i ms', async (options, expectedMs) => {
     await using server = await startServer(options);
     await server.inVirtualTime(async () => {
@@ -34,7 +34,7 @@ describe('a command that was sent in an outage of 8 s', () => {
   });
 
   it('times out, and then overwrites a newer value', async () => {
-    await using server = await startServer({ strict: true });
+    await using server = await startServer();
     await server.inVirtualTime(async () => {
       const [one, other] = [await connect(server, { commandTimeout: 10_000 }), await connect(server)];
       server.primary.blackhole();
@@ -55,7 +55,7 @@ describe('a command that was sent in an outage of 8 s', () => {
     // advance() warns that the client's own timers stay behind.
     const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warning.mockRestore());
-    await using server = await startServer({ strict: true, clock });
+    await using server = await startServer({ clock });
     const redis = await connect(server);
     server.primary.blackhole();
     const reply = redis.incr('count');
@@ -75,12 +75,15 @@ it('TCP keep-alive ends an idle Connector connection to a blackholed node with E
   expect(error.code).toBe('ETIMEDOUT');
 });
 
-it('a real socket to a restarted node closes when even a long blackhole heals, because its keep-alive is unknown', async () => {
-  await using server = await startServer({ clock: 'manual', strict: false });
+it('a real socket to a restarted node outlasts even a long blackhole, because its keep-alive is unknown, and its next write resets it', async () => {
+  await using server = await startServer({ clock: 'manual' });
   const redis = await connect(server);
   server.primary.blackhole();
   await server.primary.restart();
   await server.advance('1h');
   expect(redis.status).toBe('ready');
-  await Promise.all([once(redis, 'close'), server.heal()]);
+  server.heal();
+  const closed = new Promise((resolve) => redis.once('close', resolve));
+  expect(await redis.ping()).toBe('PONG');
+  await closed;
 });

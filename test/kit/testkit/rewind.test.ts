@@ -3,6 +3,7 @@ import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { connectInMemory } from '../../laws/wire.js';
 import { SLOW } from '../../support/slow.js';
+import { client } from '../virtual-time/helpers.js';
 import { startWithManualClock } from './testkit.js';
 
 const startTime = Date.UTC(2030, 0, 1);
@@ -30,14 +31,44 @@ it.each(['flowing', 'manual', 'skipping', 'follow'] as const)(
   },
 );
 
-it('reset() keeps the time unless it, or an overlapping reset(), has rewind: true', async () => {
+it('reset() sets the date back, unless it and every overlapping reset() have rewind: false', async () => {
   const server = await serverWith({ clock: 'manual', startTime });
   await server.advance('1h');
-  await Promise.all([server.reset(), server.reset({ rewind: true })]);
+  await Promise.all([server.reset({ rewind: false }), server.reset()]);
   expect(server.now()).toBe(startTime);
   await server.advance('1h');
-  await server.reset();
+  await server.reset({ rewind: false });
   expect(server.now()).toBe(startTime + 3_600_000);
+});
+
+it.each([
+  [{}, 'stays', true],
+  [{}, 'has closed', false],
+  [{ rewind: true }, 'stays', false],
+])(
+  'in virtual time, reset(%j) beside a client that %s keeps the date: %s',
+  async (options, how, keepsDate) => {
+    const server = await serverWith({});
+    await server.inVirtualTime(async () => {
+      const redis = client(server);
+      await (how === 'stays' ? redis.ping() : redis.quit());
+      const laterMs = Date.now() + 1_800_000;
+      await server.advance('1h');
+      await server.reset(options);
+      expect(Date.now() > laterMs).toBe(keepsDate);
+    });
+  },
+);
+
+it('the first reset() keeps the ids of a stream rising for a client that polls it', async () => {
+  const server = await serverWith({});
+  const redis = client(server);
+  await server.advance('1h');
+  const id = String(await redis.xadd('events', '*', 'a', 1));
+  await redis.xread('STREAMS', 'events', 0);
+  await server.reset();
+  await redis.xadd('events', '*', 'a', 2);
+  expect(await redis.xread('STREAMS', 'events', id)).not.toBeNull();
 });
 
 it('a clock that follows Date is rewound to startTime, and follows Date from there', async () => {
@@ -46,7 +77,7 @@ it('a clock that follows Date is rewound to startTime, and follows Date from the
   vi.setSystemTime(Date.now() + 60_000);
   await server.reset({ rewind: true });
   vi.setSystemTime(Date.now() + 5000);
-  await server.reset();
+  await server.reset({ rewind: false });
   expect(server.now()).toBe(startTime + 5000);
 });
 

@@ -97,12 +97,12 @@ describe('a reset that waits for clients', () => {
     expect(options).toStrictEqual(before);
   });
 
-  it('corrects the slot map that a reset without waitForClients has left stale', async () => {
+  it('corrects the slot map that a reset with waitForClients: false has left stale', async () => {
     const cluster = await start();
     const redis = await nodeRedis(cluster);
     const { promoted } = await failOver(cluster);
     await redis.get('a');
-    await cluster.reset();
+    await cluster.reset({ waitForClients: false });
     expect(portsOf(redis.masters)).toContain(promoted.port);
     await cluster.reset(WAITING);
     expect(portsOf(redis.masters)).toEqual(portsOf(cluster.masters));

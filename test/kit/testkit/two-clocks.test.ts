@@ -139,17 +139,16 @@ describe('an absolute deadline after a fast-forward', () => {
     expect(warnings).toEqual(DEADLINE);
   });
 
-  it.each([false, true])(
-    'gets a warning that advises rewind only if a reset has left the clock ahead (rewind: %s)',
-    async (rewind) => {
-      const warnings = collectWarnings();
-      const cluster = await startTestCluster({ masters: 1, replicas: 0 });
-      await cluster.advance('10m');
-      await cluster.reset({ rewind });
-      await cluster.advance('10m');
-      await ioredis(cluster).set('lock', 'mine', 'PXAT', Date.now() + 300_000);
-      expect(warnings).toEqual(DEADLINE);
-      expect(warnings[0]?.includes('reset({ rewind: true })')).toBe(!rewind);
-    },
-  );
+  it.each([
+    [{}, 1, []],
+    [{ rewind: false }, 0, DEADLINE],
+  ])('after advance() and reset(%j) leaves %i key(s)', async (options, count, expected) => {
+    const warnings = collectWarnings();
+    const cluster = await startTestCluster({ masters: 1, replicas: 0 });
+    await cluster.advance('10m');
+    await cluster.reset(options);
+    const redis = ioredis(cluster);
+    await redis.set('lock', 'mine', 'PXAT', Date.now() + 300_000);
+    expect([await redis.exists('lock'), warnings]).toEqual([count, expected]);
+  });
 });

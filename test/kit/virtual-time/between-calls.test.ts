@@ -41,7 +41,7 @@ describe('a client from an earlier call of inVirtualTime()', () => {
     const isWaiting = new Promise((resolve) => app.once('reconnecting', resolve));
     redis.resetConnections();
     await isWaiting;
-    expect(await redis.inVirtualTime(() => measureMs(() => app.ping()))).toBe(600_000);
+    expect(await redis.inVirtualTime(() => measureMs(() => app.ping()))).toBeCloseTo(600_000, -1);
   });
 
   it('works in the next call after a hook has made it connect to another master', async () => {
@@ -236,19 +236,22 @@ describe('roundTrip', () => {
     });
 
   it.for<[number | string | undefined, number]>([
-    [undefined, 0],
+    [undefined, 4],
+    [0, 0],
     [0.1, 2],
     ['0.5ms', 10],
     [3, 60],
     ['1s', 20_000],
-  ])('adds up: %s for each of 20 commands is %i ms', async ([roundTrip, expectedMs]) => {
+  ])('adds up: %s for each of 20 commands is %i ms, or up to twice that', async ([roundTrip, leastMs]) => {
     const redis = await server();
     const measure = async () => {
       const app = client(redis);
       await app.ping();
       return pings(app, 20);
     };
-    expect(await redis.inVirtualTime(measure, roundTrip === undefined ? {} : { roundTrip })).toBe(expectedMs);
+    const tookMs = await redis.inVirtualTime(measure, roundTrip === undefined ? {} : { roundTrip });
+    expect(tookMs).toBeGreaterThanOrEqual(leastMs);
+    expect(tookMs).toBeLessThanOrEqual(2 * leastMs);
   });
 
   it('is taken once for a whole pipeline and separately on each connection, and timers fire meanwhile', async () => {
@@ -257,9 +260,10 @@ describe('roundTrip', () => {
       async () => {
         const [one, other] = [client(redis), client(redis)];
         await Promise.all([one.ping(), other.ping()]);
-        expect(await measureMs(() => one.pipeline().ping().ping().exec())).toBe(100);
+        const oneTrip = expect.toSatisfy((ms) => ms >= 100 && ms <= 200);
+        expect(await measureMs(() => one.pipeline().ping().ping().ping().exec())).toEqual(oneTrip);
         const times = [pings(one, 1), sleep(30).then(() => pings(other, 1)), measureMs(() => sleep(70))];
-        expect(await Promise.all(times)).toEqual([100, 100, 70]);
+        expect(await Promise.all(times)).toEqual([oneTrip, oneTrip, 70]);
       },
       { roundTrip: 100 },
     );
@@ -273,33 +277,34 @@ describe('roundTrip', () => {
         await app.ping();
         const reply = app.set('key', 'value');
         expect(await measureMs(() => redis.advance(10))).toBe(10);
-        expect([await redis.primary.command('GET', 'key'), await reply]).toEqual(['value', 'OK']);
+        expect([await redis.primary.command('GET', 'key'), await reply]).toEqual([null, 'OK']);
       },
       { roundTrip: 100 },
     );
   });
 
-  it.each(['advance', 'waitFor'])(
-    'lets %s() finish the commands of a timer that fires at its very end',
-    async (how) => {
-      const redis = await server();
-      await redis.inVirtualTime(
-        async () => {
-          const app = client(redis);
-          await app.ping();
-          let state = 'idle';
-          setTimeout(async () => {
-            state = 'begun';
-            await pings(app, 15);
-            state = 'done';
-          }, 1000);
-          await (how === 'advance' ? redis.advance(1000) : redis.waitFor(() => state !== 'idle'));
-          expect(state).toBe('done');
-        },
-        { roundTrip: 1 },
-      );
-    },
-  );
+  it.each([
+    ['advance', 'done'],
+    ['waitFor', 'begun'],
+  ])('when %s() ends as a timer fires, the commands of that timer are %s', async (how, expected) => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        await app.ping();
+        let state = 'idle';
+        setTimeout(async () => {
+          state = 'begun';
+          await pings(app, 15);
+          state = 'done';
+        }, 1000);
+        await (how === 'advance' ? redis.advance(1000) : redis.waitFor(() => state !== 'idle'));
+        expect(state).toBe(expected);
+        await redis.waitFor(() => state === 'done');
+      },
+      { roundTrip: 1 },
+    );
+  });
 
   it.each([0, '0s'] as const)('lets advance(%j) complete a series of commands at once', async (zero) => {
     const redis = await server();
@@ -320,14 +325,14 @@ describe('roundTrip', () => {
     ['failover()', (nodes) => nodes.failover(nodes.nodeForKey('b'))],
     ['addNode()', (nodes) => nodes.addNode()],
   ])('still delays each command during %s', async (_, wait) => {
-    const nodes = await cluster({ strict: 'latest' });
+    const nodes = await cluster();
     await nodes.inVirtualTime(async () => {
       const app = client(nodes.nodeForKey('a'));
       await once(app, 'ready');
       const [tookMs] = await Promise.all([pings(app, 80), wait(nodes)]);
-      // A round trip takes between 0.5 and 1 ms, and 80 of them stay close to the mean.
-      expect(tookMs).toBeGreaterThanOrEqual(55);
-      expect(tookMs).toBeLessThanOrEqual(65);
+      // A round trip takes between 0.2 and 0.4 ms, and 80 of them stay close to the mean.
+      expect(tookMs).toBeGreaterThanOrEqual(22);
+      expect(tookMs).toBeLessThanOrEqual(26);
     });
   });
 });

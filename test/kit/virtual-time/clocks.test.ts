@@ -16,13 +16,15 @@ describe('the other clocks inside inVirtualTime()', () => {
       const day = new Intl.DateTimeFormat('en-US', { timeZone: 'UTC' });
       expect([day.format(), day.format(0)]).toEqual(['1/2/2030', '1/1/1970']);
       expect(day.formatToParts()).toContainEqual({ type: 'year', value: '2030' });
-      expect(performance.mark('end').startTime).toBe(performance.now());
+      expect(performance.mark('end').startTime).toBeCloseTo(performance.now(), 1);
       const measures = [
         performance.measure('a', 'start'),
         performance.measure('b', { start: 'start' }),
         performance.measure('c', 'start', 'end'),
       ];
-      expect(measures.map(({ duration }) => duration)).toEqual([86_400_000, 86_400_000, 86_400_000]);
+      expect(measures.map(({ duration }) => Math.round(duration))).toEqual([
+        86_400_000, 86_400_000, 86_400_000,
+      ]);
       performance.clearMarks();
       performance.clearMeasures();
     });
@@ -104,7 +106,11 @@ describe('spies and fake timers', () => {
       Reflect.deleteProperty(performance, 'now');
       await sleep(5000);
       const expected = new Date(START.startTime.getTime() + 5000);
-      expect([new Date(), Date.now(), performance.now() - startMs]).toEqual([expected, +expected, 5000]);
+      expect([new Date(), Date.now(), Math.round(performance.now() - startMs)]).toEqual([
+        expected,
+        +expected,
+        5000,
+      ]);
     });
     expect([Date === RealDate, Date.now === now]).toEqual([true, true]);
   });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { client, server, sleep } from './helpers.js';
 
-it.for([0, 0.1, 1])(
+it.for([0, 0.1, 0.4])(
   'a polling client sees PTTL 0 before the key expires, as in Redis, with a round trip of %d',
   async (roundTrip) => {
     const redis = await server();
@@ -24,11 +24,16 @@ it('a key that a client polls is deleted one millisecond after its deadline', as
     async () => {
       const app = client(redis);
       await app.set('lock', 1, 'PX', 3);
-      await app.get('lock');
-      await app.get('lock');
-      expect([await app.dbsize(), await app.dbsize()]).toEqual([1, 0]);
+      const deadlineMs = await app.pexpiretime('lock');
+      const sizes = new Map<number, unknown>();
+      while (!sizes.has(1)) {
+        const [time, size] = (await app.multi().time().dbsize().exec()) ?? [];
+        const [seconds, micros] = String(time?.[1]).split(',').map(Number) as [number, number];
+        sizes.set(seconds * 1000 + Math.floor(micros / 1000) - deadlineMs, size?.[1]);
+      }
+      expect([sizes.get(0), sizes.get(1)]).toEqual([1, 0]);
     },
-    { roundTrip: 1 },
+    { roundTrip: 0.4 },
   );
 });
 

@@ -13,7 +13,10 @@ describe('the times that Node.js takes from its own clock', () => {
       await sleep(HOUR);
       const [startMs, early] = [performance.now(), new Event('early')];
       await sleep(HOUR);
-      expect([early.timeStamp, new Event('late').timeStamp]).toEqual([startMs, startMs + HOUR]);
+      expect([early.timeStamp, new Event('late').timeStamp]).toEqual([
+        expect.closeTo(startMs, 1),
+        expect.closeTo(startMs + HOUR, 1),
+      ]);
     }));
 
   it('are virtual on a file that has no date of its own', () =>
@@ -39,7 +42,7 @@ describe('the times that Node.js takes from its own clock', () => {
     inVirtualTime(async () => {
       let runs = 0;
       const timer = setInterval(() => Reflect.set(timer, '_repeat', ++runs < 2 ? 200 : null), 20);
-      expect(timer).toMatchObject({ _idleStart: performance.now(), _idleTimeout: 20 });
+      expect(timer).toMatchObject({ _idleStart: expect.closeTo(performance.now(), 1), _idleTimeout: 20 });
       await sleep(219);
       expect(runs).toBe(1);
       await sleep(1000);

@@ -448,7 +448,7 @@ describe('socket.end()', () => {
       await sleep(20_000);
       expect(events).toEqual([]);
       await restore();
-      await sleep(10);
+      await sleep(6000);
       expect(events).toEqual([':1', 'end']);
     });
   });
@@ -460,7 +460,7 @@ describe('socket.end()', () => {
     const events = eventsOf(socket.end('INCR n\r\n'));
     await server.advance('1s');
     expect([events, server.primary.connectionCount]).toEqual([[], 0]);
-    await Promise.all([once(socket, 'close'), restore()]);
+    await Promise.all([once(socket, 'close'), restore(), server.advance('1s')]);
     expect(events).toEqual([':1', 'end']);
   });
 
@@ -576,7 +576,7 @@ describe('a half-open connection', () => {
         socket[close]();
         await sleep(seconds * 1000);
         dark.dispose();
-        await sleep(10);
+        await sleep(120_000);
         expect(await server.primary.command('EXISTS', 'late')).toBe(count);
       });
     },
@@ -671,7 +671,7 @@ describe('a write that exceeds the buffers', () => {
       expect([events, patient.writableLength]).toEqual([[], request.length]);
       hasty.destroy();
       await restore();
-      await sleep(10);
+      await sleep(7000);
       expect(events).toEqual(['flushed', '+OK']);
       expect(await server.primary.command('KEYS', '*')).toEqual(['big']);
     });
@@ -827,7 +827,7 @@ describe.each(['in virtual time', 'on a real socket'])('a reply behind a partiti
       await server.primary.kill();
       await server.advance('1s');
       expect(events).toEqual([]);
-      await Promise.all([once(socket, 'close'), server.heal()]);
+      await Promise.all([once(socket, 'close'), server.heal(), server.advance('1s')]);
       expect(events.map((event) => event.replaceAll('\r\n', ' '))).toEqual(expected);
     };
     await (where === 'in virtual time' ? server.inVirtualTime(call) : call());
@@ -1067,8 +1067,9 @@ describe('a socket whose packets are lost', () => {
       server.primary.blackhole();
       const startedAt = performance.now();
       const socket = net.connect(server.primary.address).on('error', () => undefined);
-      await Promise.all([once(socket, 'connect'), sleep(lossMs).then(() => server[end]())]);
-      expect((performance.now() - startedAt) / 1000).toBeCloseTo(seconds, 1);
+      const connected = once(socket, 'connect').then(() => performance.now());
+      const [connectedAt] = await Promise.all([connected, sleep(lossMs).then(() => server[end]())]);
+      expect((connectedAt - startedAt) / 1000).toBeCloseTo(seconds, 1);
       socket.destroy();
     });
   });

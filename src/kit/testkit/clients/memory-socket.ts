@@ -167,8 +167,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
       else void Promise.resolve().then(() => this.#connect());
     };
     this.#clockController.input(() => {
-      const retries = network.isStrict ? network.retransmissions : undefined;
-      this.#giveUpHandshake = simulateTcpHandshake(network, name, done, hasMoved, retries);
+      this.#giveUpHandshake = simulateTcpHandshake(network, name, done, hasMoved, network.retransmissions);
     });
   }
 

@@ -83,15 +83,9 @@ export class RollbackState {
     };
   }
 
-  /**
-   * Stops recording write commands. With `strict: 'latest'`, it then watches the tests' commands to learn
-   * which are a job queue's polls. Only that mode needs to know them, because only it records `afterAll`
-   * hooks.
-   */
+  /** Stops recording write commands, and watches the tests' commands to learn which are a job queue's polls. */
   stopRecording(): void {
-    const { clients, startContext, clockController } = this.#kit;
-    clients.onExecuted = null;
-    if (startContext.strict !== 'latest') return;
+    const { clients, clockController } = this.#kit;
     clients.onExecuted = (node, session, call) => {
       // Look for polls only in virtual time. Otherwise the timestamps that clients send do not follow the
       // nodes' clock.

@@ -21,11 +21,8 @@ export class MonotonicStreamIds implements GeneratedStreamIds {
   readonly readers: StreamReaders;
   /** For each stream's key, the id from earlier tests that XADD's new ids must exceed. */
   readonly #ofEarlierTests = new Map<ByteString, StreamId>();
-  /**
-   * The last id that XADD has generated in this test, by key. Null until a hook resets the nodes, because
-   * without resets the map would only grow.
-   */
-  #ofThisTest: Map<ByteString, StreamId> | null = null;
+  /** The last id that XADD has generated in this test, by key. */
+  readonly #ofThisTest = new Map<ByteString, StreamId>();
   readonly #readKeys = new Set<ByteString>();
 
   constructor(kit: DeploymentState) {
@@ -35,7 +32,7 @@ export class MonotonicStreamIds implements GeneratedStreamIds {
   onRead(key: ByteString, session: Session): void {
     // node.command() is how a test inspects a stream, and its connection ends with the test.
     const isOfClient = session.isIntercepted || session.kind === 'script';
-    if (isOfClient && this.#ofThisTest !== null) this.#readKeys.add(key);
+    if (isOfClient) this.#readKeys.add(key);
   }
 
   onBlockingRead(key: ByteString, session: Session, position: StreamId, nowMs: number): void {
@@ -48,17 +45,14 @@ export class MonotonicStreamIds implements GeneratedStreamIds {
     // Remember the id for the next test only if it came from the clock. An id can also lie in the future
     // because an earlier XADD gave an explicit id, and the next test need not exceed that.
     const latestMs = Math.max(nowMs, Number(millisecondsOf(earlier ?? 0n)));
-    if (millisecondsOf(raised) <= latestMs) this.#ofThisTest?.set(key, raised);
+    if (millisecondsOf(raised) <= latestMs) this.#ofThisTest.set(key, raised);
     return raised;
   }
 
-  /**
-   * Decides which ids the next test's entries must exceed. Call it at the end of a reset.
-   * @param isInHook false for a direct reset().
-   */
-  beginTest(rising: MonotonicIdMode, isInHook: boolean): void {
+  /** Decides which ids the next test's entries must exceed. Call it at the end of a reset. */
+  beginTest(rising: MonotonicIdMode): void {
     const earlier = this.#ofEarlierTests;
-    for (const [key, id] of this.#ofThisTest ?? []) if (this.#readKeys.has(key)) earlier.set(key, id);
+    for (const [key, id] of this.#ofThisTest) if (this.#readKeys.has(key)) earlier.set(key, id);
     if (rising !== 'read') {
       this.#readKeys.clear();
       earlier.clear();
@@ -66,6 +60,6 @@ export class MonotonicStreamIds implements GeneratedStreamIds {
     if (rising === 'followed') this.readers.reportLimit();
     for (const { key, position } of this.readers.beginTest())
       if (rising !== 'none' && position > (earlier.get(key) ?? 0n)) earlier.set(key, position);
-    if (isInHook || this.#ofThisTest !== null) this.#ofThisTest = new Map();
+    this.#ofThisTest.clear();
   }
 }

@@ -98,15 +98,13 @@ export class IdleTimeSkipper {
    * Moves the clock like step(), but also skips the heartbeats of healthy nodes between the commands of a
    * polling client. These skips can have any length and need no reseeding, because the result need not match
    * that of a run without skips.
-   * @param isEager whether the next attempt to skip may come right after `targetMs`, instead of after
-   * RETRY_MS. Without it, an application's timer with a period of a second can prevent skipping for ever. The
-   * two modes give different timelines for one seed.
    */
-  stepBetweenCommands(targetMs: number, isEager: boolean): void {
+  stepBetweenCommands(targetMs: number): void {
     const clock = this.#clock;
     if (this.#noteActivity() || clock.steadyMs() >= this.#retryAtMs) {
-      const pauseMs = isEager ? Math.min(RETRY_MS, targetMs - clock.nowMs()) : RETRY_MS;
-      this.#retryAtMs = clock.steadyMs() + pauseMs;
+      // The next attempt may come right after `targetMs`. Otherwise a timer with a period of a second could prevent
+      // skipping for ever.
+      this.#retryAtMs = clock.steadyMs() + Math.min(RETRY_MS, targetMs - clock.nowMs());
       if (this.#skipBetweenCommands(targetMs)) return;
     }
     this.step(targetMs, true);

@@ -22,21 +22,22 @@ export interface DriverOptions {
    * depend on that order.
    */
   readonly isExploration: boolean;
-  /**
-   * Whether `strict: 'latest'` applies. It never does in an exploration, whose stored replay strings need the
-   * earlier timing.
-   */
-  readonly isLatest: boolean;
 }
+
+/**
+ * The default `roundTrip`. It also stands for the client's own work, which takes no virtual time. With half this value, a
+ * job queue finds that a delay and a few commands take no longer than the delay. With double, 2,000 commands in a row
+ * outlast a TTL of a second, which they do not on a local server.
+ */
+const DEFAULT_ROUND_TRIP_MS = 0.2;
 
 export const DEFAULT_DRIVER_OPTIONS: DriverOptions = {
   maxHoldMs: DEFAULT_MAX_HOLD_MS,
   outsidePeers: 'real-time',
   hasChosenPeers: false,
-  roundTripMs: 0,
+  roundTripMs: DEFAULT_ROUND_TRIP_MS,
   isWholeFile: false,
   isExploration: false,
-  isLatest: false,
 };
 
 export function mergeDriverOptions(

@@ -1,8 +1,7 @@
 /**
  * Lets commands in flight get their replies before advance() or another wait returns, without moving the
  * clock. Tests advance by a timer's delay, or by 0, and then assert both the time and the result. So after a
- * timer and after advance(0), commands get COMPLETING_ROUNDS iterations of the clock driver's loop. Without
- * `strict: 'latest'` other waits allow that too, but count from when the application was last idle.
+ * timer and after advance(0), commands get COMPLETING_ROUNDS iterations of the clock driver's loop.
  */
 import type { CommandCompletion } from '../../testkit/time/time-control.js';
 import type { InMemoryConnections } from '../sockets/connections.js';
@@ -11,7 +10,7 @@ import type { NodeClocks } from './node-clocks.js';
 
 /**
  * How many rounds of the clock driver's loop the commands in flight get at the end of a wait. One Redis round
- * trip takes two. The manual promises this number, and seeded runs depend on it.
+ * trip takes two. The manual promises this number.
  */
 const COMPLETING_ROUNDS = 200;
 
@@ -34,20 +33,11 @@ export class InFlightCommands implements CommandCompletion {
    * while it is not waiting for any.
    */
   #lastRound: number | null = null;
-  /**
-   * How many calls such as waitFor() are delaying their return until the commands in flight have finished.
-   * The delay after a timer or advance(0) is tracked separately, in #event.
-   */
-  #otherWaits = 0;
 
   constructor(nodes: NodeClocks, connections: InMemoryConnections, driver: DriverState) {
     this.#nodes = nodes;
     this.#connections = connections;
     this.#driver = driver;
-  }
-
-  get isExact(): boolean {
-    return this.#driver.options.isLatest;
   }
 
   get hasCommandsUnderWay(): boolean {
@@ -56,13 +46,10 @@ export class InFlightCommands implements CommandCompletion {
 
   /** Whether commands in flight are being completed, so that their round trips take no virtual time. */
   get isActive(): boolean {
-    return this.#lastRound !== null || (this.#otherWaits > 0 && this.#driver.rounds < COMPLETING_ROUNDS);
+    return this.#lastRound !== null;
   }
 
   onEvent(): void {
-    // In explore(), waits do not let commands in flight finish, because stored replay strings depend on
-    // exactly when each wait ends.
-    if (this.#driver.options.isExploration) return;
     this.#event = { atMs: this.#driver.steadyMs, lastRound: this.#round + COMPLETING_ROUNDS };
   }
 
@@ -77,34 +64,21 @@ export class InFlightCommands implements CommandCompletion {
     return this.#round < this.#lastRound ? 'running' : 'used-up';
   }
 
-  flush(): Promise<void> | null {
+  flush(): Promise<void> {
     this.onEvent();
-    if (this.#driver.options.roundTripMs === 0 && !this.isExact) return null;
-    return this.#completeEvent() ?? this.#completeOther();
+    return this.#complete(this.#round + COMPLETING_ROUNDS);
   }
 
   afterAdvance(): Promise<void> | null {
-    const isBusy = this.#driver.rounds > 0;
-    return (isBusy ? this.#completeEvent() : null) ?? this.afterWait();
-  }
-
-  afterWait(): Promise<void> | null {
-    const isInTransit = this.#driver.options.roundTripMs > 0 && this.#connections.hasPending;
-    return isInTransit && !this.isExact ? this.#completeOther() : null;
-  }
-
-  #completeEvent(): Promise<void> | null {
     const event = this.#event;
-    if (event?.atMs !== this.#driver.steadyMs || this.#round >= event.lastRound) return null;
-    this.#lastRound ??= event.lastRound;
-    return this.#nodes.endOfInstant().then(() => {
-      this.#lastRound = null;
-    });
+    const isBusy = this.#driver.rounds > 0;
+    if (!isBusy || event?.atMs !== this.#driver.steadyMs || this.#round >= event.lastRound) return null;
+    return this.#complete(event.lastRound);
   }
 
-  async #completeOther(): Promise<void> {
-    this.#otherWaits++;
+  async #complete(lastRound: number): Promise<void> {
+    this.#lastRound ??= lastRound;
     await this.#nodes.endOfInstant();
-    this.#otherWaits--;
+    this.#lastRound = null;
   }
 }

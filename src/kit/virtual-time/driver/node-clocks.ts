@@ -33,14 +33,9 @@ export class NodeClocks {
   readonly clock: VirtualClock;
   readonly #parts: Part[];
   readonly #returns: (() => void)[] = [];
-  readonly #skipsEagerly: boolean;
 
-  /**
-   * @param kits the deployments, or the clock of a deployment that is going to join().
-   * @param skipsEagerly see IdleTimeSkipper.stepBetweenCommands().
-   */
-  constructor(kits: readonly [Kit, ...Kit[]] | VirtualClock, skipsEagerly: boolean) {
-    this.#skipsEagerly = skipsEagerly;
+  /** @param kits the deployments, or the clock of a deployment that is going to join(). */
+  constructor(kits: readonly [Kit, ...Kit[]] | VirtualClock) {
     this.#parts = 'length' in kits ? kits.map(partOf) : [];
     this.clock = 'length' in kits ? kits[0].clockController.clock : kits;
   }
@@ -208,7 +203,7 @@ export class NodeClocks {
     const mustStop = (): boolean => stepsOnce || ++instants >= MAX_INSTANTS || noticed() !== before;
     const [first] = this.#parts;
     if (first === undefined) this.clock.moveTo(this.clock.nowMs() + durationMs);
-    else if (this.#parts.length === 1) run(first, durationMs, isRunning, this.#skipsEagerly, mustStop);
+    else if (this.#parts.length === 1) run(first, durationMs, isRunning, mustStop);
     else this.#runTogether(durationMs, isRunning, mustStop);
     for (const { waits } of this.#parts) waits.onInstant();
   }
@@ -221,7 +216,7 @@ export class NodeClocks {
     let leftMs = durationMs;
     do {
       const stepMs = Math.min(leftMs, ...this.#parts.map((part) => silentMsOf(part, leftMs)));
-      for (const part of this.#parts) run(part, stepMs, isRunning, this.#skipsEagerly, () => false);
+      for (const part of this.#parts) run(part, stepMs, isRunning, () => false);
       leftMs -= stepMs;
     } while (leftMs > 0 && !mustStop());
   }
@@ -247,7 +242,6 @@ function run(
   { kit: { clockController, time }, waits: { pace } }: Part,
   durationMs: number,
   isRunning: boolean,
-  skipsEagerly: boolean,
   mustStop: () => boolean,
 ): void {
   const { clock } = clockController;
@@ -258,7 +252,7 @@ function run(
       const targetMs = clock.nowMs() + endMs - clock.steadyMs();
       if (pace === 'instant') clock.advanceTo(Math.min(targetMs, clock.nextDueAtMs() ?? targetMs));
       else if (pace === 'heartbeat') time.idle.step(targetMs, false);
-      else time.idle.stepBetweenCommands(targetMs, skipsEagerly);
+      else time.idle.stepBetweenCommands(targetMs);
       if (mustStop()) break;
     }
   }, isRunning);

@@ -1,6 +1,5 @@
 /** The random values and the dates with which the tests of a file in virtual time begin. */
 import { seedOfText } from '../../../base/seed-variable.js';
-import type { Strict } from '../../../base/strict.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { SeededRun } from '../../testkit/repeat/repeat-hint.js';
@@ -11,7 +10,7 @@ import { SeededRandomness } from '../seeded-randomness.js';
 export class SeededFileRun implements SeededRun {
   readonly seed: number;
   readonly isSeedGiven: boolean;
-  readonly strict: Strict;
+  readonly strict: boolean;
   /** The start dates of the first deployment, whose date the application sees. */
   readonly dates: TestStartDates;
   readonly #kits: readonly Kit[];
@@ -32,12 +31,11 @@ export class SeededFileRun implements SeededRun {
   }
 
   /**
-   * Whether tests must repeat exactly, as with `strict: 'latest'`. A test is then affected neither by real
-   * time nor by an earlier test's client that is still closing. This is off without that option, so that
-   * seeds from earlier releases give the same runs.
+   * Whether tests repeat exactly, which they do unless the clock keeps real time. A test is then affected neither by
+   * real time nor by an earlier test's client that is still closing.
    */
   get isExact(): boolean {
-    return this.strict === 'latest' && !this.#application.clock.keepsRealTime;
+    return !this.#application.clock.keepsRealTime;
   }
 
   hasMetRealClock(): boolean {
@@ -52,7 +50,7 @@ export class SeededFileRun implements SeededRun {
     for (const { startContext, time } of this.#kits)
       if (this.isExact && startContext.startTimeMs != null) time.rewind();
     const { keepsRealTime } = this.#application.clock;
-    this.#exits = this.#allDates.map((dates) => dates.enter(keepsRealTime, this.isExact));
+    this.#exits = this.#allDates.map((dates) => dates.enter(keepsRealTime, true));
   }
 
   /** Makes the hint about skipped time name the setup entry's option `rewind`. */
@@ -71,10 +69,8 @@ export class SeededFileRun implements SeededRun {
     const beforeMs = clock.dateMs;
     for (const dates of this.#allDates) dates.endImports(realMs, clock.aheadMs);
     // The date has moved, but cron timers must still fire at their original dates. They are recognised by
-    // being due at a whole second. If the run began at a round time, as a replay from 0.8.0 can, ordinary
-    // timers look the same, so none are adjusted.
-    if (clock.dateMs > beforeMs && !this.dates.hasRoundAnchor)
-      timers.keepScheduledDates(clock.dateMs - beforeMs);
+    // being due at a whole second.
+    if (clock.dateMs > beforeMs) timers.keepScheduledDates(clock.dateMs - beforeMs);
   }
 
   /** A test's random values depend only on its name and on the seed, so they repeat when it runs alone. */

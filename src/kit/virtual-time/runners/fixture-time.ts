@@ -1,12 +1,11 @@
 /**
- * Controls the clock before and after each test of a vitest fixture with the option `virtualTime`. With
- * `strict: 'latest'`, the reset, each hook and each fixture run in virtual time, and are called steps here.
- * Between two steps, the clock and the application's timers stand still. Without that option, hooks and
- * fixtures run in real time.
+ * Controls the clock before and after each test of a vitest fixture with the option `virtualTime`. The
+ * reset, each hook and each fixture run in virtual time, and are called steps here.
+ * Between two steps, the clock and the application's timers stand still.
  */
 import type { VirtualTimeOptions } from '../../../api/types/time.js';
 import { isCancellation } from '../../../base/error.js';
-import { readSeedVariable, seedOfText } from '../../../base/seed-variable.js';
+import { seedOfText } from '../../../base/seed-variable.js';
 import type { RunningTest } from '../../../runners/running-test.js';
 import { areTimersFaked } from '../../../runtime/natives.js';
 import type { Kit } from '../../testkit/kit.js';
@@ -37,12 +36,7 @@ export class FixtureClock {
   constructor(kit: Kit, options: VirtualTimeOptions) {
     this.#kit = kit;
     this.#options = options;
-    const { strict, startTimeMs } = kit.startContext;
-    // Hooks and fixtures also run in virtual time when a failed run is replayed at its original date. With
-    // the real Date, they would store timestamps from the test's future.
-    this.#isSetUpVirtual =
-      options.outsidePeers !== 'always-real-time' &&
-      (strict === 'latest' || (startTimeMs == null && readSeedVariable()?.dates != null));
+    this.#isSetUpVirtual = options.outsidePeers !== 'always-real-time';
     if (this.#isSetUpVirtual) TestStartDates.of(kit).enter(false);
     kit.lifecycle.onStop(async () => this.#clockPause?.end());
   }
@@ -109,10 +103,7 @@ export class FixtureClock {
   }
 
   get #setUpOptions(): VirtualTimeOptions {
-    const { strict, startTimeMs } = this.#kit.startContext;
-    // Without `strict: 'latest'`, hooks and fixtures are in virtual time only to get the date of a replayed
-    // run, so they keep real speed.
-    if (strict !== 'latest') return { ...this.#options, outsidePeers: 'always-real-time' };
+    const { startTimeMs } = this.#kit.startContext;
     // With `startTime`, the commands of hooks and fixtures take no time, so that the test begins exactly at
     // that time.
     return startTimeMs == null ? this.#options : { ...this.#options, roundTrip: 0 };
@@ -155,8 +146,7 @@ export class FixtureClock {
     this.#standStill().unwatch();
     // Mark idle external sockets as unused, so that the clock can jump, unless a concurrent test may still
     // need them.
-    if (this.#runningSteps++ === 0 && this.#kit.startContext.strict === 'latest')
-      applicationOf(this.#kit).sockets.beginStep();
+    if (this.#runningSteps++ === 0) applicationOf(this.#kit).sockets.beginStep();
     try {
       return await run();
     } catch (error) {

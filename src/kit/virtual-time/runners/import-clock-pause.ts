@@ -1,5 +1,5 @@
 /**
- * Stops the virtual clock while a test file's imports load under `strict: 'latest'`, so that their real
+ * Stops the virtual clock while a test file's imports load, so that their real
  * duration cannot affect a seeded run.
  */
 import { isVitestImporting } from '../../../runners/vitest-worker.js';

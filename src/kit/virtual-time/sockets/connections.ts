@@ -137,8 +137,7 @@ export class InMemoryConnections {
   }
 
   #byArrival(): Iterable<[InMemoryEnd, number]> {
-    const varies = this.roundTripDelay.drawDelay !== null && this.#ready.size > 1;
-    return varies ? [...this.#ready].sort((one, other) => one[1] - other[1]) : this.#ready;
+    return this.#ready.size > 1 ? [...this.#ready].sort((one, other) => one[1] - other[1]) : this.#ready;
   }
 
   /** The number of connections that a node has accepted and not closed. */

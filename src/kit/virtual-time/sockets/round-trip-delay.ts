@@ -1,15 +1,22 @@
 /** The time that bytes take between clients and nodes. Clocks show whole milliseconds, so the fractions are added up here. */
+import { areTimeoutsFaked } from '../../../server/io/fake-timers.js';
 import type { ApplicationClock } from '../application-clock.js';
+
+/** Into how many parts a microsecond is divided, to order the replies that arrive in it. */
+const ORDERS = 256;
 
 export class RoundTripDelay {
   roundTripMs = 0;
-  /** Draws a random extra delay, in whole microseconds below the limit. Null: round trips do not vary. */
-  drawDelay: ((limitUs: number) => number) | null = null;
   readonly #clock: ApplicationClock;
+  readonly #drawBelow: (limit: number) => number;
   /** When bytes last arrived at a client or a node, in microseconds of the monotonic clock. */
   #arrivedUs = 0;
+  /** When the nodes last wrote to a client, and the extra delay of all that they wrote then. */
+  #latestStep = { atUs: Number.NaN, delayUs: 0 };
 
-  constructor(clock: ApplicationClock) {
+  /** @param drawBelow draws a random whole number below the limit. */
+  constructor(clock: ApplicationClock, drawBelow: (limit: number) => number) {
+    this.#drawBelow = drawBelow;
     this.#clock = clock;
   }
 
@@ -28,11 +35,12 @@ export class RoundTripDelay {
   }
 
   /**
-   * With `strict`, drops the fraction of a millisecond that earlier round trips have left, so that a test has
+   * Drops the fraction of a millisecond that earlier round trips have left, so that a test has
    * the same timing when it runs alone.
    */
   restart(): void {
-    if (this.#clock.isStrict) this.#arrivedUs = 0;
+    this.#arrivedUs = 0;
+    this.#latestStep.atUs = Number.NaN;
   }
 
   /**
@@ -45,11 +53,16 @@ export class RoundTripDelay {
 
   /**
    * When a reply or message that a node writes now leaves it. Only this direction varies, because a local server also gets
-   * the commands of one process in the order in which they were sent.
+   * the commands of one process in the order in which they were sent. What the nodes write in one step, such as a
+   * message and the reply to its PUBLISH, arrives together. A fraction of a microsecond decides the order.
    */
   nextReplyUs(): number {
-    if (this.drawDelay === null || this.roundTripMs === 0) return this.nowUs;
-    return this.nowUs + this.drawDelay(Math.ceil(this.roundTripMs * 1000));
+    const { nowUs } = this;
+    // Fake timers can fire in each turn of the event loop, so a longer delay would let several overtake a reply.
+    if (this.roundTripMs === 0 || areTimeoutsFaked()) return nowUs;
+    if (this.#latestStep.atUs !== nowUs)
+      this.#latestStep = { atUs: nowUs, delayUs: this.#drawBelow(Math.ceil(this.roundTripMs * 1000)) };
+    return nowUs + this.#latestStep.delayUs + this.#drawBelow(ORDERS) / ORDERS;
   }
 
   /** Whole milliseconds until the arrival of what was sent at `sentUs`. */
@@ -63,6 +76,6 @@ export class RoundTripDelay {
   }
 
   #arrivalUs(sentUs: number): number {
-    return sentUs + Math.round(this.roundTripMs * 500);
+    return Math.floor(sentUs) + Math.round(this.roundTripMs * 500);
   }
 }

@@ -3,7 +3,6 @@
  * share one clock, and connect to each other in memory.
  */
 
-import { resolveStrict } from '../../../base/strict.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import { hasWaitingClient } from '../../../kit/virtual-time/driver/node-clocks.js';
 import { realNowMs } from '../../../runtime/natives.js';
@@ -64,7 +63,6 @@ export class StandInServerHost {
     this.clockController = new ClockController(clock, 'flowing');
     this.clockController.creditRealTime(skippedMs, 0);
     this.network = new Network(clock);
-    this.network.strict = resolveStrict();
   }
 
   get nowMs(): number {

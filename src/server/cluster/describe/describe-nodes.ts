@@ -20,10 +20,14 @@ const FLAG_NAMES = [
   [NodeFlag.NOFAILOVER, 'nofailover'],
 ] as const;
 
-/** The reply of CLUSTER NODES: all known nodes, including those in handshake. */
-export function describeNodes(state: ClusterState, askingClient: AskingClient): VerbatimReply {
+/** The reply of CLUSTER NODES: `nodes` are all known ones, including those in handshake. */
+export function describeNodes(
+  state: ClusterState,
+  askingClient: AskingClient,
+  nodes: readonly ClusterNode[] = state.nodes.list,
+): VerbatimReply {
   let lines = '';
-  for (const node of state.nodes.list) lines += `${describeNode(state, node, askingClient)}\n`;
+  for (const node of nodes) lines += `${describeNode(state, node, askingClient)}\n`;
   return new VerbatimReply('txt', lines);
 }
 

@@ -22,18 +22,23 @@ const listsShardIds = since({ valkey: '9.1.0' });
 /**
  * Since 7.2, lists each shard with its nodes in the order in which they joined. 7.0 has no shard ids, and lists each
  * master.
+ * @param nodes all known nodes, whose order decides that of the shards.
  */
-export function describeShards(state: ClusterState, askingClient: AskingClient): Reply {
+export function describeShards(
+  state: ClusterState,
+  askingClient: AskingClient,
+  nodes: readonly ClusterNode[] = state.nodes.list,
+): Reply {
   const entries: Reply[] = [];
   const { version } = askingClient;
   if (!knowsShards(version)) {
-    for (const node of state.nodes.list) {
+    for (const node of nodes) {
       if (node.isMaster) entries.push(shardEntry(state, node, [node, ...node.replicas], askingClient));
     }
     return entries;
   }
   const described = new Set<string>();
-  for (const { shardId, inHandshake } of state.nodes.list) {
+  for (const { shardId, inHandshake } of nodes) {
     if (inHandshake || described.has(shardId)) continue;
     described.add(shardId);
     const members = nodesInShard(state, shardId);

@@ -7,6 +7,7 @@ import { describeShards } from '../../cluster/describe/describe-shards.js';
 import { describeSlots } from '../../cluster/describe/describe-slots.js';
 import { inValkey, since, until } from '../../releases/since.js';
 import type { Command } from '../command.js';
+import { inHashTableOrder } from '../hash-table-order.js';
 import { askingClientOf, requiringClusterMode } from './subcommand.js';
 
 export const clusterInfoCommands = [
@@ -70,7 +71,11 @@ export const clusterInfoCommands = [
     variants: [[since({ redis: '8.8', valkey: '8.0' }), { flags: ['loading', 'stale'] }]],
     tips: ['nondeterministic_output'],
     run: requiringClusterMode((cluster, _argv, context) =>
-      describeNodes(cluster.state, askingClientOf(context)),
+      describeNodes(
+        cluster.state,
+        askingClientOf(context),
+        inHashTableOrder(context, cluster.state.nodes.list),
+      ),
     ),
   },
   {
@@ -85,7 +90,11 @@ export const clusterInfoCommands = [
     tips: ['nondeterministic_output'],
     variants: [[until('7.2'), { flags: ['stale'] }]],
     run: requiringClusterMode((cluster, _argv, context) =>
-      describeShards(cluster.state, askingClientOf(context)),
+      describeShards(
+        cluster.state,
+        askingClientOf(context),
+        inHashTableOrder(context, cluster.state.nodes.list),
+      ),
     ),
   },
   {

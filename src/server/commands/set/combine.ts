@@ -1,10 +1,11 @@
 /** Computes the intersection, union and difference of sets. https://redis.io/docs/latest/commands/sinter/ */
 import { type SetLimits, SetValue } from '../../keyspace/values/set-value.js';
+import { allOf, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
-import { membersOf } from '../hash-table-order.js';
+import { inHashTableOrder, membersOf } from '../hash-table-order.js';
 import { setForRead, setLimits } from './set-lookup.js';
 
 /** The input sets; null stands for a missing key. */
@@ -14,6 +15,9 @@ type Operands = readonly (SetValue | null)[];
 type Walk = (set: SetValue) => Iterable<ByteString>;
 
 type Combine = (sets: Operands, limits: SetLimits, walk: Walk) => SetValue;
+
+/** Whether SUNION and SDIFF collect their reply in a hash table, unless all operands are intsets. */
+const combinesInHashTable = allOf(since({ redis: '8.0.0', valkey: '8.0' }), until({ valkey: '8.1' }));
 
 /** The sets in the order of the keys, or the error for a key of another type. */
 export function operandSetsOf(
@@ -37,7 +41,11 @@ export function replyWithSetOperation(
   const sets = operandSetsOf(context, keys);
   if (sets instanceof ErrorReply) return sets;
   const result = combine(sets, setLimits(context), (set) => membersOf(context, set));
-  return new SetReply(membersOf(context, result));
+  const isHashTable =
+    combine !== setIntersection &&
+    combinesInHashTable(context.node.version) &&
+    sets.some((set) => set !== null && set.encoding !== 'intset');
+  return new SetReply(isHashTable ? inHashTableOrder(context, result.toArray()) : membersOf(context, result));
 }
 
 /** Stores the result; an empty one deletes the target. @param event the keyspace event. */

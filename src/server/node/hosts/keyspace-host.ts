@@ -56,7 +56,7 @@ export function createKeyspaceHost(
   const isReplayed = (): boolean => node.replaying || node.executor.runsFor?.kind === 'import';
   return {
     random: host.random,
-    samplingSeed: host.samplingSeed ?? null,
+    samplingSeed: host.hashSeed ?? null,
     nowMs: () => (node.isInScript ? node.executor.nowMs : host.clock.nowMs()),
     isClockRunning: () => host.clock.isRunning,
     // For expiry, a master in import-mode acts as a writable replica of its import sources.

@@ -75,6 +75,7 @@ describe('startServer()', () => {
     await hole.whenHit();
     expect(await server.primary.command('GET', 'a')).toBeNull();
     hole.heal();
+    await server.advance('1s');
     expect(await reply).toBe('OK');
   });
 

@@ -18,11 +18,11 @@ async function importer(nodes: Server) {
   return job;
 }
 
-describe("with strict: 'latest'", () => {
+describe('the end of a wait', () => {
   it.for(['waitFor', 'runUntil', 'when'] as const)(
     '%s() returns while a series of writes is only half done',
     async (wait) => {
-      const nodes = await server({ strict: 'latest' });
+      const nodes = await server();
       const scenario = async () => {
         const job = await importer(nodes);
         const done = job.write(6);
@@ -35,7 +35,7 @@ describe("with strict: 'latest'", () => {
   );
 
   it('runUntil() and advance(0) end on time beside a client that sends commands nonstop', async () => {
-    const nodes = await server({ strict: 'latest' });
+    const nodes = await server();
     await nodes.inVirtualTime(async () => {
       const job = await importer(nodes);
       const done = job.write(Number.POSITIVE_INFINITY);
@@ -48,56 +48,44 @@ describe("with strict: 'latest'", () => {
   });
 
   it('advance() does not mistake the internal timer of when() for an application timer', async () => {
-    const nodes = await server({ strict: 'latest' });
+    const nodes = await server();
     await nodes.inVirtualTime(async () => {
       const job = await importer(nodes);
-      const done = Promise.all([job.write(60), nodes.when(() => job.rows === 60)]);
+      const done = Promise.all([job.write(90), nodes.when(() => job.rows === 90)]);
       await nodes.advance(10);
-      expect(job.rows).toBeLessThanOrEqual(20);
+      expect(job.rows).toBeLessThanOrEqual(50);
       await done;
     });
   });
 });
 
-it.for([
-  ['latest', 'timed out'],
-  [true, 'in time'],
-  [false, 'in time'],
-] as const)(
-  'with strict: %s, a request that races a timeout across two advance() calls ends as "%s"',
-  async ([strict, outcome]) => {
-    const nodes = await server({ strict });
-    const scenario = async () => {
-      const done = (await importer(nodes)).write(30).then(() => 'in time');
-      const first = Promise.race([done, sleep(100, 'timed out')]);
-      await nodes.advance(50);
-      await nodes.advance(150);
-      await done;
-      return first;
-    };
-    expect(await nodes.inVirtualTime(scenario, { roundTrip: 10 })).toBe(outcome);
-  },
-);
+it('a request that races a timeout across two advance() calls times out', async () => {
+  const nodes = await server();
+  const scenario = async () => {
+    const done = (await importer(nodes)).write(30).then(() => 'in time');
+    const first = Promise.race([done, sleep(100, 'timed out')]);
+    await nodes.advance(50);
+    await nodes.advance(150);
+    await done;
+    return first;
+  };
+  expect(await nodes.inVirtualTime(scenario, { roundTrip: 10 })).toBe('timed out');
+});
 
-it('with strict: true, runUntil() and advance() do not speed up a loop of writes', async () => {
-  const nodes = await server({ strict: true });
+it('runUntil() and advance() do not speed up a loop of writes', async () => {
+  const nodes = await server();
   await nodes.inVirtualTime(async () => {
     const job = await importer(nodes);
     const tookMs = measureMs(() => job.write(300));
-    await nodes.runUntil(() => false, { timeout: 80 });
+    await nodes.runUntil(() => false, { timeout: 50 });
     await nodes.advance(5);
-    expect(await tookMs).toBe(150);
+    expect(await tookMs).toBeCloseTo(90, -1);
   });
 });
 
-describe.for([
-  [false, 0],
-  [false, 1],
-  [true, 1],
-  ['latest', 1],
-] as const)('with strict: %s and a round trip of %i ms', ([strict, roundTrip]) => {
+describe.for([0, 1])('with a round trip of %i ms', (roundTrip) => {
   it("advance() completes a timer's commands beside a client that sends commands nonstop", async () => {
-    const nodes = await server({ strict });
+    const nodes = await server();
     const scenario = async () => {
       const [job, load] = [await importer(nodes), await importer(nodes)];
       const done = load.write(Number.POSITIVE_INFINITY);
@@ -112,7 +100,7 @@ describe.for([
   it.for([0, 90, 150])(
     'advance(0) completes a series of commands after %i earlier commands',
     async (earlier) => {
-      const nodes = await server({ strict });
+      const nodes = await server();
       const scenario = async () => {
         const job = await importer(nodes);
         await job.write(earlier);

@@ -252,13 +252,13 @@ describe('a whole file in virtual time', () => {
     expect(timers()).toBe(held);
   });
 
-  it('takes a millisecond for a round trip, or the roundTrip of a nested inVirtualTime()', async () => {
-    const tenCommands = async () => {
-      for (let count = 0; count < 10; count++) await redis.ping();
+  it('takes 0.2 to 0.4 ms for a round trip, or the roundTrip of a nested inVirtualTime()', async () => {
+    const commands = async () => {
+      for (let count = 0; count < 100; count++) await redis.ping();
     };
-    expect(await measureMs(tenCommands)).toBe(10);
-    expect(await first.inVirtualTime(() => measureMs(tenCommands), { roundTrip: '40ms' })).toBe(400);
-    expect(await measureMs(tenCommands)).toBe(10);
+    expect(await measureMs(commands)).toBeCloseTo(30, -1);
+    expect(await first.inVirtualTime(() => measureMs(commands), { roundTrip: '20ms' })).toBeCloseTo(3000, -3);
+    expect(await measureMs(commands)).toBeCloseTo(30, -1);
   });
 
   it('keeps independent servers on one clock', async () => {
@@ -423,8 +423,8 @@ describe('a whole file in virtual time', () => {
     await redis.get('lock');
     expect(file.noteOnFailure()).not.toContain('roundTrip');
     await redis.set('lock', 'held', 'PX', 50);
-    for (let count = 0; count < 60; count++) await redis.ping();
-    expect(file.noteOnFailure()).toMatch(/^Keys expired .* took 63 ms .* the option roundTrip/);
+    for (let count = 0; count < 240; count++) await redis.ping();
+    expect(file.noteOnFailure()).toMatch(/^Keys expired .* took [67]\d ms .* the option roundTrip/);
   });
 
   it('still fires and reports a timer whose callback has been passed to setTimeout() very often', async () => {

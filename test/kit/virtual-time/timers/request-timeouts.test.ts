@@ -33,30 +33,24 @@ describe('an HTTP server in virtual time', () => {
     expect(await upload(HEAD, 100_000)).toEqual(['408 at 61']);
   });
 
-  it.for([
-    ['latest', 1],
-    [true, 120],
-  ] as const)(
-    'with strict: %s, checks request timeouts %i time(s) in an idle hour, and keeps the schedule of the checks',
-    async ([strict, count]) => {
-      const redis = await server({ strict });
-      await redis.inVirtualTime(async () => {
-        const web = createServer(LIMITS);
-        const port = await listenOnFreePort(web);
-        const checks = vi.spyOn(parsersOf(web) as unknown as { expired(): unknown }, 'expired');
-        await redis.advance('1h10s');
-        expect(checks).toHaveBeenCalledTimes(count);
-        const socket = connect(port, '127.0.0.1');
-        socket.write(HEAD);
-        expect(await measureMs(() => once(socket, 'data'))).toBe(80_000);
-        socket.destroy();
-        web.close();
-      }, LONG_MAX_HOLD);
-    },
-  );
+  it('checks request timeouts once in an idle hour, and keeps the schedule of the checks', async () => {
+    const redis = await server();
+    await redis.inVirtualTime(async () => {
+      const web = createServer(LIMITS);
+      const port = await listenOnFreePort(web);
+      const checks = vi.spyOn(parsersOf(web) as unknown as { expired(): unknown }, 'expired');
+      await redis.advance('1h10s');
+      expect(checks).toHaveBeenCalledTimes(1);
+      const socket = connect(port, '127.0.0.1');
+      socket.write(HEAD);
+      expect(await measureMs(() => once(socket, 'data'))).toBe(80_000);
+      socket.destroy();
+      web.close();
+    }, LONG_MAX_HOLD);
+  });
 
   it('keeps running an interval that the application sets in a listener of the server', async () => {
-    const redis = await server({ strict: 'latest' });
+    const redis = await server();
     await redis.inVirtualTime(async () => {
       const tick = vi.fn();
       const web = createServer().on('listening', () => {

@@ -105,10 +105,14 @@ describe('timers inside inVirtualTime()', () => {
       await sleep(90_500);
       expect(new Date().toISOString()).toBe('2030-01-01T00:01:30.500Z');
       expect(Date()).toBe(new Date().toString());
-      expect([Date.now(), performance.timeOrigin + performance.now()]).toEqual([redis.now(), redis.now()]);
-      expect(performance.now() - now).toBe(90_500);
-      expect(process.hrtime(hrtime)).toEqual([90, 500_000_000]);
-      expect(process.hrtime.bigint() - bigint).toBe(90_500_000_000n);
+      // Each call of the monotonic clocks takes a microsecond.
+      expect([Date.now(), Math.round(performance.timeOrigin + performance.now())]).toEqual([
+        redis.now(),
+        redis.now(),
+      ]);
+      expect(performance.now() - now).toBeCloseTo(90_500, 1);
+      expect(process.hrtime(hrtime)).toEqual([90, expect.closeTo(500_000_000, -5)]);
+      expect(Number(process.hrtime.bigint() - bigint)).toBeCloseTo(90_500_000_000, -5);
       expect(process.uptime() - uptime).toBeCloseTo(90.5);
       expect(new Date(5).constructor).toBe(Date);
       expect(String(Date)).toBe('function Date() { [native code] }');

@@ -53,21 +53,21 @@ def redis_sentinel_session(redis_sentinel_options: dict[str, Any]) -> Iterator[S
 @pytest.fixture
 def redis_cluster(redis_cluster_session: Cluster) -> Cluster:
     """A cluster that is reset before each test."""
-    redis_cluster_session.reset(rewind=True)
+    redis_cluster_session.reset()
     return redis_cluster_session
 
 
 @pytest.fixture
 def redis_server(redis_server_session: Server) -> Server:
     """A standalone server that is reset before each test."""
-    redis_server_session.reset(rewind=True)
+    redis_server_session.reset()
     return redis_server_session
 
 
 @pytest.fixture
 def redis_sentinel(redis_sentinel_session: SentinelGroup) -> SentinelGroup:
     """A primary, its replicas and Sentinels, which are reset before each test."""
-    redis_sentinel_session.reset(rewind=True)
+    redis_sentinel_session.reset()
     return redis_sentinel_session
 
 

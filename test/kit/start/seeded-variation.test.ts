@@ -1,15 +1,15 @@
-/** What `strict: 'latest'` adds to `strict: true`. */
+/** Round trips, the removal of expired keys and the pages of scans vary with the seed. */
 import { describe, expect, it } from 'vitest';
 import type { ServerOptions, TestNode } from '../../../src/index.js';
 import { client, cluster, measureMs, server, sleep } from '../virtual-time/helpers.js';
 
-const LATEST = { strict: 'latest', clock: 'manual' } as const;
+const MANUAL = { clock: 'manual' } as const;
 const range = (length: number) => Array.from({ length }, (_, index) => index);
 
-describe("with strict: 'latest', round trips", () => {
+describe('round trips', () => {
   /** In each round, two clients increment one key. */
   async function race(options: ServerOptions, time = {}) {
-    const nodes = await server({ ...LATEST, ...options });
+    const nodes = await server({ ...MANUAL, ...options });
     return await nodes.inVirtualTime(async () => {
       const clients = [client(nodes), client(nodes)];
       await Promise.all(clients.map((redis) => redis.set('n', -1)));
@@ -29,11 +29,37 @@ describe("with strict: 'latest', round trips", () => {
     const first = await race({});
     expect(first.ran).toEqual(range(80));
     expect(first.arrived).not.toEqual(range(80));
-    expect(first.tookMs).toBeGreaterThan(20);
-    expect(first.tookMs).toBeLessThanOrEqual(40);
+    expect(first.tookMs).toBeGreaterThan(8);
+    expect(first.tookMs).toBeLessThanOrEqual(16);
     expect(await race({})).toEqual(first);
     expect((await race({ seed: 2 })).arrived).not.toEqual(first.arrived);
-    expect(await race({ strict: true })).toEqual({ ...first, arrived: range(80), tookMs: 20 });
+    expect(await race({ strict: false })).toEqual(first);
+  });
+
+  it.each([
+    ['a sleep of 1 ms', () => sleep(1), false],
+    ['a turn of the event loop', () => new Promise(setImmediate), false],
+    ['a sleep of 1 ms, although other tasks share the publisher', () => sleep(1), true],
+  ])('bring a published message before %s', async (_, wait, isShared) => {
+    const nodes = await server();
+    await nodes.inVirtualTime(async () => {
+      const [publisher, subscriber, other] = [client(nodes), client(nodes), client(nodes)];
+      let [latest, isBusy] = [-1, isShared];
+      await subscriber.on('message', (_channel, text) => (latest = Number(text))).subscribe('news');
+      const load = (async () => {
+        while (isBusy) await other.ping().then(() => void publisher.ping().catch(() => undefined));
+      })();
+      const missed: number[] = [];
+      for (const round of range(150)) {
+        for (const _ of range(round % 4)) await publisher.incr('edits');
+        await publisher.publish('news', String(round));
+        await wait();
+        if (latest !== round) missed.push(round);
+      }
+      isBusy = false;
+      await load;
+      expect(missed).toEqual([]);
+    });
   });
 
   it('take no time with roundTrip: 0', async () => {
@@ -41,7 +67,7 @@ describe("with strict: 'latest', round trips", () => {
   });
 
   it('keep the order of the messages on one connection', async () => {
-    const nodes = await server(LATEST);
+    const nodes = await server(MANUAL);
     const messages: number[] = [];
     await nodes.inVirtualTime(
       async () => {
@@ -60,7 +86,7 @@ describe("with strict: 'latest', round trips", () => {
   });
 });
 
-describe("with strict: 'latest', expired keys", () => {
+describe('expired keys', () => {
   /** Sessions last for an hour. Reminder `i` expires after 100 + i ms. */
   async function fill(node: TestNode, sessions: number, reminders: number): Promise<void> {
     const script = `for i = 1, ARGV[1] do redis.call('SET', '{a}session:' .. i, 1, 'EX', 3600) end
@@ -69,13 +95,13 @@ describe("with strict: 'latest', expired keys", () => {
   }
 
   async function filled(sessions: number, reminders: number, options: ServerOptions = {}) {
-    const nodes = await server({ ...LATEST, ...options });
+    const nodes = await server({ ...MANUAL, ...options });
     await fill(nodes.primary, sessions, reminders);
     return nodes;
   }
 
   async function events(sessions: number, options: ServerOptions = {}) {
-    const nodes = await server({ ...LATEST, config: { 'notify-keyspace-events': 'Ex' }, ...options });
+    const nodes = await server({ ...MANUAL, config: { 'notify-keyspace-events': 'Ex' }, ...options });
     return await nodes.inVirtualTime(
       async () => {
         const listener = client(nodes);
@@ -103,9 +129,9 @@ describe("with strict: 'latest', expired keys", () => {
     expect((await events(990, { seed: 2 })).order).not.toEqual(order);
   });
 
-  it('are announced on time if only 20 keys have a TTL, or with strict: true', async () => {
+  it('are announced on time if only 20 keys have a TTL, or with strict: false', async () => {
     expect(await events(10)).toEqual({ order: range(10), lastMs: 109 });
-    expect(await events(990, { strict: true })).toEqual({ order: range(10), lastMs: 109 });
+    expect(await events(990, { strict: false })).toEqual({ order: range(10), lastMs: 109 });
   });
 
   it('count in DBSIZE, but are never read, and can be set again', async () => {
@@ -139,7 +165,7 @@ describe("with strict: 'latest', expired keys", () => {
   });
 
   it('do not disturb a snapshot, a slot move or a failover', async () => {
-    const nodes = await cluster(LATEST);
+    const nodes = await cluster(MANUAL);
     const owner = () => nodes.nodeForKey('a');
     for (const change of [
       async () => nodes.restore(await nodes.snapshot()),
@@ -161,8 +187,8 @@ it.each([
   ['SSCAN key', "'SADD', 'key', name", 1],
   ['HSCAN key', "'HSET', 'key', name, 1", 2],
   ['ZSCAN key', "'ZADD', 'key', 1, name", 2],
-])("with strict: 'latest', a page of %s can have more items than COUNT", async (line, write, width) => {
-  for (const strict of [true, 'latest'] as const) {
+])('a page of %s can have more items than COUNT', async (line, write, width) => {
+  for (const strict of [false, true]) {
     const { primary } = await server({ strict });
     await primary.command('EVAL', `for i = 1, 600 do local name = 'n' .. i redis.call(${write}) end`, 0);
     const sizes: number[] = [];
@@ -175,7 +201,7 @@ it.each([
       sizes.push(page.length / width);
       cursor = next;
     } while (cursor !== '0');
-    expect(Math.max(...sizes)).toBe(strict === true ? 10 : 12);
+    expect(Math.max(...sizes)).toBe(strict ? 12 : 10);
     expect(sizes.reduce((sum, size) => sum + size)).toBe(600);
   }
 });
