@@ -37,7 +37,7 @@ it.each(REDIS_VERSIONS.filter(since('7.0')))(
       '0 stream': ['stream', -1, [['1-1', ['f', 'v']]], []],
     });
     expect(await cluster.nodes[0].command('FCALL', 'one', 0)).toBe(1);
-    expect((await cluster.snapshot()).format).toBe(FORMAT_1.format);
+    expect((await cluster.snapshot()).format).toBe('redis-test-cluster snapshot 3');
   },
 );
 

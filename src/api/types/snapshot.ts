@@ -3,9 +3,7 @@
  * and every release that has its data types.
  */
 export interface ClusterSnapshot {
-  /** Format 2 is used when a key has `details` or there are `masterFunctions`. Format 3 is used when there are
-   * `definitions`. restore() reads all of them.
-   */
+  /** snapshot() writes format 3. restore() reads all of them. */
   readonly format:
     | 'redis-test-cluster snapshot 1'
     | 'redis-test-cluster snapshot 2'

@@ -76,7 +76,6 @@ it('replicates indexes in the replication stream and in a full synchronization',
 
 it('restores the indexes of a snapshot on another topology, and refuses it without the module', async () => {
   await using server = await startServer(OPTIONS);
-  expect((await server.snapshot()).format).toBe('redis-test-cluster snapshot 1');
   await fill(server.primary);
   const saved = JSON.parse(JSON.stringify(await server.snapshot()));
   await using cluster = await startCluster({ ...OPTIONS, masters: 3, replicas: 1 });

@@ -6,18 +6,15 @@ import { SLOT_COUNT } from '../../../../server/cluster/constants.js';
 
 export type SavedKey = ClusterSnapshot['keys'][number];
 
-const FORMAT_1 = 'redis-test-cluster snapshot 1';
-const FORMAT_2 = 'redis-test-cluster snapshot 2';
-const FORMAT_3 = 'redis-test-cluster snapshot 3';
+const FORMAT = 'redis-test-cluster snapshot 3';
+const READABLE_FORMATS: readonly unknown[] = [
+  'redis-test-cluster snapshot 1',
+  'redis-test-cluster snapshot 2',
+  FORMAT,
+];
 
-/**
- * Labels a snapshot with the oldest format version that can hold all of its content. Newer fields need a
- * newer label, because a release that knows only format 1 would silently ignore them.
- */
 export function withFormatVersion(content: Omit<ClusterSnapshot, 'format'>): ClusterSnapshot {
-  if (content.definitions !== undefined) return { format: FORMAT_3, ...content };
-  const needsSecond = content.masterFunctions !== undefined || content.keys.some(({ length }) => length > 3);
-  return { format: needsSecond ? FORMAT_2 : FORMAT_1, ...content };
+  return { format: FORMAT, ...content };
 }
 
 /**
@@ -43,7 +40,7 @@ export function checkSnapshot(
   refuse: (reason: string) => never = refuseRestore,
 ): void {
   const format: unknown = saved?.format;
-  if (format !== FORMAT_1 && format !== FORMAT_2 && format !== FORMAT_3)
+  if (!READABLE_FORMATS.includes(format))
     refuse(
       typeof format === 'string' && format.startsWith('redis-test-cluster snapshot ')
         ? `the format ${describeValue(format)} needs a newer version of redis-test-cluster`
