@@ -11,7 +11,7 @@ import { camelCase, splitFlags } from './flags.js';
 import { helpOf, methodList } from './usage.js';
 
 export async function callMethod(command: string, args: readonly string[]): Promise<void> {
-  if (command === 'methods' || command === 'verbs') return print(methodList());
+  if (command === 'methods') return print(methodList());
   const name = camelCase(command);
   const cluster = endpointOf(name);
   if (cluster === undefined) {
@@ -51,10 +51,8 @@ export async function callMethod(command: string, args: readonly string[]): Prom
   else if (result !== null) print(typeof result === 'string' ? result : JSON.stringify(result, null, 2));
 }
 
-/** Releases without `info` run only clusters. Any other failure recurs in the call itself. */
 async function topologyAt(address: URL): Promise<TopologyKind> {
-  const info = (await post(address, 'info', {}).catch(() => null)) as { topology: TopologyKind } | null;
-  return info?.topology ?? 'cluster';
+  return ((await post(address, 'info', {})) as { topology: TopologyKind }).topology;
 }
 
 function print(text: string): void {

@@ -232,7 +232,7 @@ describe('subcommands', () => {
     expect(JSON.parse(await ask('partition', first, '--one-way', '--json'))).toMatchObject({
       description: expect.stringContaining(`127.0.0.1:${first} cannot reach the others`),
     });
-    expect(await ask('verbs')).toContain('  advance            Moves virtual time forward');
+    expect(await ask('methods')).toContain('  advance            Moves virtual time forward');
     expect(await ask('failover', '--help')).toContain(
       'redis-test-cluster failover <target> [--mode <choice>]',
     );

@@ -75,7 +75,7 @@ from re import Pattern
 from typing import Any, Literal
 
 from . import results
-from ._client import Client, decode_bytes, endpoint
+from ._client import Client, decode_bytes
 from ._data import from_entries, from_names, to_entries
 
 
@@ -164,7 +164,6 @@ function methodOf(
   const sent = all.map(([key, schema]) => `"${key}": ${converted(ENCODERS, schema, snakeCase(key))}`);
   const send = `self._send("${short}", {${sent.join(', ')}})`;
   return `
-    @endpoint
     def ${snakeCase(short)}(${parameters.join(', ')}) -> ${type}:
         """${summary}${notes && `\n\n${notes}        `}"""
         ${result === undefined ? send : `result: ${type} = ${converted(DECODERS, result, send)}\n        return result`}

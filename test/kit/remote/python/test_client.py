@@ -65,13 +65,11 @@ def test_a_fault_is_its_own_handle(redis_cluster):
     assert redis.get("cart:1") is None
 
 
-def test_both_spellings_of_names(redis_cluster):
+def test_names_are_in_snake_case(redis_cluster):
     node = redis_cluster.nodes()[0]["name"]
     assert "cannot reach" in redis_cluster.isolate(node, one_way=True)["description"]
-    assert "cannot reach" in redis_cluster.isolate(node=node, oneWay=True)["description"]
     assert node in redis_cluster.drop_messages(from_=node)["description"]
-    assert redis_cluster.command(node=node, args=["ECHO", "a"]) == "a"
-    assert redis_cluster.commandBuffer(node=node, args=["ECHO", "a"]) == "YQ=="
+    assert redis_cluster.command_buffer(node, "ECHO", "a") == b"a"
     redis_cluster.heal()
 
 

@@ -4,18 +4,15 @@ from __future__ import annotations
 
 import base64
 import datetime
-import functools
 import http.client
-import inspect
 import ipaddress
 import json
 import os
 import re
 import subprocess
-import urllib.error
 import urllib.parse
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Callable, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._patterns import UnsupportedPattern, to_javascript
 
@@ -23,7 +20,6 @@ if TYPE_CHECKING:
     from .results import Address
 
 Self = TypeVar("Self", bound="Client")
-Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 class ClusterError(Exception):
@@ -62,7 +58,7 @@ class Client:
             response = connection.getresponse()
             result = json.load(response)
         except (OSError, ValueError, http.client.HTTPException) as error:
-            raise ConnectionLost(f"{verb}(): no cluster answers at {self._host}: {error}") from error
+            raise ClusterError("CONNECTION_LOST", f"{verb}(): no cluster answers at {self._host}: {error}") from error
         finally:
             connection.close()
         if response.status != 200:
@@ -74,14 +70,6 @@ class Client:
         if isinstance(params.get("handle"), Mapping):
             params["handle"] = params["handle"]["handle"]
         return self.call(verb, **{name: value for name, value in params.items() if value is not None})
-
-    if not TYPE_CHECKING:
-
-        def __getattr__(self, verb):
-            """Every endpoint under its camelCase name, with keyword arguments."""
-            if verb.startswith("_"):
-                raise AttributeError(verb)
-            return functools.partial(self.call, verb)
 
     def close(self) -> None:
         """Stops the nodes if start(), start_server() or start_sentinel() started them."""
@@ -102,35 +90,9 @@ class Client:
         self.close()
 
 
-class ConnectionLost(ClusterError, urllib.error.URLError):
-    """The cluster did not answer. It is also a URLError, for callers that handle network errors."""
-
-    def __init__(self, message: str) -> None:
-        super().__init__("CONNECTION_LOST", message)
-
-    def __str__(self) -> str:
-        return str(self.reason)
-
-
 def address_from_environment() -> str | None:
     address = os.environ.get("REDIS_TEST_CLUSTER_CONTROL", "").strip()
     return None if address.lower() in ("", "0", "false", "no", "off") else address
-
-
-def endpoint(method: Method) -> Method:
-    """Passes keyword arguments that do not fit the signature, such as camelCase ones, to the API, which checks them."""
-    signature = inspect.signature(method)
-
-    @functools.wraps(method)
-    def call(self: Client, *args: Any, **params: Any) -> Any:
-        try:
-            signature.bind(self, *args, **params)
-        except TypeError:
-            if not args:
-                return self.call(method.__name__, **params)
-        return method(self, *args, **params)
-
-    return cast(Method, call)
 
 
 def decode_bytes(reply: Any) -> Any:
