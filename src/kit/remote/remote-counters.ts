@@ -9,7 +9,7 @@ export class RemoteCounters {
   readonly #call: RemoteCall;
   readonly #node: object | undefined;
 
-  /** @hidden @param node Default: all nodes. */
+  /** @internal @param node Default: all nodes. */
   constructor(call: RemoteCall, node?: object) {
     this.#call = call;
     this.#node = node;

@@ -230,7 +230,7 @@ export class RemoteNode extends ShownNode {
   /** Counts of this node's commands, connections and redirects. */
   readonly counters: RemoteCounters;
 
-  /** @hidden */
+  /** @internal */
   constructor(owner: RemoteNodeOwner, state: NodeStateMessage) {
     super(() => this.#state);
     this.#owner = owner;
@@ -246,17 +246,17 @@ export class RemoteNode extends ShownNode {
     return this.uri;
   }
 
-  /** @hidden */
+  /** @internal */
   get key(): string {
     return this.#state.key;
   }
 
-  /** @hidden */
+  /** @internal */
   get configEpoch(): number {
     return this.#state.configEpoch;
   }
 
-  /** @hidden */
+  /** @internal */
   get assigned(): RemoteNode['slots'] {
     return this.#state.assigned;
   }
@@ -282,7 +282,7 @@ export class RemoteNode extends ShownNode {
     return this.#owner.nodes.filter((node) => node !== this && node.master === this);
   }
 
-  /** @hidden */
+  /** @internal */
   update(state: NodeStateMessage): void {
     this.#state = state;
   }

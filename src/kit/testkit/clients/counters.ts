@@ -60,7 +60,7 @@ export class ClientCounters {
 export class Counters {
   readonly #parts: () => readonly ClientCounters[];
 
-  /** @hidden */
+  /** @internal */
   constructor(parts: () => readonly ClientCounters[]) {
     this.#parts = parts;
     supportDiffCopies(this);

@@ -15,7 +15,7 @@ export class HealableFault<Hit> extends Fault<Hit> {
 
 /** A fault that can hold messages, commands or replies. */
 export class HoldingFault<Hit, Held> extends Fault<Hit> {
-  /** @hidden */
+  /** @internal */
   holding: () => readonly Held[] = () => [];
 
   /** The messages, commands or replies that the fault holds now, oldest first. */

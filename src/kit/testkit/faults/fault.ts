@@ -38,7 +38,7 @@ export class Fault<Hit = unknown> implements Disposable {
   readonly #log = new BoundedLog<Hit>({ entries: 10_000, bytes: 8_000_000, truncate: truncateFields });
   #active = true;
 
-  /** @hidden `end` removes the fault and is called once. */
+  /** @internal `end` removes the fault and is called once. */
   constructor(registry: FaultRegistry, description: string, end: () => void) {
     this.#registry = registry;
     this.description = description;
@@ -94,7 +94,7 @@ export class Fault<Hit = unknown> implements Disposable {
     this.dispose();
   }
 
-  /** @hidden Records a hit. */
+  /** @internal Records a hit. */
   count(hit: Hit): void {
     this.#hits++;
     this.#log.add(hit);
