@@ -25,9 +25,6 @@ const ALSO_ACCEPTED: Exceptions = [
   ],
   // The test kit gives each node a free bus port.
   [/^cluster-port /, until('7.0')],
-  // Earlier versions of this package have started with these.
-  [/^(watchdog-period|loading-process-events-interval-bytes) /, until('7.0')],
-  [/^client-output-buffer-limit normal .* pubsub /, until('7.0')],
 ];
 
 /** The lines that built-in nodes refuse on purpose. */

@@ -1,6 +1,7 @@
 // Reads redis.conf texts and command lines of redis-server into directives (loadServerConfigFromString in config.c, main in server.c).
 // https://redis.io/docs/latest/operate/oss_and_stack/management/config/
 import { DEFAULT_VERSION, newestLoadableRelease, type RedisVersion } from '../releases/releases.js';
+import { until } from '../releases/since.js';
 import { type ByteString, toByteString, toLowerAscii } from '../resp/byte-string.js';
 import { splitArguments } from '../resp/split-arguments.js';
 import { ConfigError } from './config-error.js';
@@ -34,6 +35,9 @@ export function parseConfigFile(
     const [name, ...args] = split;
     if (name === undefined) continue;
     const parsed: ConfigLine = { name: toLowerAscii(name), args, number: index + 1, text: line };
+    // CONFIG REWRITE also writes what only CONFIG SET accepts, and the node must start from that file.
+    if (!isRewritten && isOnlyForConfigSet(parsed, version))
+      throw new ConfigError('Bad directive or wrong number of arguments', index + 1, line);
     if (parsed.name === 'include' && args.length === 1) {
       for (const included of include(args[0]!)) lines.push(...parseConfigFile(included, include, version));
     } else {
@@ -41,6 +45,15 @@ export function parseConfigFile(
     }
   }
   return lines;
+}
+
+const readsFilesApart = until('7.0');
+
+/** Redis 6.2 has separate code for files, which accepts less. */
+function isOnlyForConfigSet({ name, args }: ConfigLine, version: RedisVersion): boolean {
+  if (!readsFilesApart(version)) return false;
+  if (name === 'client-output-buffer-limit') return args.length !== 4;
+  return name === 'watchdog-period' || name === 'loading-process-events-interval-bytes';
 }
 
 /** CONFIG REWRITE of a later release uses newer names, and adds directives that this release lacks: see newestLoadableRelease(). */
