@@ -6,12 +6,12 @@ export const MAX_JSON_NESTING = 64;
 /** As many as 64 MiB can hold. Far more would exhaust the heap. */
 export const MAX_JSON_VALUES = 2 ** 25;
 
-/** Accepts a byte order mark. @param what names the input. @throws RedisTestClusterError INVALID_ARGUMENT */
+/** @param what names the input. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function parseJson(call: string, what: string, text: string): unknown {
   const excess = exceededJsonLimit(text);
   if (excess !== null) throwInvalidArgument(call, `${what} ${excess}`);
   try {
-    return JSON.parse(text.replace(/^\uFEFF/, ''));
+    return JSON.parse(text);
   } catch (error) {
     // The parser's message quotes the input, which may hold a password.
     const [position = ''] = / at position \d+/.exec((error as Error).message) ?? [];
@@ -36,11 +36,6 @@ export function tagLongIntegers(json: string, tag = '$bigint'): string {
     }
   }
   return result + json.slice(copied);
-}
-
-/** Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. */
-export function decodeText(bytes: Buffer): string {
-  return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
 }
 
 /** Which limit a JSON text exceeds, as the end of a sentence; null for none. */

@@ -1,11 +1,13 @@
 /** Turns the arguments of a subcommand into the parameters of its endpoint. */
+
 import { readFileSync } from 'node:fs';
 import type { MethodEndpoint } from '../api/endpoints.js';
 import { type FieldSchemas, flag, metadataOf, optional, type Schema, text } from '../api/schema.js';
 import { alternativesOf, isOptional } from '../api/schema-walk.js';
 import { isJson, parseTextValues } from '../api/text-value.js';
 import { parseSignedDuration } from '../base/duration.js';
-import { decodeText, parseJson } from '../base/json.js';
+import { parseJson } from '../base/json.js';
+import { decodeText } from '../base/text.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
 import { flagOf, flagWithValue, type ParsedArguments, quoteUnexpectedArgument } from './flags.js';
 
@@ -93,7 +95,7 @@ function valueFrom(command: string, name: string, schema: Schema, texts: readonl
   const [path = ''] = texts;
   if (metadataOf(schema).kind !== 'snapshot' || path.trimStart().startsWith('{'))
     return parseTextValues(command, name, schema, texts);
-  return parseJson(command, path, decodeText(readInput(path)));
+  return parseJson(command, path, decodeText(command, path, readInput(path)));
 }
 
 /** @param path `-` for standard input. */

@@ -47,13 +47,12 @@ it('a duration means the same in every spelling, in process and over HTTP', asyn
   const cluster = await startWithManualClock(SINGLE_MASTER);
   const { address } = await cluster.openControl();
   const send = (params) => post(address, 'advance', JSON.stringify(params));
-  const withMark = (encoding) => (duration) =>
-    post(address, 'advance', Buffer.from(`\uFEFF${JSON.stringify({ duration })}`, encoding));
+  const withMark = (duration) =>
+    post(address, 'advance', Buffer.from(`\uFEFF${JSON.stringify({ duration })}`));
   const ways = {
     'in process': (text) => cluster.advance(text),
     query: (text) => post(address, `advance?duration=${text}`),
-    'UTF-8 with a BOM': withMark('utf8'),
-    'UTF-16 with a BOM': withMark('utf16le'),
+    'UTF-8 with a BOM': withMark,
     words: (text) => send(paramsOf('advance', ...text.split(' '))),
     flag: (text) => send(paramsOf('advance', '--skip-idle', '--duration', ...text.split(' '))),
   };

@@ -740,11 +740,14 @@ describe('a Compose file', () => {
       'compose.override.yaml is not read.',
     ));
 
-  it('is read even if it is in UTF-16 and a non-Redis service needs an unset variable', async () => {
+  it('is refused with the name of its encoding if it is in UTF-16', () =>
+    expect(read(Buffer.from(`\uFEFF${service('restart: always')}`, 'utf16le'))).rejects.toThrow(
+      /is not UTF-8 text. If it is UTF-16/,
+    ));
+
+  it('is read even if it has a byte order mark and a non-Redis service needs an unset variable', async () => {
     const text = `\uFEFF${service('restart: always')}\n  web: { image: nginx, command: '\${KEY:?}' }`;
-    expect((await read(Buffer.from(text, 'utf16le'))).report).toContain(
-      'skipped web, which is not a Redis server.',
-    );
+    expect((await read(Buffer.from(text))).report).toContain('skipped web, which is not a Redis server.');
   });
 
   it.each([

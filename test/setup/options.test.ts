@@ -74,10 +74,15 @@ describe('a file that the option layout names in package.json', () => {
 
   it.each([
     ['CLUSTER NODES', TABLE, TABLE],
-    ['CLUSTER NODES from PowerShell', Buffer.from(`\uFEFF${TABLE}`, 'utf16le'), `\uFEFF${TABLE}`],
+    ['a byte order mark', `\uFEFF${TABLE}`, TABLE],
     ['JSON', '[{ "replicas": 2 }]', [{ replicas: 2 }]],
   ])('is read relative to that package.json, and may contain %s', (_, content, layout) => {
     expect(readOptions({}, [withFile(content)])).toEqual({ cluster: { ...cluster, layout } });
+  });
+
+  it('causes an error that names the encoding if it is in UTF-16', () => {
+    const folder = withFile(Buffer.from(`\uFEFF${TABLE}`, 'utf16le'));
+    expect(() => readOptions({}, [folder])).toThrow(/is not UTF-8 text. If it is UTF-16.*save it as UTF-8/);
   });
 
   it('stays a file name in the options that run suggests', () => {

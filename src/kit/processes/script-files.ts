@@ -105,8 +105,9 @@ function packageScriptsOf(step: ProgramCall, hasHooks: boolean): Script[] {
   const more = args.includes('--') ? args.slice(args.indexOf('--') + 1) : [];
   if (!name) return [];
   try {
+    // Trimming also removes a byte order mark, which npm allows.
     const { scripts } = JSON.parse(
-      readFileStart(resolve(step.folder, 'package.json'), MAX_PACKAGE_BYTES, 'utf8'),
+      readFileStart(resolve(step.folder, 'package.json'), MAX_PACKAGE_BYTES, 'utf8').trimStart(),
     );
     return (hasHooks && !isNode ? [`pre${name}`, name, `post${name}`] : [name])
       .filter((one) => typeof scripts[one] === 'string')

@@ -15,6 +15,7 @@ import {
   tagLongIntegers,
 } from '../../../base/json.js';
 import { ownValue } from '../../../base/own-values.js';
+import { decodeText } from '../../../base/text.js';
 import { packageFile, packageVersion } from '../../../loading/package-files.js';
 import {
   BodyTooLarge,
@@ -109,7 +110,11 @@ async function paramsOf(
   { name: method, entries }: MethodEndpoint,
   { query, body }: LocalRequest,
 ): Promise<unknown> {
-  const text = decodeText(await body(method === 'restore' ? LONGEST_SNAPSHOT : LONGEST_BODY));
+  const text = decodeText(
+    call,
+    'the body',
+    await body(method === 'restore' ? LONGEST_SNAPSHOT : LONGEST_BODY),
+  );
   const params = text.trim() === '' ? {} : parseJson(call, 'the body', text);
   if (!isPlainObject(params)) return params;
   const fromQuery = [...new Set(query.keys())].map((name) => {

@@ -1,6 +1,7 @@
 /** Turns the file that `start --layout` or package.json names into the option `layout`. The start checks the result. */
 
-import { decodeText, parseJson } from '../../../base/json.js';
+import { parseJson } from '../../../base/json.js';
+import { decodeText } from '../../../base/text.js';
 
 /**
  * @param what names the file in an error.
@@ -8,7 +9,7 @@ import { decodeText, parseJson } from '../../../base/json.js';
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function layoutOfFile(call: string, what: string, bytes: Buffer): unknown {
-  const content = decodeText(bytes);
+  const content = decodeText(call, what, bytes);
   // A prompt such as `[root@redis-0 ~]#` begins with a bracket too.
   return /^\s*\[\s*[{\]]/.test(content) ? parseJson(call, what, content) : content;
 }

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { Document, parseAllDocuments, YAMLSeq } from 'yaml';
 import { escapeControlCharacters, isPlainObject } from '../../../base/arguments.js';
+import { decodeUtf8, NOT_UTF8 } from '../../../base/text.js';
 import { strerror } from '../../../server/io/strerror.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { type Fields, takeMergeTags, type YamlPath } from './merge.js';
@@ -15,20 +16,17 @@ export interface ComposeDocument {
   readonly tagged: readonly YamlPath[];
 }
 
-/**
- * Reads a text file, allowing for the byte-order mark and UTF-16 that editors on Windows write.
- * @throws UnsupportedContainer
- */
+/** @throws UnsupportedContainer */
 export function readTextFile(file: string): string {
+  const name = escapeControlCharacters(file);
+  let bytes: Buffer;
   try {
-    const bytes = readFileSync(file);
-    if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
-    return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').replace(/^\uFEFF/, '');
+    bytes = readFileSync(file);
   } catch (cause) {
-    throw new UnsupportedContainer(`${escapeControlCharacters(file)} cannot be read: ${strerror(cause)}`, {
-      cause,
-    });
+    throw new UnsupportedContainer(`${name} cannot be read: ${strerror(cause)}`, { cause });
   }
+  if (bytes.includes(0)) throw new UnsupportedContainer(`${name} ${NOT_UTF8}`);
+  return decodeUtf8(bytes);
 }
 
 /**
