@@ -3,9 +3,9 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import { describeValue } from '../../../../base/arguments.js';
+import { describeValue, escapeControlCharacters } from '../../../../base/arguments.js';
+import { warn } from '../../../../runtime/warning.js';
 import { rejectReadSnapshot, type SizeTotals } from './limits.js';
-import { warnOfPackedDumps } from './packed-dumps.js';
 
 export interface InputFile {
   /** The file's name in messages: its quoted path, or its position among the arguments. */
@@ -23,6 +23,8 @@ const PART_OF_AOF = /\.\d+\.(?:base\.rdb|base\.aof|incr\.aof)(?:\.gz)?$/;
 const AOF_NAMES = ['appendonlydir', 'appendonly.aof'];
 /** Leaves out hidden files, such as those that macOS adds to an archive. */
 const RDB_NAME = /^[^.].*\.rdb(?:\.gz)?$/i;
+/** Matches the usual other files of a data directory, such as redis.log.1.gz. */
+const NO_DUMP_NAME = /\.(?:log|txt|md|conf|acl|pid|json)\b/i;
 
 export const MAKE_DUMP_ADVICE = 'Make an RDB file with redis-cli --rdb dump.rdb';
 
@@ -52,7 +54,11 @@ export async function readInputFiles(sources: readonly unknown[], totals: SizeTo
       readers.push(async () => ({ name, bytes: await readFile(path).catch(unreadable(path)) }));
     }
   }
-  await warnOfPackedDumps([...passedOver].filter((path) => !taken.has(resolve(path))));
+  const unread = [...passedOver].filter((path) => !taken.has(resolve(path)));
+  if (unread.length > 0)
+    warn(
+      `readSnapshot(): a folder stands only for its .rdb and .rdb.gz files, so these are not read: ${escapeControlCharacters(unread.map((path) => `'${path}'`).join(', '))}. Replace each packed dump with its .rdb file, and move the rest out of the folder.`,
+    );
   const files: InputFile[] = [];
   for (const read of readers) files.push(unpacked(await read(), totals));
   return files;
@@ -77,7 +83,9 @@ async function filesAt(path: string): Promise<{ dumps: string[]; others: string[
     );
   // A file such as shard.rdb.zst is no loss if it has been unpacked to shard.rdb.
   const stems = new Set(dumps.map(stemOf));
-  const others = names.filter((name) => !name.startsWith('.') && !stems.has(stemOf(name)));
+  const others = names.filter(
+    (name) => !name.startsWith('.') && !NO_DUMP_NAME.test(name) && !stems.has(stemOf(name)),
+  );
   return { dumps: dumps.map((name) => join(path, name)), others: others.map((name) => join(path, name)) };
 }
 
