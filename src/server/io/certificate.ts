@@ -1,6 +1,7 @@
 /** A self-signed X.509 certificate (RFC 5280), for nodes that use TLS without a configured one. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { isIP } from 'node:net';
+import { parseIpv4, parseIpv6 } from '../structures/ip-address.js';
 
 /** A certificate and its private key, in PEM format. */
 export interface TlsIdentity {
@@ -88,14 +89,7 @@ function alternativeNames(hosts: readonly string[]): Buffer {
 }
 
 function addressBytes(ip: string): Buffer {
-  if (isIP(ip) === 4) return Buffer.from(ip.split('.').map(Number));
-  const [head = '', tail] = ip.split('::');
-  const groups = (text: string): number[] =>
-    text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16));
-  const first = groups(head);
-  const last = tail === undefined ? [] : groups(tail);
-  const middle = Array.from({ length: 8 - first.length - last.length }, () => 0);
-  return Buffer.from([...first, ...middle, ...last].flatMap((group) => [group >> 8, group & 0xff]));
+  return Buffer.from(parseIpv4(ip) ?? (parseIpv6(ip) ?? []).flatMap((group) => [group >> 8, group & 0xff]));
 }
 
 /** One element in DER: tag, length, contents. */
