@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { foldersUpFrom } from '../base/folders.js';
 
 const NAME = 'redis-test-cluster';
 
@@ -24,11 +25,9 @@ export function packageVersion(): string {
 function packageFolder(): string | null {
   const file = ownFile();
   if (file === null) return null;
-  for (let folder = dirname(file); ; folder = dirname(folder)) {
-    const manifest = readText(join(folder, 'package.json'));
-    if (manifest !== null && (JSON.parse(manifest) as Manifest).name === NAME) return folder;
-    if (dirname(folder) === folder) return null;
-  }
+  const isOwn = (folder: string): boolean =>
+    (JSON.parse(readText(join(folder, 'package.json')) ?? '{}') as Manifest).name === NAME;
+  return foldersUpFrom(dirname(file)).find(isOwn) ?? null;
 }
 
 function ownFile(): string | null {

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { foldersUpFrom } from '../base/folders.js';
 import { captureCallSites, isUserlandFrame } from '../runtime/call-sites.js';
 import { jestTestPath } from './jest-state.js';
 import { vitestWorker } from './vitest-worker.js';
@@ -42,9 +43,10 @@ export function packageRelativePath(file: string): string {
 }
 
 function pathInPackage(file: string): string {
-  for (let folder = dirname(file); folder !== dirname(folder); folder = dirname(folder))
-    if (existsSync(join(folder, 'package.json'))) return relative(folder, file).replaceAll('\\', '/');
-  return basename(file);
+  const folder = foldersUpFrom(dirname(file))
+    .slice(0, -1)
+    .find((one) => existsSync(join(one, 'package.json')));
+  return folder === undefined ? basename(file) : relative(folder, file).replaceAll('\\', '/');
 }
 
 function outermostUserFile(): string {

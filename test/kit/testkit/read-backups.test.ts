@@ -1,5 +1,4 @@
 /** readSnapshot() with gzip files, folders and a selection of keys. */
-import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,9 +21,6 @@ function watchWarnings(): () => unknown[] {
   onTestFinished(() => warning.mockRestore());
   return () => warning.mock.calls.map(([message]) => message);
 }
-
-/** Bytes that do not compress. */
-const hashOf = (number: number) => createHash('sha256').update(String(number)).digest();
 
 const keysIn = async (...args: unknown[]) =>
   (await readSnapshot(...(args as string[]))).keys.map(

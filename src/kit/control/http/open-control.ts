@@ -7,13 +7,7 @@ import { isRedisDataSchema, parseTextValues } from '../../../api/text-value.js';
 import type { Control, ControlOptions } from '../../../api/types/control.js';
 import { didYouMean, isPlainObject, throwInvalidArgument } from '../../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../../base/error.js';
-import {
-  decodeText,
-  exceededJsonLimit,
-  MAX_JSON_VALUES,
-  parseJson,
-  tagLongIntegers,
-} from '../../../base/json.js';
+import { exceededJsonLimit, MAX_JSON_VALUES, parseJson, tagLongIntegers } from '../../../base/json.js';
 import { ownValue } from '../../../base/own-values.js';
 import { decodeText } from '../../../base/text.js';
 import { packageFile, packageVersion } from '../../../loading/package-files.js';
