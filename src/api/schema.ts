@@ -88,7 +88,7 @@ function isNode(value: unknown): value is NodeLike {
   return typeof (value as NodeLike | null)?.port === 'number' && typeof (value as NodeLike).host === 'string';
 }
 
-export const node = () => customSchema<NodeLike>('node', 'a node of this cluster or server', isNode);
+export const node = () => customSchema<NodeLike>('node', 'a node of this cluster', isNode);
 
 export const nodeOrAddress = () =>
   customSchema<NodeLike | string>('place', "a node or an address such as '127.0.0.1:7000'", (value) =>

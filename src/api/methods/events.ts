@@ -74,7 +74,7 @@ export const eventKindSchema = () => named('EventKind', oneOf(...(Object.keys(KI
 const reporter = () =>
   customSchema<EventFilter['node']>(
     'reporter',
-    'a node of this cluster or server, its host:port, its port or its id',
+    'a node of this cluster, its host:port, its port or its id',
     (value) => ['string', 'number'].includes(typeof (Object(value).name ?? value)),
   );
 

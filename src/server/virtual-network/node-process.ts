@@ -394,6 +394,8 @@ export class NodeProcess implements NodeHost {
    * arrive.
    */
   discard(keepsClients: boolean): void {
+    // The next start counts as the first, so it refuses no node that starts with it.
+    this.#hasRun = false;
     this.#sendWaitingMigration?.();
     if (keepsClients) this.#keptClients = detachClients(this.node);
     // No peer is left to see links break, so the unused bus links need not be created.

@@ -168,7 +168,7 @@ it('SENTINEL MONITOR refuses an unknown hostname in the domain of the group', as
 
 describe('lost SYNs of a node', () => {
   it.each([true, false])(
-    'delay its replication link after the heal only with ownAddresses (%s)',
+    'delay its replication link after the heal (ownAddresses: %s)',
     async (ownAddresses) => {
       await using server = await startServer({ ...OPTIONS, ownAddresses, replicas: 1 });
       const [replica] = server.replicas as [TestNode];
@@ -177,7 +177,7 @@ describe('lost SYNs of a node', () => {
       await server.advance('21s');
       blackhole.dispose();
       await server.advance('13s');
-      expect(await isLinked(replica)).toBe(!ownAddresses);
+      expect(await isLinked(replica)).toBe(false);
       await server.advance('3s');
       expect(await isLinked(replica)).toBe(true);
     },

@@ -36,7 +36,8 @@ it.each([
     await server.primary.kill();
     await server.advance(duration);
     server.heal();
-    await server.advance('2s');
+    // The last retransmission is due after 51 s.
+    await server.advance('7s');
     expect(await replica.command('DBSIZE')).toBe(keys);
     expect(await replica.command('INFO', 'replication')).toContain('master_link_status:down');
   },
