@@ -45,6 +45,6 @@ export function splitWindowsCommand(text: string): {
   const commands: string[][] = [[]];
   for (const token of tokens)
     if (/^[&|()\n]/.test(token)) commands.push([]);
-    else commands.at(-1)?.push(token.replace(/^@|"|\^(.)/g, '$1'));
+    else commands.at(-1)?.push(token.replace(/^@|\^*"|\^+(.)/g, '$1'));
   return { commands: commands.filter(({ length }) => length > 0), hasPipe: tokens.includes('|') };
 }

@@ -1,6 +1,6 @@
 /** The SHA1 of a script, its name in the script cache. */
 import { type ByteString, byteStringToBytes } from '../resp/byte-string.js';
-import { sha1 } from '../structures/sha1.js';
+import { sha1 } from '../structures/sha.js';
 
 /** 40 hexadecimal digits in lower case. */
 export function sha1Hex(bytes: ByteString): string {

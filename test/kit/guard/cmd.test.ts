@@ -7,6 +7,9 @@ it.each([
   ['"C:\\Program Files (x86)\\node.exe" -e "a | b"', [['C:\\Program Files (x86)\\node.exe', '-e', 'a | b']]],
   ["echo 'a & b'", [['echo', "'a"], ["b'"]]],
   ['echo a^&b', [['echo', 'a&b']]],
+  // cross-spawn writes these. It escapes twice for the batch files in node_modules/.bin.
+  ['npm ^"run^" ^"a^ b^"', [['npm', 'run', 'a b']]],
+  ['jest ^^^"a^^^ b^^^"', [['jest', 'a b']]],
   ['jest 2>&1', [['jest', '2>&1']]],
   ['redis-server --save ""', [['redis-server', '--save', '']]],
   [

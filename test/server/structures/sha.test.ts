@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { sha1 } from '../../../src/server/structures/sha1.js';
-import { sha256 } from '../../../src/server/structures/sha256.js';
+import { sha1, sha256 } from '../../../src/server/structures/sha.js';
 import { Random } from '../../../src/server/time/random.js';
 
 const LENGTHS = [0, 1, 3, 54, 55, 56, 57, 63, 64, 65, 119, 120, 128, 1000];

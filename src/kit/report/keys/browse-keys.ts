@@ -9,7 +9,7 @@ import {
   bytesToByteString,
   toByteString,
 } from '../../../server/resp/byte-string.js';
-import { sha1 } from '../../../server/structures/sha1.js';
+import { sha1 } from '../../../server/structures/sha.js';
 import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';

@@ -1,6 +1,6 @@
 /** An ACL user: passwords, flags and selectors (struct user in server.h). */
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
-import { sha256 } from '../../structures/sha256.js';
+import { sha256 } from '../../structures/sha.js';
 import { Selector } from './selector.js';
 
 /** The name under which a node's modules log in to other nodes of this process. No ACL user can have it, because of the space. */

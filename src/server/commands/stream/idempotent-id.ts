@@ -1,6 +1,6 @@
 /** Idempotent ids of entries: given by the producer, or derived from the content (IDMPAUTO). */
 import { type ByteString, byteStringToBytes, bytesToByteString } from '../../resp/byte-string.js';
-import { sha256 } from '../../structures/sha256.js';
+import { sha256 } from '../../structures/sha.js';
 import type { IdempotencyOption } from './trim-arguments.js';
 
 /** IDMPAUTO ids have Redis's length, but use another hash. They show only in serialized data, such as RDB files. */

@@ -14,7 +14,7 @@ import { since, until } from '../../../releases/since.js';
 import { type ByteString, byteStringToBytes } from '../../../resp/byte-string.js';
 import { bulkToBytes } from '../../../resp/long-bytes.js';
 import { formatGeneral, formatShortestDigits } from '../../../resp/number-format.js';
-import { sha1 } from '../../../structures/sha1.js';
+import { sha1 } from '../../../structures/sha.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../structures/stream-id.js';
 
 const printsAllDigits = until('7.2');
