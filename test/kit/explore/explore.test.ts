@@ -227,8 +227,8 @@ describe('the coverage check of explore()', () => {
   it('has no default timeout in virtual time', () => {
     expect(resolveExploreOptions({})).toMatchObject({ timeoutMs: 60_000, mayStopAt: { timeout: false } });
     expect(resolveExploreOptions({ virtualTime: true }).timeoutMs).toBe(Number.POSITIVE_INFINITY);
-    expect(exploreTimeoutMs({ virtualTime: true })).toBe(2 ** 31 - 1);
-    expect(exploreTimeoutMs({ virtualTime: true, timeout: '1m' })).toBe(11 * 60_000);
+    expect(exploreTimeoutMs(undefined)).toBe(2 ** 31 - 1);
+    expect(exploreTimeoutMs('1m')).toBe(11 * 60_000);
   });
 
   it('prints the coverage of a partial search, which fails with requireComplete', async () => {
