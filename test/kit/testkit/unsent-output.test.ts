@@ -23,9 +23,10 @@ it("a killed primary loses the replication data that did not fit into its socket
   expect(server.lostWrites()).toHaveLength(15);
 });
 
+// Once the replica has sent an acknowledgement, that resets the closed socket, which discards its data.
 it.each([
-  ['45s', 1],
-  ['60s', 0],
+  ['1ms', 1],
+  ['45s', 0],
 ] as const)(
   'after a partition of %s, a replica has %i keys of its killed primary',
   async (duration, keys) => {
@@ -36,8 +37,7 @@ it.each([
     await server.primary.kill();
     await server.advance(duration);
     server.heal();
-    // The last retransmission is due after 51 s.
-    await server.advance('7s');
+    await server.advance('2s');
     expect(await replica.command('DBSIZE')).toBe(keys);
     expect(await replica.command('INFO', 'replication')).toContain('master_link_status:down');
   },
