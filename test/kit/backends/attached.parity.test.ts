@@ -108,8 +108,13 @@ describe('attachCluster() on a cluster like that of a managed service', needs(re
     await theirs.nodeForSlot(0).command('ACL', 'SETUSER', ...rules);
     const node = (await attach(theirs.seeds, { username: 'tester', password: 'secret' })).nodeForSlot(0);
     expect(await node.command('EVAL', "return redis.call('INCR', 'test:a')", 0)).toBe(1);
-    for (const call of ["'FLUSHALL'", "'DEL', 'other'"])
-      await expect(node.command('EVAL', `return redis.call(${call})`, 0)).rejects.toThrow(/user|ACL/);
+    for (const call of ['ARGV[1]', "'DEL', 'other'"])
+      await expect(node.command('EVAL', `return redis.call(${call})`, 0, 'FLUSHALL')).rejects.toThrow(
+        /user|ACL/,
+      );
+    await expect(node.command('EVAL', "return redis.call('FLUSHALL')", 0)).rejects.toThrow(
+      "allow: ['flush']",
+    );
   });
 
   it('succeeds while a replica is frozen, but not when no node can be reached', async () => {

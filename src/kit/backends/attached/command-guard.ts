@@ -6,6 +6,7 @@ import type { KnownCommands } from '../../../server/commands/known-command.js';
 import { type ByteString, toLowerAscii } from '../../../server/resp/byte-string.js';
 import { ErrorReply } from '../../../server/resp/reply.js';
 import { type ServerReply, stringsOfReply } from '../process/server-commands.js';
+import { commandsNamedIn, type NamedCommand } from './script-commands.js';
 
 interface CommandFacts {
   /** The command's flags, and its ACL categories with their `@`. */
@@ -86,11 +87,45 @@ export function catalogOfTable({ commands }: KnownCommands): CommandCatalog {
   );
 }
 
-/** The error for a command that must not reach the server; null if it may. */
+/** The error for a command that must not reach the server, or whose script names such a command; null if it may. */
 export function commandRefusalOf(
   argv: readonly ByteString[],
   catalog: CommandCatalog,
   allowed: ReadonlySet<AttachPermission>,
+): ErrorReply | null {
+  const own = refusalOf(argv, catalog, allowed, false);
+  const script = own === null ? scriptIn(argv) : undefined;
+  if (script === undefined) return own;
+  for (const named of commandsNamedIn(script)) {
+    const refusal = mayRun(named, catalog) ? refusalOf(named.argv, catalog, allowed, true) : null;
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+/** The Lua code that a command runs or stores. */
+function scriptIn(argv: readonly ByteString[]): ByteString | undefined {
+  const [command = '', first = ''] = argv;
+  if (/^eval(_ro)?$/i.test(command)) return first;
+  return /^(script|function)$/i.test(command) && /^load$/i.test(first) ? argv.at(-1) : undefined;
+}
+
+/**
+ * Whether a script could run a command that it seems to name. A script may have a branch for a command that
+ * only newer servers have, and words such as 'save' are common as data.
+ */
+function mayRun({ argv: [first = '', second], isCertain }: NamedCommand, catalog: CommandCatalog): boolean {
+  const command = toLowerAscii(first);
+  const isContainer = catalog.get(command)?.hasSubcommands === true;
+  const facts = catalog.get(isContainer ? `${command}|${toLowerAscii(second ?? '')}` : command);
+  return facts !== undefined && (isCertain || !facts.traits.has('noscript'));
+}
+
+function refusalOf(
+  argv: readonly ByteString[],
+  catalog: CommandCatalog,
+  allowed: ReadonlySet<AttachPermission>,
+  isInScript: boolean,
 ): ErrorReply | null {
   const command = toLowerAscii(argv[0] ?? '');
   const withSubcommand = `${command}|${toLowerAscii(argv[1]?.slice(0, 64) ?? '')}`;
@@ -112,7 +147,7 @@ export function commandRefusalOf(
   const reason =
     (facts ?? listed) === undefined
       ? `unknown command '${shown}'`
-      : `${shown} can change the attached cluster`;
+      : `${shown}${isInScript ? ' in a script' : ''} can change the attached cluster`;
   return new ErrorReply(
     `${NOT_ALLOWED} ${reason}. To permit it, use attachCluster(seeds, { allow: ['${permissions[0]}'] })`,
   );
