@@ -27,6 +27,9 @@ interface JestState {
   readonly currentlyRunningTest: JestTest | null;
 }
 
+/** Matches the name of the function that starts the timeout of a test or a hook. */
+export const STARTS_JEST_TIMEOUT = /(^|\.)callAsyncCircusFn$/;
+
 export function isInJest(globals: object = globalThis): boolean {
   return Symbol.for('jest-native-promise') in globals;
 }

@@ -5,7 +5,14 @@
 import { dirname } from 'node:path';
 import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
-import { isInJest, type JestBlock, type JestTest, jestTestPath, stateOfJest } from './jest-state.js';
+import {
+  isInJest,
+  type JestBlock,
+  type JestTest,
+  jestTestPath,
+  STARTS_JEST_TIMEOUT,
+  stateOfJest,
+} from './jest-state.js';
 import { noteSkippedTest } from './partial-run.js';
 import { RunningTest } from './running-test.js';
 import { beforeSuiteHook, type SuiteHook } from './suite-hooks.js';
@@ -31,7 +38,7 @@ const afterJestFile = new Set<() => Promise<void>>();
 export const jestAdapter: RunnerAdapter = {
   hookTimeoutMs: () => stateOfJest()?.testTimeout,
   files: /[\\/]node_modules[\\/](jest-(circus|runner|worker)|@jest[\\/](reporters|core))[\\/]/,
-  startsTimeout: /(^|\.)callAsyncCircusFn$/,
+  startsTimeout: STARTS_JEST_TIMEOUT,
   // These functions wait for the option waitBeforeRetry, for a test and for a whole suite.
   startsWait: /^(rerunTest|_runTestsForDescribeBlock)$/,
   find(given) {

@@ -27,11 +27,17 @@ export function deadlineOfPlaywright(): RunnerDeadline | undefined {
   };
 }
 
+export function isInPlaywrightTest(): boolean {
+  return findRunning() !== undefined;
+}
+
 function findRunning(): Running | undefined {
   const [, main = ''] = process.argv;
   if (!WORKER.test(main)) return undefined;
   try {
-    return createRequire(main)('playwright/test').test.info()._timeoutManager?._running;
+    // The module is not loaded here, because a worker that is still starting must load it itself.
+    const require = createRequire(main);
+    return require.cache[require.resolve('playwright/test')]?.exports.test.info()._timeoutManager?._running;
   } catch {
     // info() throws while no test is running.
     return undefined;

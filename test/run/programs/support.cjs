@@ -1,8 +1,12 @@
 // @ts-nocheck: it runs in a project that has the installed package.
 // What the programs of these tests share. Their Redis is at a name that never resolves, so only a redirect can reach anything.
+const { AsyncResource } = require('node:async_hooks');
 const { execFile } = require('node:child_process');
 const { promisify } = require('node:util');
 const { Redis } = require('ioredis');
+
+// Each program stands for a running test, which may skip any time. A real test of node:test would add its own output and handlers.
+Object.assign(new AsyncResource('Test'), { parent: {}, startTime: 1n });
 
 exports.HOUR_MS = 3_600_000;
 exports.sleep = require('node:timers/promises').setTimeout;
