@@ -1,5 +1,6 @@
 /** The lines of the Shell: sends each command, and records its reply when it comes. */
 import { signal } from '@preact/signals';
+import { printsPlainText } from '../server/resp/plain-text-commands.js';
 import { replyText, splitWords } from './reply-text.js';
 import { dataSource, refresh } from './store.js';
 
@@ -43,8 +44,10 @@ export function submitShellLine(node: string, input: string, follow: boolean): v
     if (caller.signal.aborted) return;
     isSent = true;
     try {
-      const params = { node, args: splitWords(input), follow };
-      finish(replyText(await dataSource.value?.call('command', params, caller.signal)), false);
+      const words = splitWords(input);
+      const params = { node, args: words.map((word) => ({ $bytes: btoa(word) })), follow };
+      const reply = await dataSource.value?.call('commandBuffer', params, caller.signal);
+      finish(replyText(reply, printsPlainText(words)), false);
     } catch (error) {
       finish((error as Error).message, true);
     }

@@ -12,16 +12,6 @@ export interface Notice {
   readonly isError: boolean;
 }
 
-/** A paused slot migration. */
-export interface UiSlotMigration {
-  readonly handle: number;
-  readonly slot: number;
-  readonly source: string;
-  readonly target: string;
-  readonly state: string;
-  readonly left: number;
-}
-
 /** Events that the page keeps. */
 const MAX_EVENTS = 20_000;
 const POLL_INTERVAL_MS = 1000;
@@ -39,7 +29,6 @@ export const notice = signal<Notice | null>(null);
 export const isBusy = signal(false);
 /** The last request for the state failed, so `picture` may be outdated. */
 export const isDisconnected = signal(false);
-export const slotMigration = signal<UiSlotMigration | null>(null);
 
 export const isSourceLive = computed(() => dataSource.value?.isAlive === true);
 export const topology = computed(() => TOPOLOGIES[uiState.value?.topology ?? 'cluster']);
@@ -123,22 +112,20 @@ export function connectSource(from: DataSource): void {
 /**
  * Calls a method of the cluster, and shows the outcome.
  * @param done a notice to show on success.
- * @returns the result, or undefined after an error, which is shown as a notice.
  */
-export async function callAndNotify<T>(
-  method: string,
-  params: object = {},
-  done?: string,
-): Promise<T | undefined> {
-  isBusy.value = true;
+export function callAndNotify(method: string, params: object = {}, done?: string): Promise<void> {
   notice.value = null;
+  return callInBackground(method, params, done);
+}
+
+/** Like callAndNotify(), for a call that the user has not just asked for. It keeps the notice of an earlier one. */
+export async function callInBackground(method: string, params: object, done?: string): Promise<void> {
+  isBusy.value = true;
   try {
-    const result = await dataSource.value?.call<T>(method, params);
+    await dataSource.value?.call(method, params);
     if (done !== undefined) notice.value = { text: done, isError: false };
-    return result;
   } catch (error) {
     notice.value = { text: (error as Error).message, isError: true };
-    return undefined;
   } finally {
     isBusy.value = false;
     await refresh();

@@ -131,6 +131,83 @@ describeWithBrowser('the web UI', () => {
     expect(cluster.faults).toEqual([]);
   });
 
+  it('leaves a master stopped after a double click on Kill', async () => {
+    const { cluster, page } = await open();
+    const master = cluster.nodeForSlot(0);
+    await page.getByRole('button', { name: `${master.name}, master` }).press('Enter');
+    await page.getByRole('button', { name: 'Kill' }).click();
+    await page.getByRole('button', { name: 'Restart' }).waitFor();
+    await page.mouse.down({ clickCount: 2 });
+    await page.mouse.up({ clickCount: 2 });
+    // Advance does count each click. Its effect also shows that no earlier request is still on its way.
+    await page.getByLabel('How far to advance').fill('1s');
+    await page.getByRole('button', { name: 'Advance' }).click();
+    await page.locator('.clock', { hasText: '+1.000 s' }).waitFor();
+    await page.mouse.down({ clickCount: 2 });
+    await page.mouse.up({ clickCount: 2 });
+    await page.locator('.clock', { hasText: '+2.000 s' }).waitFor();
+    expect(master.state).toBe('stopped');
+  });
+
+  it('can stop a recording after a visit to the Shell, and after a reload', async () => {
+    const { cluster, page } = await open();
+    const stop = page.getByRole('button', { name: 'Stop recording' });
+    const countRecorded = async (): Promise<number> => {
+      const since = cluster.now() + 1;
+      await cluster.advance('2s');
+      return cluster.eventsWith({ kind: 'message', since }).length;
+    };
+    await page.getByRole('button', { name: 'Record commands' }).click();
+    await stop.waitFor();
+    await page.getByRole('tab', { name: 'Shell' }).click();
+    await page.getByRole('tab', { name: 'Timeline' }).click();
+    await stop.waitFor();
+    await page.reload();
+    expect(await countRecorded()).toBeGreaterThan(0);
+    await stop.click();
+    await page.getByRole('button', { name: 'Record commands' }).waitFor();
+    expect(await countRecorded()).toBe(0);
+  });
+
+  it('keeps the controls of each paused migration after a reload', async () => {
+    const { cluster, page } = await open();
+    const source = cluster.nodeForSlot(0);
+    const migrationOf = (slot: number) =>
+      page.getByRole('listitem').filter({ hasText: `Slot ${slot} is migrating` });
+    await page.getByRole('tab', { name: 'Keys' }).click();
+    for (const slot of [0, 1, 2]) {
+      await page.getByLabel('A key or a slot').fill(String(slot));
+      await page.getByRole('button', { name: 'Find slot' }).click();
+      await page.getByRole('heading', { name: `Slot ${slot}:` }).waitFor();
+      await page.getByLabel('Pause at').selectOption('importing');
+      await page.getByRole('button', { name: 'Migrate slot' }).click();
+      await migrationOf(slot).waitFor();
+    }
+    await page.reload();
+    await migrationOf(0).getByRole('button', { name: 'Step' }).click();
+    await migrationOf(0).getByText(': migrating').waitFor();
+    for (const [slot, name] of ['Finish', 'Abort'].entries()) {
+      await migrationOf(slot).getByRole('button', { name }).click();
+      await migrationOf(slot).waitFor({ state: 'detached' });
+    }
+    expect([0, 1].map((slot) => cluster.nodeForSlot(slot) === source)).toEqual([false, true]);
+    await cluster.reset();
+    await migrationOf(2).waitFor({ state: 'detached' });
+  });
+
+  it('goes back to the first choice of a drop-down once the chosen node is not offered', async () => {
+    const { cluster, page } = await open();
+    const [first, second] = cluster.masters;
+    const choice = page.getByLabel('Partition from');
+    await page.getByRole('button', { name: `${first!.name}, master` }).press('Enter');
+    await choice.selectOption(second!.name);
+    await page.getByRole('button', { name: `${second!.name}, master` }).press('Enter');
+    await expect.poll(() => choice.locator(':checked').allInnerTexts()).toEqual(['from all']);
+    await page.getByRole('button', { name: 'Partition', exact: true }).click();
+    await page.getByLabel('Active faults').getByText(`${second!.name} is partitioned from`).waitFor();
+    expect(cluster.faults).toHaveLength(1);
+  });
+
   it('advances time, kills a node by keyboard, and shows the replies of commands as plain text', async () => {
     const { cluster, page } = await open();
     const before = cluster.now();

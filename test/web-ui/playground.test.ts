@@ -39,6 +39,35 @@ describeWithBrowser('the playground', () => {
     expect(await hint.textContent()).not.toContain('paused');
   });
 
+  it('keeps the message of an error while the clock runs', async () => {
+    const page = await openPage(pathToFileURL(file).href, { offline: true });
+    await page.getByLabel('Speed').selectOption('10');
+    await page.getByLabel('How far to advance').fill('soon');
+    const message = page.locator('.notice.bad', { hasText: "'soon'" });
+    await page.getByRole('button', { name: 'Advance' }).click();
+    await message.waitFor();
+    const time = await page.locator('.clock').textContent();
+    await page.locator('.clock', { hasNotText: time ?? '' }).waitFor();
+    expect(await message.count()).toBe(1);
+  });
+
+  it.each(['1.5', 'abc'])(
+    'refuses the seed %s with a message, and starts with a corrected one',
+    async (seed) => {
+      const page = await openPage(pathToFileURL(file).href, { offline: true });
+      const enter = async (text: string): Promise<void> => {
+        await page.getByLabel('Seed').fill(text);
+        await page.getByLabel('Seed').press('Enter');
+      };
+      await enter(seed);
+      expect(await page.locator('.notice.bad span').textContent()).toMatch(
+        /^startCluster\(\): seed must be .*, got \S+$/,
+      );
+      await enter('0');
+      await page.getByText('seed 0').waitFor();
+    },
+  );
+
   it('replays a failed simulate() run from the button in its report', async () => {
     const report = mkdtempSync(join(tmpdir(), 'report-'));
     onTestFinished(() => rmSync(report, { recursive: true, force: true }));

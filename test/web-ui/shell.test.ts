@@ -19,6 +19,14 @@ async function enter(page: Page, node: string, ...commands: string[]): Promise<v
   }
 }
 
+/** @returns the page, and the node that has the key foo. */
+async function openAt(where: string): Promise<{ page: Page; node: string }> {
+  const cluster = where === 'the playground' ? null : await startWithManualClock();
+  const playground = pathToFileURL(resolve(import.meta.dirname, '../../dist/playground/index.html'));
+  const page = await openPage((await cluster?.openControl())?.address ?? playground.href);
+  return { page, node: cluster?.nodeForKey('foo').name ?? '127.0.0.1:7002' };
+}
+
 /** Each line's command, and what stands below it. */
 const linesOn = (page: Page) => async () =>
   (await page.locator('.shell-lines > :has(.prompt)').allInnerTexts()).map((line) =>
@@ -63,10 +71,7 @@ describeWithBrowser('the Shell tab', () => {
   });
 
   it.each(['a control address', 'the playground'])('cancels waiting commands at %s', async (where) => {
-    const cluster = where === 'the playground' ? null : await startWithManualClock();
-    const playground = pathToFileURL(resolve(import.meta.dirname, '../../dist/playground/index.html'));
-    const page = await openPage((await cluster?.openControl())?.address ?? playground.href);
-    const node = cluster?.nodeForKey('foo').name ?? '127.0.0.1:7002';
+    const { page, node } = await openAt(where);
     await enter(page, node, 'BLPOP foo 0', 'RPUSH foo never', 'RPUSH foo kept', 'LRANGE foo 0 -1');
     await page.getByRole('button', { name: 'Cancel' }).nth(1).click();
     await page.getByRole('button', { name: 'Cancel' }).first().click();
@@ -76,6 +81,41 @@ describeWithBrowser('the Shell tab', () => {
       ['RPUSH foo kept', '(integer) 1'],
       ['LRANGE foo 0 -1', '1) kept'],
     ]);
+  });
+
+  it.each(['a control address', 'the playground'])(
+    'reads and shows bytes as redis-cli does at %s',
+    async (where) => {
+      const { page, node } = await openAt(where);
+      const lines = [
+        [String.raw`SET foo "a\r\nb\t\x00\xff"`, 'OK'],
+        ['STRLEN foo', '(integer) 7'],
+        ['GET foo', String.raw`"a\r\nb\t\x00\xff"`],
+        ['SET foo "unclosed', 'Invalid argument(s)'],
+        ['SET foo "a"b', 'Invalid argument(s)'],
+        ['GETRANGE foo 6 6', String.raw`"\xff"`],
+        ['ECHO ""', '""'],
+        ['ECHO "a "', '"a "'],
+        [String.raw`ECHO 'größe \n'`, String.raw`größe \n`],
+        ['INFO cluster', '# Cluster', 'cluster_enabled:1'],
+      ];
+      await enter(page, node, ...lines.map(([line]) => line as string));
+      await expect
+        .poll(async () => (await linesOn(page)()).map((line) => line.map((part) => part.trimEnd())), PATIENT)
+        .toEqual(lines);
+    },
+  );
+
+  it('sends a command to the node that it shows, after the chosen one was removed', async () => {
+    const cluster = await startWithManualClock();
+    const page = await openPage((await cluster.openControl()).address);
+    const [leaving, first] = [cluster.replicas[0]!, cluster.nodes[0]!];
+    await enter(page, leaving.name);
+    await cluster.removeNode(leaving);
+    await expect.poll(() => page.getByLabel('Node', { exact: true }).inputValue(), PATIENT).toBe(first.name);
+    await page.getByLabel('Command').fill('CLUSTER MYID');
+    await page.getByLabel('Command').press('Enter');
+    await expect.poll(linesOn(page), PATIENT).toEqual([['CLUSTER MYID', first.id]]);
   });
 
   it('follows no redirect inside MULTI, and shows an error among the replies of EXEC', async () => {

@@ -9,6 +9,7 @@ import { uiClusterViewOf, uiStateOf } from '../report/ui-state.js';
 import { uiStateChangesOf } from '../report/ui-state-changes.js';
 import { Fault } from '../testkit/faults/fault.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { RecordOptions } from '../testkit/types.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { endHandle, type HandleRegistry } from './handle-registry.js';
@@ -92,7 +93,16 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   beforeTest: ({ cluster }, { resets, waitMs }) =>
     cluster.betweenTests(betweenTestsPlanOf(resets ? 'reset' : 'flush', waitMs)),
   endOutage: ({ cluster }, { waitMs }) => cluster.kit.lifecycle.endOutage(waitMs),
-  dispose: ({ handles }, { handle }) => endHandle(handles.get('dispose()', handle)),
+  record: ({ cluster, handles }, options) => {
+    const recording = cluster.record(options as RecordOptions);
+    handles.recordings.add(recording);
+    return recording;
+  },
+  dispose: ({ handles }, { handle }) => {
+    const ending = handles.get('dispose()', handle);
+    handles.recordings.delete(ending);
+    return endHandle(ending);
+  },
   'message.deliver': ({ handles }, { number }) => {
     const message = handles.message('deliver()', number);
     return 'release' in message ? message.release() : message.deliver();

@@ -16,12 +16,19 @@ type Held = InFlightMessage | HeldCall;
 const MAX_MESSAGES = 100_000;
 
 export class HandleRegistry {
+  /** The active record() calls of this caller. */
+  readonly recordings = new Set<object>();
   /** The handles that this caller created. They are disposed of when it disconnects. */
   readonly #own = new Set<object>();
   readonly #objects = new Map<number, object>();
   readonly #messages = new Map<number, Held>();
   readonly #ids = new WeakMap<object, number>();
   #lastId = 0;
+
+  /** The unfinished slot migrations of this caller. */
+  get migrations(): Migration[] {
+    return [...this.#own].filter(isMove).filter(({ isFinished }) => !isFinished);
+  }
 
   /**
    * Gives a fault, migration or similar resource an id, and returns its fields for the remote caller. The

@@ -16,6 +16,8 @@ import type { LatestCommand } from '../testkit/faults/latest-commands.js';
 import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js';
 import { clusterStateOf } from '../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { AtomicMove } from '../topologies/cluster/moves/atomic-move.js';
+import type { SlotMove } from '../topologies/cluster/moves/slot-move.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
 import { countKeys, keyDistributionOf, type UiKeyDistribution } from './ui-keys.js';
@@ -43,6 +45,10 @@ export interface UiState {
   /** The latest commands of clients, newest first. */
   readonly commands: readonly UiCommand[];
   readonly faults: readonly UiFault[];
+  /** The unfinished slot migrations that were begun over HTTP. */
+  readonly migrations: readonly UiMigration[];
+  /** The handles of the active record() calls that were made over HTTP. */
+  readonly recordings: readonly number[];
   readonly messages: readonly UiMessage[];
   readonly messageCount: number;
   readonly keys: UiKeyDistribution;
@@ -106,6 +112,16 @@ export interface UiCommand {
   readonly error: string | null;
 }
 
+export interface UiMigration {
+  readonly handle: number;
+  readonly slot: number;
+  readonly source: string;
+  readonly target: string;
+  readonly state: string;
+  /** The keys that the source still has. Null for an atomic migration, which has no steps. */
+  readonly left: number | null;
+}
+
 export interface UiFault {
   readonly handle: number;
   readonly description: string;
@@ -123,10 +139,12 @@ export interface UiMessage {
   readonly dueAtMs: number | null;
 }
 
-/** Gives faults and messages the numbers by which the web UI refers to them. */
+/** Gives faults and messages the numbers by which the web UI refers to them, and knows what it has begun. */
 interface Numbering {
   show(fault: object): number;
   numberOf(message: object): number;
+  readonly migrations?: readonly (SlotMove | AtomicMove)[];
+  readonly recordings?: ReadonlySet<object>;
 }
 
 const MAX_CLIENTS = 200;
@@ -182,6 +200,15 @@ export async function uiStateOf(
       hits: Fault.hitsOf(fault),
       partition: fault instanceof Partition ? fault.sides : null,
     })),
+    migrations: (handles.migrations ?? []).map((move) => ({
+      handle: handles.show(move),
+      slot: move.slot,
+      source: move.source.name,
+      target: move.target.name,
+      state: move.state,
+      left: 'left' in move ? move.left : null,
+    })),
+    recordings: [...(handles.recordings ?? [])].map((recording) => handles.show(recording)),
     messages: messages.slice(0, MAX_MESSAGES).map((message) => {
       const { deliver: _, drop: _drop, from, to, ...fields } = message;
       return { number: handles.numberOf(message), ...fields, from: from?.name ?? null, to: to?.name ?? null };

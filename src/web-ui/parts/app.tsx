@@ -1,5 +1,6 @@
 /** The whole page. */
 import type { ComponentChildren, JSX } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import {
   dataSource,
   isDisconnected,
@@ -18,7 +19,7 @@ import { NodesTable } from './nodes-table.js';
 import { Ring } from './ring.js';
 import { SentinelsTable } from './sentinels.js';
 import { ShellTab } from './shell.js';
-import { PausedMigration } from './slots.js';
+import { PausedMigrations } from './slots.js';
 import { Tabs } from './tabs.js';
 import { Timeline } from './timeline.js';
 import { ViewsTable } from './views-table.js';
@@ -35,6 +36,10 @@ export function App({
   readonly failure?: ComponentChildren;
   readonly initialTab?: 'Timeline' | 'Clients';
 }): JSX.Element {
+  useLayoutEffect(() => {
+    document.addEventListener('click', ignoreSecondClick, true);
+    return () => document.removeEventListener('click', ignoreSecondClick, true);
+  }, []);
   const now = uiState.value;
   const tabs = [
     { name: 'Timeline', Content: Timeline },
@@ -54,7 +59,7 @@ export function App({
         <div class="left">
           <Ring />
           <Faults />
-          <PausedMigration />
+          <PausedMigrations />
           <Problem />
         </div>
         <div class="right">
@@ -66,6 +71,16 @@ export function App({
       </main>
     </>
   );
+}
+
+/**
+ * A double click acts once, because its second click would hit the button that has taken the place of the first, such as Restart
+ * after Kill. A button with `data-repeats` is meant to be clicked many times in a row.
+ */
+function ignoreSecondClick(event: MouseEvent): void {
+  if (event.detail < 2 || !(event.target as Element).closest('button:not([data-repeats])')) return;
+  event.preventDefault();
+  event.stopPropagation();
 }
 
 /** Why the cluster is not ok, in full. The header has room only for the beginning. */

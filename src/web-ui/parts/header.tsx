@@ -61,7 +61,7 @@ function TimeControls(): JSX.Element {
       <button type="button" onClick={() => void callAndNotify(isFlowing ? 'pause' : 'resume')}>
         {isFlowing ? '❚❚ Pause time' : '▶ Resume time'}
       </button>
-      <button type="button" disabled={isBusy.value} onClick={() => void callAndNotify('next')}>
+      <button type="button" data-repeats disabled={isBusy.value} onClick={() => void callAndNotify('next')}>
         Next event
       </button>
       <span class="joined">
@@ -73,7 +73,7 @@ function TimeControls(): JSX.Element {
             duration.value = event.currentTarget.value;
           }}
         />
-        <button type="submit" class="primary" disabled={isBusy.value}>
+        <button type="submit" class="primary" data-repeats disabled={isBusy.value}>
           Advance
         </button>
       </span>

@@ -26,7 +26,7 @@ export function Pager({ label, summary, offset, total, go }: PagerProps): JSX.El
       <span>{`${grouped(offset + 1)}–${grouped(end)} of ${summary}`}</span>
       <span class="joined">
         {buttons.map(([name, to, isDisabled]) => (
-          <button key={name} type="button" disabled={isDisabled} onClick={() => go(to)}>
+          <button key={name} type="button" data-repeats disabled={isDisabled} onClick={() => go(to)}>
             {name}
           </button>
         ))}

@@ -4,7 +4,7 @@ import { signal, useSignal } from '@preact/signals';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { type ShellLine, shellLines, submitShellLine } from '../shell-lines.js';
-import { isStandalone, nodeLabel, selectedNodeName, uiState } from '../store.js';
+import { isStandalone, nodeLabel, selectedNode, selectedNodeName, uiState } from '../store.js';
 import { Scroll } from './scroll.js';
 
 const followsRedirects = signal(false);
@@ -14,7 +14,7 @@ export function ShellTab(): JSX.Element {
   const place = useSignal(0);
   const bottom = useRef<HTMLDivElement>(null);
   const nodes = uiState.value?.nodes ?? [];
-  const node = selectedNodeName.value ?? nodes[0]?.name ?? '';
+  const node = (selectedNode.value ?? nodes[0])?.name ?? '';
   const count = shellLines.value.length;
   useEffect(() => {
     if (count > 0) bottom.current?.scrollIntoView({ block: 'nearest' });

@@ -2,15 +2,8 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { slotForKey } from '../../../fixtures/keys.js';
-import type { UiNode } from '../../kit/report/ui-state.js';
-import {
-  callAndNotify,
-  isSourceLive,
-  nodeLabel,
-  slotMigration,
-  type UiSlotMigration,
-  uiState,
-} from '../store.js';
+import type { UiMigration, UiNode } from '../../kit/report/ui-state.js';
+import { callAndNotify, isSourceLive, nodeLabel, uiState } from '../store.js';
 import { FilterSelect } from './timeline.js';
 
 export function FindSlot({ open }: { readonly open: (slot: number) => void }): JSX.Element {
@@ -92,18 +85,13 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
     (node) =>
       node.role === 'master' && node.state === 'running' && node.replacedBy === null && node !== owner,
   );
-  const begin = async (): Promise<void> => {
+  const begin = (): void => {
     const params = {
       slot,
       to: target.value === '' ? others[0]?.name : target.value,
       ...(pauseAt.value === '' ? {} : { pauseAt: pauseAt.value }),
     };
-    const made = await callAndNotify<UiSlotMigration>(
-      'migrateSlot',
-      params,
-      `Started the migration of slot ${slot}.`,
-    );
-    slotMigration.value = made === undefined || pauseAt.value === '' ? null : made;
+    void callAndNotify('migrateSlot', params, `Started the migration of slot ${slot}.`);
   };
   return (
     <section class="card">
@@ -122,7 +110,7 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
             value={pauseAt}
             options={['importing', 'migrating', 'node-dst', 'node-src']}
           />
-          <button type="button" onClick={() => void begin()}>
+          <button type="button" onClick={begin}>
             Migrate slot
           </button>
         </div>
@@ -131,35 +119,42 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
   );
 }
 
-/** A paused slot migration, with its controls. */
-export function PausedMigration(): JSX.Element | null {
-  const paused = slotMigration.value;
-  if (paused === null) return null;
-  const go = async (method: string): Promise<void> => {
-    const progress = await callAndNotify<Partial<UiSlotMigration>>(method, { handle: paused.handle });
-    const isOver = method !== 'step' || progress === undefined;
-    slotMigration.value = isOver ? null : { ...paused, ...progress };
-  };
+/** The paused slot migrations, with their controls. */
+export function PausedMigrations(): JSX.Element | null {
+  const migrations = uiState.value?.migrations ?? [];
+  if (migrations.length === 0) return null;
   return (
-    <section class="faults" aria-label="Paused slot migration">
+    <section class="faults" aria-label="Paused slot migrations">
       <ul>
-        <li>
-          <span>
-            {`Slot ${paused.slot} is migrating from ${nodeLabel(paused.source)} to ${nodeLabel(paused.target)}: ${paused.state}, ${paused.left} keys left`}
-          </span>
-          <span class="actions">
-            <button type="button" onClick={() => void go('step')}>
-              Step
-            </button>
-            <button type="button" onClick={() => void go('continue')}>
-              Finish
-            </button>
-            <button type="button" onClick={() => void go('abort')}>
-              Abort
-            </button>
-          </span>
-        </li>
+        {migrations.map((one) => (
+          <PausedMigration key={one.handle} {...one} />
+        ))}
       </ul>
     </section>
+  );
+}
+
+function PausedMigration({ handle, slot, source, target, state, left }: UiMigration): JSX.Element {
+  const call = (method: string) => (): void => void callAndNotify(method, { handle });
+  return (
+    <li>
+      <span>
+        {`Slot ${slot} is migrating from ${nodeLabel(source)} to ${nodeLabel(target)}: ${state}`}
+        {left !== null && `, ${left} keys left`}
+      </span>
+      <span class="actions">
+        {left !== null && (
+          <button type="button" data-repeats onClick={call('step')}>
+            Step
+          </button>
+        )}
+        <button type="button" onClick={call('continue')}>
+          Finish
+        </button>
+        <button type="button" onClick={call('abort')}>
+          Abort
+        </button>
+      </span>
+    </li>
   );
 }

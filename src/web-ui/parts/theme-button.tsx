@@ -10,6 +10,7 @@ export function ThemeButton(): JSX.Element {
   return (
     <button
       type="button"
+      data-repeats
       class="quiet theme"
       aria-label={`Colours: ${theme.value}. Change to ${next}`}
       onClick={() => {

@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import { abbreviateList } from '../../base/words.js';
 import type { ApiEvent } from '../../kit/report/api-event.js';
 import { type EventRow, foldEvents } from '../fold-events.js';
@@ -135,6 +136,7 @@ export function Timeline(): JSX.Element {
       {rows.length > shown.value && (
         <button
           type="button"
+          data-repeats
           onClick={() => {
             shown.value += STEP;
           }}
@@ -184,11 +186,16 @@ interface ChoiceProps {
   readonly options: readonly string[];
 }
 
+/** A choice that is no longer among the options falls back to `all`. */
 export function FilterSelect({ label, all, value, options }: ChoiceProps): JSX.Element {
+  const chosen = options.includes(value.value) ? value.value : '';
+  useLayoutEffect(() => {
+    value.value = chosen;
+  });
   return (
     <select
       aria-label={label}
-      value={value.value}
+      value={chosen}
       onChange={(event) => {
         value.value = event.currentTarget.value;
       }}
@@ -205,22 +212,15 @@ export function FilterSelect({ label, all, value, options }: ChoiceProps): JSX.E
 
 /** Commands and messages are recorded only on request. */
 function RecordButton(): JSX.Element {
-  const recording = useSignal<number | null>(null);
-  const toggle = async (): Promise<void> => {
-    if (recording.value !== null) {
-      await callAndNotify('dispose', { handle: recording.value });
-      recording.value = null;
-      return;
-    }
-    const made = await callAndNotify<{ readonly handle: number }>('record', {
-      commands: true,
-      messages: true,
-    });
-    recording.value = made?.handle ?? null;
+  const recordings = uiState.value?.recordings ?? [];
+  const isOn = recordings.length > 0;
+  const toggle = (): void => {
+    if (!isOn) void callAndNotify('record', { commands: true, messages: true });
+    for (const handle of recordings) void callAndNotify('dispose', { handle });
   };
   return (
-    <button type="button" aria-pressed={recording.value !== null} onClick={() => void toggle()}>
-      {recording.value === null ? '○ Record commands and messages' : '● Stop recording'}
+    <button type="button" aria-pressed={isOn} onClick={toggle}>
+      {isOn ? '● Stop recording' : '○ Record commands and messages'}
     </button>
   );
 }

@@ -16,6 +16,6 @@ const back = site && (
 );
 render(<App top={back} side={run === null ? <SceneCard /> : <SimulationCard />} />, document.body);
 (run === null ? playScene() : replaySimulation(run)).catch((error: unknown) => {
-  notice.value = { text: String((error as Error).stack ?? error), isError: true };
+  notice.value = { text: (error as Error).message, isError: true };
   dataSource.value = null;
 });

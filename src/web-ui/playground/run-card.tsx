@@ -82,7 +82,7 @@ function Steps({ planned }: { readonly planned: SimulationPlan }): JSX.Element {
           : `${faults.value} of ${planned.steps} faults have been injected. The timeline shows their effects.`}
       </p>
       <div class="controls">
-        <button type="button" disabled={state.value === 'runs'} onClick={() => goOn()}>
+        <button type="button" data-repeats disabled={state.value === 'runs'} onClick={() => goOn()}>
           {isAtEnd ? 'Heal' : 'Next fault'}
         </button>
         <button

@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { startClusterInMemory } from '../../kit/start/start-cluster.js';
-import { callAndNotify, connectSource, isBusy, uiState } from '../store.js';
+import { callInBackground, connectSource, isBusy, uiState } from '../store.js';
 import { openScene, urlParams } from './address.js';
 import { localSource } from './local-source.js';
 import { SCENES, type Scene } from './scenes.js';
@@ -14,14 +14,15 @@ const BEAT_MS = 100;
 const SPEEDS = [0, 1, 10, 100, 1000];
 
 const scene = SCENES.find(({ name }) => name === urlParams.get('scene')) ?? (SCENES[0] as Scene);
-const seed = Number(urlParams.get('seed') ?? 1) || 1;
+/** As it was entered. The start checks it. */
+const seed = urlParams.get('seed') || '1';
 
 export async function playScene(): Promise<void> {
   const { masters, replicas } = scene;
   const cluster = await startClusterInMemory({
     masters,
     replicas,
-    seed,
+    seed: Number(seed),
     clock: 'manual',
     startTime: START_TIME,
   });
@@ -34,7 +35,7 @@ export function SceneCard(): JSX.Element {
   useEffect(() => {
     const timer = setInterval(() => {
       if (speed.value > 0 && !isBusy.value)
-        void callAndNotify('advance', { duration: speed.value * BEAT_MS });
+        void callInBackground('advance', { duration: speed.value * BEAT_MS });
     }, BEAT_MS);
     return () => clearInterval(timer);
   }, [speed]);
@@ -44,7 +45,7 @@ export function SceneCard(): JSX.Element {
         <select
           aria-label="Scene"
           value={scene.name}
-          onChange={(event) => openScene({ scene: event.currentTarget.value, seed: String(seed) })}
+          onChange={(event) => openScene({ scene: event.currentTarget.value, seed })}
         >
           {SCENES.map(({ name, title }) => (
             <option key={name} value={name}>
@@ -57,7 +58,7 @@ export function SceneCard(): JSX.Element {
           <input
             size={5}
             inputmode="numeric"
-            value={seed}
+            defaultValue={seed}
             onChange={(event) => openScene({ scene: scene.name, seed: event.currentTarget.value })}
           />
         </label>

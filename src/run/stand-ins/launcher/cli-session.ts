@@ -4,6 +4,7 @@ import { quoteArgument } from '../../../server/config/quote-argument.js';
 import { type RedisVersion, termsFor } from '../../../server/releases/releases.js';
 import { since } from '../../../server/releases/since.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
+import { printsPlainText } from '../../../server/resp/plain-text-commands.js';
 import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
 import { type CliArguments, CliRefusal } from './cli-arguments.js';
@@ -61,8 +62,6 @@ type Send = (command: readonly ByteString[]) => Promise<Reply | null>;
 export const UNKNOWN_HOST = 'Name or service not known';
 
 /** Matches the commands whose replies redis-cli prints unformatted, even on a terminal. */
-const PLAIN_TEXT =
-  /^(info|lolwut|client (list|info)|cluster (nodes|info)|memory doctor|latency doctor)( |$)/i;
 const REDIRECT = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
 const keepsDatabase = since({ redis: '8.0', valkey: '7.2' });
 
@@ -200,7 +199,7 @@ export function printReply(
   { print, isTty }: CliEnvironment,
 ): void {
   if (reply.type === '-' && failsOnError) throw new CliRefusal(String(reply.text));
-  if (PLAIN_TEXT.test(command.slice(0, 2).join(' '))) print(raw(reply));
+  if (printsPlainText(command)) print(raw(reply));
   else print((isRaw ?? !isTty) ? `${raw(reply)}\n` : formatted(reply, ''));
 }
 
