@@ -1,6 +1,7 @@
 /** Values as JSON: what JSON lacks is an object with one name that begins with `$`. */
 import { types } from 'node:util';
 import { RedisTestClusterError } from '../base/error.js';
+import { assertNesting } from '../base/nesting.js';
 import { asBuffer } from '../server/resp/byte-string.js';
 
 /** Replaces an object that exists in only one process with a reference to it. Returns undefined for any other object. */
@@ -9,9 +10,15 @@ export type ReferenceDecoder = (tag: string, value: unknown) => unknown;
 
 /**
  * @param call appears in the error.
- * @throws RedisTestClusterError NOT_SERIALIZABLE for a function.
+ * @throws RedisTestClusterError NOT_SERIALIZABLE for a function; INVALID_ARGUMENT for a value that contains itself.
  */
-export function toJson(call: string, value: unknown, special: ReferenceEncoder, path = ''): unknown {
+export function toJson(
+  call: string,
+  value: unknown,
+  special: ReferenceEncoder,
+  path = '',
+  depth = 0,
+): unknown {
   switch (typeof value) {
     case 'string':
     case 'boolean':
@@ -22,7 +29,7 @@ export function toJson(call: string, value: unknown, special: ReferenceEncoder, 
     case 'bigint':
       return { $bigint: String(value) };
     case 'object':
-      return value === null ? null : objectToJson(call, value, special, path);
+      return value === null ? null : objectToJson(call, value, special, path, depth);
     default:
       throw new RedisTestClusterError(
         'NOT_SERIALIZABLE',
@@ -31,11 +38,18 @@ export function toJson(call: string, value: unknown, special: ReferenceEncoder, 
   }
 }
 
-function objectToJson(call: string, value: object, special: ReferenceEncoder, path: string): unknown {
+function objectToJson(
+  call: string,
+  value: object,
+  special: ReferenceEncoder,
+  path: string,
+  depth: number,
+): unknown {
+  assertNesting(call, depth);
   const known = special(value);
   if (known !== undefined) return known;
   const inner = (item: unknown, name: string | number): unknown =>
-    toJson(call, item, special, path === '' ? String(name) : `${path}.${name}`);
+    toJson(call, item, special, path === '' ? String(name) : `${path}.${name}`, depth + 1);
   if (Array.isArray(value)) return value.map((item, index) => inner(item, index) ?? null);
   // Not instanceof, because they may come from another realm, as in Jest.
   if (ArrayBuffer.isView(value)) return { $bytes: asBuffer(value).toString('base64') };

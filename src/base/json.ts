@@ -5,6 +5,9 @@ import { throwInvalidArgument } from './arguments.js';
 export const MAX_JSON_NESTING = 64;
 /** As many as 64 MiB can hold. Far more would exhaust the heap. */
 export const MAX_JSON_VALUES = 2 ** 25;
+/** An empty object takes twenty times the memory of its text, in each copy. Keys and snapshots have more text for each. */
+const MAX_OBJECTS = 2_000_000;
+const CHARACTERS_PER_OBJECT = 20;
 
 /** @param what names the input. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function parseJson(call: string, what: string, text: string): unknown {
@@ -42,6 +45,8 @@ export function tagLongIntegers(json: string, tag = '$bigint'): string {
 export function exceededJsonLimit(json: string): string | null {
   let level = 0;
   let values = 0;
+  let objects = 0;
+  const maxObjects = Math.max(MAX_OBJECTS, Math.floor(json.length / CHARACTERS_PER_OBJECT));
   let isInString = false;
   for (let index = 0; index < json.length; index++) {
     const character = json[index];
@@ -51,6 +56,8 @@ export function exceededJsonLimit(json: string): string | null {
     else if (character === '[' || character === '{' || character === ',') {
       if (character !== ',' && ++level > MAX_JSON_NESTING)
         return `nests more than ${MAX_JSON_NESTING} levels deep`;
+      if (character !== ',' && ++objects > maxObjects)
+        return `has more than ${maxObjects} objects and arrays`;
       if (++values > MAX_JSON_VALUES) return `has more than ${MAX_JSON_VALUES} values`;
     }
   }

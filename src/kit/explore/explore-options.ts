@@ -23,6 +23,7 @@ import { FakeTimerStepper } from '../../server/io/fake-timers.js';
 import { type ClusterOptions, resolveClusterOptions } from '../start/cluster-options.js';
 import type { ExploreRedirect } from '../start/current-deployment.js';
 import type { SentinelOptions } from '../start/launch-sentinel.js';
+import { checkLayoutSize } from '../start/layout/layout.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { acceptedFindingSchema } from './accept.js';
 import { FAULT_NAMES, faultKindsInSet, selectedFaultKinds } from './faults.js';
@@ -126,6 +127,7 @@ export function resolveExploreOptions(options: unknown, isProgram = false): Reso
     Object.keys({ ...own, ...shared, ...ofSentinel }),
     firstOptionAccepts(own, options),
   );
+  checkLayoutSize(CALL, Object(options).layout);
   checkFields(CALL, { ...shared, ...ofSentinel, ...own }, options);
   const given = options as Given;
   const { seed = 1, concurrency = 1 } = given;

@@ -38,6 +38,7 @@ export class ReplyDecoder<Value = undefined> {
   #missingBulkBytes = 0;
   #finished: { readonly value: Value } | null = null;
   #error: string | null = null;
+  #nesting = 0;
 
   /** @param builder without one, replies are only split, and their values are undefined. */
   constructor(onReply: (frame: ReplyFrame, value: Value) => void, builder?: ReplyBuilder<Value>) {
@@ -48,6 +49,11 @@ export class ReplyDecoder<Value = undefined> {
   /** Why the stream is not RESP. Input after an error is ignored. */
   get error(): string | null {
     return this.#error;
+  }
+
+  /** How many levels deep the current reply nests. It is valid until `onReply` has returned. */
+  get nesting(): number {
+    return this.#nesting;
   }
 
   /** Whether the input so far ends in the middle of a reply. */
@@ -68,6 +74,7 @@ export class ReplyDecoder<Value = undefined> {
       this.#finished = null;
       start = position;
       this.#onReply(frame, value);
+      this.#nesting = 0;
     }
     if (start < chunk.length && this.#error === null) this.#frame.push(chunk.slice(start));
   }
@@ -103,6 +110,7 @@ export class ReplyDecoder<Value = undefined> {
       this.#missingBulkBytes = length + 2;
     } else {
       const missing = itemCount(type, length);
+      this.#nesting = Math.max(this.#nesting, this.#open.length + 1);
       if (missing > 0) this.#open.push({ type, missing, items: [] });
       else this.#add(this.#builder?.aggregate(type, []) as Value);
     }

@@ -1,5 +1,6 @@
 /** Turns the option `layout` into shards, and checks that every slot has exactly one master. */
 
+import { MAX_NODES } from '../../../api/start-options.js';
 import { throwInvalidArgument } from '../../../base/arguments.js';
 import { abbreviateSlotRanges, slotRangeText } from '../../../base/slot-text.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
@@ -29,6 +30,25 @@ interface Layout {
 interface Claim {
   readonly place: string;
   readonly slots: SlotRanges;
+}
+
+/**
+ * Call it before the types are checked, which copies every entry.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
+export function checkLayoutSize(call: string, layout: unknown): void {
+  if (!Array.isArray(layout)) return;
+  if (layout.length > MAX_NODES)
+    throwInvalidArgument(call, `layout has ${layout.length} masters; the maximum is ${MAX_NODES} nodes`);
+  const ranges = layout.reduce(
+    (sum, shard) => sum + (Array.isArray(shard?.slots) ? shard.slots.length : 0),
+    0,
+  );
+  if (ranges > SLOT_COUNT)
+    throwInvalidArgument(
+      call,
+      `layout has more ranges than the ${SLOT_COUNT} slots of a cluster. List each slot once.`,
+    );
 }
 
 /**

@@ -4,6 +4,7 @@ import type { HandlerReply } from '../../../api/types/client-faults.js';
 import type { ConnectionFilter } from '../../../api/types/clients.js';
 import type { MaintenanceNotice, PushItem } from '../../../api/types/pushes.js';
 import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
+import { assertNesting } from '../../../base/nesting.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { bytesToByteString, toByteString } from '../../../server/resp/byte-string.js';
 import {
@@ -86,20 +87,22 @@ export class PushSender {
           'push()',
           `the first item must be the message type, as in ['invalidate', ['key']]`,
         );
-      return message.map(replyOf);
+      return message.map((item) => replyOf(item, 1));
     }
     return itemsOfNotice(message as MaintenanceNotice, () => ++this.#lastSequence);
   }
 }
 
-function replyOf(item: PushItem): Reply {
+function replyOf(item: PushItem, depth: number): Reply {
+  assertNesting('push()', depth);
+  const inner = (one: PushItem): Reply => replyOf(one, depth + 1);
   if (item === null || typeof item === 'bigint') return item;
   if (typeof item === 'string') return toByteString(item);
   if (typeof item === 'number') return Number.isSafeInteger(item) ? item : new DoubleReply(item);
   if (typeof item === 'boolean') return new BooleanReply(item);
   if (ArrayBuffer.isView(item)) return bytesToByteString(item);
-  if (Array.isArray(item)) return item.map(replyOf);
-  if (item instanceof Map) return new MapReply([...item].flat(1).map(replyOf));
+  if (Array.isArray(item)) return item.map(inner);
+  if (item instanceof Map) return new MapReply([...item].flat(1).map(inner));
   if (typeof item === 'object' && 'status' in item) return new SimpleString(toByteString(item.status));
   return throwInvalidArgument(
     'push()',

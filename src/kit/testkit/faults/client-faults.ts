@@ -5,6 +5,7 @@ import type { FaultPhase, HandlerReply, RefuseOptions } from '../../../api/types
 import type { HitOptions } from '../../../api/types/faults.js';
 import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { captureCallSite } from '../../../base/call-site.js';
+import { assertNesting } from '../../../base/nesting.js';
 import { requireSyncCallback } from '../../../base/sync-callback.js';
 import { countWithNoun } from '../../../base/words.js';
 import type { CommandAction, DisconnectMode } from '../../../server/node/clients/command-interceptor.js';
@@ -285,13 +286,14 @@ function handlerEffect(given: CommandHandler): Effect {
  * Converts the return value of a test's handler to a reply.
  * @throws RedisTestClusterError INVALID_ARGUMENT, which the client gets as an error.
  */
-function replyOf(answer: HandlerReply): Reply {
+function replyOf(answer: HandlerReply, depth = 0): Reply {
+  assertNesting(CALL, depth);
   if (answer === null || typeof answer === 'bigint') return answer;
   if (typeof answer === 'string') return toByteString(answer);
   if (typeof answer === 'number') return Number.isInteger(answer) ? answer : String(answer);
   if (answer instanceof Error || types.isNativeError(answer)) return errorReplyOf(answer.message);
   if (ArrayBuffer.isView(answer)) return bytesToByteString(answer);
-  if (Array.isArray(answer)) return answer.map((item) => replyOf(item as HandlerReply));
+  if (Array.isArray(answer)) return answer.map((item) => replyOf(item as HandlerReply, depth + 1));
   if (typeof answer === 'object' && 'status' in answer) return new SimpleString(toByteString(answer.status));
   return throwInvalidArgument(
     CALL,

@@ -13,10 +13,7 @@ import { piecesToBytes } from '../../../server/resp/pieces.js';
 import { requestPieces } from '../../../server/resp/request-encoder.js';
 import { Deque } from '../../../server/structures/deque.js';
 import type { ClientHost } from '../../../server/virtual-network/client-link.js';
-import { RedisParser } from './reply-parser.js';
-
-/** A reply from the parser: strings are Buffers, and integers are decimal strings. */
-type ParsedReply = Buffer | string | null | ParsedReply[];
+import { type ParsedReply, parseReplies } from './reply-parser.js';
 
 /** The callback of a pending command, which gets its reply or its failure. */
 type Waiting = (answer: ParsedReply | Refusal) => void;
@@ -135,12 +132,10 @@ export class CommandClient {
 
   #openSession(): ClientSession {
     if (this.#session !== null && !this.#session.closed) return this.#session;
-    const parser = new RedisParser({
-      returnBuffers: true,
-      stringNumbers: true,
-      returnReply: (reply: ParsedReply) => this.#answer(reply),
-      returnError: (error: Error) => this.#answer(new Refusal(error.message)),
-      returnFatalError: (error: Error) => this.#failAll(error.message),
+    const parse = parseReplies({
+      onReply: (reply) => this.#answer(reply),
+      onError: (text) => this.#answer(new Refusal(text)),
+      onFatalError: (text) => this.#failAll(text),
     });
     const session = this.#process.acceptClient({
       remoteAddress: '127.0.0.1:0',
@@ -150,7 +145,7 @@ export class CommandClient {
       write: (bytes) => {
         // Counting the reply as traffic makes a fast-forward wait for the caller to react.
         this.#clockController.traffic++;
-        parser.execute(Buffer.from(bytes as string, 'latin1'));
+        parse(bytes as ByteString);
       },
       end: () => this.#onClosed(),
       destroy: () => this.#onClosed(),
