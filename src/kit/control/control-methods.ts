@@ -61,14 +61,21 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
     ca: cluster.tls?.ca ?? null,
   }),
   nodes: ({ cluster }) =>
-    cluster.nodes.map((node) => ({ ...node.toJSON(), ...node.address, uri: node.uri, zone: node.zone })),
+    cluster.nodes.map((node) => ({
+      ...node.toJSON(),
+      ...node.address,
+      url: node.url,
+      uri: node.uri,
+      zone: node.zone,
+    })),
   describeGroup: ({ cluster }) => {
     const { name, primary, sentinels } = cluster as SentinelGroup;
-    const described = sentinels.map(({ name, id, state, address, uri }) => ({
+    const described = sentinels.map(({ name, id, state, address, url, uri }) => ({
       name,
       id,
       state,
       ...address,
+      url,
       uri,
     }));
     return { name, primary, sentinels: described };
