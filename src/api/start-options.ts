@@ -42,14 +42,8 @@ const engine = () =>
   withMetadata(
     v.union([
       text(),
-      v.pipe(
-        v.strictObject({
-          command: optional(nonEmpty(text())),
-          env: nullish(dictionary("{ TZ: 'UTC' }")),
-          image: nullish(text()),
-        }),
-        v.check(({ command, image }) => command !== undefined || Boolean(image)),
-      ),
+      v.strictObject({ command: nonEmpty(text()), env: optional(dictionary("{ TZ: 'UTC' }")) }),
+      v.strictObject({ image: v.pipe(text(), v.minLength(1)) }),
     ]),
     {
       expects:

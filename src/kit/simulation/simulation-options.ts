@@ -124,7 +124,7 @@ const countOrRange = (count: Schema<number>) => nullish(v.union([count, pair(cou
 
 const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
   seeds: optional(
-    v.union([seedCount(), nonEmpty(integer(0)), v.object({ from: integer(0), count: seedCount() })]),
+    v.union([seedCount(), nonEmpty(integer(0)), v.strictObject({ from: integer(0), count: seedCount() })]),
   ),
   // A failover needs at least three masters, so that a majority is left when one dies.
   masters: countOrRange(integer(3, 50)),

@@ -56,8 +56,8 @@ export function engineOf(option: EngineOption | undefined): Engine | null {
       ? { image: given.slice(IN_CONTAINER.length) }
       : { command: [absolute(given)], env: {} };
   }
-  const { command, env = {}, image = '' } = given as Partial<ServerProgram & { image: string }>;
-  return command === undefined ? { image } : { command: command.map(absolute) as [string, ...string[]], env };
+  if ('image' in given) return { image: given.image };
+  return { command: given.command.map(absolute) as [string, ...string[]], env: given.env ?? {} };
 }
 
 /** Makes a word of the command absolute if it is a path, because servers run in directories of their own. */
