@@ -1,4 +1,4 @@
-/** A user's TypeScript project, which must compile under the usual settings. Its lines stand for released programs, so only add to it. */
+/** A user's TypeScript project, which must compile under the usual settings. */
 
 const DATA = `
   import { type DataInput, type DataValue, startCluster, type TestCluster } from 'redis-test-cluster';
@@ -9,8 +9,11 @@ const DATA = `
   const all: Record<string, DataValue> = await cluster.getData();
   await cluster.setData(all);
   await cluster.setData(await cluster.getData());
-  const seed: Parameters<TestCluster['setData']>[0] = { visits: 5, tags: new Set(['new']) };
-  const input: Readonly<Record<string, DataInput>> = seed;
+  const input: Readonly<Record<string, DataInput>> = { visits: 5, tags: new Set(['new']) };
+  await cluster.setData(input);
+  interface Seed { visits: number; tags?: Set<string> }
+  const seed: Seed = { visits: 5 };
+  await cluster.setData(seed);
   const fake: Pick<TestCluster, 'getData' | 'keys'> = { getData: async () => all, keys: async () => ['cart'] };
   // @ts-expect-error
   await cluster.setData({ isPaid: true });

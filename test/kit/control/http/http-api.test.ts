@@ -52,6 +52,7 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
           ...node.toJSON(),
           host: node.host,
           port: node.port,
+          url: node.url,
           uri: node.uri,
           zone: null,
         })),
