@@ -32,8 +32,7 @@ export function installInto(folder: string, packages: readonly string[], builtIn
     JSON.stringify({ name: 'suite', private: true, type: 'module' }),
   );
   mkdirSync(join(folder, 'node_modules'));
-  // Releases up to 0.3.0 depend on wasmoon-lua5.1.
-  for (const name of [...packages, 'redis-parser', 'wasmoon-lua5.1'])
+  for (const name of [...packages, 'redis-parser'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
   // The package is copied, as by an install, because vitest would transform a linked one like the user's own source.
   for (const name of ['package.json', 'dist'])

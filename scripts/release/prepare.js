@@ -22,10 +22,10 @@ const { prepare, ...scripts } = manifest.scripts;
 manifest.scripts = { prepack: prepare, ...scripts };
 writeFileSync('package.json', `${JSON.stringify(manifest, null, 2)}\n`);
 
-// npm shows README without the other files, and the package has no examples.
+// npm shows README without the other files, and the package has no examples or older changelog.
 for (const [page, text] of pages) {
   const linked = replaceLinks(page, text, (path) => {
-    if (page !== 'README.md' && !path.startsWith('examples')) return undefined;
+    if (page !== 'README.md' && !/^(examples|CHANGELOG-OLDER)/.test(path)) return undefined;
     return `${repository}/${path.startsWith('docs/images/') ? 'raw' : 'blob'}/${tag}/${path}`;
   });
   writeFileSync(page, linked);

@@ -158,7 +158,6 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
         'package.json',
         'LICENSE',
         'CHANGELOG.md',
-        'CHANGELOG-OLDER.md',
         'dist/src/index.js',
         'dist/src/index.cjs',
         'dist/src/index.d.ts',
