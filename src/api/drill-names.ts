@@ -11,8 +11,7 @@ const EVERYWHERE = [
 ] as const;
 
 /**
- * The outages that drill() knows, for each kind of deployment. The lists never grow. `server` needs `replicas: 1`.
- * @since 0.14.0
+ * The outages that drill() knows, for each kind of deployment. `server` needs `replicas: 1`.
  * @example
  * test.each(drills.cluster)('the client recovers from %s', (name) => cluster.drill(name, () => redis.incr('visits')));
  */

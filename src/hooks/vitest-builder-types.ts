@@ -26,10 +26,7 @@ type Extended<Nodes, Name extends string, Value, Of extends Scope> = unknown ext
         }
     >;
 
-/**
- * vitest's `test`, whose fixtures of any scope can depend on the nodes.
- * @since 0.8.0
- */
+/** vitest's `test`, whose fixtures of any scope can depend on the nodes. */
 export type TestWithNodes<Nodes> = ScopedBuilders<Nodes> & TestAPI<Nodes>;
 
 /** The builder form of `test.extend()`. */

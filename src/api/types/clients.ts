@@ -129,7 +129,7 @@ export type LossReason =
   | 'stale-master'
   /** The master restarted without its data, or with older data, before a replica was promoted. */
   | 'restarted-empty'
-  /** It is on the target of an interrupted slot migration, and no client is sent there. Since 0.4.0. */
+  /** It is on the target of an interrupted slot migration, and no client is sent there. */
   | 'stranded';
 
 /** A write that was executed and whose effect is gone. Long `args` are truncated. */

@@ -18,7 +18,7 @@ export const HAZARD_KINDS = [
  * - `single-node`: it sees or affects only the master that receives it.
  * - `hot-slot`: one hash slot gets more than half of the traffic.
  * - `pipeline`: commands on several slots arrived together. ioredis refuses such a pipeline on a cluster. This is advice.
- * - `standalone-only`: a cluster refuses the command, or the script because of its flag `no-cluster`. Since 0.4.0.
+ * - `standalone-only`: a cluster refuses the command, or the script because of its flag `no-cluster`.
  */
 export type HazardKind = (typeof HAZARD_KINDS)[number];
 

@@ -3,7 +3,6 @@
 /**
  * The options as a function accepts them: an option that is `undefined` gets its default, as in
  * `version: process.env.REDIS_VERSION`. This differs from `Options` only with `exactOptionalPropertyTypes`.
- * @since 0.12.0
  */
 export type OptionsInput<Options> = {
   [Name in keyof Options]: undefined extends Options[Name]

@@ -230,10 +230,7 @@ export interface FindingPattern {
   readonly cause?: FindingCause;
   /** One of the faults of the run. */
   readonly fault?: ExploreFaultKind | 'migrate';
-  /**
-   * The faults that may expose the finding. In a run with several faults, the last one counts.
-   * @since 0.4.0
-   */
+  /** The faults that may expose the finding. In a run with several faults, the last one counts. */
   readonly faults?: readonly (ExploreFaultKind | 'migrate')[];
   /**
    * The command's name, in upper or lower case. EVAL and EVALSHA match each other, and a transaction is EXEC.
@@ -243,10 +240,7 @@ export interface FindingPattern {
   readonly script?: string;
   /** One of the keys or channels, as a pattern of KEYS: `'session:*'`. */
   readonly key?: string;
-  /**
-   * Every key of the command or transaction must match one of these patterns.
-   * @since 0.4.0
-   */
+  /** Every key of the command or transaction must match one of these patterns. */
   readonly keys?: readonly string[];
   /** A part of the error message. */
   readonly error?: string;
@@ -269,7 +263,6 @@ export type AcceptedFinding = FindingCause | FindingPattern;
 /**
  * Matches the findings of `redis-test-cluster run --explore` that have all given fields. `key` and `keys`
  * must match every write that the finding's line of code sends.
- * @since 0.4.0
  */
 export interface RunFindingPattern
   extends Pick<FindingPattern, 'cause' | 'command' | 'script' | 'key' | 'keys'> {
@@ -299,7 +292,6 @@ export interface Finding {
   /**
    * A sentence about the rerun that confirmed the cause: "The scenario passes if ...". Null if the cause was
    * inferred from the commands and replies alone.
-   * @since 0.4.0
    */
   readonly proof: string | null;
   /** The usual fix for this cause. Empty if the run does not show what would help. */

@@ -238,10 +238,7 @@ export class RemoteNode extends ShownNode {
     this.counters = new RemoteCounters(owner.call, this);
   }
 
-  /**
-   * `redis://host:port`, or `rediss://host:port` with TLS.
-   * @since 0.5.0
-   */
+  /** `redis://host:port`, or `rediss://host:port` with TLS. */
   get url(): string {
     return this.uri;
   }

@@ -59,10 +59,7 @@ export interface AttachOptions {
   readonly onLog?: LogListener;
   /** Records what clients do for `clusterHazards()`. Default false. */
   readonly hazards?: boolean;
-  /**
-   * As in startCluster(). It changes nothing on the servers themselves.
-   * @since 0.5.0
-   */
+  /** As in startCluster(). It changes nothing on the servers themselves. */
   readonly strict?: boolean | 'latest';
 }
 

@@ -208,10 +208,7 @@ export class TestNode extends ShownNode {
     return { host: this.host, port: this.port };
   }
 
-  /**
-   * `redis://host:port`, or `rediss://host:port` with TLS. It contains no password.
-   * @since 0.5.0
-   */
+  /** `redis://host:port`, or `rediss://host:port` with TLS. It contains no password. */
   get url(): string {
     return this.uri;
   }

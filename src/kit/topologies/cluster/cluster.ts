@@ -91,7 +91,6 @@ export class Cluster extends Deployment {
   /**
    * The URL of the first running node, for a cluster client that takes one address. It skips a master that a
    * failover has replaced, and contains no password.
-   * @since 0.5.0
    */
   get url(): string {
     return this.kit.nodes.url;
