@@ -1,4 +1,4 @@
-/** The names of the drills. Users run a test for each name, so a released list never grows. */
+/** The names of the drills. */
 
 const EVERYWHERE = [
   'disconnect',

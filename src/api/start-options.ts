@@ -43,7 +43,10 @@ const engine = () =>
     v.union([
       text(),
       v.strictObject({ command: nonEmpty(text()), env: optional(dictionary("{ TZ: 'UTC' }")) }),
-      v.strictObject({ image: v.pipe(text(), v.minLength(1)) }),
+      v.pipe(
+        v.strictObject({ image: text() }),
+        v.check(({ image }) => image !== ''),
+      ),
     ]),
     {
       expects:
