@@ -70,8 +70,8 @@ export interface VirtualTimeOptions {
    */
   readonly roundTrip?: Duration;
   /**
-   * The seed of `Math.random()`, UUIDs and the other random values inside. A failed call prints it. Default: derived from the seed
-   * of the nodes. If they were started without one, it also differs after each `reset()`.
+   * The seed of the random values inside. `node:crypto` uses it only if you set a seed. A failed call prints it. Default: derived
+   * from the seed of the nodes. If they were started without one, it also differs after each `reset()`.
    */
   readonly seed?: number;
 }

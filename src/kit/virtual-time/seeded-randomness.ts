@@ -1,4 +1,4 @@
-import { seedOfText } from '../../base/seed-variable.js';
+import { readSeedVariable, seedOfText } from '../../base/seed-variable.js';
 import { Random } from '../../server/time/random.js';
 import type { Kit } from '../testkit/kit.js';
 import { repeatHintForRuns, seededRunOf } from '../testkit/repeat/repeat-hint.js';
@@ -42,17 +42,29 @@ export class SeededRandomness {
    * ended.
    */
   successor: SeededRandomness | null = null;
+  #coversCrypto: boolean | undefined;
   readonly #numbers: Random;
   readonly #bytes: Random;
   readonly #delays: Random;
 
-  constructor(seed: number) {
+  /** @param isGiven whether the seed derives from an option `seed`, or is that of explore(). */
+  constructor(seed: number, isGiven: boolean) {
     this.seed = seed;
+    this.#coversCrypto = isGiven || undefined;
     this.#numbers = new Random(seed);
     this.#bytes = new Random(seed);
     this.#bytes.restart(1);
     this.#delays = new Random(seed);
     this.#delays.restart(2);
+  }
+
+  /**
+   * Whether node:crypto is seeded, which it is only if the user has chosen the seed. A failure prints the
+   * default seed, and whoever reads that log must not be able to repeat the test's keys.
+   */
+  get coversCrypto(): boolean {
+    this.#coversCrypto ??= readSeedVariable() !== null;
+    return this.#coversCrypto;
   }
 
   delayBelow(limit: number): number {

@@ -2,9 +2,11 @@
  * An HTTP server on the loopback interface. It refuses requests without its token, with another host name (DNS rebinding), or
  * from a page of another origin.
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto';
+
+import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { secretToken } from '../../runtime/secret-token.js';
 import { onListening } from './listening.js';
 
 export interface LocalRequest {
@@ -42,7 +44,7 @@ const HEADERS = {
 
 export class LocalHttpServer {
   readonly #server: Server;
-  readonly #token = randomBytes(TOKEN_BYTES).toString('hex');
+  readonly #token = secretToken(TOKEN_BYTES);
   readonly #answer: RequestHandler;
 
   private constructor(answer: RequestHandler) {

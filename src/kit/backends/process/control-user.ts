@@ -2,14 +2,15 @@
  * An ACL user that this package adds to the real servers that it starts. The package logs in as that user, so
  * it keeps control whatever a test does to `default` or to the test's own users.
  */
-import { randomBytes } from 'node:crypto';
+
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
+import { secretToken } from '../../../runtime/secret-token.js';
 import type { ServerDisk } from './server-disk.js';
 
 export class ControlUser {
   readonly name = 'redis-test-cluster';
-  readonly login = [this.name, randomBytes(16).toString('hex')] as const;
+  readonly login = [this.name, secretToken()] as const;
 
   /**
    * Declares the user on a server. A server takes its users either from its configuration or from an ACL

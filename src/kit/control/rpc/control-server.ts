@@ -1,12 +1,12 @@
 /** Serves a cluster to other processes and threads on this machine. protocol.ts describes the messages. */
 
-import { randomBytes } from 'node:crypto';
 import { ADDRESS_SCHEME } from '../../../api/address.js';
 import { checkFields } from '../../../api/check-value.js';
 import { portOption } from '../../../api/methods/nodes.js';
 import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { withCallSiteAsync } from '../../../base/call-site.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { secretToken } from '../../../runtime/secret-token.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import type { ControlSession } from './control-session.js';
@@ -71,7 +71,7 @@ async function share(cluster: Deployment, options: ShareOptions): Promise<Shared
   const { Leases } = await import('./lease.js');
   const { JsonLinesServer } = await import('../../../server/io/json-lines-server.js');
   cluster.kit.assertRunning();
-  const secret = randomBytes(16).toString('hex');
+  const secret = secretToken();
   const owner = {
     cluster,
     secret,

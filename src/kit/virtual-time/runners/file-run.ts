@@ -101,6 +101,6 @@ export class SeededFileRun implements SeededRun {
   }
 
   #drawFrom(key: string): void {
-    this.#application.random = new SeededRandomness(seedOfText(key));
+    this.#application.random = new SeededRandomness(seedOfText(key), this.isSeedGiven);
   }
 }

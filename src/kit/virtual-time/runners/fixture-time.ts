@@ -121,13 +121,19 @@ export class FixtureClock {
     const count = this.#draws.get(this.#testName) ?? 0;
     this.#draws.set(this.#testName, count + 1);
     const seed = seedOfText(`${options.seed ?? this.#kit.startContext.seed} ${count} ${this.#testName}`);
+    const isSeedGiven = options.seed !== undefined || this.#kit.startContext.isSeedGiven === true;
     let outcome: Promise<Result> | undefined;
     const start = (): Promise<Result> => {
       outcome = work();
       return outcome;
     };
     await this.#step(async () => {
-      const scope = await VirtualTimeScope.open(this.#kit, { ...options, seed, isAroundTest: true });
+      const scope = await VirtualTimeScope.open(this.#kit, {
+        ...options,
+        seed,
+        isSeedGiven,
+        isAroundTest: true,
+      });
       try {
         await scope.run(start, undefined, options);
       } catch (error) {

@@ -3,6 +3,7 @@
 import type { CommandArgument } from '../../../../api/types/nodes.js';
 import { throwInvalidArgument } from '../../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
+import { secretToken } from '../../../../runtime/secret-token.js';
 import type { ClockController } from '../../../../server/io/clock-controller.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
 import { pipelineOnNode, runOnNode } from '../../../testkit/nodes/admin-commands.js';
@@ -150,7 +151,7 @@ async function withLogin(
   if (user === undefined || (user.enabled && user.isUnrestricted && (user.noPassword || login.length > 0)))
     return await run(login.length === 0 ? [] : [login.length === 1 ? 'AUTH' : 'AUTH2', ...login]);
   const name = `redis-test-cluster-${++temporaryUsers}`;
-  const password = crypto.randomUUID();
+  const password = secretToken();
   await runOnNode(node, clockController, 'ACL', 'SETUSER', name, 'on', `>${password}`, '~*', '+@all');
   try {
     return await run(['AUTH2', name, password]);
