@@ -1,3 +1,4 @@
+import { redisTestCluster } from 'redis-test-cluster/config';
 import { defineConfig } from 'vitest/config';
 
-export default defineConfig({ test: { setupFiles: ['redis-test-cluster/setup'], silent: 'passed-only' } });
+export default defineConfig({ plugins: [redisTestCluster()], test: { silent: 'passed-only' } });

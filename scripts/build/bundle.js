@@ -1,5 +1,8 @@
 /** Bundles of this repository's sources for Node.js: importing hundreds of modules takes it several times as long as importing one. */
+import { readFileSync } from 'node:fs';
 import { build } from 'rolldown';
+
+const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 
 /** Whatever is imported by the name of a package: not by a path, which on Windows may start with a drive. */
 export const PACKAGES = /^(?![./\\]|[A-Za-z]:|(?:src|test|fixtures|scripts)[/\\])/;
@@ -17,7 +20,7 @@ export async function bundle(input, output, external = PACKAGES, plugins = []) {
     external,
     logLevel: 'warn',
     checks: { ineffectiveDynamicImport: false, pluginTimings: false },
-    transform: { target: 'es2022' },
+    transform: { target: 'es2022', define: { PACKAGE_VERSION: JSON.stringify(version) } },
     plugins,
     output,
   });

@@ -43,10 +43,12 @@ export async function buildDeclarations(types, target) {
 
 /**
  * In a user's own declarations, the compiler can name a type only by an entry that it has loaded. So each entry loads
- * those that export the types of its values. The main one exports all of its own.
+ * those that export the types of its values. The main one and that of the configuration export all of their own.
  * @param {string} name @param {string} extension
  */
 function importsOfEntries(name, extension) {
-  const others = name === 'index' ? [] : Object.keys(FOR_BOTH).filter((other) => other !== name);
+  const others = ['index', 'config'].includes(name)
+    ? []
+    : ['index', 'hooks'].filter((other) => other !== name);
   return others.map((other) => `import './${other}.${extension}';\n`).join('');
 }

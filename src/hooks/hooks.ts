@@ -34,4 +34,5 @@ export {
   useSharedServer,
 } from './shared-cluster.js';
 export { type UseClusterOptions, useCluster } from './use-cluster.js';
+export type { PassThroughOption } from './use-deployment.js';
 export { type UseSentinelOptions, type UseServerOptions, useSentinel, useServer } from './use-server.js';

@@ -21,14 +21,15 @@ import {
 import { areHooks, type BetweenTests, optionsBesideHooks, type TestHooks } from '../session/test-hooks.js';
 import { globalSetup, type SharedClusterSetup } from './global-setup.js';
 import { type Connect, type SharedDeployment, takeLease } from './shared-lease.js';
-import { resetsBetweenTests, useDeployment } from './use-deployment.js';
+import { type PassThroughOption, resetsBetweenTests, useDeployment } from './use-deployment.js';
 
 /** Real time for which a file waits for its lease. */
 const LEASE_TIMEOUT_MS = 600_000;
 
 const sharedOptions = (): Record<keyof UseSharedClusterOptions, Schema> => ({
-  // useDeployment() validates this option.
+  // useDeployment() validates these two options.
   betweenTests: optional(v.unknown()),
+  passThrough: optional(v.unknown()),
   turn: optional(oneOf('exclusive', 'shared')),
   address: optional(text()),
   // The runner gets this option as the timeout of a hook, so it is not validated here.
@@ -80,7 +81,7 @@ export function sharedSentinel(options?: OptionsInput<SentinelOptions>): SharedC
   return globalSetup('sharedSentinel()', [options ?? {}], () => startSentinel(options));
 }
 
-export interface UseSharedClusterOptions {
+export interface UseSharedClusterOptions extends PassThroughOption {
   /**
    * What to do before each test, as in useCluster(). Default: `'reset'`, or `'nothing'` with
    * `turn: 'shared'`.
@@ -180,6 +181,8 @@ function useShared<Handle extends SharedDeployment>(
   return useDeployment(call, prototype, {
     hooks,
     betweenTests,
+    passThrough: options.passThrough,
+    address,
     example: call.replace('()', '(hooks)'),
     timeoutMs: options.timeout ?? options.timeoutMs ?? LEASE_TIMEOUT_MS,
     begin: async () => {

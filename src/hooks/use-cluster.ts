@@ -22,7 +22,7 @@ export interface UseClusterOptions extends ClusterOptions, UseOptions {
  * @param masters the number of masters, default 3; or one object with all options.
  * @param replicasPerMaster default 1.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
- * @param options those of startCluster(), `betweenTests` and `virtualTime`. They may come before or after the hooks.
+ * @param options those of startCluster(), `betweenTests`, `virtualTime` and `passThrough`. They may come before or after the hooks.
  * @returns a proxy for the cluster. Use it only inside tests and hooks.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
  * @example
@@ -52,12 +52,14 @@ export function useCluster(...given: readonly (number | object | undefined)[]): 
   const {
     betweenTests = 'reset',
     virtualTime,
+    passThrough,
     ...options
   }: UseClusterOptions = startOptionsOf(hooks, isOptions ? first : third);
   return useDeployment('useCluster()', Cluster.prototype, {
     hooks,
     betweenTests,
     virtualTime,
+    passThrough,
     example: 'useCluster(3, 1, hooks)',
     begin: () =>
       isOptions || (first ?? second) === undefined

@@ -23,7 +23,7 @@ export interface UseServerOptions extends ServerOptions, UseOptions {
  * Starts a server before the tests, resets it before each, and stops it after the last. The reset also deletes the
  * data of `beforeAll`, unless you pass `betweenTests: 'rollback'`. Call it at the top of a file or in a describe block.
  *
- * @param options those of startServer(), `betweenTests` and `virtualTime`.
+ * @param options those of startServer(), `betweenTests`, `virtualTime` and `passThrough`.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
  * @returns a proxy for the server. Use it only inside tests and hooks.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
@@ -47,7 +47,7 @@ export interface UseSentinelOptions extends SentinelOptions, UseOptions {
  * The reset also deletes the data of `beforeAll`, unless you pass `betweenTests: 'rollback'`. Call it at the top of a file or
  * in a describe block.
  *
- * @param options those of startSentinel(), `betweenTests` and `virtualTime`.
+ * @param options those of startSentinel(), `betweenTests`, `virtualTime` and `passThrough`.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
  * @returns a proxy for the group. Use it only inside tests and hooks.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
@@ -78,6 +78,7 @@ function usePrimary<Handle extends Server | SentinelGroup>(
   const {
     betweenTests = 'reset',
     virtualTime,
+    passThrough,
     ...options
   }: UseServerOptions = {
     ...optionsBesideHooks(hooks, ownOptions),
@@ -90,6 +91,7 @@ function usePrimary<Handle extends Server | SentinelGroup>(
     hooks,
     betweenTests,
     virtualTime,
+    passThrough,
     example: call.replace('()', '(hooks)'),
     begin: () => start(options),
     end: (handle) => stopAfterCalls(handle),

@@ -13,10 +13,17 @@ import {
 } from '../kit/addresses/address-book.js';
 import { addressesInEnvironment, type Variables } from '../kit/addresses/environment.js';
 import type { RedirectNodes, SerializedDns, SerializedNodes } from '../kit/addresses/nodes.js';
+import { isAddressFree, isAddressOfNodes } from '../kit/addresses/own-servers.js';
 import type { Redirector } from '../kit/guard/redirector.js';
 import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
 import { CLOSED_ADDRESS } from '../kit/processes/inheritance.js';
-import { type Address, canonicalHost, isSameAddress, needsLookup } from '../kit/routing/hosts.js';
+import {
+  type Address,
+  canonicalHost,
+  formatAddress,
+  isSameAddress,
+  needsLookup,
+} from '../kit/routing/hosts.js';
 import type { RedirectedTlsMode, RoutingRule } from '../kit/routing/rule.js';
 import { ADDRESS_BLOCK_OPTION } from '../kit/start/cluster-options.js';
 import type { RescheduleLog } from '../kit/testkit/names/reschedules.js';
@@ -63,6 +70,7 @@ export class Deployments implements RedirectNodes {
   /** Those that have refused a client's AUTH because they have no password. */
   readonly lackingPassword = new Set<Deployment>();
   readonly #book: AddressBook;
+  readonly #catchUp: () => void;
   readonly #onNamesChanged: () => void;
   readonly #socketAt: RedirectHooks['socketAt'];
   readonly #onEvent: () => void;
@@ -84,6 +92,7 @@ export class Deployments implements RedirectNodes {
     const planned = [...servers, ...others];
     const unaddressed = servers.filter((one) => one.options.addresses === undefined);
     this.#book = book;
+    this.#catchUp = () => redirector.catchUp();
     this.#onNamesChanged = () => redirector.announceNames();
     this.#socketAt = (clientPort, nodePort) => redirector.socketNotes?.find(clientPort, nodePort);
     this.#onEvent = oncePerTick(() => redirector.announceNodes());
@@ -162,7 +171,7 @@ export class Deployments implements RedirectNodes {
   #targetFor(from: Deployment, host: string, port: number): Address | undefined {
     const address = { host: this.#book.nameOf(host), port };
     const route = this.#find(address)?.route;
-    if (route === undefined) return undefined;
+    if (route === undefined) return this.#refusalOf(address);
     if (route === 'refused') return CLOSED_ADDRESS;
     if (this.#isOutdated(address, route, this.#book.relocationOf(host))) return BLACKHOLE_ADDRESS;
     // The connecting node is in the middle of a command, and cannot run others.
@@ -170,7 +179,19 @@ export class Deployments implements RedirectNodes {
     return { host: route.host, port: route.port };
   }
 
-  /** The same for the made-up IP address of a node in any deployment. */
+  /** Keeps a node from an address that is neither redirected nor listed, unless nothing listens there. */
+  #refusalOf(address: Address): Address | undefined {
+    this.#catchUp();
+    this.#book.own.lookAt(address);
+    if (this.#book.isMeantAsReal(address) || isAddressOfNodes(address)) return undefined;
+    if (address.host === 'localhost' && address.port > 0 && isAddressFree(address)) return undefined;
+    warnOnce(
+      `A node's connection to ${formatAddress(address)}, as for MIGRATE or REPLICAOF, was refused, because that address is not redirected to the nodes and may be a real Redis. To redirect it, list it in the option addresses. If the real server is meant, list the address in the option passThrough.`,
+    );
+    return CLOSED_ADDRESS;
+  }
+
+  /** Like #targetFor(), for the made-up IP address of a node in any deployment. */
   #ofMadeUp(ip: string, port: number): Address | undefined {
     const [route] = this.handles.flatMap(({ kit }) => kit.hostnames.route(ip, port) ?? []);
     if (typeof route !== 'object') return route && BLACKHOLE_ADDRESS;

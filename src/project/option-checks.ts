@@ -14,22 +14,13 @@ import {
   withMetadata,
 } from '../api/schema.js';
 import { throwInvalidArgument } from '../base/arguments.js';
-import { SOCKET_PATH } from '../kit/addresses/address-book.js';
+import { addressListOption } from '../session/address-option.js';
 
 const MAX_SERVERS = 100;
 const DEPLOYMENTS = ['server', 'servers', 'cluster', 'sentinel'] as const;
 
 function setupOptions() {
-  const isAddress = (given: string): boolean => {
-    const port = Number(/^(?:\*|[\w.-]+|\[[\da-f:.]+\]):(\d{1,5})$/i.exec(given)?.[1]);
-    return (port >= 1 && port <= 65_535) || SOCKET_PATH.test(given);
-  };
-  const expects =
-    "an address such as 'cache.internal:6380' or '*:7000' (a host and a port, not a URL), or the path of a Unix socket";
-  // A URL that is given by mistake may have a password.
-  const addresses = optional(
-    list(withMetadata(v.pipe(text(), v.check(isAddress)), { expects, isSecret: true })),
-  );
+  const addresses = addressListOption();
   // The start functions check the rest.
   const started = withMetadata(
     v.pipe(

@@ -16,19 +16,10 @@ export interface TestRunnerInfo {
   /** Whether the application's modules, and so its clients and timers, are discarded after each test file. */
   readonly endsWithFile: boolean;
   /**
-   * Matches the usual names of the runner's configuration files. It is set only if the runner's global setup
-   * runs in another process or sandbox.
+   * Set if the runner's global setup runs without the entry. `remedy` is the sentence that says how to guard
+   * it.
    */
-  readonly configFiles?: RegExp;
-  /** The absolute paths of the runner's setup files in their order, if it exposes them. */
-  readonly setupFiles?: readonly string[] | undefined;
-  /**
-   * Whether the runner's main process replaces its command line with a title, so that its flags cannot be
-   * read.
-   */
-  readonly hidesFlags?: boolean;
-  /** Whether this is the first worker of the test run. In vitest, it can be true in more than one process. */
-  readonly isFirstWorker?: boolean;
+  readonly globalSetup?: { isPresent(): boolean; readonly remedy: string };
   /** A warning for the user if the runner's version or configuration may not work. */
   readonly warning?: string | undefined;
   /**

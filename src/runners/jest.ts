@@ -4,6 +4,7 @@
  */
 import { dirname } from 'node:path';
 import type { RunnerAdapter } from './adapter.js';
+import { hasGlobalSetupOfJest } from './global-setups.js';
 import type { TestHooks } from './hook-functions.js';
 import {
   isInJest,
@@ -25,6 +26,9 @@ interface JestEvent {
   readonly hook?: { readonly type: string };
 }
 
+const WRAP_CONFIG =
+  "To guard the whole run, wrap the configuration in jest.config.js: module.exports = require('redis-test-cluster/config').withRedisTestCluster({ ... }).";
+
 const tests = new Map<JestTest, { readonly test: RunningTest; readonly fn: JestTest['fn'] }>();
 const watchedBlocks = new WeakSet<JestBlock>();
 const lastHooks = new WeakSet<object>();
@@ -32,7 +36,7 @@ const lastHooks = new WeakSet<object>();
 export const onConcurrentJestTest = new Set<(test: RunningTest) => Promise<void>>();
 
 /** Listeners that are called after the last hook of the file, and also if no hook has run. */
-const afterJestFile = new Set<() => Promise<void>>();
+export const afterJestFile = new Set<() => Promise<void>>();
 
 // The adapter for Jest. It cannot be named `jest`, which Jest declares in each file that it loads.
 export const jestAdapter: RunnerAdapter = {
@@ -44,16 +48,18 @@ export const jestAdapter: RunnerAdapter = {
   find(given) {
     if (!isInJest()) return undefined;
     const hooks = given?.beforeAll ? given : (globalThis as TestHooks);
+    // Jest starts in the root of a workspace, and does not tell a file which project it belongs to.
+    const folders = (): string[] => {
+      const path = jestTestPath();
+      return [...(path === undefined ? [] : [dirname(path)]), process.cwd()];
+    };
     return {
       hooks,
-      // Jest starts in the root of a workspace, and does not tell a file which project it belongs to.
       get folders() {
-        const path = jestTestPath();
-        return [...(path === undefined ? [] : [dirname(path)]), process.cwd()];
+        return folders();
       },
       endsWithFile: true,
-      configFiles: /^(jest\.config\.(json|[cm]?[jt]s)|package\.json)$/,
-      isFirstWorker: process.env['JEST_WORKER_ID'] === '1',
+      globalSetup: { isPresent: () => hasGlobalSetupOfJest(folders()), remedy: WRAP_CONFIG },
       setsExitCode: 'readResultsAndExit',
       whenReady: (register) => whenJestHasHooks(hooks, register),
       // Jest runs no hook in a file whose tests are all skipped.

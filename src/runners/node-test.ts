@@ -3,7 +3,8 @@
  * Where it cannot, as in Deno, only the context of the test is used.
  */
 import { executionAsyncResource } from 'node:async_hooks';
-import { readFileSync, writeSync } from 'node:fs';
+import { writeSync } from 'node:fs';
+import { Module } from 'node:module';
 import * as timers from 'node:timers';
 import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
@@ -12,7 +13,7 @@ import { Patches } from '../runtime/patches.js';
 import type { PatchHandler } from '../runtime/registry.js';
 import type { RunnerAdapter, TestRunnerInfo } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
-import { mainFile } from './main-file.js';
+import { mainFile, readCodeWithoutComments } from './main-file.js';
 import { RunningTest } from './running-test.js';
 import { beforeSuiteHook } from './suite-hooks.js';
 
@@ -51,7 +52,9 @@ let heldHooks: Promise<unknown> | null = null;
 /** The real setImmediate(), taken before mock.timers can replace it. A simulated browser has no global of that name. */
 const unmockedImmediate = timers.setImmediate;
 
-const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
+const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]"?none\b/m;
+const GLOBAL_SETUP = /^--test-global-setup[= ]\S/m;
+const USE_RUN = 'To guard the whole run, use "npx redis-test-cluster run -- npm test".';
 /** Matches an `await` in a line that is not indented, or before a test. */
 const TOP_LEVEL_AWAIT = /^(\S.*)?\bawait\b|\bawait\s+(test|it|describe|suite)\b/m;
 
@@ -63,10 +66,13 @@ export const nodeTestAdapter: RunnerAdapter = {
   startsWait: /(^|\.)(waitFor|poller|#createTimeout)$/,
   find(given) {
     const context = process.env['NODE_TEST_CONTEXT'];
-    const flags = process.execArgv.join(' ').replaceAll(' --', '\n--');
+    const flags = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ').replaceAll(' --', '\n--');
     const hasTestFlag = /^--test($| )/m.test(flags);
     if (!isMainThread && !IN_ONE_PROCESS.test(flags)) return undefined;
-    if (hasTestFlag && context === undefined && !IN_ONE_PROCESS.test(flags)) return 'launcher';
+    // A configuration file can set the isolation too. A process that only starts test files evaluates the
+    // modules of --require, but not those of --import.
+    const isRequired = (Module.prototype as NodeJS.Module).isPreloading;
+    if (hasTestFlag && context === undefined && isRequired && !IN_ONE_PROCESS.test(flags)) return 'launcher';
     if (context === undefined && !hasTestFlag && !importsNodeTest(mainFile())) return undefined;
     // node:test is loaded now, so that it captures the real timers and clocks.
     const hooks = given ?? (process.getBuiltinModule('node:test') as TestHooks);
@@ -79,7 +85,8 @@ export const nodeTestAdapter: RunnerAdapter = {
         return Promise.resolve();
       });
     };
-    return { hooks, folders: [process.cwd()], endsWithFile: false, afterTests };
+    const globalSetup = { isPresent: () => GLOBAL_SETUP.test(flags), remedy: USE_RUN };
+    return { hooks, folders: [process.cwd()], endsWithFile: false, afterTests, globalSetup };
   },
   testOf: (_self, context) => (isNodeTestContext(context) ? nodeTestOf(context) : undefined),
 };
@@ -109,15 +116,7 @@ export function exitOnNodeTestTimeout(timeoutMs: number): void {
  * `--test`.
  */
 function importsNodeTest(file: string): boolean {
-  return /['"]node:test['"]/.test(textOf(file));
-}
-
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
+  return /['"]node:test['"]/.test(readCodeWithoutComments(file));
 }
 
 function isNodeTestContext(given: unknown): given is NodeTestContext {
@@ -251,7 +250,7 @@ function hasFinished(root: NonNullable<NodeTest['parentTest']>): boolean {
 function mayAwaitAtTopLevel(): boolean {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
   const isModule = process.mainModule === undefined && !/--(preserve-symlinks|test |test$)/.test(flags);
-  return isModule && TOP_LEVEL_AWAIT.test(textOf(mainFile()));
+  return isModule && TOP_LEVEL_AWAIT.test(readCodeWithoutComments(mainFile()));
 }
 
 function holdHooks(prototype: NodeTest, starting: Promise<unknown>): void {

@@ -1,9 +1,10 @@
-/**
- * State that every copy of this package in one thread shares. Jest and vitest's vm pools evaluate a copy for each test file.
- * The copies can be of different versions, so the keys and the members of this state must keep their names.
- */
+/** State that every copy of this package in one thread shares. Jest and vitest's vm pools evaluate a copy for each test file. */
 import { runInThisContext } from 'node:vm';
+import { RedisTestClusterError } from '../base/error.js';
 import { perRealm } from './realm-state.js';
+
+/** The build replaces this name with the version in package.json. */
+declare const PACKAGE_VERSION: string | undefined;
 
 type Realm = typeof globalThis;
 
@@ -17,6 +18,24 @@ export const threadGlobals = runInThisContext('globalThis') as Realm;
 export function perThread<State>(name: string, create: (realm: Realm) => State): State {
   return perRealm(threadGlobals, name, () => create(threadGlobals));
 }
+
+/**
+ * Versions cannot share this state, and with a state of its own, one could bypass the guard of the other.
+ * @param own null for sources that were not built.
+ * @throws RedisTestClusterError UNSUPPORTED
+ */
+export function refuseOtherVersions(own: string | null): void {
+  // Releases before 0.15 leave no version, but each leaves the original functions.
+  const hasOlder = Symbol.for('redis-test-cluster.originals') in threadGlobals.Reflect;
+  const first = perThread('version', () => (hasOlder ? 'an earlier one' : own));
+  if (first !== own && first !== null && own !== null)
+    throw new RedisTestClusterError(
+      'UNSUPPORTED',
+      `Version ${own} of redis-test-cluster cannot be loaded, because this thread has another version (${first}). Install one version for the tests and for the command "redis-test-cluster run". "npm ls redis-test-cluster" lists the copies.`,
+    );
+}
+
+refuseOtherVersions(typeof PACKAGE_VERSION === 'string' ? PACKAGE_VERSION : null);
 
 /** For each wrapper of the registry, the function that it has replaced. */
 export const unpatchedFunctions = perThread('originals', (realm) => new realm.WeakMap<object, unknown>());

@@ -1,9 +1,8 @@
 /** What the setup entry installs for a file: the guard, the deployments behind it, and a SuiteLifecycle. */
 import { type BetweenTestsPlan, betweenTestsPlanOf } from '../api/between-tests-plan.js';
-import { resolveStrict, suiteOptions } from '../base/strict.js';
+import { suiteOptions } from '../base/strict.js';
 import { withRealTimeout } from '../kit/backends/process/real-time.js';
-import { warnOfOpenSockets } from '../kit/guard/early-connections.js';
-import { guardFile } from '../kit/guard/guard.js';
+import { guardFile, guardOpenSockets } from '../kit/guard/guard.js';
 import type { Redirector } from '../kit/guard/redirector.js';
 import {
   runningSetupEntries,
@@ -57,13 +56,12 @@ export class Installation {
     this.options = options;
     suiteOptions.strict = options.strict;
     this.redirector = guardFile(globalThis);
-    this.redirector.book.data.isStrict = resolveStrict();
     this.#time = new FileVirtualTime(options, { resets: this.#resets });
     this.#deployments = new Deployments(this.redirector, options);
     this.#explorationHost = new SetupExplorationHost(this.#deployments, this.#time);
     this.#redirectNotes = new RedirectWarnings(this.redirector.book);
     this.#deployments.onRedirect = (address, target) => this.#redirectNotes.onRedirect(address, target);
-    warnOfOpenSockets(this.redirector.book);
+    guardOpenSockets(this.redirector);
   }
 
   /** Only after start(). */

@@ -261,12 +261,11 @@ const ROWS: Record<string, (port: number) => Row | Promise<Row>> = {
     paste: (text) => Object.fromEntries([text.replaceAll("'", '').split(': ')]),
     pasted: { outsidePeers: 'replies-only' },
   }),
-  'a REST client that reaches its database': async () => {
+  'a REST client at the address of its database': async () => {
     const address = await startService();
     return {
       clients: [`rest@${address}`],
       env: { UPSTASH_REDIS_REST_URL: `http://${address}` },
-      code: 0,
       advice: inline('the address in UPSTASH_REDIS_REST_URL'),
       pasted: { passThrough: [address] },
     };

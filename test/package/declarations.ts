@@ -9,6 +9,7 @@ export const ts = createRequire(import.meta.url)('@typescript/typescript6') as t
 const ENTRIES = {
   '.': 'index.d.ts',
   './hooks': 'hooks.d.ts',
+  './config': 'config.d.ts',
   './vitest': 'vitest.d.ts',
   './vitest/global-setup': 'vitest-global-setup.d.ts',
 };

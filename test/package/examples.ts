@@ -59,7 +59,8 @@ export function examplesWithOwnSetup(root: string): RunnerProject[] {
       name: 'an existing Jest suite in the manual',
       needs: ['jest', 'ioredis'],
       files: {
-        'package.json': examplesIn(root, 'json').find(({ code }) => code.includes('"jest"'))!.code,
+        'package.json': examplesIn(root, 'json').find(({ name }) => name === 'setup-1')!.code,
+        'jest.config.js': containing('withRedisTestCluster('),
         'example.test.js': containing("currentDeployment } = require('redis-test-cluster')"),
       },
       command: ['node_modules/jest/bin/jest.js', '--ci', '--colors=false'],

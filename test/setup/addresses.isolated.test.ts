@@ -31,11 +31,12 @@ const portAt = async (url: string) => Number(/tcp_port:(\d+)/.exec(await ioredis
 const errorAt = async (port: number, host: string) => (await once(net.connect(port, host), 'error'))[0].code;
 
 const outside = await startServer();
+const secureOutside = await startServer({ tls: true });
 const site = createServer((_, response) => response.end('web'))
   .listen(0)
   .unref();
 const web = site.address() as net.AddressInfo;
-afterAll(() => outside.stop());
+afterAll(() => Promise.all([outside.stop(), secureOutside.stop()]));
 
 it('the setup entry gives Sentinels the logins from REDIS_SENTINEL_* variables, but not that from REDIS_USER', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -600,6 +601,39 @@ for (const virtualTime of [true, false])
       await install();
       vi.unstubAllEnvs();
       expect(await portAt('redis://cache.test:6380')).toBe(currentDeployment('server').port);
+    });
+
+    it('refuses a client at an unlisted address, also with TLS, and names the option that allows it', async () => {
+      await install();
+      const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+      onTestFinished(() => warning.mockRestore());
+      for (const { url, port } of [outside, secureOutside]) {
+        const redis = closed(
+          new Redis(url, {
+            retryStrategy: null,
+            ...(secureOutside.url === url && { tls: { ca: secureOutside.tls?.ca } }),
+          }),
+        );
+        const [error] = await once(redis, 'error');
+        expect(error.message).toMatch(new RegExp(`localhost:${port} was refused.*option passThrough`));
+      }
+    });
+
+    it('keeps REPLICAOF from an unlisted address at which something listens', async () => {
+      await install();
+      const connected = vi.fn();
+      site.on('connection', connected);
+      onTestFinished(() => void site.off('connection', connected));
+      const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+      onTestFinished(() => warning.mockRestore());
+      // Each address gets one warning.
+      const host = virtualTime ? 'localhost' : 'primary.test';
+      await ioredis('redis://cache.test').replicaof(host, web.port);
+      await currentDeployment('server').advance('3s');
+      expect(warning.mock.lastCall?.[0]).toMatch(
+        new RegExp(`${host}:${web.port}, as for MIGRATE or REPLICAOF, was refused.*passThrough`),
+      );
+      expect(connected).not.toHaveBeenCalled();
     });
 
     it('reaches a real server at an address of passThrough', async () => {

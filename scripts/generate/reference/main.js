@@ -13,6 +13,7 @@ const { Application, Comment, Converter, ParameterReflection, ReflectionFlag, Re
 const ENTRIES = new Map([
   ['index', 'redis-test-cluster'],
   ['hooks/hooks', 'redis-test-cluster/hooks'],
+  ['setup/config/config', 'redis-test-cluster/config'],
   ['hooks/vitest', 'redis-test-cluster/vitest'],
   ['hooks/vitest-global-setup', 'redis-test-cluster/vitest/global-setup'],
 ]);
@@ -21,6 +22,8 @@ const SUMMARIES = {
   'redis-test-cluster':
     'Starts and controls clusters and servers. It registers no hooks, and works with any test runner.',
   'redis-test-cluster/hooks': 'Hooks and matchers for Jest, Mocha, node:test and other test runners.',
+  'redis-test-cluster/config':
+    'A plugin for vitest and a wrapper for Jest, which install the setup entry and guard the whole run.',
   'redis-test-cluster/vitest': 'Fixtures, hooks and matchers for vitest. It also re-exports the main entry.',
   'redis-test-cluster/vitest/global-setup':
     'A global setup for vitest that shares one cluster among all test files.',

@@ -40,7 +40,7 @@ export function refuseBypassedConnections(
       // connect before it was installed.
       reinstallRouter(created.has(socket));
       warnOnce(
-        `A connection to ${formatAddress(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file. ${USE_RUN_ADVICE}`,
+        `A connection to ${formatAddress(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file. ${USE_RUN_ADVICE} If the real server is meant, list the address in the option passThrough.`,
       );
       return errnoOf('ECONNREFUSED');
     });

@@ -1,20 +1,26 @@
 /** Gives the nodes' real addresses to the clients that connect in native code: redis-cli and valkey-glide. */
+import { RedisTestClusterError } from '../../base/error.js';
+import { captureCallSites } from '../../runtime/call-sites.js';
 import { watchModules } from '../../runtime/module-loads.js';
 import { Patches } from '../../runtime/patches.js';
 import type { PatchHandler } from '../../runtime/registry.js';
-import { addressKeyOf, type ComposeTargets } from '../addresses/address-book.js';
+import { type AddressBook, addressKeyOf } from '../addresses/address-book.js';
 import { withAddressesReplaced } from '../addresses/environment.js';
-import { isAddressFree } from '../addresses/own-servers.js';
+import { realServerAt } from '../addresses/real-servers.js';
 import { type AddressMapper, REDIS_PORT } from '../addresses/urls.js';
 import { CLOSED_ADDRESS, inheritedAddressMapper } from '../processes/inheritance.js';
-import { type Address, canonicalHost, UNIX_SOCKET_PREFIX } from '../routing/hosts.js';
+import { type Address, canonicalHost, formatAddress } from '../routing/hosts.js';
 import { currentRoutingRules } from '../routing/router.js';
 import { firstRuleResult } from '../routing/rule.js';
 import type { ExpectedTopology } from './expected-topology.js';
 import type { Redirector } from './redirector.js';
-import { refuseOrWarn, type UnlistedAddressPolicy, warnOfFailedConnection } from './unlisted.js';
+import { packageJsonSettingText, type UnlistedAddressPolicy } from './unlisted.js';
 
 const GLIDE_CLIENT = /valkey-glide.*[\\/](Glide(?:Cluster)?Client)\.js$/;
+
+const GLIDE = 'valkey-glide';
+/** The number of stack frames to capture: enough to get from process.dlopen() through a runner's require(). */
+const LOADER_FRAMES = 40;
 
 interface GlideOptions {
   readonly addresses: readonly Partial<Address>[];
@@ -43,10 +49,8 @@ export async function nativeAddressMapper(
         rule.tlsAt?.(address.host, address.port),
       );
       if (typeof ownTls === 'object') return { ...address, isSecure: true };
-      const refusal = redirector.book.isMeantAsReal(address)
-        ? undefined
-        : checkUnlisted(address, refusalOf(address, expected), expected, redirector.book.data.compose);
-      if (refusal !== undefined) throw refusal;
+      const refusal = redirector.book.isMeantAsReal(address) ? null : refusalOf(address, expected);
+      if (refusal !== null) throw refusal;
       return undefined;
     }
     if (typeof outcome.route === 'string') {
@@ -64,31 +68,15 @@ export async function nativeAddressMapper(
 }
 
 /**
- * Checks an address that a native client is about to use and that is not redirected.
- * @returns an error if the connection must be refused.
- */
-function checkUnlisted(
-  address: Address,
-  refusal: ReturnType<UnlistedAddressPolicy>,
-  expected?: ExpectedTopology,
-  compose?: ComposeTargets,
-): Error | undefined {
-  const isSocket = address.host.startsWith(UNIX_SOCKET_PREFIX);
-  const isVacant = (isSocket || (address.host === 'localhost' && address.port > 0)) && isAddressFree(address);
-  if (refusal !== undefined || !isVacant) return refuseOrWarn(address, refusal);
-  warnOfFailedConnection(address, isSocket ? 'ENOENT' : 'ECONNREFUSED', expected, compose);
-  return undefined;
-}
-
-/**
  * Makes valkey-glide connect to the nodes' real addresses.
- * @param redirectorOf returns the redirects, or undefined while the nodes run in this thread.
+ * @param report gets the message of a refusal too.
  */
 export function patchGlide(
   patches: Patches,
   redirectorOf: () => Redirector | undefined,
   refusalOf: UnlistedAddressPolicy,
   onClient: (expected: ExpectedTopology) => void,
+  report: (text: string) => void,
 ): void {
   const createClient =
     (topology: ExpectedTopology['topology']): PatchHandler =>
@@ -103,11 +91,19 @@ export function patchGlide(
     };
   let isWatching = false;
   patches.intercept('process.dlopen', (real, self, args) => {
-    const redirector = /valkey-glide/.test(String(args[1])) ? redirectorOf() : undefined;
-    if (redirector === undefined) return real.apply(self, args);
+    if (!String(args[1]).includes(GLIDE)) return real.apply(self, args);
+    const redirector = redirectorOf();
+    const refusal = redirector && refusalOfBundle(redirector.book);
+    if (refusal !== undefined) {
+      report(refusal);
+      throw new RedisTestClusterError('NOT_ALLOWED', refusal);
+    }
     // The environment is rewritten as a fallback, because the classes of a bundled client cannot be patched.
-    const replace = inheritedAddressMapper(redirector.book, redirector.handOver(process.env, false));
-    Object.assign(process.env, withAddressesReplaced(process.env, replace));
+    // That of a test file is left alone, because the next file in the process has other nodes.
+    if (redirector?.isInherited === true && !redirector.isOfRunner) {
+      const replace = inheritedAddressMapper(redirector.book, redirector.handOver(process.env, false));
+      Object.assign(process.env, withAddressesReplaced(process.env, replace));
+    }
     // valkey-glide loads its native addon before its client classes, so they can still be patched as they
     // load.
     if (!isWatching)
@@ -121,6 +117,18 @@ export function patchGlide(
     isWatching = true;
     return real.apply(self, args);
   });
+}
+
+/** Call it while the addon loads. A bundled copy of the client is like a program that cannot be redirected. */
+function refusalOfBundle(book: AddressBook): string | undefined {
+  const { allowedPrograms = [] } = book.data;
+  const sites = captureCallSites(refusalOfBundle, LOADER_FRAMES);
+  if (allowedPrograms.includes(GLIDE) || sites.some((site) => site.getFileName()?.includes(GLIDE)))
+    return undefined;
+  const server = realServerAt(book);
+  if (server === undefined) return undefined;
+  const setting = packageJsonSettingText({ allowPrograms: [...allowedPrograms, GLIDE] });
+  return `valkey-glide was not loaded, because it could change the data of the real server at ${formatAddress(server)}. A bundled copy cannot be redirected, so leave it out of the bundle. If it is given the address of the nodes, add ${setting} to package.json.`;
 }
 
 function addressesOf({ addresses }: GlideOptions): Address[] {

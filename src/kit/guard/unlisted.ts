@@ -1,4 +1,4 @@
-/** Suggests the option `addresses` when a Redis client connects to an address that is not redirected. */
+/** Refuses a Redis client at an address that is not redirected, and names the options that list the address. */
 
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
@@ -17,12 +17,9 @@ const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a 
 
 /**
  * Decides on a Redis connection to an address that is not redirected.
- * @returns an error to refuse it, null to allow it, or undefined to allow it with a warning.
+ * @returns an error to refuse it, or null to allow it.
  */
-export type UnlistedAddressPolicy = (
-  address: Address,
-  expected?: ExpectedTopology,
-) => Error | null | undefined;
+export type UnlistedAddressPolicy = (address: Address, expected?: ExpectedTopology) => Error | null;
 
 export class UnlistedConnections {
   /** The address of each watched socket whose first bytes have not yet shown its protocol. */
@@ -84,11 +81,11 @@ export class UnlistedConnections {
     }
     this.#unidentified.delete(socket);
     if (!startsWithRedisCommand(first) || nodeSockets.has(socket)) return undefined;
-    return refuseOrWarn(address, this.#refusalOf(address));
+    return this.#refusalOf(address) ?? undefined;
   }
 }
 
-export function warnOfFailedConnection(
+function warnOfFailedConnection(
   address: Address,
   code: string | undefined,
   expected?: ExpectedTopology,
@@ -98,17 +95,6 @@ export function warnOfFailedConnection(
     `A Redis client could not connect to ${formatAddress(address)} (${code}), which is not redirected to the nodes. ${howToList(address, expected, compose)} If the test expects this failure, list the address in the option unreachable.${otherTopologies(expected, compose)}`,
     'refused',
   );
-}
-
-export function refuseOrWarn(
-  address: Address,
-  refusal: ReturnType<UnlistedAddressPolicy>,
-): Error | undefined {
-  if (refusal === undefined)
-    warnOnce(
-      `A Redis client has reached a real server at ${formatAddress(address)}, which is not redirected to the nodes. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`,
-    );
-  return refusal ?? undefined;
 }
 
 /**
@@ -127,12 +113,19 @@ export function refuseUnlisted(
 }
 
 /**
- * The warning about a connection to a REST service. It quotes nothing else of the URL, which can hold a token.
- * @param variable the name of the variable that has the service's URL.
+ * Explains the refusal of a connection to a REST service. It quotes nothing else of the URL, which can hold a token.
+ * @param reason why the address counts as such a service.
  */
-export function restServiceWarning(address: Address, variable: string): string {
+export function restServiceRefusal(address: Address, reason: string): string {
   const setting = packageJsonSettingText({ passThrough: [formatAddress(address)] });
-  return `A connection goes to ${formatAddress(address)}, the address in ${variable}. REST clients, such as that of Upstash, are not redirected to the nodes, so a test's FLUSHALL deletes the real data there. If that database is meant for tests, listing its address in the option passThrough ends this warning, as in ${setting} in package.json. "redis-test-cluster run" then skips no time from the first connection on, because keys expire there in real time.`;
+  return `A connection to ${formatAddress(address)}, ${reason}, was refused. REST clients, such as that of Upstash, cannot be redirected to the nodes, so a test's FLUSHALL would delete the real data there. If that database is meant for tests, list its address in the option passThrough, as in ${setting} in package.json. "redis-test-cluster run" then skips no time from the first connection on, because keys expire there in real time.`;
+}
+
+/** Explains a refusal in the main process of a runner, or in a worker before its setup entry. */
+export function warnOfUseOutsideTests(address: string): void {
+  warnOnce(
+    `A connection to ${address} was refused, because it may be a real Redis, and there are no nodes outside of test files, as in a global setup, a global teardown or a custom environment. Each test file gets empty nodes, so move that code to a setup file or a hook, or use "npx redis-test-cluster run -- npm test", which has one server for all. If the real server is meant, list the address in the option passThrough.`,
+  );
 }
 
 /** Warns and creates the connection error for a child process that cannot find the nodes of its parent. */

@@ -23,6 +23,7 @@ export const REDIRECTS_VARIABLE = 'REDIS_TEST_CLUSTER_REDIRECTS';
  */
 const BLOCKED_HOST = 'redis-test-cluster-cannot-answer-a-synchronous-child.invalid';
 const STARTING_HOST = 'redis-test-cluster-was-still-starting.invalid';
+export const NO_NODES_HOST = 'redis-test-cluster-has-no-nodes-outside-of-test-files.invalid';
 /** A closed port, which is given to a program whose connection must be refused. */
 export const CLOSED_ADDRESS = { host: '127.0.0.1', port: 1, isSecure: false };
 
@@ -118,6 +119,7 @@ export function inheritedAddressMapper(
   return (address: Address) => {
     const target = nodes.announced[addressKeyOf(address)] ?? book.placeOf(address);
     if (target === undefined) return undefined;
+    if (book.data.isOfRunner) return { host: NO_NODES_HOST, port: address.port, isSecure: false };
     // While the nodes cannot answer, the client gets an unresolvable host, so that it fails instead of
     // hanging.
     if (isBlocked || starting !== undefined)
@@ -133,7 +135,7 @@ export function inheritedAddressMapper(
  * to DNS.
  */
 export function isPlaceholderHost(name: string): boolean {
-  return name === BLOCKED_HOST || name === STARTING_HOST;
+  return name === BLOCKED_HOST || name === STARTING_HOST || name === NO_NODES_HOST;
 }
 
 function tlsOf({ deployments }: SerializedNodes, port: number): RedirectedTlsMode | undefined {

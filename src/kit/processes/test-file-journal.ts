@@ -39,10 +39,16 @@ export class TestFileJournal extends JournalFile<Entry> {
   /** Opens the journal of a test file from a descendant. Returns null if the file's tests have ended. */
   static open(path: string): TestFileJournal | null {
     const journal = orNull(() => new TestFileJournal(path, constants.O_RDWR | constants.O_APPEND));
-    warningListeners.add((message, topic) =>
-      journal?.append({ kind: 'warning', message, topic, stderr: identityOfStderr() }),
-    );
+    if (journal !== null) warningListeners.add(journal.#forward);
     return journal;
+  }
+
+  readonly #forward = (message: string, topic: string): void =>
+    this.append({ kind: 'warning', message, topic, stderr: identityOfStderr() });
+
+  /** Stops passing the warnings of this thread on. */
+  keepWarnings(): void {
+    warningListeners.delete(this.#forward);
   }
 
   get isRemoved(): boolean {

@@ -1,6 +1,6 @@
 /** Binds a port for a node, and turns failures into helpful errors. */
 import { RedisTestClusterError } from '../../base/error.js';
-import { localNodeUsage } from '../../runtime/natives.js';
+import { localNodeUsage, nodeAddresses } from '../../runtime/natives.js';
 import { releaseForwardedPort } from './forwarded-ports.js';
 import { choosePort, giveBackPort } from './port-range.js';
 
@@ -22,6 +22,7 @@ export async function bindPort<Bound>(
     try {
       const bound = await bind(port);
       localNodeUsage.ports.add(port);
+      nodeAddresses.add(`${host} ${port}`);
       return bound;
     } catch (error) {
       if (wanted === null) await giveBackPort(port);

@@ -19,7 +19,7 @@ export interface RedirectHooks {
   /**
    * Translates an address from a command such as MIGRATE or REPLICAOF to the address that the node must dial.
    * This covers redirected addresses, and the simulated IP addresses of nodes in other clusters or servers.
-   * Returns undefined for other addresses.
+   * An address that is neither redirected nor listed leads to a closed port. Returns undefined for others.
    */
   redirect(host: string, port: number): { readonly host: string; readonly port: number } | undefined;
   /** Like redirect(), for the bus port after CLUSTER MEET with the IP address of a redirected hostname. */

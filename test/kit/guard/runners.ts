@@ -70,6 +70,11 @@ function jest(
   });
 }
 
+const HAS_OPTIONS = `${HEAD}
+  it('reaches the nodes of the options', async () => {
+    assert.match(await ask(process.env.REDIS_URL, 'INFO'), /redis_version:7\\.4/);
+    assert.ok(require('redis-test-cluster').currentDeployment());
+  }, 30_000);`;
 const WITH_ENTRY = { transform: {}, setupFilesAfterEnv: [`${ENTRY}/jest`] };
 const PERMISSION = process.allowedNodeEnvironmentFlags.has('--permission')
   ? '--permission'
@@ -107,8 +112,8 @@ export const cliProjects: readonly RunnerProject[] = [
       assert.match(String(stderr), /Start it with spawn/);
       assert.match(String(children.execSync('redis-cli --version')), /-cli \\d/);
     });
-    it('does not report a real server where nothing listens', async () => {
-      assert.match(await shell('redis-cli -s missing.sock PING 2>&1 || true'), /A Redis client could not connect/);
+    it('refuses an unlisted socket', async () => {
+      assert.match(await shell('redis-cli -s missing.sock PING 2>&1 || true'), /missing.sock was refused before its first command/);
     });
     it('leaves the PATH of Node.js below a shell as it was', async () => {
       assert.equal(await shell('true; "' + process.execPath + '" -p process.env.PATH'), process.env.PATH);
@@ -256,16 +261,16 @@ export const guardedProjects: readonly RunnerProject[] = [
       await once(server, 'exit');
       assert.equal(await ask(url, 'PING'), 'down');
     });
-    it('reaches an unlisted server, and the nodes once its address is in the environment', async () => {
+    it('is refused at an unlisted server, and reaches the nodes once its address is in the environment', async () => {
       const url = 'redis://127.0.0.1:' + process.env.PORT;
-      for (const _ of [1, 2]) assert.equal(await ask(url, 'GET', 'owner'), 'outside');
+      for (const _ of [1, 2]) assert.equal(await ask(url, 'GET', 'owner'), 'down');
       process.env.REDIS_URL = url;
       assert.equal(await ask(url, 'GET', 'owner'), null);
     });
     it('is refused at an unlisted port', async () => {
       for (const port of [1, 2]) assert.equal(await ask(port, 'PING'), 'down');
     });`,
-    /^(?!(.*reached a real server){2})(?!(.*could not connect){2})(?=.*reached a real server at localhost:\d+.*passThrough)(?=.*another server listens)(?=.*could not connect to localhost:1 .*"addresses").*# pass 3/s,
+    /^(?!(.*before its first command){2})(?!(.*could not connect){2})(?=.*localhost:\d+ was refused before its first command.*passThrough)(?=.*another server listens)(?=.*could not connect to localhost:1 .*"addresses").*# pass 3/s,
   ),
   expectedToFail(
     nodeTest(
@@ -354,23 +359,99 @@ export const guardedProjects: readonly RunnerProject[] = [
     {
       'early.mjs': `import { once } from 'node:events'; import { connect } from 'node:net';
         await once((globalThis.socket = connect(process.env.PORT)), 'connect');`,
-      'a.cjs':
-        "require('node:test')('runs', (_, done) => socket.on('close', () => done()).resume().end('PING\\r\\n'));",
+      'a.cjs': "require('node:test')('runs', (_, done) => done(socket.destroyed ? undefined : 'open'));",
     },
     ['--import', './early.mjs', '--import', ENTRY, 'a.cjs'],
-    /connected to the real server at localhost:\d+ before the setup entry.*redis-test-cluster run/,
+    /localhost:\d+ was closed, because it is older than the setup entry.*passThrough/,
+    { NAMED: '1' },
+  ),
+  ...[[], ['cache.invalid:6380']].map((passThrough) => {
+    // The machine may have a real Redis at the usual ports.
+    const redisTestCluster = { passThrough: ['*:6379', '*:26379', ...passThrough] };
+    const runner = project(
+      `a global setup beside the bare entry, ${passThrough.length > 0 ? 'with' : 'without'} passThrough for another host`,
+      {
+        'package.json': JSON.stringify({ redisTestCluster }),
+        'vitest.config.mjs': `export default { test: { globalSetup: ['./global.mjs'], setupFiles: ['${ENTRY}'] } };`,
+        'global.mjs': 'export default () => {};',
+        'a.test.mjs': "import { it } from 'vitest'; it('runs', () => {});",
+      },
+      VITEST,
+      /Tests +1 passed/,
+      { REDIS_URL: 'redis://cache.invalid:6380' },
+    );
+    return passThrough.length > 0
+      ? runner
+      : expectedToFail(runner, /real Redis at cache\.invalid:6380.*plugins: \[redisTestCluster\(\)\]/);
+  }),
+  project(
+    'the plugin for vitest with a setup file of the user, without isolation',
+    {
+      'vitest.config.mjs': `import { redisTestCluster } from 'redis-test-cluster/config';
+        export default {
+          plugins: [redisTestCluster({ setupFile: './own.mjs' })],
+          test: { globals: true, isolate: false, maxWorkers: 1, setupFiles: ['./own.mjs'] },
+        };`,
+      'own.mjs': `import { setUpTests } from 'redis-test-cluster/hooks'; await setUpTests({ server: { version: '7.4' } });`,
+      ...Object.fromEntries(['a.test.cjs', 'b.test.cjs'].map((name) => [name, HAS_OPTIONS])),
+    },
+    VITEST,
+    /Tests +2 passed/,
     { NAMED: '1' },
   ),
   project(
-    'a global setup beside the setup entry',
+    'the plugin for vitest, which sets up each file of a worker',
     {
-      'vitest.config.mjs': `export default { test: { globalSetup: ['./global.mjs'], setupFiles: ['${ENTRY}'] } };`,
-      'global.mjs': "import './app.mjs'; export default () => {};",
-      'app.mjs': "import 'ioredis';",
-      'a.test.mjs': "import { it } from 'vitest'; it('runs', () => {});",
+      'package.json': '{ "redisTestCluster": { "server": { "version": "7.4" } } }',
+      'vitest.config.mjs': `import { redisTestCluster } from 'redis-test-cluster/config';
+        export default { plugins: [redisTestCluster()], test: { globals: true, isolate: false, pool: 'threads', maxWorkers: 1 } };`,
+      ...Object.fromEntries(['a.test.cjs', 'b.test.cjs'].map((name) => [name, HAS_OPTIONS])),
     },
     VITEST,
-    /does not cover the global setup in global\.mjs.*redis-test-cluster run/,
+    /^(?!.*Warning).*Tests +2 passed/s,
+    { NAMED: '1' },
+  ),
+  project(
+    'the wrapper for Jest around a function, with a setup file of the user and itself as a project',
+    {
+      'jest.config.js': `module.exports = require('redis-test-cluster/config').withRedisTestCluster(
+        async () => ({ transform: {}, projects: ['<rootDir>'] }), { setupFile: '<rootDir>/own.js' });`,
+      'own.js': `module.exports = () => require('redis-test-cluster/hooks').setUpTests({ server: { version: '7.4' } });`,
+      'a.test.js': HAS_OPTIONS,
+    },
+    JEST,
+    /Tests: +1 passed/,
+    { NAMED: '1' },
+  ),
+  nodeTest(
+    'a port that Testcontainers has published',
+    `it('stays reachable', async () => {
+      const { StartedGenericContainer } = require('./started-generic-container.js');
+      assert.equal(await ask(Number(process.env.PORT), 'GET', 'owner'), 'down');
+      assert.equal(await ask(new StartedGenericContainer().getMappedPort(6379), 'GET', 'owner'), 'outside');
+    });`,
+    /# pass 1/,
+    {
+      'started-generic-container.js': `exports.StartedGenericContainer = class {
+        getHost() { return 'localhost'; }
+        getMappedPort() { return Number(process.env.PORT); }
+      };`,
+    },
+  ),
+  ...Object.entries({
+    '0.1.0': "Reflect[Symbol.for('redis-test-cluster.version')] = '0.1.0';",
+    'an earlier one': "Reflect[Symbol.for('redis-test-cluster.originals')] = new WeakMap();",
+  }).map(
+    ([version, code]): RunnerProject => ({
+      name: `a thread with another version of the package (${version})`,
+      needs: [],
+      files: { 'a.cjs': `${code} require('redis-test-cluster');` },
+      command: ['a.cjs'],
+      status: 1,
+      success: new RegExp(
+        `Version [\\d.]+ of redis-test-cluster cannot be loaded.*another version \\(${version}\\)`,
+      ),
+    }),
   ),
   project(
     'setup files that vitest loads in parallel',
@@ -382,35 +463,19 @@ export const guardedProjects: readonly RunnerProject[] = [
     VITEST,
     /Set sequence\.setupFiles to 'list'/,
   ),
-  jest(
-    'a global setup of Jest',
-    { ...WITH_ENTRY, globalSetup: '<rootDir>/global' },
-    {
-      'global.js': "require('ioredis'); module.exports = async () => {};",
-      'a.test.js': "it('runs', () => {});",
-    },
-    /does not cover the global setup in global\./,
-  ),
-  jest(
-    'a setup file of Jest that uses Redis before the entry',
-    { ...WITH_ENTRY, setupFiles: ['./variables.js', '<rootDir>/early'] },
-    {
-      'variables.js': "process.env.REDIS_PREFIX = 'test';",
-      'early.js': "require('ioredis');",
-      'a.test.js': "it('runs', () => {});",
-    },
-    /Warning: early\.js imports a Redis client and runs before the setup entry/,
-  ),
-  project(
-    'an environment of Jest that uses Redis before the entry, both given as flags',
-    {
-      'jest.config.json': '{ "transform": {} }',
-      'early.js':
-        "require('ioredis'); module.exports = require('node:module').createRequire(require.resolve('jest'))('jest-environment-node');",
-      'a.test.js': "it('runs', () => {});",
-    },
-    [...JEST, '--env=./early.js', '--setupFilesAfterEnv', `${ENTRY}/jest`],
-    /Warning: early\.js imports a Redis client and runs before the setup entry/,
+  expectedToFail(
+    project(
+      'a global setup of Jest beside the bare entry, both given as flags',
+      {
+        'jest.config.json': '{ "transform": {} }',
+        'global.js': 'module.exports = async () => {};',
+        'a.test.js': "it('runs', () => {});",
+      },
+      [...JEST, '--globalSetup=./global.js', '--setupFilesAfterEnv', `${ENTRY}/jest`],
+      /^/,
+      { NAMED: '1' },
+    ),
+    /can reach a real Redis at localhost:\d+.*withRedisTestCluster/,
   ),
   nodeTest(
     'a server that the shell cannot find',

@@ -1,0 +1,21 @@
+/** Fails a file whose global setup has run without the guard, and so may have reached a real Redis. */
+import { RedisTestClusterError } from '../base/error.js';
+import type { AddressBook } from '../kit/addresses/address-book.js';
+import { realServerAt } from '../kit/addresses/real-servers.js';
+import { isGuardedFromStart } from '../kit/guard/guard.js';
+import { formatAddress } from '../kit/routing/hosts.js';
+import { SETUP_ENTRY_NAME } from '../project/options.js';
+import type { TestRunnerInfo } from '../runners/adapter.js';
+
+/** @throws RedisTestClusterError NOT_ALLOWED */
+export function refuseUnguardedGlobalSetup({ globalSetup }: TestRunnerInfo, book: AddressBook): void {
+  if (isGuardedFromStart() || globalSetup?.isPresent() !== true) return;
+  const exposed =
+    realServerAt(book) ??
+    book.named.find((one) => one.host !== 'localhost' && one.port !== 0 && !book.isMeantAsReal(one));
+  if (exposed === undefined) return;
+  throw new RedisTestClusterError(
+    'NOT_ALLOWED',
+    `${SETUP_ENTRY_NAME}: a global setup or teardown runs outside of this entry, so it can reach a real Redis at ${formatAddress(exposed)}. ${globalSetup.remedy} If the real server is meant, list the address in the option passThrough.`,
+  );
+}
