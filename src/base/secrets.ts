@@ -44,7 +44,12 @@ const MAX_JOINED_WORDS = 100;
  * @returns the same array for commands that never carry a secret.
  */
 export function redactArguments(argv: readonly string[], name = argv[0] ?? ''): readonly string[] {
-  if (!COMMANDS_WITH_SECRETS.test(name)) return redactJoined(argv);
+  if (COMMANDS_WITH_SECRETS.test(name)) return redactSecretsOf(name, argv);
+  return JOINED_COMMAND.test(argv[0] ?? '') ? redactJoined(argv) : argv;
+}
+
+/** @param name one of COMMANDS_WITH_SECRETS. */
+function redactSecretsOf(name: string, argv: readonly string[]): readonly string[] {
   const word = (index: number): string => argv[index]?.toLowerCase() ?? '';
   const redact = (isSecret: (index: number) => boolean): string[] =>
     argv.map((argument, index) => (isSecret(index) ? REDACTED : argument));
@@ -86,10 +91,9 @@ function joinsOptions(name: string, argument: string, index: number): boolean {
   );
 }
 
-/** Keeps only the names of a JOINED_COMMAND. Returns the same array for any other. */
+/** Keeps only the names of a JOINED_COMMAND. */
 function redactJoined(argv: readonly string[]): readonly string[] {
-  const [, names, rest] = JOINED_COMMAND.exec(argv[0] ?? '') ?? [];
-  if (names === undefined) return argv;
+  const [, names = '', rest] = JOINED_COMMAND.exec(argv[0] ?? '') ?? [];
   return argv.map((word, index) => (index > 0 ? REDACTED : rest ? `${names} ${REDACTED}` : word));
 }
 

@@ -8,11 +8,14 @@ import type { HashValue } from '../keyspace/values/hash-value.js';
 import type { SetValue } from '../keyspace/values/set-value.js';
 import { perRelease, since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { DEFAULT_SCAN_ORDER, type ScanOrder, scanHash } from '../structures/scan-index.js';
+import {
+  DEFAULT_SCAN_ORDER,
+  itemsAt,
+  type ScanOrder,
+  scanHash,
+  sortByHash,
+} from '../structures/scan-index.js';
 import type { CommandContext } from './context.js';
-
-/** A sort key has 26 bits of an item's hash above its index, so that a typed array can be sorted without a comparator. */
-const INDEXES = 2 ** 27;
 
 /**
  * Scrambles items like a hash table. The order depends only on their names and the seed, so HKEYS and HVALS agree, and no
@@ -22,15 +25,9 @@ export function inHashTableOrder<Item extends ByteString | { readonly id: string
   { node: { hashSeed } }: CommandContext,
   items: readonly Item[],
 ): Item[] {
-  if (hashSeed === null) return items as Item[];
-  const keys = new Float64Array(items.length);
-  for (let index = 0; index < items.length; index++) {
-    const item = items[index]!;
-    keys[index] = (scanHash(typeof item === 'string' ? item : item.id, hashSeed) >>> 6) * INDEXES + index;
-  }
-  const scrambled: Item[] = [];
-  for (const key of keys.sort()) scrambled.push(items[key % INDEXES]!);
-  return scrambled;
+  if (hashSeed === null || items.length < 2) return items as Item[];
+  const names = items.map((item) => (typeof item === 'string' ? item : item.id));
+  return itemsAt(items, sortByHash(names, hashSeed).indexes);
 }
 
 /** @param names members or fields of the value. An intset or a listpack keeps its order, as in Redis. */

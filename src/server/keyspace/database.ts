@@ -398,7 +398,7 @@ export class Database implements WatchedData {
   randomKey(): ByteString | null {
     const { hidden, host } = this.#owner;
     for (let tries = 1; ; tries++) {
-      const key = hidden.isEmpty ? this.#keys.randomKey(host.random) : this.drawKey(false);
+      const key = this.drawKey(false);
       if (key === null) return null;
       // If expired keys cannot be deleted, this loop might never end. Redis gives up too.
       const mayAllExpire = this.#expiry.size === this.#keys.size || !hidden.isEmpty;

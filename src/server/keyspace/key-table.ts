@@ -5,15 +5,14 @@
 
 import type { ByteString } from '../resp/byte-string.js';
 import { HashTable } from '../structures/hash-table.js';
+import { IndexedSet } from '../structures/indexed-set.js';
+import { OpenScans } from '../structures/scan-index.js';
 import type { Random } from '../time/random.js';
 import type { HiddenSlots } from './hidden-slots.js';
 import { NO_BIN } from './key-sizes.js';
 import type { PackedValue } from './packed-value.js';
 import { type KeyScanOrder, SlotIndex, type SlotScan, type SlotScanPosition } from './slot-index.js';
 import type { StoredValue } from './values/stored-value.js';
-
-/** The sampling list is rebuilt when its deleted keys outnumber the others by more than this. */
-const FREE_OUTDATED = 64;
 
 export class KeyEntry {
   #value: StoredValue;
@@ -48,8 +47,10 @@ export class KeyTable {
   /** Caches the last lookup, because most commands look a key up and then store under it. */
   #lastKey: ByteString = '';
   #lastEntry: KeyEntry | undefined;
-  /** Keys to sample from, built on first use. Deleted keys are removed when they are drawn. */
-  #drawn: ByteString[] | null = null;
+  /** The keys to draw from, built on first use. A hidden key is removed when it is drawn. */
+  #drawn: IndexedSet | null = null;
+  /** Created by the first SCAN that treats all slots as one table. */
+  #scans: OpenScans | null = null;
 
   get size(): number {
     return this.#entries === null ? 0 : this.#entries.size;
@@ -71,7 +72,8 @@ export class KeyTable {
     this.#entries ??= new HashTable();
     this.#entries.set(key, entry);
     if (this.#slots !== null) this.#slots.add(key);
-    if (this.#drawn !== null) this.#drawn.push(key);
+    this.#drawn?.add(key);
+    this.#scans?.add(key);
   }
 
   /** @returns false when there is no such key. */
@@ -79,6 +81,7 @@ export class KeyTable {
     this.#lastEntry = undefined;
     if (this.#entries === null || !this.#entries.delete(key)) return false;
     if (this.#slots !== null) this.#slots.delete(key);
+    this.#drawn?.delete(key);
     return true;
   }
 
@@ -86,6 +89,7 @@ export class KeyTable {
     this.#entries = null;
     this.#slots = null;
     this.#drawn = null;
+    this.#scans = null;
     this.#lastEntry = undefined;
   }
 
@@ -107,25 +111,14 @@ export class KeyTable {
     return this.size === 0 ? [] : this.#slotIndex().keysInSlot(slot, count);
   }
 
-  /** A uniformly random key; null if there is none. */
-  randomKey(random: Random): ByteString | null {
-    return this.size === 0 ? null : this.#slotIndex().randomKey(random);
-  }
-
-  /** A roughly uniform random key, at a cost independent of slot sizes; null if there is none. */
+  /** A uniformly random key that is not hidden; null if there is none. */
   drawKey(random: Random, hidden: HiddenSlots): ByteString | null {
-    const entries = this.#entries;
-    if (entries === null || entries.size === 0) return null;
-    if (this.#drawn === null || this.#drawn.length > 2 * entries.size + FREE_OUTDATED) {
-      this.#drawn = [...entries.keys()];
-    }
+    this.#drawn ??= new IndexedSet(this.keys());
     const drawn = this.#drawn;
-    while (drawn.length > 0) {
-      const place = random.below(drawn.length);
-      const key = drawn[place] as ByteString;
-      if (entries.has(key) && !hidden.hides(key)) return key;
-      const last = drawn.pop() as ByteString;
-      if (place < drawn.length) drawn[place] = last;
+    while (drawn.size > 0) {
+      const key = drawn.at(random.below(drawn.size));
+      if (!hidden.hides(key)) return key;
+      drawn.delete(key);
     }
     return null;
   }
@@ -142,9 +135,11 @@ export class KeyTable {
     hidden: HiddenSlots,
     order?: KeyScanOrder,
   ): { readonly cursor: number; readonly keys: ByteString[] } {
-    return this.size === 0
-      ? { cursor: 0, keys: [] }
-      : this.#slotIndex().scan(cursor, count, hidden.slots, order);
+    if (this.#entries === null || this.size === 0) return { cursor: 0, keys: [] };
+    if (!order?.isOneTable) return this.#slotIndex().scan(cursor, count, hidden.slots, order);
+    this.#scans ??= new OpenScans(this.#entries);
+    const { members, next } = this.#scans.take(cursor, count, order);
+    return { cursor: next ?? 0, keys: members.filter((key) => !hidden.hides(key)) };
   }
 
   /** As `scan`, through the slots up to `last` only. */

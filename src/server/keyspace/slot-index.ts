@@ -1,11 +1,11 @@
 /**
- * The keys of a database by hash slot, for CLUSTER COUNTKEYSINSLOT and GETKEYSINSLOT, slot migration, SCAN and RANDOMKEY.
+ * The keys of a database by hash slot, for CLUSTER COUNTKEYSINSLOT and GETKEYSINSLOT, slot migration and SCAN.
  * Slots are grouped in pages that are allocated on first use, so a small database needs no array of 16,384 entries.
  */
 import { SLOT_COUNT } from '../../../fixtures/key-slot.js';
 import type { ByteString } from '../resp/byte-string.js';
+import { HashSet } from '../structures/hash-table.js';
 import { DEFAULT_SCAN_ORDER, OpenScans, type ScanOrder } from '../structures/scan-index.js';
-import type { Random } from '../time/random.js';
 import { slotOfKey } from './slot-of-key.js';
 
 const PAGE_BITS = 7;
@@ -37,7 +37,7 @@ export interface KeyScanOrder extends ScanOrder {
   readonly isOneTable?: boolean;
 }
 
-type SlotKeys = Set<ByteString>;
+type SlotKeys = HashSet;
 
 interface Page {
   readonly slots: (SlotKeys | undefined)[];
@@ -46,11 +46,8 @@ interface Page {
 
 export class SlotIndex {
   readonly #pages = new Array<Page | undefined>(PAGE_COUNT).fill(undefined);
-  #size = 0;
   /** The scans in progress in large slots, by slot. */
   #slotScans: Map<number, OpenScans> | null = null;
-  /** The keys of all slots, built by the first scan that treats them as one table. */
-  #oneTable: { readonly keys: Set<ByteString>; readonly scans: OpenScans } | null = null;
 
   constructor(keys: Iterable<ByteString>) {
     for (const key of keys) this.add(key);
@@ -64,14 +61,10 @@ export class SlotIndex {
       page = { slots: new Array<SlotKeys | undefined>(SLOTS_IN_PAGE).fill(undefined), size: 0 };
       this.#pages[slot >> PAGE_BITS] = page;
     }
-    const keys = page.slots[slot & PAGE_MASK];
-    if (keys === undefined) page.slots[slot & PAGE_MASK] = new Set([key]);
-    else keys.add(key);
+    page.slots[slot & PAGE_MASK] ??= new HashSet();
+    page.slots[slot & PAGE_MASK]?.add(key);
     page.size++;
-    this.#size++;
     this.#slotScans?.get(slot)?.add(key);
-    this.#oneTable?.keys.add(key);
-    this.#oneTable?.scans.add(key);
   }
 
   delete(key: ByteString): void {
@@ -79,8 +72,6 @@ export class SlotIndex {
     const page = this.#pages[slot >> PAGE_BITS];
     if (page === undefined || page.slots[slot & PAGE_MASK]?.delete(key) !== true) return;
     page.size--;
-    this.#size--;
-    this.#oneTable?.keys.delete(key);
   }
 
   countInSlot(slot: number): number {
@@ -98,40 +89,13 @@ export class SlotIndex {
     return keys;
   }
 
-  /** A uniformly random key; null if there is none. */
-  randomKey(random: Random): ByteString | null {
-    if (this.#size === 0) return null;
-    let rank = random.below(this.#size);
-    for (const page of this.#pages) {
-      if (page === undefined) continue;
-      if (rank >= page.size) {
-        rank -= page.size;
-        continue;
-      }
-      for (const keys of page.slots) {
-        if (keys === undefined) continue;
-        if (rank < keys.size) {
-          for (const key of keys) {
-            if (rank-- === 0) return key;
-          }
-        }
-        rank -= keys.size;
-      }
-    }
-    return null;
-  }
-
-  /** One step of SCAN: about `count` keys, and the next cursor (0 at the end). */
+  /** One step of a SCAN that goes slot by slot: about `count` keys, and the next cursor (0 at the end). */
   scan(
     cursor: number,
     count: number,
     skipped: ReadonlySet<number>,
-    order: KeyScanOrder = DEFAULT_SCAN_ORDER,
+    order = DEFAULT_SCAN_ORDER,
   ): { readonly cursor: number; readonly keys: ByteString[] } {
-    if (order.isOneTable) {
-      const { members, next } = this.#scansOfAll().take(cursor, count, order);
-      return { cursor: next ?? 0, keys: members.filter((key) => !skipped.has(slotOfKey(key))) };
-    }
     const from = { slot: Math.floor(cursor / SLOT_STEP), position: cursor % SLOT_STEP };
     const { keys, next } = this.scanSlots(from, SLOT_COUNT - 1, count, order, skipped);
     return { cursor: next === null ? 0 : next.slot * SLOT_STEP + next.position, keys };
@@ -173,14 +137,6 @@ export class SlotIndex {
     const scans = this.#slotScans.get(slot) ?? new OpenScans(keys);
     this.#slotScans.set(slot, scans);
     return scans;
-  }
-
-  #scansOfAll(): OpenScans {
-    if (this.#oneTable === null) {
-      const keys = new Set(this.scanSlots({ slot: 0, position: 0 }, SLOT_COUNT - 1, this.#size).keys);
-      this.#oneTable = { keys, scans: new OpenScans(keys) };
-    }
-    return this.#oneTable.scans;
   }
 
   #keysOf(slot: number): SlotKeys | undefined {

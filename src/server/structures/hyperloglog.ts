@@ -4,7 +4,7 @@
  */
 import { estimateCount } from './hyperloglog-count.js';
 import { decodeRuns, type RegisterRun, type SparseBytes, setSparseRegister } from './hyperloglog-runs.js';
-import { murmurHash64 } from './murmur-hash.js';
+import { Hash64, murmurHash64 } from './murmur-hash.js';
 
 export const REGISTERS = 16_384;
 
@@ -19,9 +19,9 @@ const SPARSE = 1;
 const REGISTER_BITS = 6;
 const REGISTER_VALUES = 2 ** REGISTER_BITS;
 const DENSE_BYTES = HEADER_BYTES + (REGISTERS * REGISTER_BITS) / 8;
-const INDEX_BITS = 14n;
-const HASH_BITS = 50n;
-const SEED = 0xadc83b19n;
+const INDEX_BITS = 14;
+const HASH_BITS = 50;
+const SEED = new Hash64(0, 0xadc83b19);
 /** A greater register value needs the dense encoding. */
 const MAX_SPARSE_VALUE = 32;
 const MAGIC = [72, 89, 76, 76];
@@ -71,9 +71,9 @@ export class HyperLogLog {
   }
 
   /** @returns whether a register changed. Throws CorruptedHyperLogLog. */
-  add(element: Uint8Array): boolean {
+  add(element: string): boolean {
     const hash = murmurHash64(element, SEED);
-    return this.setAtLeast(Number(BigInt.asUintN(Number(INDEX_BITS), hash)), runOfZeros(hash));
+    return this.setAtLeast(hash.low & (REGISTERS - 1), runOfZeros(hash));
   }
 
   /** Raises a register to `value`. @returns whether it was lower. Throws CorruptedHyperLogLog. */
@@ -229,10 +229,8 @@ function cardinalityFrom(histogram: Uint32Array): bigint {
 }
 
 /** The register value for a hash: the position, from 1, of the lowest set bit above the index bits. */
-function runOfZeros(hash: bigint): number {
-  const bits = (hash >> INDEX_BITS) | (1n << HASH_BITS);
-  const low = Number(bits & 0xffff_ffffn);
-  if (low !== 0) return 32 - Math.clz32(low & -low);
-  const high = Number(bits >> 32n);
-  return 64 - Math.clz32(high & -high);
+function runOfZeros({ high, low }: Hash64): number {
+  const rest = low >>> INDEX_BITS;
+  if (rest !== 0) return 32 - Math.clz32(rest & -rest);
+  return high === 0 ? HASH_BITS + 1 : 64 - INDEX_BITS - Math.clz32(high & -high);
 }

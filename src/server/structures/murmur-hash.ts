@@ -1,33 +1,64 @@
 /** The 64-bit and 32-bit forms of MurmurHash2, for HyperLogLogs, filters and sketches. */
 
-const MULTIPLIER = 0xc6a4a7935bd1e995n;
-const SHIFT = 47n;
+const MULTIPLIER_HIGH = 0xc6a4a793;
+const MULTIPLIER_LOW = 0x5bd1e995;
+const UINT32 = 2 ** 32;
 
-/** MurmurHash64A, unsigned 64 bits. */
-export function murmurHash64(bytes: Uint8Array, seed: bigint): bigint {
+/** 64 bits as two signed halves, which is many times faster than a bigint. */
+export class Hash64 {
+  high: number;
+  low: number;
+
+  constructor(high: number, low: number) {
+    this.high = high | 0;
+    this.low = low | 0;
+  }
+
+  toBigInt(): bigint {
+    return (BigInt(this.high >>> 0) << 32n) | BigInt(this.low >>> 0);
+  }
+}
+
+/** MurmurHash64A. @param bytes one for each char. */
+export function murmurHash64(bytes: string, seed: Hash64): Hash64 {
   const { length } = bytes;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, length);
-  let hash = seed ^ times(BigInt(length));
-  const wholeWords = length - (length % 8);
-  for (let position = 0; position < wholeWords; position += 8) {
-    hash = times(hash ^ times(mixed(times(view.getBigUint64(position, true)))));
+  const hash = xor(times(new Hash64(0, length)), seed);
+  for (let at = 0; at < length; at += 8) {
+    const word = new Hash64(wordOf(bytes, at + 4), wordOf(bytes, at));
+    times(xor(hash, at + 8 <= length ? times(mix(times(word))) : word));
   }
-  if (wholeWords < length) {
-    let rest = 0n;
-    for (let position = length - 1; position >= wholeWords; position--) {
-      rest = (rest << 8n) | BigInt(bytes[position] as number);
-    }
-    hash = times(hash ^ rest);
-  }
-  return mixed(times(mixed(hash)));
+  return mix(times(mix(hash)));
 }
 
-function times(value: bigint): bigint {
-  return BigInt.asUintN(64, value * MULTIPLIER);
+/** Four bytes, the lowest first, and zeros past the end. */
+function wordOf(bytes: string, start: number): number {
+  let word = 0;
+  for (let at = Math.min(start + 4, bytes.length) - 1; at >= start; at--)
+    word = (word << 8) | bytes.charCodeAt(at);
+  return word;
 }
 
-function mixed(value: bigint): bigint {
-  return value ^ (value >> SHIFT);
+// These three change their first argument, and return it.
+
+function xor(value: Hash64, other: Hash64): Hash64 {
+  value.high ^= other.high;
+  value.low ^= other.low;
+  return value;
+}
+
+function times(value: Hash64): Hash64 {
+  const { high, low } = value;
+  value.low = Math.imul(low, MULTIPLIER_LOW);
+  // The product of doubles is off by far less than 2^31, so rounding gives the exact carry.
+  const carry = Math.round(((low >>> 0) * MULTIPLIER_LOW - (value.low >>> 0)) / UINT32);
+  value.high = (carry + Math.imul(low, MULTIPLIER_HIGH) + Math.imul(high, MULTIPLIER_LOW)) | 0;
+  return value;
+}
+
+/** value ^= value >> 47 */
+function mix(value: Hash64): Hash64 {
+  value.low ^= value.high >>> 15;
+  return value;
 }
 
 const MULTIPLIER_32 = 0x5bd1e995;

@@ -100,9 +100,9 @@ export class RankedTree<Entry extends RankedEntry = RankedEntry> {
   }
 
   /** The entries from rank `start` up to, not including, `end`. */
-  slice(start: number, end: number): RankedEntry[] {
-    if (this.#root.isLeaf) return this.#root.items.slice(start, end);
-    const found: RankedEntry[] = [];
+  slice(start: number, end: number): Entry[] {
+    if (this.#root.isLeaf) return this.#root.items.slice(start, end) as Entry[];
+    const found: Entry[] = [];
     collect(this.#root, start, end, found);
     return found;
   }

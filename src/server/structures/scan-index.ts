@@ -2,6 +2,7 @@
  * The order in which SCAN and its relatives walk a big collection: by a hash of the member, so that a cursor is a
  * position that stays valid while members come and go. https://redis.io/docs/latest/commands/scan/#scan-guarantees
  */
+import { RankedTree } from './ranked-tree.js';
 
 /** The highest cursor, since cursors are 32-bit hashes. */
 const LAST_HASH = 0xffffffff;
@@ -68,29 +69,26 @@ export class ScanIndex {
   readonly #hashes: Uint32Array;
   /** The members in hash order, including those deleted since the sort. */
   readonly #members: string[];
-  /** Members added since the sort. */
-  readonly #added: { readonly member: string; readonly hash: number }[] = [];
+  /** Members added since the sort, with their hashes as scores. */
+  readonly #added = new RankedTree();
   readonly #seed: number;
 
   constructor(members: Iterable<string>, seed = 0) {
     this.#seed = seed;
     const unsorted = [...members];
-    const hashes = Uint32Array.from(unsorted, (member) => scanHash(member, seed));
-    const order = Uint32Array.from(unsorted.keys()).sort(
-      (a, b) => (hashes[a] as number) - (hashes[b] as number),
-    );
-    this.#hashes = Uint32Array.from(order, (index) => hashes[index] as number);
-    this.#members = Array.from(order, (index) => unsorted[index] as string);
+    const { indexes, hashes } = sortByHash(unsorted, seed);
+    this.#hashes = hashes;
+    this.#members = itemsAt(unsorted, indexes);
   }
 
   /** To be called for every member that the collection gets while the index is kept. */
   add(member: string): void {
-    this.#added.push({ member, hash: scanHash(member, this.#seed) });
+    this.#added.insert({ member, score: scanHash(member, this.#seed) });
   }
 
   /** True when so many members were added that sorting again is cheaper. */
   get isOutgrown(): boolean {
-    return this.#added.length > FREE_ADDITIONS + this.#members.length / 8;
+    return this.#added.size > FREE_ADDITIONS + this.#members.length / 8;
   }
 
   /** True when a new index would be cheaper to walk. @param size what the collection holds now. */
@@ -116,9 +114,9 @@ export class ScanIndex {
       const member = this.#members[position] as string;
       if (has(member)) found.add(member);
     }
-    for (const { member, hash } of this.#added) {
-      if (hash >= from && hash <= last && has(member)) found.add(member);
-    }
+    const added = this.#added;
+    const [start, end] = [added.rankOf(from, ''), added.rankOf(last + 1, '')];
+    for (const { member } of added.slice(start, end)) if (has(member)) found.add(member);
     return { members: [...found], next: last === LAST_HASH ? null : last + 1 };
   }
 
@@ -132,6 +130,44 @@ export class ScanIndex {
     }
     return low;
   }
+}
+
+/** The indexes of the names in the order of their hashes, and those hashes. Names with the same hash keep their order. */
+export function sortByHash(
+  names: readonly string[],
+  seed: number,
+): { readonly indexes: Int32Array; readonly hashes: Uint32Array } {
+  const { length } = names;
+  // Hashes are spread evenly. With a bucket for each value of their first bits, most names have one of their own.
+  const shift = Math.clz32(length | 1);
+  const ends = new Int32Array((1 << (32 - shift)) + 1);
+  const unsorted = new Uint32Array(length);
+  for (let index = 0; index < length; index++) {
+    const hash = scanHash(names[index]!, seed);
+    unsorted[index] = hash;
+    ends[(hash >>> shift) + 1]!++;
+  }
+  for (let bucket = 1; bucket < ends.length; bucket++) ends[bucket]! += ends[bucket - 1]!;
+  const indexes = new Int32Array(length);
+  const hashes = new Uint32Array(length);
+  for (let index = 0; index < length; index++) {
+    const hash = unsorted[index]!;
+    let place = ends[hash >>> shift]!++;
+    // The places before the bucket are still 0, or have lower hashes.
+    for (; place > 0 && hashes[place - 1]! > hash; place--) {
+      hashes[place] = hashes[place - 1]!;
+      indexes[place] = indexes[place - 1]!;
+    }
+    hashes[place] = hash;
+    indexes[place] = index;
+  }
+  return { indexes, hashes };
+}
+
+export function itemsAt<Item>(items: readonly Item[], indexes: Int32Array): Item[] {
+  const chosen = items.slice(0, indexes.length);
+  for (let place = 0; place < indexes.length; place++) chosen[place] = items[indexes[place]!]!;
+  return chosen;
 }
 
 /** 32-bit FNV-1a with a final mix: stable, so that cursors are reproducible. */

@@ -6,8 +6,8 @@ import {
 } from '../../../src/server/structures/hyperloglog.js';
 import { Random } from '../../../src/server/time/random.js';
 
-function element(index: number): Uint8Array {
-  return Buffer.from(`element ${index}`);
+function element(index: number): string {
+  return `element ${index}`;
 }
 
 describe('HyperLogLog', () => {

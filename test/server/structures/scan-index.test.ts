@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { OpenScans, ScanIndex } from '../../../src/server/structures/scan-index.js';
+import { OpenScans, ScanIndex, scanHash, sortByHash } from '../../../src/server/structures/scan-index.js';
 import { Random } from '../../../src/server/time/random.js';
 
 const members = (count: number, prefix = 'm'): string[] =>
@@ -35,7 +35,23 @@ it('two nodes that scan the same collection each keep their own order', () => {
   expect(pages[0]).not.toEqual(pages[1]);
 });
 
+it.each([0, 1, 2, 3, 64, 1000])('sortByHash() sorts %i names like a stable sort of their hashes', (count) => {
+  const names = [...members(count), ...members(count >> 2)];
+  const expected = names
+    .map((name, index) => ({ index, hash: scanHash(name, 7) }))
+    .sort((a, b) => a.hash - b.hash);
+  const { indexes, hashes } = sortByHash(names, 7);
+  expect([...indexes]).toEqual(expected.map(({ index }) => index));
+  expect([...hashes]).toEqual(expected.map(({ hash }) => hash));
+});
+
 describe('ScanIndex', () => {
+  it('gives a member that was added after the sort exactly once, even if it was added twice', () => {
+    const index = new ScanIndex(members(200));
+    for (const member of [...members(30, 'new'), ...members(5, 'new'), 'm1']) index.add(member);
+    expect(walk(index, 3, () => true).sort()).toEqual([...members(200), ...members(30, 'new')].sort());
+  });
+
   it('gives every member exactly once, in steps of about the count', () => {
     const all = members(1000);
     const index = new ScanIndex(all);

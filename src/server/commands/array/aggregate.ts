@@ -4,6 +4,7 @@ import { storedDouble } from '../../rdb/codecs/array-codec.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/array.js';
 import { wrongArity } from '../../resp/errors/index.js';
+import { parseSafeInteger } from '../../resp/integer.js';
 import { LongDouble } from '../../resp/long-double.js';
 import { compareLongDoubles, formatLongDouble, truncate } from '../../resp/long-double-math.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
@@ -37,19 +38,31 @@ function runArop(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (name !== 'match' && argv.length !== 5) return wrongArity('arop');
   const array = arrayForRead(context, argv[1]!);
   if (array instanceof ErrorReply) return array;
-  const values = Array.from(array?.entries(...range) ?? [], ([, value]) => value);
-  return operation(range[0] > range[1] ? values.reverse() : values, argv[5]);
+  return operation(array?.valuesBetween(range[0], range[1]) ?? [], argv[5]);
 }
 
-function numbersOf(values: readonly ByteString[]): LongDouble[] {
-  return values.flatMap((value) => {
+/**
+ * The values that are numbers. Long doubles are slow, so leading integers are first combined into one.
+ * @param combine the operation; it ends that shortcut with a result that is not a safe integer.
+ */
+function numbersOf(values: readonly ByteString[], combine: (a: number, b: number) => number): LongDouble[] {
+  let total: number | null = null;
+  let combined = 0;
+  for (; combined < values.length; combined++) {
+    const integer = parseSafeInteger(values[combined]!);
+    const next: number | null = total === null || integer === null ? integer : combine(total, integer);
+    if (!Number.isSafeInteger(next)) break;
+    total = next;
+  }
+  const rest = values.slice(combined).flatMap((value) => {
     const double = storedDouble(value);
     return (double === null ? LongDouble.parse(value) : LongDouble.fromNumber(double)) ?? [];
   });
+  return total === null ? rest : [LongDouble.fromNumber(total), ...rest];
 }
 
 function sum(values: readonly ByteString[]): Reply {
-  const numbers = numbersOf(values);
+  const numbers = numbersOf(values, (a, b) => a + b);
   if (numbers.length === 0) return null;
   let total = LongDouble.fromNumber(0);
   for (const number of numbers) {
@@ -63,7 +76,7 @@ function sum(values: readonly ByteString[]): Reply {
 }
 
 function extreme(values: readonly ByteString[], direction: 1 | -1): Reply {
-  const numbers = numbersOf(values);
+  const numbers = numbersOf(values, direction === 1 ? Math.max : Math.min);
   if (numbers.length === 0) return null;
   return formatLongDouble(
     numbers.reduce((best, number) => (compareLongDoubles(number, best) === direction ? number : best)),
@@ -71,7 +84,7 @@ function extreme(values: readonly ByteString[], direction: 1 | -1): Reply {
 }
 
 function bitwise(values: readonly ByteString[], combine: (a: bigint, b: bigint) => bigint): Reply {
-  const integers = numbersOf(values)
+  const integers = numbersOf(values, (a, b) => Number(combine(BigInt(a), BigInt(b))))
     .filter((number) => number.isFinite)
     .map(truncate)
     .filter((integer) => integer >= INT64_MIN && integer <= INT64_MAX);

@@ -1,6 +1,6 @@
 /** PFADD, PFCOUNT and PFMERGE. https://redis.io/docs/latest/commands/pfadd/ */
 import { allOf, since, until } from '../../releases/since.js';
-import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
+import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import { cardinalityOf, REGISTERS } from '../../structures/hyperloglog.js';
 import type { Command } from '../command.js';
@@ -22,7 +22,7 @@ function runPfadd(context: CommandContext, argv: readonly ByteString[]): Reply {
   const { log } = found;
   let changes = found.isNew ? 1 : 0;
   const added = unlessCorrupted(() => {
-    for (const element of argv.slice(2)) if (log.add(byteStringToBytes(element))) changes++;
+    for (const element of argv.slice(2)) if (log.add(element)) changes++;
   });
   if (!(added instanceof ErrorReply) && changes > 0) log.forgetCount();
   if (changes > 0) found.store();

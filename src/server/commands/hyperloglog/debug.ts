@@ -4,7 +4,7 @@
  */
 
 import { until } from '../../releases/since.js';
-import { asCString, type ByteString, byteStringToBytes, toLowerAscii } from '../../resp/byte-string.js';
+import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   HYPERLOGLOG_NOT_SPARSE,
   PFDEBUG_NO_KEY,
@@ -85,7 +85,7 @@ function runPfselftest(context: CommandContext): Reply {
   const seed = context.node.random.below(1_000_000);
   let checkpoint = 1;
   for (let count = 1; count <= TESTED_ELEMENTS; count++) {
-    const element = byteStringToBytes(`${seed}:${count}`);
+    const element = `${seed}:${count}`;
     sparse.add(element);
     dense.add(element);
     if (count !== checkpoint) continue;

@@ -1,12 +1,17 @@
 /** A sparse array: strings at unsigned 64-bit indexes, and an insert cursor. https://redis.io/docs/latest/develop/data-types/arrays/ */
 import type { ByteString } from '../../resp/byte-string.js';
 import { HashTable } from '../../structures/hash-table.js';
-import { RankedTree } from '../../structures/ranked-tree.js';
+import { type RankedEntry, RankedTree } from '../../structures/ranked-tree.js';
 
 export const MAX_ARRAY_INDEX = 2n ** 64n - 2n;
 
 /** How many indexes an iteration takes from the tree at a time. */
 const BATCH = 128;
+
+/** Sorts by the index's nearest double, with ties broken by its zero-padded digits. */
+interface Element extends RankedEntry {
+  value: ByteString;
+}
 
 export class ArrayValue {
   readonly type = 'array';
@@ -15,9 +20,8 @@ export class ArrayValue {
   readonly sliceSize: number;
   /** The index that ARINSERT writes next. */
   cursor = 0n;
-  readonly #values = new HashTable<ByteString>();
-  /** The indexes, sorted by their nearest double, with ties broken by their zero-padded digits. */
-  readonly #order = new RankedTree();
+  readonly #elements = new HashTable<Element>();
+  readonly #order = new RankedTree<Element>();
   #textLength = 0;
 
   constructor(sliceSize: number) {
@@ -26,7 +30,7 @@ export class ArrayValue {
 
   /** The number of elements. */
   get size(): number {
-    return this.#values.size;
+    return this.#elements.size;
   }
 
   /** The highest index in use, plus one. */
@@ -40,24 +44,29 @@ export class ArrayValue {
   }
 
   get(index: bigint): ByteString | undefined {
-    return this.#values.get(digitsOf(index));
+    return this.#elements.get(digitsOf(index))?.value;
   }
 
   /** @returns true when the index was empty. */
   set(index: bigint, value: ByteString): boolean {
     const member = digitsOf(index);
-    const previous = this.#values.get(member);
-    this.#values.set(member, value);
-    this.#textLength += value.length - (previous?.length ?? 0);
-    if (previous === undefined) this.#order.insert({ score: Number(index), member });
+    const previous = this.#elements.get(member);
+    this.#textLength += value.length - (previous?.value.length ?? 0);
+    if (previous === undefined) {
+      const element = { score: Number(index), member, value };
+      this.#elements.set(member, element);
+      this.#order.insert(element);
+    } else {
+      previous.value = value;
+    }
     return previous === undefined;
   }
 
   /** @returns false when the index was empty. */
   delete(index: bigint): boolean {
     const member = digitsOf(index);
-    this.#textLength -= this.#values.get(member)?.length ?? 0;
-    return this.#values.delete(member) && this.#order.remove(Number(index), member);
+    this.#textLength -= this.#elements.get(member)?.value.length ?? 0;
+    return this.#elements.delete(member) && this.#order.remove(Number(index), member);
   }
 
   /** The elements between two indexes, inclusive; backwards when `from` is higher. The array must not change meanwhile. */
@@ -69,9 +78,15 @@ export class ArrayValue {
       const size = Math.min(BATCH, count - done);
       const start = first + (isReversed ? count - done - size : done);
       const batch = this.#order.slice(start, start + size);
-      for (const { score, member } of isReversed ? batch.reverse() : batch)
-        yield [BigInt(Number.isSafeInteger(score) ? score : member), this.#values.get(member) as ByteString];
+      for (const { score, member, value } of isReversed ? batch.reverse() : batch)
+        yield [BigInt(Number.isSafeInteger(score) ? score : member), value];
     }
+  }
+
+  /** The values between two indexes, inclusive, beginning with the lower one. */
+  valuesBetween(one: bigint, other: bigint): ByteString[] {
+    const [from, to] = one < other ? [one, other] : [other, one];
+    return this.#order.slice(this.#rankOf(from), this.#rankOf(to + 1n)).map(({ value }) => value);
   }
 
   /** The values before the cursor, newest first, wrapping around as in a ring; null for an empty position. */

@@ -3,13 +3,13 @@
  * Its bits, RDB fields and SCANDUMP header are those of Redis 8.8.
  */
 import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/values/module-value.js';
-import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
-import { murmurHash64 } from '../../structures/murmur-hash.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { Hash64, murmurHash64 } from '../../structures/murmur-hash.js';
 import { HeaderFormat } from './chunks.js';
 import { assertValidRdbValue, defineModuleType, isWithin, MAX_BYTES, readBytes } from './stored.js';
 
 export const MAX_EXPANSION = 32_768;
-const HASH_SEED = 0xc6a4a7935bd1e995n;
+const HASH_SEED = new Hash64(0xc6a4a793, 0x5bd1e995);
 /** ln(2)^2, with exactly the digits that reproduce the bits per item that Redis stores. */
 const LN2_SQUARED = 0.480453013918201;
 /** A limit on the number of hash functions, above what the smallest error rate needs. */
@@ -35,9 +35,8 @@ type Layer = Shape & { readonly data: Uint8Array; count: number };
 type Hash = readonly [start: bigint, step: bigint];
 
 function hashOf(item: ByteString): Hash {
-  const bytes = byteStringToBytes(item);
-  const start = murmurHash64(bytes, HASH_SEED);
-  return [start, murmurHash64(bytes, start)];
+  const start = murmurHash64(item, HASH_SEED);
+  return [start.toBigInt(), murmurHash64(item, start).toBigInt()];
 }
 
 function* bitsOf({ hashes, bits }: Layer, [start, step]: Hash): Generator<number> {

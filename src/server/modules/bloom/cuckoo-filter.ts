@@ -1,7 +1,7 @@
 /** A cuckoo filter (Fan et al., 2014) that grows by layers. Its buckets, RDB fields and SCANDUMP header are those of Redis 8.8. */
 import { type ModuleType, ModuleValue, type ModuleWriter } from '../../keyspace/values/module-value.js';
-import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
-import { murmurHash64 } from '../../structures/murmur-hash.js';
+import type { ByteString } from '../../resp/byte-string.js';
+import { Hash64, murmurHash64 } from '../../structures/murmur-hash.js';
 import { HeaderFormat } from './chunks.js';
 import { assertValidRdbValue, defineModuleType, isWithin, MAX_BYTES, readBytes } from './stored.js';
 
@@ -28,8 +28,8 @@ export function nextPowerOfTwo(atLeast: number): number {
 
 /** The number of buckets is a power of two below 2^32, so only the low half of the hash selects one. */
 function entryOf(item: ByteString): Entry {
-  const hash = murmurHash64(byteStringToBytes(item), 0n);
-  return [Number(hash % 255n) + 1, Number(BigInt.asIntN(32, hash))];
+  const hash = murmurHash64(item, new Hash64(0, 0));
+  return [Number(hash.toBigInt() % 255n) + 1, hash.low];
 }
 
 function otherHash([fingerprint, hash]: Entry): number {

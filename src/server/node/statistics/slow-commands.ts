@@ -60,26 +60,29 @@ export function logLargeCommand(
 ): void {
   if (!logsSizes(node.version) || command.flags.has('skip_slowlog')) return;
   const { values } = node.config;
-  const add = (
-    type: 'large-request' | 'large-reply',
-    value: number,
-    threshold: number,
-    most: number,
-  ): void => {
-    if (threshold < 0 || value < threshold || most === 0) return;
-    const entry = {
-      atMs: node.clock.nowMs(),
-      value,
-      argv: loggedArguments(node, command, argv),
-      address: session.address,
-      clientName: session.name,
-    };
-    logs[type].add(entry, most);
+  const requestBytes = requestLength(argv);
+  const isLargeRequest = reaches(requestBytes, values['commandlog-request-larger-than']);
+  const isLargeReply = reaches(replyBytes, values['commandlog-reply-larger-than']);
+  if (!isLargeRequest && !isLargeReply) return;
+  const entry = {
+    atMs: node.clock.nowMs(),
+    argv: loggedArguments(node, command, argv),
+    address: session.address,
+    clientName: session.name,
   };
-  const largest = values['commandlog-request-larger-than'];
-  add('large-request', requestLength(argv), largest, values['commandlog-large-request-max-len']);
-  const largestReply = values['commandlog-reply-larger-than'];
-  add('large-reply', replyBytes, largestReply, values['commandlog-large-reply-max-len']);
+  const [mostRequests, mostReplies] = [
+    values['commandlog-large-request-max-len'],
+    values['commandlog-large-reply-max-len'],
+  ];
+  if (isLargeRequest && mostRequests !== 0)
+    logs['large-request'].add({ ...entry, value: requestBytes }, mostRequests);
+  if (isLargeReply && mostReplies !== 0)
+    logs['large-reply'].add({ ...entry, value: replyBytes }, mostReplies);
+}
+
+/** A negative threshold turns its log off. */
+function reaches(value: number, threshold: number): boolean {
+  return threshold >= 0 && value >= threshold;
 }
 
 /** Redacts credentials with withoutSecrets(), or in CONFIG SET the values of sensitive directives. */
