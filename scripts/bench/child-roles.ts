@@ -18,6 +18,7 @@ const ROLES = {
   'idle-heap': async () => (await import('./children/idle-heap.js')).idleHeap,
   'long-advance': async () => (await import('./children/long-advance.js')).advanceLong,
   'long-real-advance': async () => (await import('./children/long-advance.js')).advanceLongInRealTime,
+  'one-server': async () => (await import('./children/valkey-wasm.js')).useOneServer,
   'outage-wait': async () => (await import('./children/outage-wait.js')).waitThroughOutages,
   'read-snapshot': async () => (await import('./children/read-snapshot.js')).seedFromDump,
   rollback: async () => (await import('./children/rollback.js')).rollBack,

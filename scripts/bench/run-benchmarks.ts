@@ -42,6 +42,7 @@ import { benchSuite } from './parts/suite.js';
 import { benchTestcontainers } from './parts/testcontainers.js';
 import { benchThroughput } from './parts/throughput.js';
 import { benchTimeSeries } from './parts/timeseries.js';
+import { benchValkeyWasm } from './parts/valkey-wasm.js';
 import { benchValues } from './parts/values.js';
 import { benchVirtualTime } from './parts/virtual-time.js';
 import { findProgram } from './real-redis.js';
@@ -90,6 +91,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   engines: benchEngines,
   relay: benchRelay,
   profile: benchProfile,
+  'valkey-wasm': benchValkeyWasm,
   testcontainers: benchTestcontainers,
 };
 

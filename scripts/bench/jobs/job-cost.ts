@@ -29,10 +29,10 @@ export async function jobCost(
       const other = open();
       others.push(other);
       await send(other, []);
-      await new Promise((resolve) => other.write(encoded([words]), 'latin1', resolve));
+      other.write(encoded([words]), 'latin1');
     }
-    // A server reads a long command in several turns.
-    while (/ qbuf=[1-9]\d\d/.test(await send(client, [['CLIENT', 'LIST']]))) await send(client, []);
+    // The last command of the other connections is ECHO until theirs has arrived.
+    while ((await send(client, [['CLIENT', 'LIST']])).includes('cmd=echo'));
     const commands = job.run(size);
     const before = mainThreadMs();
     await send(client, commands);

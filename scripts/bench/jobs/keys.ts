@@ -89,7 +89,7 @@ export const KEY_JOBS: Jobs = {
     given: all(keys, () => [['CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru', 'maxmemory', '5mb']]),
     run: (n) => [
       ...repeat(n, (i) => ['SET', `page:${i}`, 'x'.repeat(100)]),
-      ['CONFIG', 'SET', 'maxmemory', 0],
+      ['CONFIG', 'SET', 'maxmemory', 0, 'maxmemory-policy', 'noeviction'],
     ],
   },
   'APPEND and GETRANGE': {
