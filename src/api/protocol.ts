@@ -2,7 +2,7 @@
  * The control protocol: how another process controls a cluster, with lines of JSON over a local TCP connection.
  *
  * - A request: `{ "id": 1, "method": "advance", "params": { "duration": "15s" } }`. The first one is `hello`, with the
- *   `version` that the client speaks and the `secret` of the address; any other start closes the connection.
+ *   `version` of the client's package and the `secret` of the address; any other start closes the connection.
  * - Its reply: `{ "id": 1, "result": ... }` or `{ "id": 1, "error": { "code": "TIMEOUT", "message": "..." } }`. Replies come
  *   in the order in which the calls finish. They include `"state"` if the nodes have changed since this client's last reply.
  * - From the server: `{ "ping": 7 }`, which the client answers with `{ "pong": 7 }` after reading its other sockets. This
@@ -14,9 +14,6 @@
 
 import type { RedisVersion } from '../server/releases/releases.js';
 import type { TopologyKind } from './capabilities.js';
-
-/** Increases when older clients would no longer work. */
-export const CONTROL_PROTOCOL_VERSION = 1;
 
 export interface ControlRequest {
   readonly id: number;
@@ -96,13 +93,10 @@ export interface NodeStateMessage {
 
 /** The result of `hello`. */
 export interface HelloResult {
-  readonly version: number;
   readonly seed: number;
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
-  /** Earlier releases omit it, which means true. */
-  readonly hasVirtualTime?: boolean;
+  readonly hasVirtualTime: boolean;
   /** Present if the nodes share the clock of the caller's process, as under `run`. */
   readonly hasCommonClock?: true;
-  /** Earlier releases omit it. Theirs is a standalone server if the state has `server`, and otherwise a cluster. */
-  readonly topology?: TopologyKind;
+  readonly topology: TopologyKind;
 }

@@ -8,17 +8,12 @@ const NAME = 'redis-test-cluster';
 
 interface Manifest {
   readonly name?: string;
-  readonly version?: string;
 }
 
 /** Null where this code was bundled into another program: then the files are not there. */
 export function packageFile(...path: readonly string[]): string | null {
   const folder = packageFolder();
   return folder === null ? null : readText(join(folder, ...path));
-}
-
-export function packageVersion(): string {
-  return (JSON.parse(packageFile('package.json') ?? '{}') as Manifest).version ?? 'unknown';
 }
 
 /** The nearest folder above whose package.json has our name; dist/cjs has one without. */

@@ -1,10 +1,8 @@
 /** State that every copy of this package in one thread shares. Jest and vitest's vm pools evaluate a copy for each test file. */
 import { runInThisContext } from 'node:vm';
 import { RedisTestClusterError } from '../base/error.js';
+import { VERSION } from '../base/version.js';
 import { perRealm } from './realm-state.js';
-
-/** The build replaces this name with the version in package.json. */
-declare const PACKAGE_VERSION: string | undefined;
 
 type Realm = typeof globalThis;
 
@@ -35,7 +33,7 @@ export function refuseOtherVersions(own: string | null): void {
     );
 }
 
-refuseOtherVersions(typeof PACKAGE_VERSION === 'string' ? PACKAGE_VERSION : null);
+refuseOtherVersions(VERSION);
 
 /** For each wrapper of the registry, the function that it has replaced. */
 export const unpatchedFunctions = perThread('originals', (realm) => new realm.WeakMap<object, unknown>());

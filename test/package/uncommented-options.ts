@@ -2,8 +2,6 @@
 import type TypeScript from '@typescript/typescript6';
 import { type Declarations, ts } from './declarations.js';
 
-/** Marks released methods that are not meant for users. */
-const INTERNAL = '@hidden';
 const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected | ts.ModifierFlags.Static;
 
 /**
@@ -25,8 +23,7 @@ function callablesOf(declaration: TypeScript.Declaration): readonly TypeScript.S
   return [...declaration.members].filter(
     (member): member is TypeScript.MethodDeclaration | TypeScript.MethodSignature =>
       (ts.isMethodDeclaration(member) || ts.isMethodSignature(member)) &&
-      (ts.getCombinedModifierFlags(member) & HIDDEN) === 0 &&
-      !ts.getJSDocCommentsAndTags(member).some((comment) => comment.getText().includes(INTERNAL)),
+      (ts.getCombinedModifierFlags(member) & HIDDEN) === 0,
   );
 }
 

@@ -25,7 +25,7 @@ const LONGEST_DELAY_MS = 2 ** 31 - 1;
 const SHOWN_EVENTS = 25;
 
 interface RemoteTimeOwner {
-  readonly welcome: HelloResult & { readonly hasVirtualTime: boolean };
+  readonly welcome: HelloResult;
   readonly call: RemoteCall;
   holdTimeouts(): (() => void) | undefined;
 }

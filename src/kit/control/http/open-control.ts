@@ -10,7 +10,8 @@ import { type ErrorCode, RedisTestClusterError } from '../../../base/error.js';
 import { exceededJsonLimit, MAX_JSON_VALUES, parseJson, tagLongIntegers } from '../../../base/json.js';
 import { ownValue } from '../../../base/own-values.js';
 import { decodeText } from '../../../base/text.js';
-import { packageFile, packageVersion } from '../../../loading/package-files.js';
+import { VERSION } from '../../../base/version.js';
+import { packageFile } from '../../../loading/package-files.js';
 import {
   BodyTooLarge,
   LocalHttpServer,
@@ -61,7 +62,7 @@ async function answer(
   const topology = cluster.kit.topology.kind;
   if (path === '/openapi.json' || path === '/v1/openapi.json') {
     const { openApi } = await import('./open-api.js');
-    return sendJson(response, 200, openApi(packageVersion(), topology));
+    return sendJson(response, 200, openApi(VERSION ?? 'unknown', topology));
   }
   const name = /^\/v1\/([\w-]+)$/.exec(path)?.[1] ?? '';
   if (name === 'events' && method === 'GET') return sendEvents(session, request, response);

@@ -2,6 +2,7 @@
 
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { VERSION } from '../../../../src/base/version.js';
 import {
   connectCluster,
   connectServer,
@@ -113,7 +114,9 @@ describe('a client that does not respond', () => {
         if (chunk.includes('"result"')) resolve();
       });
     });
-    socket.write(`{"id":1,"method":"hello","params":{"version":1,"secret":"${secretOf(address)}"}}\n`);
+    socket.write(
+      `{"id":1,"method":"hello","params":{"version":"${VERSION}","secret":"${secretOf(address)}"}}\n`,
+    );
     await welcome;
     await cluster.advance('1m');
     await cluster.advance('1m');
@@ -224,7 +227,7 @@ describe('the protocol of a shared cluster', () => {
       .filter((line) => line !== '')
       .map((line) => JSON.parse(line) as unknown);
   }
-  const hello = '{"id":1,"method":"hello","params":{"version":1,"secret":"SECRET"}}';
+  const hello = `{"id":1,"method":"hello","params":{"version":"${VERSION}","secret":"SECRET"}}`;
 
   it('consists of JSON lines that name their methods', async () => {
     const node = '"node":{"$node":"n1"}';
@@ -255,9 +258,9 @@ describe('the protocol of a shared cluster', () => {
 
   it.each([
     [
-      '{"id":1,"method":"hello","params":{"version":2,"secret":"SECRET"}}',
+      '{"id":1,"method":"hello","params":{"version":"0.1.0","secret":"SECRET"}}',
       'PROTOCOL_ERROR',
-      'speaks version 1',
+      "in another ('0.1.0'). Install one version",
     ],
     [`${hello}\n{"id":1,"method":"fly"}`, 'PROTOCOL_ERROR', "there is no method 'fly'"],
     [`${hello}\n{"id":1,"method":"now","params":[]}`, 'INVALID_ARGUMENT', 'parameters have names'],
