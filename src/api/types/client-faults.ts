@@ -88,7 +88,8 @@ export type WireFaultSpec =
     }
   | {
       /**
-       * Resets the connection (RST) before the `'command'` is executed, or in place of its `'reply'`.
+       * Resets the connection (RST) before the `'command'` is executed, or in place of its `'reply'`. A MULTI or pipeline
+       * runs to its end and loses all its replies, because a server sends them in one piece.
        * @example
        * cluster.inject({ reset: 'reply' }, { command: 'SET', times: 1 });
        */

@@ -13,7 +13,7 @@ describe('5. a connection that is reset during a pipeline', () => {
     const redis = ioredis(cluster, { redisOptions: { autoResendUnfulfilledCommands: false } });
     await redis.set(key, 0);
     const master = cluster.nodeForSlot(0);
-    master.inject({ reset: 'reply' }, { command: 'INCR', after: 2, times: 1 });
+    master.inject({ truncate: 0, ending: 'reset' }, { command: 'INCR', after: 2, times: 1 });
     const outcome = await redis
       .pipeline([
         ['incr', key],
@@ -26,6 +26,17 @@ describe('5. a connection that is reset during a pipeline', () => {
     expect(Number(await master.command('GET', key))).toBeGreaterThanOrEqual(3);
     expect(outcome?.filter(([error]) => error === null) ?? []).not.toHaveLength(4);
   });
+
+  it.each(['pipeline', 'multi'] as const)(
+    'a lost reply takes those of the whole %s with it',
+    async (batch) => {
+      const cluster = await start();
+      const redis = ioredis(cluster);
+      cluster.inject({ reset: 'reply' }, { command: 'INCR', after: 1, times: 1 });
+      const replies = await (redis[batch] as typeof redis.pipeline)().incr(key).incr(key).incr(key).exec();
+      expect(replies?.map(([, count]) => count)).toEqual([4, 5, 6]);
+    },
+  );
 
   it('ioredis resends a command whose reply was truncated', async () => {
     const cluster = await start();

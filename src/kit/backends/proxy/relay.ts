@@ -30,6 +30,7 @@ export class Relay {
   readonly #context: RelayContext;
   readonly #owner: SessionOwner;
   readonly #connections = new Map<ClientSession, RelayedConnection>();
+  readonly #afterInput: (() => void)[] = [];
   readonly #withInput = new Set<ClientSession>();
   readonly #withOutput = new Set<ClientSession>();
   #lastId = 0;
@@ -43,6 +44,7 @@ export class Relay {
       observers: this.observers,
       barrier: new SendBarrier(),
       replyBarrier: new SendBarrier(),
+      afterInput: (step) => void this.#afterInput.push(step),
     };
     const { clock } = host.network;
     // A no-op for the callbacks of client sessions that concern logins, output limits and statistics. The
@@ -129,6 +131,7 @@ export class Relay {
       this.#withInput.delete(session);
       session.processInput(true);
     }
+    for (const step of this.#afterInput.splice(0)) step();
     for (const session of this.#withOutput) {
       this.#withOutput.delete(session);
       session.flush();

@@ -45,7 +45,10 @@ export class RelayedConnection {
   readonly #link: ServerLink;
   readonly #output: RelayedOutput;
   readonly #matcher = new ReplyMatcher<RelayedCommand>((part) => this.#output.add(part));
-  readonly #decoder = new ReplyDecoder((frame) => this.#matcher.receive(frame));
+  readonly #decoder = new ReplyDecoder((frame) => {
+    this.#matcher.receive(frame);
+    this.#session.subscriptions = this.#matcher.subscriptions;
+  });
   /** Replication, a slot migration or a Sentinel has taken over the connection: its bytes pass without being matched. */
   #isStream = false;
   #hasSubscribed = false;
@@ -109,9 +112,11 @@ export class RelayedConnection {
     const session = this.#session;
     switch (action.kind) {
       case 'run':
+        if (action.reply.kind === 'lost') this.#forwardAndLoseBatch(argv, action.reply);
         // If the fault will close the connection at this command's reply, stop reading the client's later
         // commands.
-        if (this.forward(argv, { action: action.reply }) && action.reply.kind !== 'mark') this.#stopReading();
+        else if (this.forward(argv, { action: action.reply }) && action.reply.kind !== 'mark')
+          this.#stopReading();
         return;
       case 'answer':
         this.#answer(argv, action.reply);
@@ -131,6 +136,18 @@ export class RelayedConnection {
           this.forward(argv);
         });
     }
+  }
+
+  /** The server may answer the commands of one read in several pieces, so the loss waits for the last of them. */
+  #forwardAndLoseBatch(argv: readonly ByteString[], loss: ReplyAction): void {
+    const session = this.#session;
+    session.holdOutput();
+    this.forward(argv);
+    const lose = (): void => {
+      session.resume();
+      session.runUnder(loss, () => undefined);
+    };
+    this.#context.afterInput(() => this.#afterReplies(lose));
   }
 
   /** Sends a command to the server. Returns false if the backend refuses the command. */

@@ -42,6 +42,8 @@ export interface RelayContext {
   readonly barrier: SendBarrier;
   /** Holds the output of a paused server in a container, which runs until the signal has reached it. */
   readonly replyBarrier: SendBarrier;
+  /** Runs a step once the commands that have arrived together have been dispatched. */
+  afterInput(step: () => void): void;
 }
 
 type Part = ReplyPart<RelayedCommand>;

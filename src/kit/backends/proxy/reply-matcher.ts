@@ -1,4 +1,5 @@
 /** Works out which command each reply on a pipelined connection belongs to. Pub/sub, MONITOR and transactions make that more than counting. */
+import type { Subscriptions } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import {
   decodeReplyItem,
@@ -7,6 +8,7 @@ import {
   replyPrefix,
 } from '../../../server/resp/reply-decoder.js';
 import { Deque } from '../../../server/structures/deque.js';
+import { HashSet } from '../../../server/structures/hash-table.js';
 
 export interface SentCommand {
   /** The command's name in lower case. */
@@ -43,7 +45,7 @@ export class ReplyMatcher<Command extends SentCommand> {
   #queued: Command[] | null = null;
   /** The commands of a running EXEC that have not replied yet, last first. */
   #executing: Command[] = [];
-  readonly #subscriptions = new Map<string, Set<ByteString | null>>();
+  readonly #subscriptions = new Map<string, HashSet>();
   #confirmations = 0;
   /**
    * Whether pub/sub messages may arrive without a subscription. Messages that a transaction publishes to its
@@ -64,6 +66,13 @@ export class ReplyMatcher<Command extends SentCommand> {
 
   get isInTransaction(): boolean {
     return this.#queued !== null;
+  }
+
+  /** What the server has confirmed; null without subscriptions. */
+  get subscriptions(): Subscriptions | null {
+    if (this.#subscriptions.size === 0) return null;
+    const of = (family: string): HashSet => this.#subscriptions.get(family) ?? new HashSet();
+    return { channels: of('subscribe'), patterns: of('psubscribe'), shardChannels: of('ssubscribe') };
   }
 
   expect(command: Command): void {
@@ -108,9 +117,9 @@ export class ReplyMatcher<Command extends SentCommand> {
     const channel = decodeReplyItem(frame).items?.[1]?.text ?? null;
     if (this.#executing.length > 0) this.#mayGetLateMessages = true;
     const family = kind.replace('unsub', 'sub');
-    const channels = this.#subscriptions.get(family) ?? new Set();
-    if (kind === family) channels.add(channel);
-    else channels.delete(channel);
+    const channels = this.#subscriptions.get(family) ?? new HashSet();
+    if (kind === family) channels.add(channel ?? '');
+    else if (channel !== null) channels.delete(channel);
     if (channels.size > 0) this.#subscriptions.set(family, channels);
     else this.#subscriptions.delete(family);
     // Pass on a confirmation that answers no command, such as the `sunsubscribe` that the server sends when

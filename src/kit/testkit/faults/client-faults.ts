@@ -232,9 +232,7 @@ export class ClientFaults {
 
 function endingEffect(ending: DisconnectMode, at: FaultPhase): Effect {
   const action: CommandAction =
-    at === 'command'
-      ? { kind: 'end', how: ending }
-      : { kind: 'run', reply: { kind: 'cut', bytes: 0, ending } };
+    at === 'command' ? { kind: 'end', how: ending } : { kind: 'run', reply: { kind: 'lost', ending } };
   return { words: `${ending} at the ${at}`, actionOf: () => action };
 }
 

@@ -17,6 +17,8 @@ export type ReplyAction =
   | { readonly kind: 'mark'; readonly mark: object }
   /** Send the reply's first bytes, then end the connection. */
   | { readonly kind: 'cut'; readonly bytes: number; readonly ending: DisconnectMode }
+  /** End the connection in place of the write that has the reply. The rest of its MULTI or pipeline still runs. */
+  | { readonly kind: 'lost'; readonly ending: DisconnectMode }
   /** Send the reply, then end the connection. */
   | { readonly kind: 'last'; readonly ending: DisconnectMode };
 
