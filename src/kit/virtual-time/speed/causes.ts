@@ -2,7 +2,13 @@
 import type { OutsidePeers } from '../../../api/types/time.js';
 import type { HoldCause, SocketHoldKind, WorkKind } from '../../waiting/cause.js';
 
-type LoopKind = 'loop' | 'immediate-loop' | 'work-loop' | 'command-loop' | 'crowded-timers';
+type LoopKind =
+  | 'loop'
+  | 'immediate-loop'
+  | 'work-loop'
+  | 'command-loop'
+  | 'reconnect-loop'
+  | 'crowded-timers';
 type OwnKind =
   | 'blocking-sleep'
   | 'computation'
@@ -46,6 +52,10 @@ export const TRAFFIC_LOOP_CAUSE = cause(
   'loop',
   'a loop that sends commands during a wait or a topology change',
 );
+export const RECONNECT_LOOP_CAUSE = cause(
+  'reconnect-loop',
+  'a client that reconnects without a pause, such as an ioredis Cluster subscriber whose nodes are down',
+);
 export const SELF_ADVANCING_TIMERS_CAUSE = cause('fake-timers', 'fake timers that advance by themselves');
 export const CROWDED_TIMERS_CAUSE = cause('crowded-timers', 'short sleeps with much work between them');
 export const LONG_COMPUTATION_CAUSE = cause('computation', 'a long computation that reads the clock');
@@ -74,6 +84,7 @@ const ADVICE: Readonly<Record<SlowCauseKind, string | null>> = {
     "It can be even slower. Let the loop sleep with setTimeout(). Any real work, such as scrypt(), stops the clock, so sleep for longer than the work takes, or set outsidePeers: 'always-real-time'. A loop around fetch() with very short sleeps has the same effect, and so does a loop of messages on a socket.",
   'command-loop':
     'If the loop waits for a key to expire or for a timer, let it sleep with setTimeout(). If many tasks poll while they queue for a lock, lower the option roundTrip.',
+  'reconnect-loop': 'It does so on real servers too, and stops when a node is back.',
   'crowded-timers':
     "It can be even slower, since computing takes no virtual time. Poll less often, or set outsidePeers: 'always-real-time'.",
   computation:
