@@ -8,18 +8,24 @@ const EVERYWHERE = [
   'crash',
   'freeze',
   'host-loss',
+  'silent-connection',
 ] as const;
 
+export const CLUSTER_ONLY = ['scale-out', 'scale-in', 'replace-all'] as const;
+
+/** The last two are in no list: correct code can fail the first of them, and the second takes long. */
+export const DRILL_NAMES = [...EVERYWHERE, ...CLUSTER_ONLY, 'empty-restart', 'long-outage'] as const;
+
 /**
- * The outages that drill() knows, for each kind of deployment. `server` needs `replicas: 1`.
+ * The outages from which every application should recover, for each kind of deployment. `server` needs `replicas: 1`.
  * @example
  * test.each(drills.cluster)('the client recovers from %s', (name) => cluster.drill(name, () => redis.incr('visits')));
  */
 export const drills = Object.freeze({
-  cluster: Object.freeze([...EVERYWHERE, 'scale-out', 'scale-in', 'replace-all'] as const),
+  cluster: Object.freeze([...EVERYWHERE, ...CLUSTER_ONLY] as const),
   server: Object.freeze(EVERYWHERE),
   sentinel: Object.freeze(EVERYWHERE),
 });
 
-/** The name of a drill. `scale-out`, `scale-in` and `replace-all` need a cluster. */
-export type DrillName = (typeof drills.cluster)[number];
+/** The name of a drill: one in `drills`, `empty-restart` or `long-outage`. `scale-out`, `scale-in` and `replace-all` need a cluster. */
+export type DrillName = (typeof DRILL_NAMES)[number];

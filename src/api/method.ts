@@ -45,6 +45,8 @@ export interface Method extends Requirements {
   readonly isCleanup?: true;
   /** It can fast-forward the clock. Under `run`, that time does not count against the timeout of the test. */
   readonly skipsTime?: true;
+  /** A shorter failure detection would hide what it looks for, so no message recommends one while it runs. */
+  readonly needsProductionTimeouts?: true;
   /** It can be called after stop(). */
   readonly worksStopped?: true;
   /** It never waits for client sockets, so a faked process.nextTick is no reason to refuse it. */

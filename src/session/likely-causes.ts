@@ -11,6 +11,7 @@ import { LIBRARIES } from '../runtime/libraries.js';
 interface Failure {
   /** The messages of the test's error and of its causes. */
   readonly error: string;
+  readonly code: unknown;
   readonly isTimeout: boolean;
 }
 
@@ -63,9 +64,10 @@ export function explainFailureOf(test: RunningTest, { kit }: HandleWithKit): voi
   const kits = (known ?? new Set()).add(kit as Kit);
   if (known !== undefined) return;
   kitsByTest.set(test, kits);
-  test.noteOnFailure((error, causes) =>
+  test.noteOnFailure((error, causes, code) =>
     noteFor([...kits], {
       error: [error, ...causes].join('\nCaused by: '),
+      code,
       isTimeout: test.outcome === 'timed out',
     }),
   );
@@ -75,7 +77,7 @@ function noteFor(kits: readonly Kit[], failure: Failure): string {
   // The timeout of one of our waits has its own explanation, and its events can quote any error.
   if (failure.error.includes('\nlast events (seed ')) return '';
   // The causes below concern calls during an outage. A drill's verdict quotes an error from after it.
-  if (failure.error.includes('drill(): your code has not recovered')) return '';
+  if (failure.code === 'NOT_RECOVERED') return '';
   for (const { errors, canHang, explain } of CAUSES) {
     if (!(failure.isTimeout ? canHang : errors.test(failure.error))) continue;
     for (const kit of kits) {

@@ -1,11 +1,14 @@
 /** Real servers give the outcomes in the table of docs/clients.md. A drill mostly waits, so several run side by side. */
 import { describe, it } from 'vitest';
-import { DRILLS, outcomeOn } from '../../scripts/generate/client-recovery/outcome.js';
+import { DRILLS, ONE_KEY, outcomeOn } from '../../scripts/generate/client-recovery/outcome.js';
 import { COLUMNS, printedOutcome } from '../../scripts/generate/client-recovery/table.js';
 import { type DrillName, startCluster } from '../../src/index.js';
 import { needs, redisServer } from '../support/needs.js';
 
 const server = redisServer();
+
+/** Half the usual time before and after the outage. Each client that recovers at all does so within it. */
+const TRAFFIC = { ...ONE_KEY, every: 500, within: 30_000 };
 
 /** They take over a minute. If they start late, they end up running alone. */
 const LONGEST: readonly DrillName[] = ['freeze', 'host-loss', 'replace-all'];
@@ -21,7 +24,9 @@ describe('a cluster of real servers', { ...needs(server), timeout: 300_000 }, ()
       const cluster = await startCluster(3, 1, { engine: server.path, nodeTimeout: 15_000 });
       onTestFinished(() => cluster.stop());
 
-      expect(await outcomeOn(cluster, 'Cluster', name, setup)).toBe(printedOutcome('Cluster', name, setup));
+      expect(await outcomeOn(cluster, 'Cluster', name, setup, TRAFFIC)).toBe(
+        printedOutcome('Cluster', name, setup),
+      );
     },
   );
 });

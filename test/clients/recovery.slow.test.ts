@@ -1,15 +1,24 @@
 /** The options, the recipe and the table of docs/clients.md, run as the page prints them. */
 import { readFileSync } from 'node:fs';
+import { Queue, Worker } from 'bullmq';
+import type { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { CLIENTS_PAGE, connectAsPrinted } from '../../scripts/generate/client-recovery/clients.js';
-import { outcomeInVirtualTime } from '../../scripts/generate/client-recovery/outcome.js';
+import {
+  CLIENTS_PAGE,
+  connectAsPrinted,
+  createAsPrinted,
+  subscribeAsPrinted,
+  type Topology,
+} from '../../scripts/generate/client-recovery/clients.js';
+import { outcomeInVirtualTime, START } from '../../scripts/generate/client-recovery/outcome.js';
 import {
   COLUMNS,
   printedOutcome,
   ROWS,
   withRecoveryTable,
 } from '../../scripts/generate/client-recovery/table.js';
-import { keyForNode, startCluster, startServer, type TestNode } from '../../src/index.js';
+import { type DrillName, keyForNode, startCluster, startServer, type TestNode } from '../../src/index.js';
+import { sleep } from '../kit/virtual-time/helpers.js';
 import { SEED } from '../support/seed.js';
 
 it('the table of what each client recovers from is up to date (npm run clients:generate)', {
@@ -22,19 +31,101 @@ it('the table of what each client recovers from is up to date (npm run clients:g
 describe.each(COLUMNS.filter(({ options }) => options === 'recommended'))(
   '$library as recommended',
   (setup) => {
+    /** As the page says, node-redis can fail a call that gets ASK for a node that it does not know yet. */
+    const possibleOutcomes = (topology: Topology, name: DrillName) => [
+      printedOutcome(topology, name, setup),
+      ...(setup.library === 'node-redis' && name === 'scale-out' ? ['fails calls'] : []),
+    ];
+
     it.each(ROWS)('recovers from $name on a $topology with another seed', async ({ topology, name }) => {
       const outcome = await outcomeInVirtualTime(topology, name, setup, SEED + 1);
       expect(outcome).not.toBe('never');
-      expect(outcome).toBe(printedOutcome(topology, name, setup));
+      expect(outcome).toBeOneOf(possibleOutcomes(topology, name));
     });
 
     it.each(ROWS)('recovers from $name on a $topology at 20 calls a second', async ({ topology, name }) => {
-      const traffic = { keys: [...'abcdefg'], every: 50 };
+      const traffic = { keys: [...'abcdefg'], every: 50, within: topology === 'Sentinel' ? 60_000 : 20_000 };
       const outcome = await outcomeInVirtualTime(topology, name, setup, SEED + 2, traffic);
-      expect(outcome).toBe(printedOutcome(topology, name, setup));
+      expect(outcome).toBeOneOf(possibleOutcomes(topology, name));
     });
   },
 );
+
+interface Application {
+  request(): unknown;
+  end?(): unknown;
+}
+
+describe.each(ROWS)('ioredis as recommended recovers from $name on a $topology', ({ topology, name }) => {
+  const ignore = () => undefined;
+
+  /** @param start gets a function that creates a client, and returns the request and what ends the application. */
+  async function drill(start: (connect: () => Redis) => Application | Promise<Application>) {
+    await using handle = await START[topology](SEED);
+    return await handle.inVirtualTime(async () => {
+      const clients: Redis[] = [];
+      const { request, end } = await start(() => {
+        const redis = createAsPrinted(handle, topology, {
+          library: 'ioredis',
+          options: 'recommended',
+        }) as Redis;
+        clients.push(redis.on('error', ignore));
+        return redis;
+      });
+      try {
+        return await handle.drill(name, request);
+      } finally {
+        await end?.();
+        for (const redis of clients) redis.disconnect();
+      }
+    });
+  }
+
+  it('with a script', async () => {
+    const { failed } = await drill((connect) => {
+      const redis = connect() as Redis & { count(key: string): Promise<number> };
+      redis.defineCommand('count', { numberOfKeys: 1, lua: "return redis.call('INCR', KEYS[1])" });
+      return { request: () => redis.count('visits') };
+    });
+    expect(failed).toBe(0);
+  });
+
+  it('with a BullMQ worker', async () => {
+    const { failed, uses } = await drill((connect) => {
+      const options = { connection: connect(), prefix: '{bull}' };
+      const waiting: (() => void)[] = [];
+      const queue = new Queue('mail', options).on('error', ignore);
+      const worker = new Worker('mail', async ({ data }) => waiting[data.index]?.(), options).on(
+        'error',
+        ignore,
+      );
+      const request = () =>
+        new Promise<void>((done, fail) => {
+          queue.add('send', { index: waiting.push(done) - 1 }).catch(fail);
+        });
+      return { request, end: () => worker.close(true) };
+    });
+    expect(failed).toBe(0);
+    expect(uses).toContainEqual(expect.objectContaining({ name: 'BZPOPMIN {bull}:mail:marker', hit: true }));
+  });
+
+  it('with a subscriber', async () => {
+    const { uses } = await drill(async (connect) => {
+      const [publisher, subscriber] = [connect(), connect()];
+      const waiting: (() => void)[] = [];
+      const timer = await subscribeAsPrinted(
+        subscriber.on('message', (_, index) => waiting[Number(index)]?.()),
+      );
+      const request = () =>
+        new Promise<void>((done, fail) => {
+          void sleep(2000).then(() => fail(new Error('No message came.')));
+          publisher.publish('news', String(waiting.push(done) - 1)).catch(fail);
+        });
+      return { request, end: () => clearInterval(timer) };
+    });
+    expect(uses.map((use) => use.name).sort()).toEqual(['PUBLISH news', 'SUBSCRIBE news']);
+  });
+});
 
 describe('the recipe that replaces a stuck node-redis client', () => {
   const setup = { library: 'node-redis', options: 'recommended' } as const;

@@ -618,12 +618,12 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
 
     it('pass without a warning', () => {
       const output = outputOf(code);
-      expect(output).toMatch(/Tests +10 passed/);
+      expect(output).toMatch(/Tests +11 passed/);
       expect(output).not.toMatch(/Warning|\[ioredis\]/);
     });
 
     it("fail with ioredis's default options, with README's message and without a 'likely cause' note", () => {
-      const defaults = code.replace(/cluster\.seeds, \{.*?\}/s, 'cluster.seeds');
+      const defaults = code.replace(/cluster\.seeds, \{.*?\}\)/s, 'cluster.seeds)');
       const output = outputOf(defaults.replace('drills.cluster', "['crash', 'freeze']"));
       expect(output).toMatch(/Tests +2 failed/);
       expect(output).toMatch(/recovers from crash\nAssertionError: expected \d+ to be \+0/);

@@ -14,7 +14,7 @@ describe('a client that is created on import', () => {
   const redis = new Redis({
     maxRetriesPerRequest: null,
     socketTimeout: 15_000,
-    reconnectOnError: ({ message }) => message.startsWith('READONLY') && 2,
+    reconnectOnError: ({ message }) => message.includes('READONLY') && 2,
   }).on('error', () => undefined);
   const drill = (name) => currentDeployment('server').drill(name, () => redis.incr('visits'));
   after(() => redis.disconnect());

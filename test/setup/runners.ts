@@ -396,7 +396,7 @@ const drilled: Project = {
   name: 'drills under the setup entry and with a hook',
   files: { ...filesOf('drills.scenario.cjs'), 'setup.mjs': `export * from '${ENTRY}';` },
   tests: ['drills.scenario.cjs'],
-  passes: 9,
+  passes: 10,
   env: { REDIS_TEST_CLUSTER_SETUP: JSON.stringify({ server: { replicas: 1 }, betweenTests: 'reset' }) },
 };
 

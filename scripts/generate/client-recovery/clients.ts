@@ -30,11 +30,11 @@ const IMPORTS = { Cluster, Redis, createClient, createCluster, createSentinel };
 const ignore = (): void => {};
 
 /** @param deployment the handle that the page calls `cluster`, `server` or `group` */
-export async function connectAsPrinted(
+export function createAsPrinted(
   deployment: object,
   topology: Topology,
   setup: ClientSetup,
-): Promise<Counter> {
+): Redis | Cluster | RedisClientType | ReplacedClient {
   const scope = {
     ...IMPORTS,
     cluster: deployment,
@@ -43,11 +43,21 @@ export async function connectAsPrinted(
     console: { error: ignore },
   };
   const { code } = transformSync('clients.ts', printedCode(topology, setup));
-  const redis: Redis | Cluster | RedisClientType | ReplacedClient = new Function(
-    ...Object.keys(scope),
-    `${code}\nreturn redis;`,
-  )(...Object.values(scope));
+  return new Function(...Object.keys(scope), `${code}\nreturn redis;`)(...Object.values(scope));
+}
 
+/** Subscribes an ioredis client to `news` with the page's recipe. @returns the recipe's timer. */
+export function subscribeAsPrinted(subscriber: Redis | Cluster): Promise<NodeJS.Timeout> {
+  const [, code] = find(readFileSync(CLIENTS_PAGE, 'utf8'), '^// ioredis, subscriber\\n([^]*?)^```');
+  return new Function('subscriber', `return (async () => { ${code} return timer; })();`)(subscriber);
+}
+
+export async function connectAsPrinted(
+  deployment: object,
+  topology: Topology,
+  setup: ClientSetup,
+): Promise<Counter> {
+  const redis = createAsPrinted(deployment, topology, setup);
   if (redis instanceof Redis || redis instanceof Cluster) {
     redis.on('error', ignore);
     return { incr: (key) => redis.incr(key), close: () => redis.disconnect() };

@@ -15,16 +15,17 @@ export interface Traffic {
   /** The calls increment them in turn. */
   readonly keys: readonly string[];
   readonly every: number;
+  readonly within?: number;
 }
 
 /** The traffic of the manual's table. */
-const ONE_KEY: Traffic = { keys: ['visits'], every: 1000 };
+export const ONE_KEY: Traffic = { keys: ['visits'], every: 1000 };
 
 interface Drillable {
   drill(
     name: DrillName,
     request: () => unknown,
-    options: { every: number },
+    options: Omit<Traffic, 'keys'>,
   ): Promise<{ readonly failed: number; readonly lostWrites: readonly unknown[] | null }>;
 }
 
@@ -33,13 +34,13 @@ export async function outcomeOn(
   topology: Topology,
   name: DrillName,
   setup: ClientSetup,
-  { keys, every } = ONE_KEY,
+  { keys, ...options } = ONE_KEY,
 ): Promise<Outcome> {
   const counter = await connectAsPrinted(deployment, topology, setup);
   let calls = 0;
   try {
     const request = () => counter.incr(keys[calls++ % keys.length] as string);
-    const { failed, lostWrites } = await deployment.drill(name, request, { every });
+    const { failed, lostWrites } = await deployment.drill(name, request, options);
     if (lostWrites?.length) return failed > 0 ? 'fails calls, loses writes' : 'loses writes';
     return failed > 0 ? 'fails calls' : 'recovers';
   } catch (error) {
@@ -50,7 +51,7 @@ export async function outcomeOn(
   }
 }
 
-const START = {
+export const START = {
   Cluster: (seed: number) => startCluster(3, 1, { seed }),
   Server: (seed: number) => startServer({ seed, replicas: 1 }),
   Sentinel: (seed: number) => startSentinel({ seed }),

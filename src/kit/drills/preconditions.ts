@@ -1,6 +1,6 @@
 /** Refuses a drill that could give no meaningful verdict, before it does any damage. */
 
-import { type DrillName, drills } from '../../api/drill-names.js';
+import { CLUSTER_ONLY, type DrillName } from '../../api/drill-names.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
 import { throwInvalidArgument } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -9,7 +9,7 @@ import type { TestNode } from '../testkit/nodes/test-node.js';
 import { clockOwners } from '../testkit/time/time-control.js';
 import { replicaPriorityOf } from '../topologies/replication.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
-import { masterOf, OUTAGES, servingMasters } from './outages.js';
+import { isUp, masterOf, needsTakeover, OUTAGES, servingMasters } from './outages.js';
 
 export const DRILL_CALL = 'drill()';
 
@@ -17,7 +17,7 @@ export const DRILL_CALL = 'drill()';
 export function assertCanDrill({ backend, clockController, topology }: Kit, name: DrillName | null): void {
   const { hasClusterMode, hasSentinels, label } = TOPOLOGIES[topology.kind];
   const list = hasSentinels ? 'sentinel' : 'server';
-  if (name !== null && !hasClusterMode && !drills[list].some((one) => one === name))
+  if (name !== null && !hasClusterMode && CLUSTER_ONLY.some((one) => one === name))
     throwInvalidArgument(
       DRILL_CALL,
       `'${name}' needs a cluster. For ${label}, use the names in drills.${list}.`,
@@ -29,13 +29,24 @@ export function assertCanDrill({ backend, clockController, topology }: Kit, name
     );
 }
 
+/** An outage of a node that is already down would test nothing. */
+export function assertIsUp(node: TestNode): void {
+  if (isUp(node)) return;
+  const state = node.state === 'running' ? 'cut off from its clients' : node.state;
+  throwInvalidArgument(
+    DRILL_CALL,
+    `node must be running, but ${node.name} is ${state}. Bring it back first, or omit the option.`,
+  );
+}
+
 /** Throws if the nodes themselves could not get over the outage. */
 export function assertNodesCanRecover(kit: Kit, name: DrillName, node: TestNode): void {
   const obstacle = obstacleTo(kit, name, node);
   if (obstacle !== null) throwInvalidArgument(DRILL_CALL, `'${name}' ${obstacle}`);
 }
 
-function obstacleTo(kit: Kit, name: DrillName, node: TestNode): string | null {
+/** Why the nodes themselves could not get over the outage, as the end of a sentence; null if they could. */
+export function obstacleTo(kit: Kit, name: DrillName, node: TestNode): string | null {
   const master = kit.topology.endpoint?.primary ?? masterOf(node);
   if (name === 'scale-in' && servingMasters(kit).every((one) => one === master))
     return 'needs another master to take the slots. Start at least 2 masters.';
@@ -44,14 +55,10 @@ function obstacleTo(kit: Kit, name: DrillName, node: TestNode): string | null {
   if (replacesMaster === 'planned') return missingReplica(kit, master, isUp);
   const { hasClusterMode, hasSentinels } = TOPOLOGIES[kit.topology.kind];
   if (node !== master || (hasClusterMode && node.slots.length === 0)) return null;
-  if (hasClusterMode) return missingReplica(kit, master, mayBeElected) ?? missingMasters(kit, master);
+  if (hasClusterMode) return missingReplica(kit, master, needsTakeover(kit) ? isUp : mayBeElected);
   if (!hasSentinels) return missingReplica(kit, master, isUp);
   const mayBePromoted = (replica: TestNode): boolean => isUp(replica) && replicaPriorityOf(replica) > 0;
   return missingReplica(kit, master, mayBePromoted) ?? missingSentinels(kit.topology as SentinelTopology);
-}
-
-function isUp({ state, isDark }: TestNode): boolean {
-  return state === 'running' && !isDark;
 }
 
 function mayBeElected(replica: TestNode): boolean {
@@ -71,14 +78,6 @@ function missingReplica(
   if (!topology.dataNodes.every(isUp))
     return `${needs} An earlier outage has left it none, so reset() the nodes first, or give each drill its own test.`;
   return `${needs} Start the nodes with replicas: 1.`;
-}
-
-function missingMasters(kit: Kit, lost: TestNode): string | null {
-  const masters = servingMasters(kit);
-  const voters = masters.filter((master) => master !== lost && isUp(master)).length;
-  const needed = Math.floor(masters.length / 2) + 1;
-  if (voters >= needed) return null;
-  return `needs a majority of the masters to elect a replica (${needed} of ${masters.length}), and ${voters} could vote. Start at least 3 masters that have slots.`;
 }
 
 function missingSentinels(topology: SentinelTopology): string | null {

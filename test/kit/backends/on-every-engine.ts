@@ -57,7 +57,10 @@ export function defineClusterTests(engine: Engine): void {
   it('drill() disconnects while a reply is outstanding, so that ioredis repeats a write', async () => {
     const cluster = await start({ masters: 1, replicas: 0 });
     const redis = ioredis(cluster);
-    const { calls, ...result } = await cluster.drill('disconnect', () => redis.incr(key), { every: 100 });
+    const { calls, ...result } = await cluster.drill('disconnect', () => redis.incr(key), {
+      every: 50,
+      within: '2s',
+    });
     expect(result).toMatchObject({ failed: 0, lostWrites: null });
     expect(Number(await redis.get(key))).toBe(calls + 1);
   });

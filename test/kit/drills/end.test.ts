@@ -2,8 +2,9 @@
 
 import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
-import type { Server } from '../../../src/index.js';
+import { drills, type Server } from '../../../src/index.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
+import { SLOW } from '../../support/slow.js';
 import { errorMatching } from '../testkit/testkit.js';
 import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, RECOVERING } from './helpers.js';
@@ -35,7 +36,7 @@ it('a drill ignores calls that fail after it has rejected', async () => {
     const rejections: ((error: Error) => void)[] = [];
     let calls = 0;
     const request = () =>
-      ++calls <= 4 ? redis.incr('visits') : new Promise((_, reject) => rejections.push(reject));
+      ++calls <= 34 ? redis.incr('visits') : new Promise((_, reject) => rejections.push(reject));
     await expect(handle.drill(() => undefined, request)).rejects.toMatchObject(
       errorMatching('NOT_RECOVERED'),
     );
@@ -45,7 +46,7 @@ it('a drill ignores calls that fail after it has rejected', async () => {
 });
 
 it.each([
-  ['while it waits for a reply to hold', 10_000, 'running'],
+  ['before the outage', 10_000, 'running'],
   ['in the middle of the outage', 35_000, 'paused'],
 ])('a drill stops when its test ends %s', async (_, afterMs, state) => {
   const handle = await server({ replicas: 1 });
@@ -67,12 +68,48 @@ it.each([
   });
 });
 
+it.for(drills.cluster)(
+  'a drill that is cancelled just as it begins %s causes nothing later',
+  SLOW,
+  async (name) => {
+    const handle = await cluster();
+    await handle.inVirtualTime(async () => {
+      const redis = clusterClient(handle, RECOVERING);
+      const test = new RunningTest();
+      await test.use(handle);
+      let calls = 0;
+      const outcome = test
+        .run(() => handle.drill(name, () => redis.set('calls', ++calls)))
+        .catch((error) => error);
+      await handle.when(() => calls === 34, { timeout: '1m' });
+      await test.end();
+      expect(await outcome).toMatchObject(errorMatching('CANCELLED'));
+      const states = () => handle.nodes.map(({ name, state }) => `${name} ${state}`);
+      const [before, faults] = [states(), handle.faults];
+      await sleep(15_000);
+      expect([states(), handle.faults, calls]).toEqual([before, faults, 34]);
+    });
+  },
+);
+
+it('a drill fails with TIMEOUT if the function that does the damage has not ended after an hour', async () => {
+  const handle = await server();
+  await handle.inVirtualTime(async () => {
+    const redis = client(handle);
+    const startMs = handle.now();
+    const never = () => new Promise(() => undefined);
+    const drilling = handle.drill(never, () => redis.incr('visits'), { every: '1m' });
+    await expect(drilling).rejects.toMatchObject(errorMatching('TIMEOUT', 'has not ended after an hour'));
+    expect(Math.round((handle.now() - startMs) / 60_000)).toBeOneOf([90, 91]);
+  });
+});
+
 it('a drill is not advised to shorten the node timeout if its test times out', async () => {
   const handle = await cluster();
   await handle.inVirtualTime(async () => {
     const redis = clusterClient(handle, RECOVERING);
     const drilling = handle.drill('freeze', () => redis.incr('visits'));
-    await sleep(5000);
+    await sleep(35_000);
     expect(handle.kit.calls.describe()).toContain('drill()');
     expect(handle.kit.calls.describe()).not.toContain('nodeTimeout');
     await drilling;

@@ -4,6 +4,12 @@ import { type Deployment, startSentinel, type TestCluster } from '../../../src/i
 
 export const RETRIES = { maxRedirections: 60, retryDelayOnFailover: 1000, retryDelayOnClusterDown: 1000 };
 export const RECOVERING = { ...RETRIES, slotsRefreshInterval: 5000 };
+/** The options with which the client of a server recovers. */
+export const PATIENT = {
+  socketTimeout: 15_000,
+  maxRetriesPerRequest: null,
+  reconnectOnError: ({ message }: Error) => message.includes('READONLY') && 2,
+};
 
 export function clusterClient({ seeds }: TestCluster, options = {}) {
   const redis = new Cluster(seeds, options).on('error', () => undefined);

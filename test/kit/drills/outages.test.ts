@@ -13,7 +13,7 @@ import {
 } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
-import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
+import { clusterClient, group, PATIENT, RECOVERING, withoutHint } from './helpers.js';
 
 /** Drills a cluster with a counter, and returns the result with the counter's final value. */
 async function drillCluster(name: DrillName | DrillDamage, options = {}) {
@@ -43,6 +43,7 @@ it('`drills` lists the names for each kind of deployment, and is frozen', () => 
     'crash',
     'freeze',
     'host-loss',
+    'silent-connection',
   ];
   expect(drills).toEqual({
     cluster: [...everywhere, 'scale-out', 'scale-in', 'replace-all'],
@@ -56,7 +57,7 @@ describe('a drill on a cluster', () => {
   it('resets a connection while a reply is outstanding, so ioredis repeats the write', async () => {
     const { handle, node, calls, failed, visits, outageMs } = await drillCluster('disconnect');
     expect(node).toBe(handle.nodeForKey('visits'));
-    expect({ calls, failed, visits }).toEqual({ calls: 9, failed: 0, visits: 10 });
+    expect({ calls, failed, visits }).toEqual({ calls: 93, failed: 0, visits: 94 });
     expect(outageMs).toBeLessThan(5);
   });
 
@@ -132,6 +133,44 @@ describe('a drill on a cluster', () => {
     expect([handle.nodes.length, failed]).toEqual([6, 0]);
   });
 
+  it.for([1, 2])('lets a replica take over after 15 s in a cluster of %i shards', SLOW, async (masters) => {
+    for (const name of ['crash', 'freeze', 'host-loss'] as const) {
+      const handle = await cluster({ masters });
+      const [replica] = handle.nodeForKey('visits').replicas;
+      const { outageMs, failed } = await handle.inVirtualTime(() => {
+        const redis = clusterClient(handle, { ...RECOVERING, redisOptions: { socketTimeout: 15_000 } });
+        return handle.drill(name, () => redis.incr('visits')).finally(() => redis.disconnect());
+      });
+      expect(handle.nodeForKey('visits')).toBe(replica);
+      expect(outageMs).toBeGreaterThanOrEqual(15_000);
+      expect(failed).toBe(0);
+    }
+  });
+
+  it("restarts only the node's shard without its data", async () => {
+    const { handle, node, visits, calls } = await drillCluster('empty-restart');
+    expect(restartedNodes(handle)).toEqual(namesOf([node, ...node.replicas]));
+    expect(visits).toBe(calls - 33);
+  });
+
+  it.for(['scale-out', 'replace-all'] as const)(
+    'gives a hostname to the nodes that %s adds',
+    SLOW,
+    async (name) => {
+      const handle = await cluster();
+      await handle.inVirtualTime(async () => {
+        for (const [index, node] of handle.nodes.entries()) {
+          handle.pointHostname(`redis-${index}.test`, node);
+          await handle.announce(node, { hostname: `redis-${index}.test`, preferredEndpointType: 'hostname' });
+        }
+        const redis = clusterClient(handle, RECOVERING);
+        expect(await handle.drill(name, () => redis.incr('visits'))).toMatchObject({ failed: 0 });
+        const owner = handle.nodeForKey('visits');
+        expect(redis.nodes().map(({ options }) => options.host)).toContain(`node-${owner.port}.test`);
+      });
+    },
+  );
+
   it('hits the replica that the calls read from', async () => {
     const handle = await cluster();
     const { node } = await handle.inVirtualTime(() => {
@@ -141,14 +180,14 @@ describe('a drill on a cluster', () => {
     expect(node).toBe(handle.nodeForKey('cart').replicas[0]);
   });
 
-  it('begins after 30 calls on a node that the calls do not use, and lets that replica lag', async () => {
+  it('begins at once on a node that the calls do not use, and lets that replica lag', async () => {
     const handle = await cluster();
     const node = handle.nodeForKey('visits').replicas[0]!;
     const result = await handle.inVirtualTime(() => {
       const redis = clusterClient(handle);
       return handle.drill('host-loss', () => redis.incr('visits'), { node });
     });
-    expect(result).toMatchObject({ calls: 3 + 31 + 5, failed: 0, outageMs: 0 });
+    expect(result).toMatchObject({ calls: 3 + 30 + 60, failed: 0, outageMs: 0 });
     expect(result.node).toBe(node);
   });
 
@@ -201,6 +240,29 @@ describe('a drill on a server', () => {
       return handle.drill(name, () => redis.incr('visits'));
     });
     expect(failed).toBe(0);
+  });
+
+  it('silences the open connections, so that only a client with a timeout recovers', async () => {
+    const handle = await server();
+    await handle.inVirtualTime(async () => {
+      const drill = (redis: Redis) => handle.drill('silent-connection', () => redis.incr('visits'));
+      await expect(drill(client(handle))).rejects.toThrow(/Calls hang.*add socketTimeout: 15_000/s);
+      const { failed, outageMs, slowestMs } = await drill(client(handle, PATIENT));
+      expect([failed, outageMs, Math.floor(slowestMs / 1000)]).toEqual([0, 0, 15]);
+    });
+  });
+
+  it('is down for ten minutes, with fewer calls, which a client with limited retries does not survive', async () => {
+    const handle = await server();
+    await handle.inVirtualTime(async () => {
+      const drill = (redis: Redis) => handle.drill('long-outage', () => redis.incr('visits'));
+      const { failed, outageMs, calls } = await drill(client(handle, PATIENT));
+      expect([failed, Math.round(outageMs / 60_000), Math.floor(calls / 10)]).toEqual([0, 10, 15]);
+      const retryStrategy = (attempt: number) => (attempt > 100 ? null : 3000);
+      await expect(drill(client(handle, { ...PATIENT, retryStrategy }))).rejects.toThrow(
+        'Connection is closed',
+      );
+    });
   });
 
   it('promotes nothing after the loss of a replica', async () => {

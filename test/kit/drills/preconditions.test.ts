@@ -10,7 +10,7 @@ import {
   type TestCluster,
 } from '../../../src/index.js';
 import { errorMatching } from '../testkit/testkit.js';
-import { client, cluster, server } from '../virtual-time/helpers.js';
+import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
 
 type Handle = TestCluster | Server | SentinelGroup;
@@ -54,6 +54,8 @@ it('a drill refuses nodes in another process', async () => {
   );
 });
 
+let flagReads = 0;
+
 it.each<[string, Request, string]>([
   [
     'fails',
@@ -64,6 +66,16 @@ it.each<[string, Request, string]>([
     'fails when it is repeated',
     (redis) => redis.xgroup('CREATE', 's', 'g', 0, 'MKSTREAM'),
     'call 2 of the request failed',
+  ],
+  [
+    'fails later',
+    (redis) => redis.incr('visits').then((visits) => ({ status: visits < 20 ? 200 : 500 })),
+    'call 20 of the request failed',
+  ],
+  [
+    'stops using Redis',
+    (redis) => ++flagReads <= 5 && redis.get('flags'),
+    'the calls stopped sending commands',
   ],
   ['answers 500', () => ({ status: 500 }), 'failed with: The response has the status 500.'],
   ['hangs', (redis) => redis.blpop('jobs', 0), 'got no answer for 60 s'],
@@ -79,6 +91,7 @@ it.each([
   ['scale-out', {}, "'scale-out' needs a cluster. For a standalone server, use the names in drills.server."],
   ['crash', { every: 0 }, 'every must be at least 1 ms'],
   ['crash', { every: '2m' }, 'within (60 s) must not be shorter than every (120 s)'],
+  ['crash', { ignore: 'GET cart' }, 'ignore'],
   ['crash', { timeout: '1s' }, 'timeout'],
 ])('a drill refuses %s with the options %j', async (name, options, words) => {
   await expectRefusal(await server({ replicas: 1 }), name, words, { options });
@@ -104,15 +117,53 @@ it('a drill refuses a second crash of a shard whose replica has been used up', a
   await expectRefusal(handle, 'crash', 'reset() the nodes first');
 });
 
-it('a drill refuses a crash without a majority of masters, but not a planned failover', async () => {
-  const handle = await cluster({ masters: 2 });
-  await expectRefusal(handle, 'crash', '(2 of 2), and 1 could vote. Start at least 3 masters');
-  const { failed } = await handle.inVirtualTime(() => {
-    const redis = connect(handle);
-    return handle.drill('failover', () => redis.incr('visits'));
+it.for(['kill', 'pause'] as const)('a drill refuses the option node after its %s()', async (method) => {
+  const handle = await server({ replicas: 1 });
+  const node = handle.replicas[0]!;
+  await node[method]();
+  await expectRefusal(handle, 'crash', `node must be running, but ${node.name} is ${node.state}`, {
+    options: { node },
   });
-  expect(failed).toBe(0);
 });
+
+it('a drill refuses nodes on which another one is running, which goes on', async () => {
+  const handle = await server({ replicas: 1 });
+  await handle.inVirtualTime(async () => {
+    const redis = client(handle);
+    const first = handle.drill('short-freeze', () => redis.incr('visits'));
+    await expect(handle.drill('crash', () => expect.unreachable())).rejects.toMatchObject(
+      errorMatching('INVALID_ARGUMENT', 'another drill is running'),
+    );
+    expect(await first).toMatchObject({ failed: 0 });
+  });
+});
+
+it.for([
+  ['take ever longer', 1100, 3_600_000],
+  ['time out', 1500, 3000],
+  ['do not end', 10_000, 3_600_000],
+] as const)(
+  'a drill refuses calls that queue and %s, and the every that it prints helps',
+  async ([, jobMs, limitMs]) => {
+    const handle = await server();
+    await handle.inVirtualTime(async () => {
+      const redis = client(handle);
+      const drill = (options = {}) => {
+        let queue: Promise<unknown> = Promise.resolve();
+        const request = () => {
+          queue = queue.then(() => sleep(jobMs));
+          const timeout = sleep(limitMs).then(() => Promise.reject(new Error('timed out')));
+          return Promise.race([queue, timeout]).then(() => redis.incr('visits'));
+        };
+        return handle.drill('disconnect', request, options);
+      };
+      const error = await drill().catch((thrown) => thrown);
+      expect(error).toMatchObject(errorMatching('INVALID_ARGUMENT', 'the calls pile up'));
+      const [, every] = /\{ every: '(\w+)' \}/.exec(error.message)!;
+      expect(await drill({ every })).toMatchObject({ failed: 0 });
+    });
+  },
+);
 
 it('a drill refuses a crash without a majority of Sentinels', async () => {
   const handle = await group();

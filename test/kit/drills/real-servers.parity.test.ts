@@ -6,13 +6,15 @@ import {
   type RedisTestClusterError,
   type SentinelGroup,
   type Server,
+  startCluster,
   startSentinel,
   startServer,
 } from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';
+import { brokenUses, COMPARED } from './applications.js';
 
 const real = redisServer();
-const READONLY = { reconnectOnError: ({ message }: Error) => message.startsWith('READONLY') && 2 };
+const READONLY = { reconnectOnError: ({ message }: Error) => message.includes('READONLY') && 2 };
 
 const server = (options: object) => startServer({ replicas: 1, ...options });
 const group = (options: object) => startSentinel({ downAfter: 2000, ...options });
@@ -29,7 +31,7 @@ async function verdictOf(
     'sentinels' in handle ? { name: handle.name, sentinels: handle.sentinels } : { port: handle.port };
   const redis = new Redis({ ...address, ...options }).on('error', () => undefined);
   try {
-    await handle.drill(name, () => request(redis), { every: 500, within: '10s' });
+    await handle.drill(name, () => request(redis), { every: 250, within: '10s' });
     return 'recovers';
   } catch (error) {
     const { code, message } = error as RedisTestClusterError;
@@ -42,7 +44,14 @@ async function verdictOf(
 describe.concurrent('built-in nodes and real servers agree', { ...needs(real), timeout: 120_000 }, () => {
   it.for([
     ['a client stays on the old primary', server, 'failover', {}, counts, 'Calls fail with'],
-    ['a handler hides READONLY', server, 'failover', {}, hidesErrors, 'Calls succeed without Redis'],
+    [
+      'a handler hides READONLY',
+      server,
+      'failover',
+      {},
+      hidesErrors,
+      'Calls succeed, but 1 use of Redis has not come back',
+    ],
     ['a client reconnects after READONLY', server, 'failover', READONLY, counts, 'recovers'],
     ["a client waits for a Sentinel group's frozen primary", group, 'freeze', {}, counts, 'Calls hang'],
     ['a client listens to the Sentinels', group, 'freeze', { failoverDetector: true }, counts, 'recovers'],
@@ -53,6 +62,39 @@ describe.concurrent('built-in nodes and real servers agree', { ...needs(real), t
     expect(await verdictOf(onEngine, name, options, request)).toBe(expected);
   });
 });
+
+describe.concurrent('real servers give the verdict of built-in nodes', {
+  ...needs(real),
+  timeout: 120_000,
+}, () => {
+  it.for(COMPARED)('on $title', async (application, { expect }) => {
+    const engine = real.path;
+    await using handle = await (application.on === 'cluster'
+      ? startCluster(3, 1, { engine })
+      : server({ engine }));
+    expect(await brokenUses(handle, application, { every: 250, within: '20s' })).toEqual(application.broken);
+  });
+});
+
+it.for(['built-in', real.path])(
+  'a lost reply on %s makes ioredis repeat a whole MULTI',
+  needs(real),
+  async (engine, { expect }) => {
+    await using handle = await startServer({ engine });
+    const redis = new Redis(handle.url).on('error', () => undefined);
+    handle.inject({ reset: 'reply' }, { command: 'INCR', times: 1 });
+    const replies = await redis
+      .multi()
+      .incr('visits')
+      .expire('visits', 60)
+      .exec()
+      .finally(() => redis.disconnect());
+    expect(replies).toEqual([
+      [null, 2],
+      [null, 1],
+    ]);
+  },
+);
 
 it("does not take the real Sentinels' own commands for those of a call", needs(real), async ({ expect }) => {
   await using onEngine = await group({ engine: real.path });

@@ -19,9 +19,12 @@ export async function cluster(options: Parameters<typeof startCluster>[0] & obje
   return started;
 }
 
-/** An ioredis client with default settings that is closed after the test. */
-export function client({ host, port }: { readonly host: string; readonly port: number }): Redis {
-  const redis = new Redis(port, host).on('error', () => undefined);
+/** An ioredis client that is closed after the test. */
+export function client(
+  { host, port }: { readonly host: string; readonly port: number },
+  options = {},
+): Redis {
+  const redis = new Redis(port, host, options).on('error', () => undefined);
   onTestFinished(() => redis.disconnect());
   return redis;
 }

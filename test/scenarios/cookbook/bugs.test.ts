@@ -21,8 +21,8 @@ interface Versions<Call> {
   readonly corrected: Code<Call>;
 }
 
-/** On real servers, a drill takes over a minute to fail. */
-const LIMIT = { timeout: 180_000 };
+/** On real servers, a drill takes two minutes. */
+const LIMIT = { timeout: 240_000 };
 
 function prove<Call>(name: string, steps: Steps<Call>, versions: Versions<Call>, options?: ClusterOptions) {
   const run = (cluster: Cluster, code: Code<Call>) =>

@@ -128,11 +128,11 @@ export const REMEDIES = {
   everySentinel:
     'Give the client the address of every Sentinel, and let it try them without a limit (with ioredis: sentinelRetryStrategy). If it has both, the client has a bug; try a newer release of it.',
   socketTimeout:
-    'Close a connection that stays silent: set socketTimeout (ioredis), or socketTimeout with pingInterval (node-redis). A command timeout alone leaves it in use. After socketTimeout, node-redis reconnects only with a reconnectStrategy of your own.',
+    'Close a connection that stays silent: set socketTimeout (ioredis; for a cluster in redisOptions), or replace the client after a timeout (node-redis). A command timeout alone leaves it in use. See node_modules/redis-test-cluster/docs/clients.md#options-that-recover',
   followSentinels:
-    'Leave a primary that the Sentinels have replaced (with ioredis: failoverDetector), or close a connection that stays silent (socketTimeout).',
+    'Leave a primary that the Sentinels have replaced (with ioredis: failoverDetector), and close a connection that stays silent (socketTimeout).',
   pingSubscriber:
-    'A subscriber cannot tell silence from a dead connection. Send PING regularly, and reconnect if no reply comes (socketTimeout).',
+    'A subscriber cannot tell silence from a dead connection. Repeat its SUBSCRIBE every few seconds, and reconnect if no reply comes (socketTimeout).',
   sentinelTimeout:
     'Give up on a Sentinel that stays silent, and ask the next one: with ioredis, set sentinelCommandTimeout.',
   slowRecovery:
