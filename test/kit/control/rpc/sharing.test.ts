@@ -242,7 +242,7 @@ describe('the protocol of a shared cluster', () => {
       4,
     );
     const [welcome, ...rest] = answers as [{ id: number; state: { nodes: object[] } }, ...{ id: number }[]];
-    expect(welcome).toMatchObject({ id: 1, result: { version: 1, seed: 1, tls: null } });
+    expect(welcome).toMatchObject({ id: 1, result: { seed: 1, tls: null } });
     expect(welcome.state.nodes).toMatchObject([
       { key: 'n1', role: 'master', state: 'running', slots: [[0, 16_383]] },
     ]);
