@@ -154,14 +154,48 @@ const extendedInVirtualTime: RunnerProject = {
   success: /Tests +2 passed \| 1 skipped/,
 };
 
+const HAS_NODES = `it('has the nodes of the setup entry', () => {
+  expect(require('redis-test-cluster').currentDeployment().port).toBeGreaterThan(0);
+});`;
+
+const pluginInProjects: RunnerProject = {
+  name: 'the plugin installs the setup entry in every project',
+  needs: [],
+  files: {
+    'vitest.config.mjs': `import { redisTestCluster } from 'redis-test-cluster/config';
+      const inline = (name) => ({ name, globals: true, include: ['*.test.cjs'] });
+      const projects = [{ test: inline('plain') }, { extends: true, test: inline('extending') }, 'other'];
+      export default { plugins: [redisTestCluster()], test: { projects } };`,
+    'a.test.cjs': HAS_NODES,
+    'other/vitest.config.mjs': 'export default { test: { globals: true } };',
+    'other/b.test.cjs': HAS_NODES,
+  },
+  command: VITEST,
+  success: /Tests +3 passed/,
+};
+
+const wrapperInProjects: RunnerProject = {
+  name: 'the wrapper installs the setup entry in every project',
+  needs: [],
+  files: {
+    'jest.config.js': `module.exports = require('redis-test-cluster/config')
+      .withRedisTestCluster({ projects: [{ testMatch: ['<rootDir>/*.test.js'] }, '<rootDir>/other'] });`,
+    'a.test.js': HAS_NODES,
+    'other/package.json': '{}',
+    'other/b.test.js': HAS_NODES,
+  },
+  command: ['node_modules/jest/bin/jest.js', '--colors=false'],
+  success: /Tests: +2 passed/,
+};
+
 export const matrixRows: readonly MatrixRow[] = [
-  { name: 'vitest 3.2', packages: ['vitest@3.2'], runners: usual('vitest') },
+  { name: 'vitest 3.2', packages: ['vitest@3.2'], runners: [...usual('vitest'), pluginInProjects] },
   { name: 'vitest 3.2.0', packages: ['vitest@3.2.0'], runners: [extendedInVirtualTime] },
   { name: 'vitest 4', packages: ['vitest@4'], runners: [...usual('vitest'), vmThreads] },
   {
     name: 'vitest 5',
     packages: ['vitest@5', `${NODE}@24`, 'typescript@7', '@types/node@24'],
-    runners: [...onNewerNode(usual('vitest')), declarations],
+    runners: [...onNewerNode([...usual('vitest'), pluginInProjects]), declarations],
   },
   {
     name: 'Jest 30',
@@ -172,7 +206,7 @@ export const matrixRows: readonly MatrixRow[] = [
   {
     name: 'Jest 29',
     packages: ['jest@29'],
-    runners: lifecycleProjects.filter(({ needs }) => needs.includes('jest')),
+    runners: [...lifecycleProjects.filter(({ needs }) => needs.includes('jest')), wrapperInProjects],
   },
   { name: 'mocha', packages: ['mocha@12'], runners: [...usual('mocha'), mochaInOneProcess] },
   { name: 'node:test', packages: [], runners: nodeTest },

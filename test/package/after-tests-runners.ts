@@ -79,14 +79,9 @@ const finishedFiles = (topology: string): RunnerProject => ({
   name: `Jest, whose finished file has a ${topology} that answers without heartbeats`,
   needs: ['jest'],
   files: {
-    'package.json': JSON.stringify({
-      redisTestCluster: { [topology]: {} },
-      jest: {
-        setupFilesAfterEnv: ['redis-test-cluster/setup/jest'],
-        globalSetup: './setup.cjs',
-        globalTeardown: './teardown.cjs',
-      },
-    }),
+    'package.json': JSON.stringify({ redisTestCluster: { [topology]: {} } }),
+    'jest.config.js': `module.exports = require('redis-test-cluster/config')
+      .withRedisTestCluster({ globalSetup: './setup.cjs', globalTeardown: './teardown.cjs' });`,
     'setup.cjs': `module.exports = () => { require('node:os').constants.left = []; };`,
     ...Object.fromEntries(
       ['a.test.js', 'b.test.js'].map((name) => [

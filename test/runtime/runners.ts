@@ -130,7 +130,7 @@ export const catalogueComparisons: readonly RunnerProject[] = [
         import { describe, it } from 'vitest';
         const { serverTest } = await import('redis-test-cluster/vitest');
         describe('with the fixture', () => serverTest({ virtualTime: true })('during', () => during()));
-        it('afterwards', () => assertReplaced());`,
+        it('afterwards', () => assertReplaced('hooks'));`,
     },
     command: VITEST,
     success: /Tests +2 passed/,
@@ -143,6 +143,8 @@ export const catalogueComparisons: readonly RunnerProject[] = [
       'a.test.js':
         "it('runs', () => require('redis-test-cluster').currentDeployment().inVirtualTime(() => 1));",
       'b.test.js': "it('runs', () => {});",
+      // The machine may have a real Redis, beside which the entry refuses a global setup.
+      'package.json': JSON.stringify({ redisTestCluster: { passThrough: ['*:6379', '*:26379'] } }),
       // Jest changes the process before its global setup.
       'begin.cjs': "module.exports = async () => void require('./comparison.cjs');",
       'end.cjs': "module.exports = async () => require('./comparison.cjs').assertReplaced('guard');",

@@ -26,9 +26,9 @@ const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
     "These methods of a runner's own classes are replaced when a hook of this package, such as `useCluster()`, is first used, and stay replaced until the process ends.",
   ],
   exploration: ['During an exploration', 'This function is replaced while `explore()` runs.'],
-  'unused nodes': [
-    'Until a client uses a hook or fixture',
-    'To warn if [all clients go to another Redis](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until a client has used the nodes, or until their file or suite ends.',
+  hooks: [
+    'In a file with a hook or fixture',
+    'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends.',
   ],
   'changed topology': [
     'After an outage or a change of the topology',

@@ -4,6 +4,7 @@ import { checkRunnerOptions, entryPath, guardMainProcess, type RunnerOptions } f
 
 /** scripts/build/setup-entries.js looks for this name. */
 const NAME = 'redis-test-cluster';
+const GLOBAL_SETUP = 'setup-projects.js';
 /** Another pool may not run in Node.js, as that of Cloudflare Workers. */
 const NODE_POOLS = ['forks', 'threads', 'vmForks', 'vmThreads'];
 
@@ -23,6 +24,7 @@ interface Project {
   readonly vite: { readonly config: ViteConfig };
   readonly config: {
     setupFiles: string[];
+    readonly globalSetup?: string | readonly string[];
     readonly pool?: string;
     readonly browser?: { readonly enabled?: boolean };
   };
@@ -42,7 +44,7 @@ export function redisTestCluster(options: RunnerOptions = {}): VitestPlugin {
     name: NAME,
     enforce: 'pre',
     // Projects do not inherit plugins or setup files. But the root's global setup always runs, and sees them all.
-    config: () => ({ test: { globalSetup: [entryPath('setup-projects.js')] } }),
+    config: () => ({ test: { globalSetup: [entryPath(GLOBAL_SETUP)] } }),
     configResolved({ root, plugins }: ViteConfig): void {
       if (plugins.some(({ name }) => /^vitest(:|$)/.test(name))) guardMainProcess([root]);
     },
@@ -61,8 +63,9 @@ export function redisTestCluster(options: RunnerOptions = {}): VitestPlugin {
   return plugin;
 }
 
-function lacksPlugin({ vite }: Project): boolean {
-  return !vite.config.plugins.some(({ name }) => name === NAME);
+/** The list of plugins does not tell, because in vitest 5 an inline project shares that of the root. */
+function lacksPlugin({ config }: Project): boolean {
+  return ![config.globalSetup ?? []].flat().some((file) => file.endsWith(`/${GLOBAL_SETUP}`));
 }
 
 function installEntry({ config }: Project, entry: string): void {

@@ -548,10 +548,11 @@ export const guardedProjects: readonly RunnerProject[] = [
     ),
     /^(?=.*saw down).*was loaded but not run/s,
   ),
-  jest(
+  project(
     'finished Jest files',
-    { ...WITH_ENTRY, globalTeardown: './end.js' },
     {
+      'jest.config.js': `module.exports = require('redis-test-cluster/config')
+        .withRedisTestCluster({ transform: {}, testTimeout: 30_000, globalTeardown: './end.js' });`,
       ...Object.fromEntries(
         ['a', 'b', 'c'].map((name) => [
           `${name}.test.js`,
@@ -567,8 +568,8 @@ export const guardedProjects: readonly RunnerProject[] = [
         console.log('kept', require('node:net').files.map((file) => file.deref() !== undefined).join());
       };`,
     },
+    ['--expose-gc', ...JEST, '--runInBand', '--no-cache', '--forceExit'],
     // Jest itself may still hold a reference to the last file.
     /kept false,false/,
-    ['--expose-gc'],
   ),
 ];
