@@ -73,10 +73,9 @@ describe('in virtual time', () => {
   probe('a round trip', async (server) => {
     const redis = new Redis(server.url);
     await redis.ping();
-    const before = performance.now();
-    await redis.ping();
-    const tookMs = Number((performance.now() - before).toFixed(6));
-    seen.roundTrip = Number.isInteger(tookMs) ? String(tookMs) : 'Real time';
+    const before = Date.now();
+    for (let count = 0; count < 100; count++) await redis.ping();
+    seen.roundTripMs = (Date.now() - before) / 100;
     redis.disconnect();
   });
   probe('an idle database', async () => {
@@ -140,6 +139,9 @@ it.for(Object.entries(WAYS))(
       cwd,
       env,
     });
-    expect(JSON.parse(readFileSync(join(cwd, 'seen.json'), 'utf8'))).toEqual(expected);
+    const { roundTripMs, ...seen } = JSON.parse(readFileSync(join(cwd, 'seen.json'), 'utf8'));
+    expect(seen).toEqual(expected);
+    // Under `run`, a round trip takes real time.
+    if (way !== '`run`') expect(roundTripMs).toBeCloseTo(0.3, 1);
   },
 );

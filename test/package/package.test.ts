@@ -577,10 +577,10 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
   it.each([
     { what: 'vitest examples pass as they stand', page: '', moreThan: 35, env: {} },
     {
-      what: 'cookbook also passes with strict',
+      what: 'cookbook also passes with strict: false',
       page: 'cookbook',
       moreThan: 25,
-      env: { REDIS_TEST_CLUSTER_STRICT: '1' },
+      env: { REDIS_TEST_CLUSTER_STRICT: '0' },
     },
   ])('has a manual whose $what', { timeout: PROGRAM_TIMEOUT_MS }, ({ page, moreThan, env }) => {
     const tests = examplesIn(root, 'ts').filter(

@@ -44,8 +44,8 @@ function run(cwd: string, args: readonly string[], seed: string | number | undef
   return { status, output, printed, replies: readFileSync(join(cwd, 'replies.txt'), 'utf8') };
 }
 
-const OPTIONS = "{ strict: 'latest', virtualTime: true, nodeTimeout: 1000 }";
-const ENTRY = { strict: 'latest', cluster: { nodeTimeout: 1000 } };
+const OPTIONS = '{ virtualTime: true, nodeTimeout: 1000 }';
+const ENTRY = { cluster: { nodeTimeout: 1000 } };
 const ESM = `
   import * as kit from 'redis-test-cluster/vitest';
   import { logIn, startShop, tests } from './shop.cjs';`;
@@ -135,13 +135,13 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
   ])('is printed for a plain startServer() in $runner, if strict or virtual time is on', ({ args, load }) => {
     const folder = folderWith({
       'bare.test.js': `${load} ${RECORD}
-        test('passes', async () => await (await kit.startServer({ strict: true })).stop());
+        test('passes', async () => await (await kit.startServer()).stop());
         test('is not strict', async () => {
-          await (await kit.startServer()).stop();
+          await (await kit.startServer({ strict: false })).stop();
           throw new Error('first');
         });
         test('is in virtual time', async () => {
-          const server = await kit.startServer();
+          const server = await kit.startServer({ strict: false });
           await server.primary.command('SET', 'key', 'value', 'EX', 3000);
           record(await server.inVirtualTime(() => [Date.now(), Math.random()]));
           record(Math.round((await server.primary.command('TTL', 'key')) / 100));
@@ -149,7 +149,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
           throw new Error('second');
         });
         describe('a suite', () => {
-          beforeAll(async () => record((await kit.startServer({ strict: true })).seed));
+          beforeAll(async () => record((await kit.startServer()).seed));
           test('times out', () => new Promise(() => {}), 50);
         });`,
     });
@@ -161,7 +161,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
   it("reproduces the seeds of Mocha's second file when that file is run alone", () => {
     const file = `${RECORD}
       describe(__filename, () => {
-        const group = require('redis-test-cluster/hooks').useSentinel({ strict: true });
+        const group = require('redis-test-cluster/hooks').useSentinel();
         it('fails', async () => {
           record(group.seed);
           record((await require('redis-test-cluster').startServer()).seed);
@@ -184,7 +184,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
       'vitest.config.mjs': "export default { test: { globalSetup: './global.mjs' } };",
       'global.mjs': `
         import { sharedServer } from 'redis-test-cluster/vitest/global-setup';
-        export const { setup, teardown } = sharedServer({ strict: true });`,
+        export const { setup, teardown } = sharedServer();`,
       'shared.test.mjs': `${RECORD}
         const server = (await import('redis-test-cluster/vitest')).useSharedServer();
         test('fails', () => expect.fail(record(server.seed)));`,
@@ -201,7 +201,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
         await sleep(20);
         it('skips', () => sleep(7_200_000));
         it('fails', () => Promise.reject(new Error(record([Date.now(), Math.random()]))));`,
-      'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest' } }),
+      'package.json': JSON.stringify({ redisTestCluster: {} }),
     });
     const args = [...MOCHA_WITH_ENTRY, 'date.test.mjs'];
     const red = run(folder, args, SEED);
@@ -232,7 +232,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
             record(JSON.stringify({ ...seen, timerMs: Date.now() - seen.hookMs, hasFailure: /fail|suspect/i.test(nodes.timeline()) }));
             throw new Error('red');
           });`,
-        'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest', ...nodes } }),
+        'package.json': JSON.stringify({ redisTestCluster: { ...nodes } }),
       });
       const args = [...MOCHA_WITH_ENTRY, 'slow.test.mjs'];
       const red = run(folder, args, SEED);
@@ -263,7 +263,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
           record(JSON.stringify(dates));
           throw new Error('red');
         });`,
-      'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest' } }),
+      'package.json': JSON.stringify({ redisTestCluster: {} }),
     };
 
     it('reproduces a run in which an on-the-hour timer keeps its due date and a plain timer keeps its delay', () => {
@@ -310,7 +310,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
         require('node:child_process').execFileSync(process.execPath, ['-e', '']);
         it('fails', () => Promise.reject(new Error(record(Date.now()))));`,
       'package.json': JSON.stringify({
-        redisTestCluster: { strict: 'latest', cluster: { startTime: 2e12 } },
+        redisTestCluster: { cluster: { startTime: 2e12 } },
       }),
     });
     const red = run(folder, [...MOCHA_WITH_ENTRY, 'slow.js'], 0);
@@ -320,7 +320,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
   it('is printed for a plain startCluster() at the top of a vitest file', () => {
     const folder = folderWith({
       'top.test.mjs': `
-        await (await import('redis-test-cluster')).startCluster({ strict: true });
+        await (await import('redis-test-cluster')).startCluster();
         test('fails', () => expect.fail());`,
     });
     expect(run(folder, VITEST, 3).printed).toEqual(['3']);
@@ -336,7 +336,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
           process.exit(Number(process.argv[2]));
         });`,
     });
-    const args = [project.cli, 'run', '--strict', '--', process.execPath, 'keys.cjs'];
+    const args = [project.cli, 'run', '--', process.execPath, 'keys.cjs'];
     const red = run(folder, [...args, '1'], '');
     expect(red.output).toMatch(/SEED=\d+\n$/);
     const green = run(folder, [...args, '0'], `${red.printed[0]}-1000000000000-00000000-0`);

@@ -30,17 +30,15 @@ async function node(args: readonly string[], variables: Record<string, string>):
 }
 
 describe('the socket errors recorded from real Redis on Linux for each fault', LONG, () => {
-  const strict = { REDIS_TEST_CLUSTER_STRICT: '1' };
-  const ofEntry = { REDIS_TEST_CLUSTER_SETUP: '{"strict":true,"timeout":"100h"}' };
-  const underRun = async () =>
-    (await project.start([process.execPath, REPLAY, 'run'], { flags: ['--strict'] }).outcome).stdout;
+  const ofEntry = { REDIS_TEST_CLUSTER_SETUP: '{"timeout":"100h"}' };
+  const underRun = async () => (await project.start([process.execPath, REPLAY, 'run']).outcome).stdout;
 
   it.each([
-    ['in inVirtualTime()', () => node([REPLAY, 'virtual'], strict)],
-    ['through Connector', () => node([REPLAY, 'connector'], strict)],
+    ['in inVirtualTime()', () => node([REPLAY, 'virtual'], {})],
+    ['through Connector', () => node([REPLAY, 'connector'], {})],
     ['under the setup entry', () => node([...ENTRY, REPLAY, 'setup'], ofEntry)],
     ['under run', underRun],
-  ])('are reproduced by nodes with the option strict %s', async (_, replay) => {
+  ])('are reproduced %s', async (_, replay) => {
     const { cells, differing } = JSON.parse(/^\{.*/m.exec(await replay())?.[0] ?? '{}');
     expect(cells).toBe(154);
     expect(Object.entries(differing).filter(([name]) => !KNOWN_DIFFERENCES.includes(name))).toEqual([]);
@@ -54,7 +52,7 @@ describe('an outage of nodes in another process', LONG, () => {
   });
 
   it('triggers the same client timeouts over TLS', async () => {
-    const options = { strict: true, server: { tls: true } };
+    const options = { server: { tls: true } };
     expect((await project.run('outages.cjs', 'secure', { options })).result).toEqual({
       errors: ['read ETIMEDOUT', 'read ETIMEDOUT'],
       wasConnecting: true,
@@ -89,13 +87,16 @@ describe('the option strict in the built package', LONG, () => {
   });
 
   it.each([
-    ['--strict', false],
-    ['--strict=latest', true],
-  ])("%s applies to the launcher's nodes and to a stand-in", async (flag, exceedsCount) => {
-    // An installed redis-server must not be found.
-    const env = { OTHER: String(await freePort()), PATH: '/nonexistent' };
-    const { result } = await project.run('strict.cjs', 'standIn', { flags: [flag], env });
-    const scrambled = expect.stringMatching(/^(?!abcdefghijkl)[a-l]{12}$/);
-    expect(result).toEqual([scrambled, exceedsCount, scrambled, exceedsCount]);
-  });
+    [[], true],
+    [['--strict=false'], false],
+  ])(
+    "with the flags %j, the order and pages of the launcher's nodes and of a stand-in vary: %s",
+    async (flags, varies) => {
+      // An installed redis-server must not be found.
+      const env = { OTHER: String(await freePort()), PATH: '/nonexistent' };
+      const { result } = await project.run('strict.cjs', 'standIn', { flags, env });
+      const order = varies ? expect.stringMatching(/^(?!abcdefghijkl)[a-l]{12}$/) : 'abcdefghijkl';
+      expect(result).toEqual([order, varies, order, varies]);
+    },
+  );
 });

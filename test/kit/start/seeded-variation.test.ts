@@ -62,6 +62,20 @@ describe('round trips', () => {
     });
   });
 
+  it('end a blocking timeout in its own millisecond, and the next command after it', async () => {
+    const nodes = await server();
+    await nodes.inVirtualTime(async () => {
+      const redis = client(nodes);
+      await redis.ping();
+      for (const _ of range(20)) {
+        const reply = redis.blpop('jobs', 1);
+        await nodes.advance(0);
+        expect(await measureMs(() => reply)).toBe(1000);
+        expect(await measureMs(() => redis.ping())).toBe(1);
+      }
+    });
+  });
+
   it('take no time with roundTrip: 0', async () => {
     expect(await race({}, { roundTrip: 0 })).toMatchObject({ arrived: range(80), tookMs: 0 });
   });

@@ -13,7 +13,7 @@ export interface FileSetup {
   readonly isShuffled: boolean;
   readonly options: {
     readonly betweenTests: 'reset' | 'rollback';
-    readonly strict: boolean | 'latest';
+    readonly strict: boolean;
     readonly virtualTime: boolean | { readonly outsidePeers: string };
     readonly startTime?: number;
   };

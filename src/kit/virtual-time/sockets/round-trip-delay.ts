@@ -60,9 +60,16 @@ export class RoundTripDelay {
     const { nowUs } = this;
     // Fake timers can fire in each turn of the event loop, so a longer delay would let several overtake a reply.
     if (this.roundTripMs === 0 || areTimeoutsFaked()) return nowUs;
-    if (this.#latestStep.atUs !== nowUs)
-      this.#latestStep = { atUs: nowUs, delayUs: this.#drawBelow(Math.ceil(this.roundTripMs * 1000)) };
+    if (this.#latestStep.atUs !== nowUs) this.#latestStep = { atUs: nowUs, delayUs: this.#drawDelayUs() };
     return nowUs + this.#latestStep.delayUs + this.#drawBelow(ORDERS) / ORDERS;
+  }
+
+  #drawDelayUs(): number {
+    const delayUs = this.#drawBelow(Math.ceil(this.roundTripMs * 1000));
+    if (this.#arrivedUs >= this.nowUs) return delayUs;
+    // No command has arrived in this millisecond, so a node's timer has fired, as for BLPOP. Redis notices a deadline only
+    // once its millisecond is over. The reply arrives at the end of it, so that the client's next command comes after it.
+    return Math.max(delayUs, 999 - this.#arrivalUs(0));
   }
 
   /** Whole milliseconds until the arrival of what was sent at `sentUs`. */

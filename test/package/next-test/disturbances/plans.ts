@@ -26,7 +26,7 @@ export interface Plan {
   readonly options: {
     readonly betweenTests?: string;
     readonly virtualTime?: boolean;
-    readonly strict?: boolean | 'latest';
+    readonly strict?: boolean;
     readonly startTime?: number;
   };
   readonly library: 'ioredis' | 'node-redis';
@@ -77,7 +77,7 @@ export function drawPlan(seed: number): Plan {
       // Only the setup entry has another default.
       ...((betweenTests !== 'reset' || way === 'entry') && { betweenTests }),
       virtualTime: chance(0.6),
-      strict: oneOf([false, true, 'latest', 'latest']),
+      strict: oneOf([false, true, true, true]),
       ...(hasStartTime && { startTime: Date.UTC(2040, 0) }),
     },
     library: oneOf(['ioredis', 'node-redis']),

@@ -47,9 +47,6 @@ async function checkDate(nodes) {
       dates.some((ms) => ms < startTime || ms > startTime + LONGEST_FILE_MS) &&
       `the date is not startTime: ${dates}`
     );
-  // docs/limits.md has this released behaviour: node:test imports the file while the clock stands still.
-  if (frame.runner === 'node:test' && frame.way === 'entry' && frame.options.strict !== 'latest')
-    return false;
   const behindMs = Math.round(importedAtMs - Math.min(...dates));
   return behindMs > LEEWAY_MS && `the date is before the end of the imports: by ${behindMs} ms`;
 }

@@ -35,10 +35,7 @@ function drawPeer({ oneOf, chance }: RandomChoices, runner: FileSetup['runner'])
 }
 
 /** Applies the rules of "Real work holds the clock" and "Use a database" in docs/time.md. */
-function sleepsOf(
-  { way, options: { virtualTime, strict } }: FileSetup,
-  peer: Peer | null,
-): NeighbourPlan['sleeps'] {
+function sleepsOf({ way, options: { virtualTime } }: FileSetup, peer: Peer | null): NeighbourPlan['sleeps'] {
   if (virtualTime === false) return 'real';
   if (peer === null) return 'skipped';
   const { protocol, queriedIn, isLazy, use } = peer;
@@ -46,7 +43,7 @@ function sleepsOf(
   const isIdleDatabase = protocol === 'postgres' && use !== 'pending' && use !== 'listening';
   if (way !== 'fixture') return isIdleDatabase && outsidePeers !== 'real-time' ? 'skipped' : 'real';
 
-  const isQueriedInVirtualTime = strict === 'latest' && queriedIn !== 'beforeAll';
+  const isQueriedInVirtualTime = queriedIn !== 'beforeAll';
   const isOpenedBefore = !isLazy || queriedIn === 'beforeAll';
   if (use === 'answered' && outsidePeers === null)
     return isQueriedInVirtualTime || isOpenedBefore ? 'skipped' : null;
@@ -68,15 +65,14 @@ export function drawNeighbourPlan(seed: number): NeighbourPlan {
     isShuffled: chance(0.3),
     options: {
       betweenTests: oneOf(['reset', 'rollback']),
-      strict: chance(0.75) ? 'latest' : chance(0.5),
+      strict: chance(0.75),
       virtualTime: chance(0.2) ? { outsidePeers: oneOf(['databases', 'real-time']) } : chance(0.9),
       ...(chance(0.15) && { startTime: Date.UTC(oneOf([2020, 2040]), 0) }),
     },
   };
-  const { way, options } = frame;
+  const { way } = frame;
   const peer = chance(way === 'fixture' ? 0.8 : 0.5) ? drawPeer(draws, frame.runner) : null;
-  // In the other modes, stream ids begin again with each test that begins at startTime.
-  const hasReader = (peer === null || chance(0.4)) && (options.strict === 'latest' || !options.startTime);
+  const hasReader = peer === null || chance(0.4);
   return {
     frame,
     peer,

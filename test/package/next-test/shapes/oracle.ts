@@ -32,28 +32,20 @@ function targetOf({ command }: RealRedis) {
 
 /** Reports only the first difference, because later ones follow from it. */
 export async function checkData(
-  { frame, hasSecondDatabase }: FileShape,
+  { hasSecondDatabase }: FileShape,
   visits: readonly ObservedStep[],
   real: RealRedis,
 ): Promise<string[]> {
   const target = targetOf(real);
   /** The writes of suite hooks and scoped fixtures. */
   const kept: string[] = [];
-  let keepsHooks = true;
   let isInSetUpOfTest = false;
-  let followsTest = false;
-  // Mocha's files can share the nodes, so the other modes undo a test before any suite hook there.
-  const undoesBeforeHooks = frame.runner === 'mocha' && frame.options.strict !== 'latest';
   await real.command('FLUSHALL');
   for (const { kind, id, writes, found, errors } of visits) {
     const beginsTest = (kind === 'beforeEach' || kind === 'test') && !isInSetUpOfTest;
     isInSetUpOfTest = kind === 'beforeEach';
-    // The other modes keep only the hooks that run before the first test.
-    if (beginsTest && frame.options.strict !== 'latest') keepsHooks = false;
     const isSuiteHook = kind === 'beforeAll' || kind === 'afterAll';
-    const undoesForHook = undoesBeforeHooks ? isSuiteHook && followsTest : kind === 'beforeAll' && keepsHooks;
-    followsTest = !isSuiteHook;
-    if (beginsTest || kind === 'fixture' || undoesForHook) {
+    if (beginsTest || kind === 'fixture' || kind === 'beforeAll') {
       await real.command('FLUSHALL');
       await sendWrites(kept, target);
     }
@@ -67,7 +59,7 @@ export async function checkData(
       return [`wrong errors: ${id} gets [${errors}] instead of [${expectedErrors}]`];
     // A sweep that finds nothing deletes nothing from the saved data.
     const findsUsers = expected.some((line) => line.startsWith('user:'));
-    if (kind === 'fixture' || (isSuiteHook && keepsHooks))
+    if (kind === 'fixture' || isSuiteHook)
       kept.push(...writes.filter((write) => write !== DELETE_ALL_USERS || findsUsers));
   }
   return [];

@@ -78,7 +78,7 @@ class ShapeDrawer {
       isShuffled: chance(0.5),
       options: {
         betweenTests: 'rollback',
-        strict: chance(0.75) ? 'latest' : chance(0.5),
+        strict: chance(0.75),
         virtualTime: chance(0.5),
         ...(chance(0.2) && { startTime: START_TIME }),
       },
