@@ -36,10 +36,25 @@ export async function dispatch(
   method: Method,
   params: MethodParams,
 ): Promise<unknown> {
-  const key = unprefixedMethodName(name);
-  const call = `${key}()`;
+  const call = `${unprefixedMethodName(name)}()`;
   checkTopology(call, method, context.cluster.kit.topology.kind);
   checkFields(call, remoteParamSchemas(name, method), params);
+  const { faults, members } = context.cluster.kit;
+  const faultCount = faults.active.length;
+  const result = await invoke(context, name, method, params);
+  // A port that a fault has closed opens in the next tick. A caller in another process could connect before that.
+  if (faults.active.length < faultCount) await Promise.all(members.map(({ ports }) => ports.settled()));
+  return result;
+}
+
+async function invoke(
+  context: CallContext,
+  name: string,
+  method: Method,
+  params: MethodParams,
+): Promise<unknown> {
+  const key = unprefixedMethodName(name);
+  const call = `${key}()`;
   const own = CONTROL_METHODS[name as keyof typeof CONTROL_METHODS];
   if (own !== undefined) return await own(context, params as never);
   const receiver = receiverOf(context, call, name, params);

@@ -34,7 +34,7 @@ export class NodePorts {
   /** The node's Unix socket, which opens and closes with the client port. */
   unixSocket: UnixSocket | null = null;
   /** Called when `admitsClients` may have changed. */
-  onAdmissionChanged: (() => void) | null = null;
+  onAdmissionChanged: (() => Promise<void>) | null = null;
   readonly #client: ClientListener;
   readonly #bus: BusPorts | null;
   readonly #tls: TlsSettings | null;
@@ -153,7 +153,7 @@ export class NodePorts {
     this.#refusals++;
     this.#client.refuse();
     this.unixSocket?.refuse();
-    this.onAdmissionChanged?.();
+    void this.onAdmissionChanged?.();
   }
 
   get admitsClients(): boolean {
@@ -172,8 +172,8 @@ export class NodePorts {
     const first = Promise.allSettled([
       listens() && this.#listenForClients(),
       this.admitsClients && this.unixSocket?.admit(this.#client.process),
+      this.onAdmissionChanged?.(),
     ]);
-    this.onAdmissionChanged?.();
     const opening = this.#work.add(async () => {
       await first;
       if (listens()) await this.#listenForClients();
@@ -212,8 +212,8 @@ export class NodePorts {
     return this.#work.add(async () => {
       if (!this.#isOpen) return;
       this.#isOpen = false;
-      this.onAdmissionChanged?.();
       await Promise.all([
+        this.onAdmissionChanged?.(),
         this.#client.close(),
         this.unixSocket?.close(this.#client.process),
         this.#bus?.closeBus(this.host, this.busPort),
@@ -245,7 +245,7 @@ export class NodePorts {
           await realDelay(REOPEN_DELAY_MS);
         }
       }
-      this.onAdmissionChanged?.();
+      if (this.onAdmissionChanged !== null) await this.onAdmissionChanged();
       if (this.unixSocket !== null) await this.#openUnixSocket();
     });
   }

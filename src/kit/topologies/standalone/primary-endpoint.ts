@@ -15,7 +15,7 @@ export class PrimaryEndpoint {
   readonly #ip: string;
   readonly #server: Server;
   readonly #primary: () => NodePorts;
-  #isOpening = false;
+  #opening: Promise<void> | null = null;
   #isClosed = false;
 
   /** @param wanted the port to use; null for a free one. */
@@ -29,35 +29,38 @@ export class PrimaryEndpoint {
     ({ address: this.#ip, port: this.port } = server.address() as AddressInfo);
     this.#server = server;
     this.#primary = primary;
-    this.follow();
+    void this.follow();
   }
 
-  /** Opens or closes the port like that of the primary. Call it when another node or address may have become the primary's. */
-  readonly follow = (): void => {
-    if (this.#isOpening) return;
+  /**
+   * Opens or closes the port like that of the primary. Call it when another node or address may have become the primary's.
+   * It resolves when a client of another process can connect, and never rejects.
+   */
+  readonly follow = async (): Promise<void> => {
+    while (this.#opening !== null) await this.#opening;
     const ports = this.#primary();
     ports.onAdmissionChanged = this.follow;
     const isWanted = !this.#isClosed && (ports.admitsClients || !ports.hasSockets);
     if (isWanted === this.#server.listening) return;
+    if (isWanted) await this.#listen();
     // The nodes own the open connections and close them.
-    if (isWanted) void this.#listen();
     else this.#server.close();
   };
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#isClosed = true;
-    this.follow();
-    return giveBackPort(this.port);
+    await this.follow();
+    await giveBackPort(this.port);
   }
 
-  async #listen(): Promise<void> {
-    this.#isOpening = true;
-    try {
-      await onListening(this.#server.removeAllListeners('error'), { host: this.#ip, port: this.port });
-    } catch {
-      await new Promise<void>((resolve) => startRealTimer(REOPEN_DELAY_MS, resolve));
-    }
-    this.#isOpening = false;
-    this.follow();
+  #listen(): Promise<void> {
+    // Earlier attempts have left their listeners.
+    this.#server.removeAllListeners('error').removeAllListeners('listening');
+    this.#opening = onListening(this.#server, { host: this.#ip, port: this.port })
+      .catch(() => void startRealTimer(REOPEN_DELAY_MS, () => void this.follow()))
+      .then(() => {
+        this.#opening = null;
+      });
+    return this.#opening;
   }
 }

@@ -38,7 +38,7 @@ export class StandaloneTopology implements Topology {
       // Remember the current primary now, because a role swap by FAILOVER or REPLICAOF can be detected only
       // while both nodes run.
       if (event.kind === 'in-sync') this.#primary = this.primary;
-      if (PRIMARY_CHANGES.has(event.kind)) this.#endpoint?.follow();
+      if (PRIMARY_CHANGES.has(event.kind)) void this.#endpoint?.follow();
       if (this.#uninformed.size === 0 || !['fault', 'process', 'loaded'].includes(event.kind)) return;
       // Tell the nodes that missed a failover about the new primary. Errors are ignored, because problem()
       // reports a node that has kept its old role.
@@ -100,6 +100,7 @@ export class StandaloneTopology implements Topology {
     for (const node of this.#kit.members) if (!this.#uninformed.has(node)) this.#uninformed.set(node, former);
     this.#uninformed.delete(replica);
     await this.#inform();
+    await this.#endpoint?.follow();
   }
 
   problem(condition: HealthCondition, mayLag?: (replica: TestNode) => boolean): string | null {
@@ -148,7 +149,7 @@ export class StandaloneTopology implements Topology {
     this.#primary = null;
     this.#formerPrimaries.clear();
     this.#failovers = 0;
-    this.#endpoint?.follow();
+    await this.#endpoint?.follow();
   }
 
   async start(): Promise<void> {
