@@ -1,7 +1,7 @@
 /** Values as JSON: what JSON lacks is an object with one name that begins with `$`. */
 import { types } from 'node:util';
+import { assertNesting } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
-import { assertNesting } from '../base/nesting.js';
 import { asBuffer } from '../server/resp/byte-string.js';
 
 /** Replaces an object that exists in only one process with a reference to it. Returns undefined for any other object. */

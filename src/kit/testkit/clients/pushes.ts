@@ -3,8 +3,7 @@
 import type { HandlerReply } from '../../../api/types/client-faults.js';
 import type { ConnectionFilter } from '../../../api/types/clients.js';
 import type { MaintenanceNotice, PushItem } from '../../../api/types/pushes.js';
-import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
-import { assertNesting } from '../../../base/nesting.js';
+import { assertNesting, describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { bytesToByteString, toByteString } from '../../../server/resp/byte-string.js';
 import {

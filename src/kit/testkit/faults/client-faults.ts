@@ -3,9 +3,8 @@
 import { types } from 'node:util';
 import type { FaultPhase, HandlerReply, RefuseOptions } from '../../../api/types/client-faults.js';
 import type { HitOptions } from '../../../api/types/faults.js';
-import { describeValue, throwInvalidArgument } from '../../../base/arguments.js';
+import { assertNesting, describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { captureCallSite } from '../../../base/call-site.js';
-import { assertNesting } from '../../../base/nesting.js';
 import { requireSyncCallback } from '../../../base/sync-callback.js';
 import { countWithNoun } from '../../../base/words.js';
 import type { CommandAction, DisconnectMode } from '../../../server/node/clients/command-interceptor.js';

@@ -1,6 +1,6 @@
 /** Parses the replies of command(). A module of its own, so that the package loads redis-parser only with the first one. */
 import RedisParser from 'redis-parser';
-import { MAX_VALUE_NESTING } from '../../../base/nesting.js';
+import { MAX_VALUE_NESTING } from '../../../base/arguments.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
 
