@@ -54,8 +54,7 @@ export function inMemoryDialer(from: ProcessWithClock, to: InProcessTarget): Str
     const connecting = from.clockController.clock.scheduleAfter(MIN_CONNECT_MS, () =>
       deliver(to, () => {
         const { network, name } = target;
-        if (!isClosed)
-          giveUp = simulateTcpHandshake(network, name, onHandshake, hasMoved, network.retransmissions);
+        if (!isClosed) giveUp = simulateTcpHandshake(network, name, onHandshake, hasMoved);
       }),
     );
     return {

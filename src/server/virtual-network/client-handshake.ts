@@ -15,10 +15,9 @@ export const SYN_RETRIES_MS = [1000, 2000, 3000, 4000, 5000, 7000, 11_000, 19_00
 
 /**
  * Calls `done` when packets have passed in both directions, or when the attempt has timed out. Without an
- * injected fault, they pass at once. The caller must then check whether anything listens on the host.
+ * injected fault, they pass at once, and after a heal with the next SYN. The caller must then check whether
+ * anything listens on the host.
  * @param hasMoved whether the node has left the dialed machine, so that healing the partition does not help.
- * @param retries if given, the attempt succeeds only with its next SYN after the heal. Until then, this set
- * holds a function that sends the SYN.
  * @returns a function that gives up, for a client that closes its socket first.
  */
 export function simulateTcpHandshake(
@@ -26,10 +25,9 @@ export function simulateTcpHandshake(
   host: HostId,
   done: (outcome: 'reached' | 'timeout') => void,
   hasMoved = (): boolean => false,
-  retries?: Set<() => void>,
   { from: client, traffic }: Pick<FrameInfo, 'from' | 'traffic'> = { from: CLIENTS_HOST, traffic: 'clients' },
 ): () => void {
-  const { clock } = network;
+  const { clock, retransmissions } = network;
   const frameOf = (step: 'connect' | 'accept', from: HostId, to: HostId): FrameInfo => ({
     from,
     to,
@@ -46,7 +44,7 @@ export function simulateTcpHandshake(
   }
   const giveUp = (): void => {
     for (const timer of timers) timer.cancel();
-    retries?.delete(retry);
+    retransmissions.delete(retry);
     queue.clear();
   };
   const end = (outcome: 'reached' | 'timeout'): void => {
@@ -59,12 +57,11 @@ export function simulateTcpHandshake(
   // Nodes dial for as long as a partition lasts. Their attempts must not keep the clock from skipping that time.
   const after = (ms: number, run: () => void): Timer =>
     clock[traffic === 'clients' ? 'schedule' : 'scheduleHeartbeat'](clock.nowMs() + ms, run);
-  const timers = retries === undefined ? [] : SYN_RETRIES_MS.map((ms) => after(ms, retry));
+  const timers = SYN_RETRIES_MS.map((ms) => after(ms, retry));
   timers.push(after(CONNECT_TIMEOUT_MS, () => end('timeout')));
-  retries?.add(retry);
+  retransmissions.add(retry);
   const queue = new FrameQueue(network, ({ step }) => {
     if (step !== 'accept' || hasMoved()) return;
-    if (retries === undefined) return end('reached');
     // The partition has healed, so no skip may postpone the next attempt.
     const next = timers.find(({ dueAtMs }) => dueAtMs > clock.nowMs());
     if (next !== undefined) timers.push(clock.schedule(next.dueAtMs, retry));

@@ -523,10 +523,7 @@ export class Network implements ConnectionNetwork {
       );
       this.#handshakes.set(connection, () => timer.cancel());
     } else if (this.dropsPackets(from, to, traffic) || this.dropsPackets(to, from, traffic)) {
-      this.#handshakes.set(
-        connection,
-        simulateTcpHandshake(this, to, done, isLost, this.retransmissions, { from, traffic }),
-      );
+      this.#handshakes.set(connection, simulateTcpHandshake(this, to, done, isLost, { from, traffic }));
     } else {
       connection.start();
     }

@@ -52,7 +52,7 @@ export function migrateStallOf(
       };
       const giveUp = isConnected
         ? null
-        : simulateTcpHandshake(network, to, onHandshake, undefined, network.retransmissions, {
+        : simulateTcpHandshake(network, to, onHandshake, undefined, {
             from,
             traffic: 'migration',
           });

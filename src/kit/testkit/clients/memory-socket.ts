@@ -167,7 +167,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
       else void Promise.resolve().then(() => this.#connect());
     };
     this.#clockController.input(() => {
-      this.#giveUpHandshake = simulateTcpHandshake(network, name, done, hasMoved, network.retransmissions);
+      this.#giveUpHandshake = simulateTcpHandshake(network, name, done, hasMoved);
     });
   }
 

@@ -74,13 +74,7 @@ function destinationOf(kit: Kit, host: string, port: number): Destination {
       // A simulated IP address is lost if reschedule() has moved the node at any time since connect() was
       // called. For the node's real address, only a move from now on counts.
       const isMadeUp = dialed !== host && dialed.startsWith('127.') && !isLoopback(dialed);
-      return simulateTcpHandshake(
-        network,
-        node.name,
-        end,
-        isMadeUp ? hasLeft : watchMachine(node),
-        network.retransmissions,
-      );
+      return simulateTcpHandshake(network, node.name, end, isMadeUp ? hasLeft : watchMachine(node));
     },
     path: () => {
       const node = find() as TestNode;
