@@ -85,6 +85,13 @@ describe('a file that the option layout names in package.json', () => {
     expect(() => readOptions({}, [folder])).toThrow(/is not UTF-8 text. If it is UTF-16.*save it as UTF-8/);
   });
 
+  it('is not ignored if package.json itself is in UTF-16', () => {
+    const folder = withFile(TABLE);
+    const json = JSON.stringify({ redisTestCluster: { cluster } });
+    writeFileSync(join(folder, '..', 'package.json'), `\uFEFF${json}`, 'utf16le');
+    expect(() => readOptions({}, [folder])).toThrow(/package\.json: is not UTF-8 text. If it is UTF-16/);
+  });
+
   it('stays a file name in the options that run suggests', () => {
     expect(rawProjectOptions(withFile(TABLE))).toEqual({ cluster });
   });
