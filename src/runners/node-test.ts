@@ -54,7 +54,7 @@ const unmockedImmediate = timers.setImmediate;
 
 const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]"?none\b/m;
 const GLOBAL_SETUP = /^--test-global-setup[= ]\S/m;
-const USE_RUN = 'To guard the whole run, use "npx redis-test-cluster run -- npm test".';
+const USE_RUN = 'To guard the whole run, use "npx redis-test-cluster run -- npm test" in place of the entry.';
 /** Matches an `await` in a line that is not indented, or before a test. */
 const TOP_LEVEL_AWAIT = /^(\S.*)?\bawait\b|\bawait\s+(test|it|describe|suite)\b/m;
 

@@ -636,6 +636,17 @@ for (const virtualTime of [true, false])
       expect(connected).not.toHaveBeenCalled();
     });
 
+    it("keeps REPLICAOF of a test's own server from sending a command to an unlisted address", async () => {
+      await install();
+      const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+      onTestFinished(() => warning.mockRestore());
+      const accepted = once(site, 'connection');
+      await (await server()).primary.command('REPLICAOF', '127.0.0.1', web.port);
+      const [socket] = await accepted;
+      await once(socket, 'close');
+      expect(socket.bytesRead).toBe(0);
+    });
+
     it('reaches a real server at an address of passThrough', async () => {
       // A server that was started before the setup entry is not known as the test's own.
       await install({ addresses: [`*:${outside.port}`], passThrough: [`localhost:${outside.port}`] });

@@ -8,6 +8,7 @@ import { systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import type { ComposeTargets } from '../addresses/address-book.js';
+import { isAddressOfNodes } from '../addresses/own-servers.js';
 import { type Address, formatAddress, isMalformedHost } from '../routing/hosts.js';
 import { isIncompleteRespHeader, startsWithRedisCommand } from './clients.js';
 import { type ExpectedTopology, expectedTopologyAt, trackIoredisClients } from './expected-topology.js';
@@ -80,7 +81,8 @@ export class UnlistedConnections {
       return undefined;
     }
     this.#unidentified.delete(socket);
-    if (!startsWithRedisCommand(first) || nodeSockets.has(socket)) return undefined;
+    if (!startsWithRedisCommand(first) || (nodeSockets.has(socket) && isAddressOfNodes(address)))
+      return undefined;
     return this.#refusalOf(address) ?? undefined;
   }
 }
@@ -124,7 +126,7 @@ export function restServiceRefusal(address: Address, reason: string): string {
 /** Explains a refusal in the main process of a runner, or in a worker before its setup entry. */
 export function warnOfUseOutsideTests(address: string): void {
   warnOnce(
-    `A connection to ${address} was refused, because it may be a real Redis, and there are no nodes outside of test files, as in a global setup, a global teardown or a custom environment. Each test file gets empty nodes, so move that code to a setup file or a hook, or use "npx redis-test-cluster run -- npm test", which has one server for all. If the real server is meant, list the address in the option passThrough.`,
+    `A connection to ${address} was refused, because it may be a real Redis, and there are no nodes outside of test files, as in a global setup, a global teardown or a custom environment. Each test file gets empty nodes, so move that code to a setup file or a hook, or use "npx redis-test-cluster run -- npm test" in place of the plugin or wrapper, to share one server. If the real server is meant, list the address in the option passThrough.`,
   );
 }
 
