@@ -164,6 +164,8 @@ export const OTHERS: readonly Application[] = [
     redis.incr(`rate:${Math.floor(Date.now() / 60_000)}`)),
   application('a set-up in the first call, and a backlog that is worked off', 'server', 'crash', ({ redis }) => (call) =>
     call === 0 ? redis.hset('schema', 'version', 1) : call < 20 && redis.sadd('done', call)),
+  application('a command that comes by chance, and not for 70 calls', 'server', 'disconnect', ({ redis }) => (call) =>
+    [4, 19, 22, 26, 31, 101].includes(call % 102) && redis.get('coupon')),
   application('an error that each call ignores', 'server', 'crash', ({ redis }) => () =>
     redis.xgroup('CREATE', 'log', 'readers', '$', 'MKSTREAM').catch(ignore)),
   application('a subscription that the application ends', 'server', 'disconnect', async ({ connect }) => {

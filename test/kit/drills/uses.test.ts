@@ -136,6 +136,18 @@ describe('on a cluster whose shards have different uses', () => {
     expect([handle.masters.length, hits]).toEqual([2, { GET: true, LPOP: false }]);
   });
 
+  it('a use with random keys has recovered once the shard that was hit gets one', async () => {
+    const handle = await cluster();
+    const start: Start =
+      ({ redis }) =>
+      (call) =>
+        redis.set(`lock:${call}`, 1);
+    const { uses } = await handle.inVirtualTime(() =>
+      drillApplication(handle, { drill: 'restart-all', start }),
+    );
+    expect(uses.find(({ name }) => name === 'SET lock:*')?.recoveryMs).toBeLessThan(10_000);
+  });
+
   it('a use that is spread over the shards must work again on the one that was hit', async () => {
     const handle = await cluster();
     const drilling = withoutHint(handle, () => {
