@@ -11,6 +11,8 @@ export interface ChildOptions {
   /** Flags of Node, such as --expose-gc. */
   readonly nodeFlags?: readonly string[];
   readonly timeoutMs?: number;
+  /** Whether to drop what the child prints, other than errors. */
+  readonly isQuiet?: boolean;
 }
 
 /** The child did not end in time. */
@@ -60,9 +62,12 @@ export class ServerChild<Answer> {
 function forkChild(
   role: ChildRole,
   args: readonly (string | number)[],
-  { nodeFlags = [] }: ChildOptions,
+  { nodeFlags = [], isQuiet = false }: ChildOptions,
 ): ChildProcess {
-  return fork(MAIN, ['child', role, ...args.map(String)], { execArgv: [...nodeFlags] });
+  return fork(MAIN, ['child', role, ...args.map(String)], {
+    execArgv: [...nodeFlags],
+    stdio: ['inherit', isQuiet ? 'ignore' : 'inherit', 'inherit', 'ipc'],
+  });
 }
 
 /** Rejects if the child exits without sending a message, or sends none in time. */
