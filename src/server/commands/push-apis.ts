@@ -6,7 +6,7 @@ import type { ClientTracking, Session } from './session.js';
 /** What a subscription names: a channel, a pattern of channels, or a channel that lives in one shard. */
 export type SubscriptionKind = 'channel' | 'pattern' | 'shard-channel';
 
-/** The subscribers of each channel or pattern. */
+/** The subscribers of each channel or pattern, in order of first subscription. */
 export type Subscribers = Pick<HashTable<ReadonlySet<Session>>, 'size' | 'get' | 'keys'>;
 
 export interface PubSubApi {

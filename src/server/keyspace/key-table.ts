@@ -93,7 +93,7 @@ export class KeyTable {
     this.#lastEntry = undefined;
   }
 
-  /** Every entry, in the order of the table. */
+  /** Every entry, in insertion order. */
   all(): Iterable<[ByteString, KeyEntry]> {
     return this.#entries?.entries() ?? [];
   }

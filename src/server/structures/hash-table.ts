@@ -4,17 +4,19 @@
  * entry for a while, and uses it again when it returns.
  */
 
-/** A smaller table deletes at once, and so is in insertion order. In a larger one, a key that returns may get its old place. */
+/** A smaller table deletes at once. */
 const LARGE = 1024;
-/** The entries of deleted keys are removed when there was one deletion for this many entries. */
-const ENTRIES_PER_DELETION = 16;
+/** The map catches up when there was one deletion or addition for this many entries. */
+const ENTRIES_PER_CHANGE = 16;
 
 export class HashTable<Value extends NonNullable<unknown>> {
   /** The value of a deleted key is undefined. */
   readonly #entries: Map<string, Value | undefined>;
-  /** The keys that were deleted since the last clean-up. Some may have returned. */
+  /** The keys that were deleted since the map caught up. Some may have returned. */
   #deleted: string[] | null = null;
   #deletedCount = 0;
+  /** The keys that were added since one returned, beginning with that one. In insertion order, they come last. */
+  #added: string[] | null = null;
 
   constructor(entries?: Iterable<readonly [string, Value]>) {
     this.#entries = new Map(entries);
@@ -35,50 +37,55 @@ export class HashTable<Value extends NonNullable<unknown>> {
   set(key: string, value: Value): void {
     const entries = this.#entries;
     const { size } = entries;
-    const mayReturn = this.#deletedCount > 0 && entries.get(key) === undefined;
+    const isAddedAfterDeletion = this.#deleted !== null && entries.get(key) === undefined;
     entries.set(key, value);
-    if (mayReturn && entries.size === size) this.#deletedCount--;
+    if (!isAddedAfterDeletion) return;
+    if (entries.size === size) {
+      this.#deletedCount--;
+      this.#added ??= [];
+    }
+    if (this.#added !== null && this.#added.push(key) * ENTRIES_PER_CHANGE > size) this.#catchUp();
   }
 
-  /** @param keepsOrder whether the key must go to the end if it returns, however large the table is. */
-  delete(key: string, keepsOrder = false): boolean {
+  delete(key: string): boolean {
     const entries = this.#entries;
-    if (this.#deleted === null && (keepsOrder || entries.size < LARGE)) return entries.delete(key);
+    if (this.#deleted === null && entries.size < LARGE) return entries.delete(key);
     if (entries.get(key) === undefined) return false;
     entries.set(key, undefined);
     this.#deletedCount++;
     this.#deleted ??= [];
-    if (this.#deleted.push(key) * ENTRIES_PER_DELETION > entries.size) {
-      for (const deleted of this.#deleted) if (entries.get(deleted) === undefined) entries.delete(deleted);
-      this.#deleted = null;
-      this.#deletedCount = 0;
-    }
+    if (this.#deleted.push(key) * ENTRIES_PER_CHANGE > entries.size) this.#catchUp();
     return true;
   }
 
-  /** While iterating, only the keys that were already visited may be deleted. */
+  /** In insertion order. While iterating, only the keys that were already visited may be deleted. */
   entries(): IterableIterator<[string, Value]> {
-    return (this.#deletedCount === 0 ? this.#entries.entries() : this.#liveEntries()) as IterableIterator<
-      [string, Value]
-    >;
+    return this.#catchUp().entries();
   }
 
   keys(): IterableIterator<string> {
-    return this.#deletedCount === 0 ? this.#entries.keys() : this.#liveParts(0);
+    return this.#catchUp().keys();
   }
 
   values(): IterableIterator<Value> {
-    return this.#deletedCount === 0
-      ? (this.#entries.values() as IterableIterator<Value>)
-      : this.#liveParts(1);
+    return this.#catchUp().values();
   }
 
-  *#liveEntries(): IterableIterator<[string, Value | undefined]> {
-    for (const entry of this.#entries) if (entry[1] !== undefined) yield entry;
-  }
-
-  *#liveParts<Part extends 0 | 1>(part: Part): IterableIterator<[string, Value][Part]> {
-    for (const entry of this.entries()) yield entry[part];
+  /** Removes the entries of deleted keys, and restores insertion order. */
+  #catchUp(): ReadonlyMap<string, Value> {
+    const entries = this.#entries;
+    if (this.#deleted !== null) {
+      for (const key of this.#deleted) if (entries.get(key) === undefined) entries.delete(key);
+      const latestFirst = new Set(this.#added?.reverse());
+      for (const key of [...latestFirst].reverse()) {
+        const value = entries.get(key);
+        if (entries.delete(key)) entries.set(key, value);
+      }
+      this.#deleted = null;
+      this.#deletedCount = 0;
+      this.#added = null;
+    }
+    return entries as ReadonlyMap<string, Value>;
   }
 }
 

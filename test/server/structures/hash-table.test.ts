@@ -3,46 +3,33 @@ import { HashSet, HashTable } from '../../../src/server/structures/hash-table.js
 import { Random } from '../../../src/server/time/random.js';
 import { SEED } from '../../support/seed.js';
 
-/** Fills and drains a table beside a Map, and calls `check` now and then. */
-function churn(
-  keys: number,
-  keepsOrder: boolean,
-  check: (table: HashTable<number>, model: Map<string, number>) => void,
-): void {
-  const random = new Random(SEED);
-  const table = new HashTable<number>();
-  const model = new Map<string, number>();
-  for (let step = 0; step < 12 * keys; step++) {
-    // Every other step uses one of a few keys, which therefore return soon after they were deleted.
-    const key = `k${random.below(step % 2 === 0 ? keys : 5)}`;
-    if (random.below(10) < (step < 6 * keys ? 8 : 1)) {
-      table.set(key, step % 3);
-      model.set(key, step % 3);
-    } else if (table.delete(key, keepsOrder) !== model.delete(key)) {
-      expect.fail(`the deletion of ${key} in step ${step}`);
-    }
-    if (table.size !== model.size || table.get(key) !== model.get(key) || table.has(key) !== model.has(key))
-      expect.fail(`${key} in step ${step}`);
-    if (step % keys === keys - 1) check(table, model);
-  }
-}
-
 describe('HashTable', () => {
-  it('has the entries of a Map while it grows large and shrinks again', () => {
-    churn(3000, false, (table, model) => {
-      const entries = [...table.entries()];
-      expect(entries.map(String).sort()).toEqual([...model].map(String).sort());
-      expect([...table.keys()]).toEqual(entries.map(([key]) => key));
-      expect([...table.values()]).toEqual(entries.map(([, value]) => value));
-    });
-  });
-
-  it.each([
-    ['it is small', 500, false],
-    ['its deletions ask for that', 3000, true],
-  ])('keeps insertion order if %s', (_, keys, keepsOrder) => {
-    churn(keys, keepsOrder, (table, model) => expect([...table.keys()]).toEqual([...model.keys()]));
-  });
+  it.each([500, 3000])(
+    'has the entries of a Map, in its order, while it fills with %i keys and drains',
+    (keys) => {
+      const random = new Random(SEED);
+      const table = new HashTable<number>();
+      const model = new Map<string, number>();
+      for (let step = 0; step < 12 * keys; step++) {
+        // Every other step uses one of a few keys, which therefore return soon after they were deleted.
+        const key = `k${random.below(step % 2 === 0 ? keys : 5)}`;
+        if (random.below(10) < (step < 6 * keys ? 8 : 1)) {
+          table.set(key, step % 3);
+          model.set(key, step % 3);
+        } else if (table.delete(key) !== model.delete(key)) {
+          expect.fail(`the deletion of ${key} in step ${step}`);
+        }
+        if (
+          table.size !== model.size ||
+          table.get(key) !== model.get(key) ||
+          table.has(key) !== model.has(key)
+        )
+          expect.fail(`${key} in step ${step}`);
+        const read = (['entries', 'keys', 'values'] as const)[step % 3]!;
+        if (step % 1001 === 0) expect([...table[read]()].join(' ')).toBe([...model[read]()].join(' '));
+      }
+    },
+  );
 });
 
 describe('HashSet', () => {

@@ -22,7 +22,8 @@ export type HashEncoding = 'listpack' | 'listpackex' | 'hashtable';
 
 export class HashValue {
   readonly type = 'hash';
-  // A listpack is in insertion order. See commands/hash-table-order.ts for the order in which a hash table is read.
+  // The fields in insertion order, except in a listpackex. See commands/hash-table-order.ts for the order in which a hash table is
+  // read.
   readonly #fields: HashTable<ByteString>;
   #encoding: HashEncoding;
   #textLength = 0;
@@ -145,7 +146,7 @@ export class HashValue {
     this.#unexpired = null;
     this.#count(field, value, -1);
     this.#expiries?.delete(field);
-    return this.#fields.delete(field, this.#encoding !== 'hashtable');
+    return this.#fields.delete(field);
   }
 
   /** Removes the expired fields. @returns their names, earliest first. */
@@ -239,7 +240,7 @@ export class HashValue {
   /** Repositions a listpackex field: before all fields that expire no earlier, or at the end if it has no TTL. */
   #place(field: ByteString, atMs: number): void {
     const value = this.#fields.get(field) as ByteString;
-    this.#fields.delete(field, true);
+    this.#fields.delete(field);
     const later: [ByteString, ByteString][] = [];
     if (atMs !== Number.POSITIVE_INFINITY) {
       for (const entry of this.#fields.entries())
@@ -247,7 +248,7 @@ export class HashValue {
     }
     this.#fields.set(field, value);
     for (const [other, otherValue] of later) {
-      this.#fields.delete(other, true);
+      this.#fields.delete(other);
       this.#fields.set(other, otherValue);
     }
   }
