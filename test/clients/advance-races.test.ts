@@ -105,7 +105,7 @@ describe.each(['flowing', 'manual'] as const)('advance() with commands in flight
     expect(cluster.now() - before).toBeLessThan(31_000);
   });
 
-  it('a write to a killed master succeeds after waitFor() has skipped to the end of the failover', async () => {
+  it('a write to a killed master succeeds after advance() has skipped the failover', async () => {
     await using other = await startCluster({ masters: 3, replicas: 1, clock });
     const client = new IoRedis(other.seeds);
     onTestFinished(() => client.disconnect());
@@ -116,7 +116,7 @@ describe.each(['flowing', 'manual'] as const)('advance() with commands in flight
     vi.spyOn(process, 'emitWarning').mockReturnValue();
     void victim!.kill();
     const writing = client.incr(key);
-    await other.waitFor('ok', { what: 'the failover' });
+    await other.advance('30s');
     expect(await writing).toBe(2);
   });
 });

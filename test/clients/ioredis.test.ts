@@ -289,8 +289,9 @@ describe.each([2, 3] as const)('ioredis with RESP%i during a failover', (protoco
   });
 
   it('gets the reply to a pending command from the new master', async () => {
-    await using cluster = await startCluster(3, 1);
-    const redis = connect(cluster, protocol, { maxRedirections: 100 });
+    // The pending command keeps the wait at real speed.
+    await using cluster = await startCluster(3, 1, { nodeTimeout: 200 });
+    const redis = connect(cluster, protocol, { maxRedirections: 1000 });
     const [victim] = cluster.masters;
     const key = keyForNode(victim!);
     await redis.set(key, '1');
@@ -298,7 +299,7 @@ describe.each([2, 3] as const)('ioredis with RESP%i during a failover', (protoco
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     const pending = redis.incr(key);
     await cluster.waitFor('ok', { what: 'the failover' });
-    expect(warn).toHaveBeenCalledOnce();
+    expect(warn.mock.calls.join()).not.toContain('A request was waiting');
     expect(await pending).toBe(2);
   });
 
@@ -397,6 +398,9 @@ describe('ioredis', () => {
       .poll(() => errorCount(survivor!, 'CLUSTERDOWN'), POLL_OPTIONS)
       .toBeGreaterThan(refusedBefore);
     await victim!.restart();
+    // The request outlasts a shortened outage, which gets a warning.
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
+    await cluster.advance('35s');
     await cluster.waitFor('ok', { what: 'the cluster to be whole again' });
     expect(await writing).toBe(2);
   });

@@ -246,7 +246,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i during a failover', (prot
     const waiting = quick.get(key);
     // Observed from the start, for the client may reject it while time is advanced.
     const outcome = expect(waiting).rejects.toThrow(DisconnectsClientError);
-    await cluster.waitFor('ok', { what: 'the failover' });
+    await cluster.advance('30s');
     await outcome;
     expect(await quick.get(key)).toBe(null);
   });

@@ -88,11 +88,11 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   },
   step: async (context, { until, ...options }) => {
     const { cluster } = context;
-    const startMs = cluster.now();
+    const startMs = cluster.kit.time.now();
     const hasChanged = changeDetector(context);
     let tries = 0;
     await cluster.kit.time.runUntil(() => tries++ > 0 && (until !== 'news' || hasChanged()), options);
-    return cluster.now() - startMs;
+    return cluster.kit.time.now() - startMs;
   },
   // Bypass cluster.when(), which would write an HTML report each time that the caller's poll times out.
   whenNews: (context, { what: _, ...options }) =>

@@ -185,7 +185,7 @@ export async function uiStateOf(
     topology: topology.kind,
     seed: cluster.seed,
     version: (nodes.find(({ isRunning }) => isRunning) ?? nodes[0])?.version ?? '',
-    nowMs: cluster.now(),
+    nowMs: cluster.kit.time.now(),
     startMs: cluster.kit.events.timelineStartMs,
     isFlowing: cluster.kit.clockController.mode !== 'manual',
     problem: cluster.problem('ok'),

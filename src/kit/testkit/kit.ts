@@ -31,7 +31,7 @@ import type { Topology } from './topology.js';
 
 export class Kit<Formed extends Topology = Topology> extends DeploymentState {
   readonly calls: PendingCalls = new PendingCalls(startRealTimer, () =>
-    describeBlockedClients([this]).join('\n'),
+    [...describeBlockedClients([this]), ...this.time.clockSkewWarnings.hold.notes].join('\n'),
   );
   readonly events: EventQueries = new EventQueries(this);
   readonly time: DeploymentTime = new DeploymentTime(this, () => activityInProgress(this));
@@ -93,6 +93,7 @@ export class Kit<Formed extends Topology = Topology> extends DeploymentState {
     this.pushes.reset();
     this.time.restoreFlow();
     if (rewinds) this.time.rewind();
+    this.time.deadlines.wasDateRead = false;
     this.beginRun();
   }
 

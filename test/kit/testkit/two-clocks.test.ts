@@ -1,4 +1,4 @@
-import { Redis } from 'ioredis';
+import { type Cluster as IoRedis, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startSentinel } from '../../../src/index.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
@@ -17,11 +17,13 @@ function collectWarnings(): string[] {
 async function requestDuringCrash(cluster: Cluster, request: () => Promise<unknown>): Promise<void> {
   await request();
   await cluster.nodeForKey('cart').kill();
-  request().catch(ignore);
+  // A request from another callback is not the test's own, so it does not hold the wait.
+  setImmediate(() => request().catch(ignore));
+  await new Promise(setImmediate);
   await cluster.waitFor('ok');
 }
 
-describe('a fast-forward through an outage', () => {
+describe('a fast-forward through an outage beside background requests', () => {
   it('warns once of the requests that ioredis retries', async () => {
     const warnings = collectWarnings();
     const cluster = await startTestCluster({ replicas: 2 });
@@ -98,7 +100,66 @@ describe('a fast-forward through an outage', () => {
   });
 });
 
-describe('an absolute deadline after a fast-forward', () => {
+describe('a deadline from Date.now() after a skipped failover', () => {
+  const EXPIRE = "return redis.call('PEXPIREAT', KEYS[1], ARGV[1])";
+
+  async function afterFailover(before?: (cluster: Cluster, redis: IoRedis) => unknown) {
+    const cluster = await startTestCluster({ nodeTimeout: 120_000 });
+    const redis = ioredis(cluster);
+    await redis.set('lock', 'mine');
+    await before?.(cluster, redis);
+    await cluster.masters.find((node) => node !== cluster.nodeForKey('lock'))!.kill();
+    await cluster.waitFor('ok', { timeout: '10m' });
+    return { cluster, redis };
+  }
+
+  it.each<[string, (atMs: number) => (string | number)[]]>([
+    ['SET', (atMs) => ['lock', 'mine', 'PXAT', atMs]],
+    ['EXPIREAT', (atMs) => ['lock', Math.floor(atMs / 1000)]],
+    ['EVAL', (atMs) => [EXPIRE, 1, 'lock', atMs]],
+  ])('lasts as long as the client has meant in %s', async (name, argumentsFor) => {
+    const warnings = collectWarnings();
+    const { cluster, redis } = await afterFailover();
+    await redis.call(name, ...argumentsFor(Date.now() + 60_000));
+    await cluster.advance('30s');
+    expect(await redis.exists('lock')).toBe(1);
+    await cluster.advance('32s');
+    expect([await redis.exists('lock'), warnings]).toEqual([0, []]);
+  });
+
+  it('stays as it is if it is past by the real date, or still ahead on the nodes', async () => {
+    const { redis } = await afterFailover();
+    const distantMs = Date.now() + 3_600_000;
+    await redis.pexpireat('lock', distantMs);
+    expect(await redis.pexpiretime('lock')).toBe(distantMs);
+    await redis.pexpireat('lock', Date.now() - 1000);
+    expect(await redis.exists('lock')).toBe(0);
+  });
+
+  it.each<[string, (cluster: Cluster, redis: IoRedis) => unknown]>([
+    ['now()', (cluster) => cluster.now()],
+    ['TIME', (_, redis) => redis.time()],
+    ['TIME in a script', (_, redis) => redis.eval("return redis.call('TIME')", 0)],
+    ['advance()', (cluster) => cluster.advance('10m')],
+  ])('passes with a warning after %s', async (_, before) => {
+    const warnings = collectWarnings();
+    const { redis } = await afterFailover(before);
+    await redis.pexpireat('lock', Date.now() + 60_000);
+    expect([await redis.exists('lock'), warnings]).toEqual([0, DEADLINE]);
+  });
+
+  it('lasts if now() was read only before a reset', async () => {
+    const { redis } = await afterFailover(async (cluster, client) => {
+      cluster.now();
+      await cluster.reset();
+      await client.set('lock', 'mine');
+    });
+    await redis.pexpireat('lock', Date.now() + 60_000);
+    expect(await redis.exists('lock')).toBe(1);
+  });
+});
+
+describe('an absolute deadline after advance()', () => {
   it.each<[string, (atMs: number) => (string | number)[]]>([
     ['SET', (atMs) => ['lock', 'mine', 'pxat', atMs]],
     ['GETEX', (atMs) => ['lock', 'EXAT', Math.floor(atMs / 1000)]],
