@@ -53,8 +53,8 @@ const DIFFERENCES: Record<string, Record<string, unknown>> = {
   // The entry's nodes run in the thread that waits for the child.
   synchronousChild: { entry: 'refused' },
   synchronousFilteredVariables: { entry: 'refused' },
-  // Only `run` wraps node. The entry warns of the file.
-  replacedOptionsInFile: { entry: 'developer' },
+  // Only `run` wraps node. The entry refuses the script.
+  replacedOptionsInFile: { entry: 'NOT_ALLOWED' },
   // The nodes serve every address from the environment at which the suite starts no server.
   skippedBranch: { entry: 'PONG', run: 'PONG' },
 };

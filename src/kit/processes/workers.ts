@@ -1,12 +1,14 @@
 /** Passes the redirects on to worker threads, which reach the nodes over loopback. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { join } from 'node:path';
-import threads, { type WorkerOptions } from 'node:worker_threads';
+import threads, { type Worker, type WorkerOptions } from 'node:worker_threads';
 import { isLoaderThread } from '../../runtime/internals/handles.js';
 import { isWorkerStartMessage, withPreloadModule } from '../../runtime/internals/workers.js';
 import type { Patches } from '../../runtime/patches.js';
 import { USE_RUN_ADVICE, warnOnce } from '../../runtime/warn-once.js';
 import type { Variables } from '../addresses/environment.js';
+import { realServerAt } from '../addresses/real-servers.js';
+import { formatAddress } from '../routing/hosts.js';
 import {
   type LauncherLinkSource,
   preloadPathsOf,
@@ -96,11 +98,9 @@ export function patchWorkers(
     return result;
   });
   const onStarted = (message: unknown): void => {
-    const { worker } = message as { readonly worker: object };
-    if (!isCovered && !isLoaderThread(worker) && guarding() !== undefined)
-      warnOnce(
-        `A worker thread did not get the redirects, because its class Worker was imported before the setup entry. It reaches whatever really listens at an address of Redis. Load the entry first. ${USE_RUN_ADVICE}`,
-      );
+    const { worker } = message as { readonly worker: Worker };
+    const redirector = isCovered || isLoaderThread(worker) ? undefined : guarding();
+    if (redirector !== undefined) onMissedWorker(worker, redirector);
     isCovered = false;
   };
   subscribe('worker_threads', onStarted);
@@ -108,6 +108,19 @@ export function patchWorkers(
   // A thread inherits this empty value if neither the Worker patch nor the postMessage() patch has seen its
   // start. The thread can then tell that it has missed the address redirects.
   threads.setEnvironmentData(REDIRECTS_VARIABLE, '');
+}
+
+/** Warns of a thread that has started without the redirects, and stops it if it could reach a real server. */
+function onMissedWorker(worker: Worker, { book }: RedirectParent): void {
+  const server = realServerAt(book);
+  if (server !== undefined) void worker.terminate();
+  const effect =
+    server === undefined
+      ? 'It reaches whatever really listens at an address of Redis.'
+      : `It was stopped, because a real server listens at ${formatAddress(server)}. If that server is meant, list it in the option passThrough.`;
+  warnOnce(
+    `A worker thread did not get the redirects, because its class Worker was imported before the setup entry. ${effect} Load the entry first. ${USE_RUN_ADVICE}`,
+  );
 }
 
 /**

@@ -154,11 +154,11 @@ export const guardedProjects: readonly RunnerProject[] = [
           assert.deepEqual(await run(new URL('data:text/javascript,' + code), { execArgv: [] }), ['nodes']);
           if (parseInt(process.versions.node) >= 22) assert.deepEqual(await run(code, { eval: true, execArgv: [] }), ['nodes']);
         });
-        it('warns if it cannot', async () => {
+        it('is stopped beside a real server if it cannot', async () => {
           MessagePort.prototype.postMessage = early.postMessage;
           const warned = once(process, 'warning');
-          await once(new early.Worker('', { eval: true, execArgv: [] }), 'exit');
-          assert.match((await warned)[0].message, /did not get the redirects.* run -- /);
+          await once(new early.Worker('setInterval(() => {}, 1000)', { eval: true, execArgv: [] }), 'exit');
+          assert.match((await warned)[0].message, /did not get the redirects.*was stopped.* run -- /);
         });`,
     },
     ['--require', './early.cjs', '--import', ENTRY, '--test-reporter=tap', 'a.cjs'],

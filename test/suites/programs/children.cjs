@@ -21,7 +21,9 @@ record({
   thread: afterWrite(() => text(new Worker('./reader.cjs', { argv: [port()], stdout: true }).stdout)),
   synchronousChild: afterWrite(() => String(execSync(READ))),
   replacedOptions: afterWrite(() => shell(`NODE_OPTIONS=--no-warnings ${READ}`)),
-  replacedOptionsInFile: afterWrite(() => shell(inFile(`NODE_OPTIONS=--no-warnings ${READ}`))),
+  replacedOptionsInFile: afterWrite(() =>
+    shell(inFile(`NODE_OPTIONS=--no-warnings ${READ}`)).catch(({ code }) => code),
+  ),
   filteredVariables: afterWrite(() => shell(inFile(FILTERED))),
   synchronousFilteredVariables: afterWrite(() => String(execSync(inFile(FILTERED)))),
   redisCli: afterWrite(() => shell(inFile(`redis-cli -p ${port()} GET owner`))),
