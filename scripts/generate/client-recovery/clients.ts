@@ -49,7 +49,7 @@ export function createAsPrinted(
 /** Subscribes an ioredis client to `news` with the page's recipe. @returns the recipe's timer. */
 export function subscribeAsPrinted(subscriber: Redis | Cluster): Promise<NodeJS.Timeout> {
   const [, code] = find(readFileSync(CLIENTS_PAGE, 'utf8'), '^// ioredis, subscriber\\n([^]*?)^```');
-  return new Function('subscriber', `return (async () => { ${code} return timer; })();`)(subscriber);
+  return new Function('redis', `return (async () => { ${code} return timer; })();`)(subscriber);
 }
 
 export async function connectAsPrinted(

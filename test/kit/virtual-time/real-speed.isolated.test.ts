@@ -1,6 +1,7 @@
 // A process reports each cause once, so these tests cannot share one with other files.
 import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
+import { Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ApplicationClock } from '../../../src/kit/virtual-time/application-clock.js';
 import { RealWorkHold } from '../../../src/kit/virtual-time/real-work/work-hold.js';
@@ -10,7 +11,7 @@ import { SlowClockMeter } from '../../../src/kit/virtual-time/speed/slow-clock.j
 import { SlowReplyTotal, SlowSleepTotals, StallTotal } from '../../../src/kit/virtual-time/speed/totals.js';
 import { realMonotonicMs } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
-import { client, server, sleep } from './helpers.js';
+import { client, cluster, server, sleep } from './helpers.js';
 
 /** @returns the warning so far that names this cause. */
 function watchFor(cause: string): () => unknown {
@@ -142,6 +143,18 @@ describe('the warning that the clock runs at real speed instead of jumping', () 
     });
     expect(warning()).toContain('Let the loop sleep');
     expect(warning()).toMatch(/A long advance\(\) .* \{ suspend: true \}\.$/);
+  });
+
+  it('names a subscriber that reconnects without a pause while its nodes are down', SLOW, async () => {
+    const [warning, handle] = [watchFor('passes at real speed'), await cluster()];
+    await handle.inVirtualTime(async () => {
+      const subscriber = new Cluster(handle.seeds).on('error', () => undefined);
+      await subscriber.subscribe('news');
+      for (const node of handle.nodes) await node.kill();
+      await handle.waitFor(() => warning() !== undefined, { timeout: '1h' });
+      subscriber.disconnect();
+    });
+    expect(warning()).toContain('a client that reconnects without a pause');
   });
 
   it('names a loop that polls a key with a TTL', SLOW, async () => {
