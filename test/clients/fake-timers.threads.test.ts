@@ -217,6 +217,8 @@ describe('with process.nextTick faked', () => {
     vi.useFakeTimers({ toFake: ['nextTick'] });
     await expect(own.stop()).resolves.toBeUndefined();
     await expect(releasePort(reserved)).resolves.toBeUndefined();
+    // If a test ends while nextTick is faked, listen() can hang in the next one.
+    vi.useRealTimers();
   });
 
   it("a timeout's note advises against faking nextTick only once a faked callback is pending", async () => {
