@@ -34,6 +34,7 @@ export async function startStandaloneNode(
 ): Promise<StandaloneNode> {
   const clockController = new ClockController(new VirtualClock(Date.now()), 'flowing');
   const network = new Network(clockController.clock);
+  network.strict = true;
   const listener = new ClientListener(clockController);
   const port = await listenSomewhere(listener);
   const logs: string[] = [];
