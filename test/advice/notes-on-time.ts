@@ -54,7 +54,7 @@ function afterSleep(options: ServerSetUp, sleepMs: number, end: () => void = () 
 
 /** A job begins after 5 s, and takes 150 commands. */
 function besideJob(wait: (server: Server, isDone: () => boolean) => Promise<unknown>): NoteCase {
-  return serverCase({ ...WITH_VIRTUAL_TIME }, async (server) => {
+  return serverCase(WITH_VIRTUAL_TIME, async (server) => {
     const redis = client(server);
     let isDone = false;
     const job = sleep(5000).then(async () => {
@@ -126,17 +126,17 @@ function besideWorker(suspend: boolean): NoteCase {
   return serverCase({}, body, suspend ? {} : { timeout: 2000 });
 }
 
-/** Lets 200 tasks queue for a lock, each to send 50 commands. With the default roundTrip they poll more. */
+/** Lets 200 tasks queue for a lock, each to send 170 commands. With the default roundTrip they poll more. */
 async function queueForLock(server: Server, signal: AbortSignal): Promise<void> {
   const redis = client(server);
   let polls = 0;
   const task = async () => {
     for (; (await redis.set('lock', 'held', 'NX')) === null; polls++) await sleep(10, undefined, { signal });
-    await pings(redis, 50);
+    await pings(redis, 170);
     await redis.del('lock');
   };
   await Promise.all(Array.from({ length: 200 }, task));
-  expect(polls).toBeLessThan(30_000);
+  expect(polls).toBeLessThan(80_000);
 }
 
 /** Waits for 10 minutes in steps of 200 ms. */
@@ -206,9 +206,9 @@ export const VIRTUAL_TIME_NOTES: readonly NoteRow[] = [
     name: 'round trips that use up a timeout',
     note: /Round trips to the nodes took \d+ ms of virtual time\. .* roundTrip, for example to 0\.1/,
     isSlow: true,
-    mistake: sleepAndSend(BOTH, 17_500, 3000),
+    mistake: sleepAndSend(BOTH, 17_500, 10_000),
     remedies: {
-      'roundTrip: 0.1': sleepAndSend({ virtualTime: { timeouts: 'both', roundTrip: 0.1 } }, 17_500, 3000),
+      'roundTrip: 0.1': sleepAndSend({ virtualTime: { timeouts: 'both', roundTrip: 0.1 } }, 17_500, 10_000),
     },
     nearMisses: { 'a sleep that uses it up': sleepAndSend(BOTH, 30_000, 30) },
   },

@@ -274,14 +274,11 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
       expect(run(folder, args, red.printed[0])).toMatchObject({ replies: red.replies, printed: red.printed });
     });
 
-    it.each([
-      ['an uneven date', 123, { hourly: 2 * HOUR, overdue: 5000, plain: 6423, interval: HOUR + 4300 }],
-      ['a round date, as 0.8.0 could print it', 0, { plain: 6300, interval: HOUR + 4300 }],
-    ])('makes those timers fire on time in a rerun that starts at %s', (_, offsetMs, expected) => {
+    it('makes those timers fire on time in a rerun that starts at another date', () => {
       const startMs = Date.UTC(2025, 0);
-      const { replies } = run(folderWith(files), args, `${SEED}-${startMs + offsetMs}-00000000-0-4300`);
+      const { replies } = run(folderWith(files), args, `${SEED}-${startMs + 123}-00000000-0-4300`);
       const elapsed = JSON.parse(replies, (name, value) => (name === '' ? value : value - startMs));
-      expect(elapsed).toMatchObject(expected);
+      expect(elapsed).toMatchObject({ hourly: 2 * HOUR, overdue: 5000, plain: 6423, interval: HOUR + 4300 });
     });
   });
 

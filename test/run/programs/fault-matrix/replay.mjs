@@ -44,6 +44,6 @@ const ways = {
   virtual: () => replay(ownServer(({ port, host }) => net.connect(port, host))),
   connector: () => replay(ownServer(({ Connector, port, host }) => new Connector({ port, host }).connect())),
   setup: () => test('the fault matrix', () => replay(sharedServer(currentDeployment('server')))),
-  run: async () => replay(sharedServer(await connectServer()), 3),
+  run: () => test('the fault matrix', async () => replay(sharedServer(await connectServer()), 3)),
 };
 await ways[process.argv[2]]();
