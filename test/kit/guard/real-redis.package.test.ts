@@ -307,6 +307,17 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
       expectOutcome(outcome, 0, ['unlisted-port'], REFUSAL, "passThrough: ['localhost:6379']");
     });
 
+    it('of a hook in node:test is refused at the address that the environment had', async () => {
+      const command = ['env', 'REDIS_URL=redis://localhost:6380', node, '--test', 'a.test.js'];
+      const outcome = await besideRealServers(['unlisted-port'], command, {
+        'a.test.js': `const test = require('node:test');
+          const server = require('redis-test-cluster/hooks').useServer(test);
+          test.beforeEach(() => void (process.env.REDIS_URL = server.url));
+          test('deletes', () => ${attempting('unlisted-port')});`,
+      });
+      expectOutcome(outcome, 0, [], 'localhost:6380, the address in REDIS_URL, was refused');
+    });
+
     it('of a fixture is refused, unless it has passThrough or the file uses only a start function', async () => {
       const head = (names: string) => `import { ${names} } from 'redis-test-cluster/vitest';`;
       const command = [...VITEST, '--no-isolate', '--maxWorkers=1'];
