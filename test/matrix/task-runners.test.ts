@@ -162,7 +162,7 @@ describe('behind a task runner, run keeps clients away from a real Redis and sti
     const manifest = {
       dependencies: local('redis-test-cluster'),
       resolutions: local('get-port', 'redis-parser', 'redis-errors'),
-      scripts: { test: `node -e "setTimeout(console.log, 3_600_000, 'slept')"` },
+      scripts: { test: `node -e "setTimeout(console.log, 3_000_000, 'slept')"` },
     };
     writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
     writeFileSync(join(cwd, 'yarn.lock'), '');
