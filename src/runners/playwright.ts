@@ -36,8 +36,8 @@ function findRunning(): Running | undefined {
   if (!WORKER.test(main)) return undefined;
   try {
     // The module is not loaded here, because a worker that is still starting must load it itself.
-    const require = createRequire(main);
-    return require.cache[require.resolve('playwright/test')]?.exports.test.info()._timeoutManager?._running;
+    const { cache, resolve } = createRequire(main);
+    return cache[resolve('playwright/test')]?.exports.test.info()._timeoutManager?._running;
   } catch {
     // info() throws while no test is running.
     return undefined;
