@@ -178,10 +178,10 @@ describe('a blackholed node', () => {
     await readFromSocket(socket, 7);
     const hole = server.primary.blackhole();
     await server.primary.restart();
-    await server.advance('1m');
+    await server.advance('40s');
     expect(socket.readyState).toBe('open');
     hole.heal();
-    await socketClosed(socket);
+    await Promise.all([socketClosed(socket), server.advance('20s')]);
   });
 
   it('closes the open connections of clients when the server stops', async () => {
@@ -194,7 +194,7 @@ describe('a blackholed node', () => {
     await expect(socketClosed(socket)).resolves.toBeUndefined();
   });
 
-  it('accepts a waiting in-memory connection when the blackhole ends, unless that has timed out after 131 s', async () => {
+  it('accepts a waiting in-memory connection with its next SYN after the blackhole, unless that has timed out after 131 s', async () => {
     await using server = await startServer(STILL);
     const hole = server.primary.blackhole();
     const failed = once(server.connect(), 'error');
@@ -204,7 +204,7 @@ describe('a blackholed node', () => {
     expect(await failed).toMatchObject([{ code: 'ETIMEDOUT' }]);
     expect(server.counters.connections.opened).toBe(0);
     hole.heal();
-    await once(late, 'connect');
+    await Promise.all([once(late, 'connect'), server.advance('40s')]);
     expect(server.counters.connections.opened).toBe(1);
   });
 
