@@ -126,7 +126,7 @@ export function restServiceRefusal(address: Address, reason: string): string {
 /** Explains a refusal in the main process of a runner, or in a worker before its setup entry. */
 export function warnOfUseOutsideTests(address: string): void {
   warnOnce(
-    `A connection to ${address} was refused, because it may be a real Redis, and there are no nodes outside of test files, as in a global setup, a global teardown or a custom environment. Each test file gets empty nodes, so move that code to a setup file or a hook, or use "npx redis-test-cluster run -- npm test" in place of the plugin or wrapper, to share one server. If the real server is meant, list the address in the option passThrough.`,
+    `A connection to ${address} was refused, because it may be a real Redis, and there are no nodes outside of test files, as in a global setup, a global teardown, a custom environment or the setupFiles of Jest 30. Each test file gets empty nodes, so move that code to a hook or a setup file (setupFilesAfterEnv in Jest), or use "npx redis-test-cluster run -- npm test" in place of the plugin or wrapper, to share one server. If the real server is meant, list the address in the option passThrough.`,
   );
 }
 
