@@ -34,17 +34,25 @@ export function stepsToCheck(
 
 /** @param steps the result of stepsToCheck(). */
 export function foreignProgramsIn(steps: readonly ProgramCall[]): ProgramCall[] {
-  // These steps are only text that a tool gets, as in `which bash` or `$(cat notes.txt)`.
-  const mentioned = new Set(
-    steps.flatMap(({ name, descendants }) =>
-      toolKindOf(name) === 'shell' && !RUNS_SCRIPT.test(name) ? descendants : [],
-    ),
-  );
+  const mentioned = new Set(steps.filter(takesOnlyText).flatMap(({ descendants }) => descendants));
   return steps
     .filter((step) => step.words.length > 0 && !mentioned.has(step))
     .filter((step, index) => !isAbsent(step, index === 0))
     .flatMap((step) => [step, ...programsInArguments(step)])
     .filter(isForeign);
+}
+
+/**
+ * Whether the descendants of a step are only text that it gets, as in `which bash` or `$(cat notes.txt)`. A
+ * script such as scripts/test has the name of such a tool, but runs them.
+ */
+function takesOnlyText(step: ProgramCall): boolean {
+  const isScript = /[\\/]/.test(step.words[0] ?? '') && !step.isSubstituted && hasReadFile(step);
+  return toolKindOf(step.name) === 'shell' && !RUNS_SCRIPT.test(step.name) && !isScript;
+}
+
+function hasReadFile({ descendants, file }: ProgramCall): boolean {
+  return descendants.length > 0 && descendants[0]?.file !== file;
 }
 
 /** Whether a step runs Node.js, or a tool of a package. With pnpm and on Windows, such a tool is a shell script. */
@@ -60,11 +68,11 @@ export function isOnNodeJs(step: ProgramCall): boolean {
 }
 
 function isForeign(step: ProgramCall): boolean {
-  const { name, descendants } = step;
+  const { name } = step;
   // A version manager or Yarn may put a shim in the place of `node`.
   if (NODE_PROGRAM_NAME.test(name)) return OTHER_RUNTIME.test(nameOfProgram(executablePathOf(step) ?? ''));
   // The programs of a script that has been read are steps of their own.
-  const isReadScript = step.hasInner || (descendants.length > 0 && descendants[0]?.file !== step.file);
+  const isReadScript = step.hasInner || hasReadFile(step);
   return !(isReadScript || toolKindOf(name) !== undefined || isWrappedClient(name) || isOnNodeJs(step));
 }
 

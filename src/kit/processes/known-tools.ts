@@ -16,6 +16,8 @@ const NAMES = {
   system: `arch chcp clear cls df du free getconf getent hostname id ioreg ldd locale lsb_release lscpu nproc reg
     resize scutil stty sw_vers sysctl system_profiler tasklist tput tty uname uptime ver vm_stat watchman where whoami
     wmic open xdg-open`,
+  /** What scripts run to download a file, or to wait for a web server. */
+  http: 'curl wget',
   /** These run a program that their arguments name. */
   launcher: 'command find flock xargs xvfb-run',
   versionControl: 'git git-lfs hg jj sl svn',

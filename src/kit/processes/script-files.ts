@@ -6,6 +6,7 @@ import { scriptOfMakefile } from '../../shell/makefile.js';
 import type { Script } from '../../shell/predict.js';
 import type { ProgramCall } from '../../shell/program-call.js';
 import { quote } from '../../shell/quote.js';
+import { toolKindOf } from './known-tools.js';
 import {
   NODE_PROGRAM_NAME,
   nameOfRunScript,
@@ -57,6 +58,8 @@ export function scriptsRunBy(
     // A file that is printed in a command substitution may set variables, as in `env $(cat .env) node`.
     if (step.isSubstituted && /^(cat|e?grep|sed)$/.test(name))
       return args.slice(-1).map((one) => read(one, 'guess'));
+    // The start script of a tool names programs that it almost never runs, such as xmessage in that of Chromium.
+    if (isComplete && name !== 'make' && isInstalledTool(step, root)) return [];
     if (name !== 'make')
       return program && /[\\/]|\.(bat|cmd)$/i.test(program.value) ? executed(read(program, 'indirect')) : [];
     const after = (flag: RegExp): string[] =>
@@ -76,6 +79,12 @@ export function scriptsRunBy(
       text !== '' &&
       (READS_ALL || isComplete || name === 'make' || origin === 'inner' || OF_INTEREST.test(text)),
   );
+}
+
+/** Whether a step runs a known tool, and not a script of the project with such a name, as scripts/test has. */
+function isInstalledTool({ name, words: [program = ''] }: ProgramCall, root: string): boolean {
+  if ((toolKindOf(name) ?? 'shell') === 'shell') return false;
+  return /(^|[\\/])node_modules[\\/]/.test(program) || (isAbsolute(program) && !program.startsWith(root));
 }
 
 /**

@@ -10,7 +10,7 @@ import { WANTS_REAL_SERVER } from '../../../src/kit/processes/engine-variable.js
 import { refusalOfSpawn } from '../../../src/kit/processes/refused-programs.js';
 import { needs, posix } from '../../support/needs.js';
 
-const cwd = mkdtempSync(join(tmpdir(), 'rtc-'));
+const cwd = join(mkdtempSync(join(tmpdir(), 'rtc-')), 'project');
 const server = createServer();
 let port: number;
 
@@ -21,6 +21,12 @@ const FILES = {
   ),
   'shims/node': '#!/bin/sh\nexec version-manager node "$@"\n',
   'node_modules/.bin/vitest': '#!/bin/sh\nexec "$basedir/node" vitest.mjs\n',
+  'node_modules/.bin/tsc':
+    '#!/bin/sh\ncase `uname` in *CYGWIN*) basedir=`cygpath -w .`;; esac\nexec node tsc.js\n',
+  '../installed/chromium':
+    '#!/bin/sh\n[ -z "$DISPLAY" ] || xmessage hello\nexec /usr/lib/chromium/chromium\n',
+  'scripts/test': '#!/bin/sh\npython3 reset.py\n',
+  'scripts/mongo-and-redis.sh': '#!/bin/sh\npython3 reset.py\n',
   'node_modules/.bin/bun': BINARY,
   'package.json': JSON.stringify({
     scripts: { pretest: 'python3 reset.py', test: 'vitest', lint: 'vitest' },
@@ -43,7 +49,7 @@ beforeAll(async () => {
 
 afterAll(() => {
   server.close();
-  rmSync(cwd, { recursive: true });
+  rmSync(dirname(cwd), { recursive: true });
 });
 
 /** A book that ignores the servers which this machine may have at the usual ports. */
@@ -89,6 +95,8 @@ describe('a command beside a real server', needs(posix()), () => {
     'psql -c "select 1" && docker compose up -d && esbuild a.ts',
     'node_modules/@prisma/engines/schema-engine-debian-openssl-3.0.x cli',
     'vitest run && node_modules/.bin/vitest',
+    'node_modules/.bin/tsc --build',
+    'true && curl -f localhost:3000/health && wget -q localhost:3000',
     'shims/node app.js',
     './build.sh',
     'bash build.sh',
@@ -107,6 +115,8 @@ describe('a command beside a real server', needs(posix()), () => {
     ['node a.js && python3 reset.py', 'reset.py'],
     ['bun test', 'bun'],
     ['./seed.sh', 'seed.py'],
+    ['scripts/test', 'reset.py'],
+    ['scripts/mongo-and-redis.sh', 'reset.py'],
     ['pnpm test', 'reset.py'],
     ['make seed', 'seed.py'],
     ['echo seed.py | xargs python3', 'python3'],
@@ -121,6 +131,10 @@ describe('a command beside a real server', needs(posix()), () => {
     expect(refusal).toContain(`localhost:${port}`);
     expect(refusal).toContain(`"allowPrograms": ["${name}"]`);
     expect(refusalOf(command, [name])).toBeUndefined();
+  });
+
+  it('starts if it is the start script of an installed tool, whatever else that script names', () => {
+    expect(refusalOf(`${join(cwd, '../installed/chromium')} --headless`)).toBeUndefined();
   });
 
   it('is refused if node is a link to Bun', () => {
