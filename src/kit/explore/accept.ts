@@ -8,7 +8,7 @@ import { clientErrorText } from './diagnosis/client-error.js';
 import type { Diagnosis } from './diagnosis/diagnose.js';
 import { evidenceOf, type SuspectedCause } from './diagnosis/evidence.js';
 import { CommandHistory, commandHistoryOf } from './diagnosis/history.js';
-import { likelyCausesOf, suspectedCauseBatches } from './diagnosis/suspected-causes.js';
+import { likelyCausesOf, suspectedCauseBatches, unexplained } from './diagnosis/suspected-causes.js';
 import { failureIdOf, hasGeneratedMessage, legacyFailureId, oldestFailureIds } from './failure-id.js';
 import { FAULT_NAMES, faultKindOf } from './faults.js';
 import { thrownMessageOf } from './report/error-text.js';
@@ -94,7 +94,11 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes }: Dia
   const failure = run.failure as RunFailure;
   // A replay does not rerun the scenario to test suspected causes. So it cannot tell which of them the
   // original search reported, and the `accept` entry may match any of them.
-  const current = run.baseline === null ? [...suspectedCauseBatches(evidenceOf(run))].flat() : causes;
+  const current: Blame[] =
+    run.baseline === null ? [...suspectedCauseBatches(evidenceOf(run))].flat() : [...causes];
+  // A stored entry can have the cause `unknown` for a program's connection error.
+  if (failure.hasExitedEarly && causes[0].cause === 'connection-error')
+    current.push(unexplained(evidenceOf(run)));
   const released = faults === undefined && oldestFailureIds(run).includes(id) ? guessesOfRelease3(run) : [];
   if (id !== legacyFailureId(failure)) return [...(id === failureIdOf(failure) ? current : []), ...released];
   // The frames that release 0.10 could not read may also have hidden that a client threw the error.

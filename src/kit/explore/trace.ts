@@ -215,6 +215,8 @@ export interface RunFailure {
    * the virtual clock from advancing.
    */
   readonly hasHeldClock?: true;
+  /** Set if an `--exec` program failed between `explore:start` and `explore:stop`. */
+  readonly hasExitedEarly?: true;
 }
 
 export interface RunTrace {

@@ -40,6 +40,24 @@ it('the explore command finds a problem between the keys explore:start and explo
   expect(accepted).toMatchObject({ code: 0, stdout: expect.stringContaining('Accepted 1 finding') });
 });
 
+it('the explore command reports a connection error of a program that never reconnects', async () => {
+  const script = `
+    const { hostname, port } = new URL(process.env.REDIS_URL);
+    const commands = ['GET explore:start', 'SET a 1', 'GET explore:stop'];
+    const send = () => (commands.length ? socket.write(commands.shift() + os.EOL) : process.exit(0));
+    const socket = net.connect(port, hostname, send).on('error', Object).on('data', send);
+    process.exitCode = 7`;
+  const program = `"${process.execPath}" -e "${script.replace(/\s+/g, ' ')}"`;
+  const run = (...flags: string[]) =>
+    runProgram(['explore', '--standalone', '--faults', 'lost-request', '--exec', program, ...flags]);
+  const { stdout } = await run();
+  expect(stdout).toContain('SET a 1 never ran and was not sent again');
+  const entry = /--accept 'connection-error(@.+)'/.exec(stdout)![1]!;
+  // A stored entry with the cause unknown still matches, but only the failure that it names.
+  expect((await run('--accept', `unknown${entry}`)).code).toBe(0);
+  expect((await run('--accept', entry.replace(/@\w+/, 'unknown@other'))).code).toBe(3);
+});
+
 it('the explore command prints an --accept entry that names all keys of the failing command', async () => {
   const flags = (key: string) => [
     'explore',

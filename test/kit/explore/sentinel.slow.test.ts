@@ -118,7 +118,7 @@ describe('explore() on a Sentinel group', () => {
       `client.get('explore:stop')`,
       `assert connect().get('order') == b'paid'`,
     ].join('; ');
-    const flags = ['--sentinel', '--name', 'shop', '--faults', 'failover', '--accept', 'unknown:SET'];
+    const flags = ['--sentinel', '--name', 'shop', '--faults', 'failover', '--accept', 'connection-error'];
     const { code, stdout } = await runProgram([
       'explore',
       ...flags,

@@ -174,6 +174,8 @@ async function testWithControl(
   const [best] = bestOf(proposals, results.verdicts);
   if (best === undefined || best.cause === 'unknown' || [...results.verdicts.values()].some(isProof))
     return results;
+  // A program without retries would fail in the control run too, at `explore:stop`, which the trace lacks.
+  if (best.cause === 'connection-error' && failed.failure?.hasExitedEarly) return results;
   const removals = reduceToReconnect(evidenceOf(failed));
   if (removals === undefined) return results;
   const schedule = withMilderFaults(failed.schedule, removals);

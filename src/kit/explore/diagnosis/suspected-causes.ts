@@ -161,7 +161,7 @@ function cutReply(evidence: Evidence): SuspectedCause[] {
  * The fallback if no rule explains a failure. All runs with that failure form one finding, whatever their
  * faults.
  */
-function unexplained(evidence: Evidence): SuspectedCause {
+export function unexplained(evidence: Evidence): SuspectedCause {
   const { failure, last, hit } = evidence;
   const { detail, subject = hit } = firstDifference(evidence);
   const where = hit.role === 'housekeeping' ? 'while the client was reconnecting' : `at ${hit.text}`;
