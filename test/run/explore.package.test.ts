@@ -194,6 +194,34 @@ describe('run --explore', { timeout: 180_000 }, () => {
     expect(stdout).toContain('Sent at: hits.cjs:4');
   });
 
+  it.each([
+    ['fails if its default time limit', [], 1],
+    ['passes if the time limit of --timeout', ['--timeout', '10m'], 0],
+  ])('%s ends the search', async (_, timeout, expected) => {
+    const files = {
+      // For the launcher, an hour passes once the command has seen a repeated write.
+      'late.cjs': `const now = performance.now.bind(performance);
+        if (process.argv.includes('--explore'))
+          performance.now = () => now() + (require('node:fs').existsSync('late') ? 3_600_000 : 0);`,
+      'app.cjs': `const redis = new (require('ioredis').Redis)().on('error', () => {});
+        (async () => {
+          if ((await redis.incr('a')) > 1) require('node:fs').writeFileSync('late', '');
+          await redis.rpush('b', 1);
+        })().finally(() => redis.disconnect());`,
+    };
+    const settings = {
+      flags: ['--explore', ...timeout],
+      files,
+      env: { NODE_OPTIONS: '--require ./late.cjs' },
+    };
+    const { code, stdout, stderr } = await project.start([node, 'app.cjs'], settings).outcome;
+    expect(stdout).toMatch(/the time was up.*\n {2}app\.cjs:4: RPUSH/s);
+    expect(stderr.includes('the default time limit has ended the search. Pass --timeout')).toBe(
+      expected === 1,
+    );
+    expect(code).toBe(expected);
+  });
+
   it('ends the command and removes its files on SIGTERM', async () => {
     const files = {
       'wait.cjs': "require('node:net').createServer().listen(0); process.kill(process.ppid, 'SIGTERM');",
