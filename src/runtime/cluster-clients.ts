@@ -83,13 +83,13 @@ export class ReconnectStrategies {
 
 /**
  * Wraps the client classes that are loaded now, except those whose methods a test has replaced.
- * @param onChange is called whenever the slot map of a client changes. `identity` is the same each time. `lacksNode` is true if
+ * @param onChange is called whenever the slot map of a client changes. `identity` is the same each time. `hasDroppedNode` is true if
  * the client has dropped a node, as ioredis does when its connection ends.
  */
 export function watchClusterClients(
   patches: Patches,
   strategies: ReconnectStrategies,
-  onChange: (identity: object, client: ClusterClient, lacksNode: boolean) => void,
+  onChange: (identity: object, client: ClusterClient, hasDroppedNode: boolean) => void,
 ): void {
   for (const Class of loadedClusterClasses()) {
     const methods = Object(Class.prototype);

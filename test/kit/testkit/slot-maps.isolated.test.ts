@@ -178,6 +178,21 @@ describe.each(['reset', 'repair'])('a %s between tests', (kind) => {
     },
   );
 
+  it('gives ioredis the current masters if its last reload came between a crash and the failover', async () => {
+    const cluster = await start();
+    const redis = ioredis(cluster);
+    await Promise.all([redis.get('a'), redis.get('b')]);
+    const endTest = prepare(cluster);
+    const master = cluster.nodeForKey('a');
+    const dropped = new Promise((resolve) => redis.once('-node', resolve));
+    await master.kill();
+    await dropped;
+    await new Promise((resolve) => redis.refreshSlotsCache(resolve));
+    await cluster.waitFor(() => cluster.nodeForKey('a') !== master);
+    await endTest();
+    expect(mastersOf(redis)).toEqual(portsOf(cluster.masters));
+  });
+
   it('reloads no slot map after a fault that has closed no connection', async () => {
     const cluster = await start();
     const redis = ioredis(cluster);
