@@ -1,4 +1,4 @@
-// biome-ignore lint/style/noRestrictedImports: these sleeps are in virtual time.
+// biome-ignore lint/style/noRestrictedImports: these sleeps set the pace of a client, mostly in virtual time.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { type Cluster, keysForSlot, type TestNode } from '../../../src/index.js';
@@ -105,6 +105,22 @@ describe('in virtual time, node-redis follows MOVED before its master stops', ()
       });
       expect(calls).toBeGreaterThan(5);
     });
+  });
+});
+
+describe('in real time, a busy client follows rollingReplace()', () => {
+  it.each([
+    ['node-redis', nodeRedis],
+    ['ioredis', ioredis],
+  ])('with %s', async (_, connect) => {
+    const cluster = await startWithManualClock();
+    const redis = await connect(cluster);
+    let calls = await redis.incr('visits');
+    await during(cluster.rollingReplace(), async () => {
+      await sleep(30);
+      expect(await redis.incr('visits')).toBe(++calls);
+    });
+    expect(await redis.incr('visits')).toBe(++calls);
   });
 });
 
