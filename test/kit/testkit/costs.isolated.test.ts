@@ -139,7 +139,7 @@ it("during an outage, stack traces are captured only for node-redis's first requ
   };
   const limits = { timers: Number.POSITIVE_INFINITY, sleepMs: Number.POSITIVE_INFINITY, stacks: 50 };
   await cluster.replicas[0]!.kill();
-  // A request has seven promises. QueuedRequests looks at the first thousand.
+  // A request has seven promises. QueuedRequests stops after a thousand stack traces.
   await expectAtMost({ ...limits, stacks: 1050 }, async () => {
     for (let count = 0; count < 500; count++) await redis.get('cart');
   });
