@@ -97,6 +97,8 @@ describe('the warning about a skipped outage is given for a client that is block
     const cluster = await startTestCluster({ replicas: 2 });
     await cluster.failover(await block(cluster), { mode: 'crash' });
     expect(warnings).toEqual(OUTAGE);
+    // The outage lasts until the other replica has its new master. A request that begins in it would hold the next wait.
+    await cluster.waitFor('ok');
     await crash(cluster, await block(cluster));
     expect(warnings).toEqual(OUTAGE);
   });

@@ -90,7 +90,7 @@ describe('startServer()', () => {
     const server = await startTestServer({ replicas: 2 });
     await server.failover();
     const before = server.now();
-    await server.reset();
+    await server.reset({ rewind: false });
     expect(server.now() - before).toBeLessThan(20);
     await server.primary.command('SET', 'a', 1);
     expect(await server.primary.command('WAIT', 2, 0)).toBe(2);
