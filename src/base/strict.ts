@@ -14,10 +14,11 @@ export const suiteOptions: { strict: Strict | undefined } = { strict: undefined 
  * @param given the option of one call. It overrides that of the setup entry, which overrides the variable.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export function resolveStrict(given?: Strict): boolean {
+export function resolveStrict(given?: Strict, byDefault = true): boolean {
   const option = given ?? suiteOptions.strict;
   if (option != null) return option !== false;
-  const text = process.env[STRICT_VARIABLE]?.trim() || '1';
+  const text = process.env[STRICT_VARIABLE]?.trim();
+  if (!text) return byDefault;
   return (
     text.toLowerCase() === 'latest' ||
     (parseBooleanText(text) ??

@@ -229,12 +229,13 @@ class Exploration {
    * random, and whether the scenario can be repeated at all.
    */
   async #record(): Promise<RunTrace> {
-    const { seed, kinds, maxRuns } = this.#plan;
+    const { seed, isStrict, kinds, maxRuns } = this.#plan;
     const first = await this.#runWithoutFaults({
       seed,
       faults: [],
       isSerial: kinds.some(needsSerialRun),
       hasMarkers: false,
+      isStrict,
       order: [],
       known: null,
     });

@@ -17,6 +17,7 @@ import { sentinelOptions, startOptions } from '../../api/start-options.js';
 import { checkOptions, throwInvalidArgument } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { resolveStrict } from '../../base/strict.js';
 import { currentNowMs, timerImplementationId } from '../../runtime/natives.js';
 import { EARLIEST_START_MS } from '../../server/io/clock-controller.js';
 import { FakeTimerStepper } from '../../server/io/fake-timers.js';
@@ -53,6 +54,7 @@ export interface ResolvedExploreOptions extends SearchLimits {
   readonly accept: readonly AcceptedFinding[];
   readonly requireComplete: boolean | undefined;
   readonly seed: number;
+  readonly isStrict: boolean;
   /** Infinite by default in virtual time, so that the verdict does not depend on the machine. */
   readonly timeoutMs: number;
   /** Whether a search that this limit has ended can pass. A default limit needs `requireComplete: false`. */
@@ -159,6 +161,8 @@ export function resolveExploreOptions(options: unknown, isProgram = false): Reso
       `overlapping runs cannot share ${timers === undefined ? 'a port' : 'fake timers'}. Leave out concurrency.`,
     );
   const replay = given.replay === undefined ? null : parseReplayString(given.replay);
+  // A replay string that does not say that the order varied was recorded in insertion order, unless the user asks for `strict`.
+  const isStrict = replay?.isStrict || resolveStrict(given.strict, replay === null);
   const faults = replay?.faults.map(({ kind }) => kind) ?? given.faults;
   if (
     !topology.facts.hasSentinels &&
@@ -187,6 +191,7 @@ export function resolveExploreOptions(options: unknown, isProgram = false): Reso
     accept: given.accept ?? [],
     requireComplete: given.requireComplete,
     seed: replay?.seed ?? seed,
+    isStrict,
     kinds,
     depth: given.depth ?? 1,
     maxRuns: given.maxRuns ?? 1000,
@@ -216,6 +221,7 @@ export function resolveExploreOptions(options: unknown, isProgram = false): Reso
         ...defaults,
         ...forStart,
         seed: runSeed,
+        strict: isStrict,
         // With the default sync delay, every crash would age all TTLs by five more seconds.
         config: { 'repl-diskless-sync-delay': 0, ...given.config },
       };

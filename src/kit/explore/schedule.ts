@@ -157,6 +157,8 @@ export interface FaultSchedule {
   readonly isSerial: boolean;
   /** Whether the `--exec` program sends marker commands that say where faults may happen. */
   readonly hasMarkers: boolean;
+  /** The option `strict`, which decides the order of KEYS and the pages of scans, and so the keys of later commands. */
+  readonly isStrict: boolean;
   /** Which command goes first, each time that several arrive together. */
   readonly order: readonly string[];
   /**
@@ -192,14 +194,15 @@ function faultsText(faults: readonly PlannedFault[]): string {
 }
 
 /** Serializes a schedule as a replay string, which has no keys or values and needs no quoting in a shell. */
-export function toReplayString({ seed, faults, isSerial, hasMarkers, order, known }: FaultSchedule): string {
+export function toReplayString(schedule: FaultSchedule): string {
+  const { seed, faults, isSerial, hasMarkers, isStrict, order, known } = schedule;
   const implied = new Set(faults.map(({ at }) => at.signature));
   const others = (known ?? []).filter((signature) => !implied.has(signature));
-  const mode = `${seed}${isSerial ? 's' : ''}${hasMarkers ? 'm' : ''}`;
+  const mode = `${seed}${isSerial ? 's' : ''}${hasMarkers ? 'm' : ''}${isStrict ? 'v' : ''}`;
   return [faultsText(faults), mode, order.join('.'), others.join('.')].join(':').replace(/:+$/, '');
 }
 
-const REPLAY = /^([^:]+):(-?\d{1,16})(s?)(m?)(?::([\w.]*))?(?::([\w.]+))?$/;
+const REPLAY = /^([^:]+):(-?\d{1,16})(s?)(m?)(v?)(?::([\w.]*))?(?::([\w.]+))?$/;
 const FAULT =
   /^([a-z-]+)(?:\.((?:moved|ask)(?:-new)?|tryagain|promoted|announced|demoted|sentinels|later|unnamed|after)|\.(\d{1,6})x(\d{1,9})(?:with([1-9]\d{0,5}))?(?:\.(\w+))?|\.(first|date)?([1-9]\d{0,5}))?@(\w+)\.(\w+)\.([1-9]\d{0,8})$/;
 
@@ -219,7 +222,7 @@ export function parseReplayString(replay: string): FaultSchedule {
       'explore()',
       `replay must be the complete replay string of a finding, got ${describeValue(replay)}`,
     );
-  const [, list = '', seed, serial, markers, orderText = '', knownText = ''] =
+  const [, list = '', seed, serial, markers, varies, orderText = '', knownText = ''] =
     REPLAY.exec(replay.trim()) ?? refuse();
   const faults = list.split('+').map((text): PlannedFault => {
     const [, word, stage, commands, ms, companions, rival, first, keys, name = '', signature = '', nth] =
@@ -256,5 +259,13 @@ export function parseReplayString(replay: string): FaultSchedule {
   });
   const order = orderText.split('.').filter(Boolean);
   const known = [...knownText.split('.').filter(Boolean), ...faults.map(({ at }) => at.signature)];
-  return { seed: Number(seed), faults, isSerial: serial === 's', hasMarkers: markers === 'm', order, known };
+  return {
+    seed: Number(seed),
+    faults,
+    isSerial: serial === 's',
+    hasMarkers: markers === 'm',
+    isStrict: varies === 'v',
+    order,
+    known,
+  };
 }

@@ -22,12 +22,15 @@ import type { CommandContext } from './context.js';
  * random number is consumed.
  */
 export function inHashTableOrder<Item extends ByteString | { readonly id: string }>(
-  { node: { hashSeed } }: CommandContext,
+  { node: { hashSeed, hasOwnScanOrder } }: CommandContext,
   items: readonly Item[],
 ): Item[] {
   if (hashSeed === null || items.length < 2) return items as Item[];
   const names = items.map((item) => (typeof item === 'string' ? item : item.id));
-  return itemsAt(items, sortByHash(names, hashSeed).indexes);
+  if (hasOwnScanOrder) return itemsAt(items, sortByHash(names, hashSeed).indexes);
+  // The order in explore() is slower to compute, but must never change: stored replay strings name keys that come from it.
+  const seeded = names.map((name) => `${hashSeed} ${name}`);
+  return itemsAt(items, sortByHash(seeded, 0).indexes);
 }
 
 /** @param names members or fields of the value. An intset or a listpack keeps its order, as in Redis. */

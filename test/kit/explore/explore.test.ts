@@ -48,7 +48,7 @@ describe('the findings of explore()', () => {
          Sent at: test/kit/explore/explore.test.ts:LINE
          Proof: The scenario passes if only the retry has an effect.
          Remedy: Make the write idempotent: give the operation an id, and check and record it in the same script as the write.
-         Replay: { replay: 'lost-reply@INCR.j12f1t.1:1' }
+         Replay: { replay: 'lost-reply@INCR.j12f1t.1:1v' }
          Accept: { accept: [{ cause: 'ran-twice', command: 'INCR', key: 'n', failure: 'j5ok3n', faults: ['lost-reply', 'crash'] }] }
 
       Covered 3 of 3 fault schedules for 1 command in 8 runs."
