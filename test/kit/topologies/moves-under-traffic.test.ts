@@ -124,6 +124,19 @@ describe('in real time, a busy client follows rollingReplace()', () => {
   });
 });
 
+it('in real time, answers MOVED to a request that comes just after removeNode() has begun', async () => {
+  const cluster = await startWithManualClock();
+  const redis = await nodeRedis(cluster);
+  await redis.incr('visits');
+  const master = cluster.nodeForKey('visits');
+  await cluster.failover(master);
+  const [, visits] = await Promise.all([
+    cluster.removeNode(master),
+    sleep(50).then(() => redis.incr('visits')),
+  ]);
+  expect(visits).toBe(2);
+});
+
 describe.each(['7.2', 'valkey-9.0'] as const)('the handover of empty slots in %s', (version) => {
   it('never lets two masters serve a slot at once, or a heartbeat take the slot back', async () => {
     const cluster = await startWithManualClock({ version, nodeTimeout: '2s' });
