@@ -186,6 +186,26 @@ describe('disconnect', () => {
     expect(extra).toEqual([1, 1, 1]);
   });
 
+  it("repeats a worker's write once, although it comes between the calls", async () => {
+    const handle = await server({ replicas: 1 });
+    let [jobs, charged] = [0, 0];
+    const start: Start = ({ redis, connect }) => {
+      const worker = connect();
+      const work = async () => {
+        for (;;) {
+          await worker.blpop('jobs', 5);
+          await sleep(50);
+          charged = await worker.incr('charged');
+          jobs++;
+        }
+      };
+      work().catch(() => undefined);
+      return (call) => redis.rpush('jobs', call);
+    };
+    await handle.inVirtualTime(() => drillApplication(handle, { drill: 'disconnect', start }));
+    expect(charged).toBe(jobs + 1);
+  });
+
   it.for(['multi', 'pipeline'] as const)('repeats a %s whole, and once', async (batch) => {
     const keys = ['charged:{a}', 'orders:{a}'];
     const extra = await repeats(keys, (redis) =>
