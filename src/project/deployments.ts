@@ -463,7 +463,7 @@ function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Plann
     (options, index): Planned => ({
       options,
       list: `server ${index}`,
-      server: withoutAddresses(options),
+      server: forStart(options, index),
       start: ({ startServer }, block) => startServer(forStart(options, block)).then(startedServer),
     }),
   );
@@ -496,7 +496,8 @@ function forStart<Options extends SetupAddresses>(
   options: Options,
   block: number,
 ): Omit<Options, keyof SetupAddresses> {
-  return { ...withoutAddresses(options), [ADDRESS_BLOCK_OPTION]: block };
+  // Block 0 is that of the deployments which a test starts itself, whose hostnames share the file's DNS.
+  return { ...withoutAddresses(options), [ADDRESS_BLOCK_OPTION]: block + 1 };
 }
 
 function withoutAddresses<Options extends SetupAddresses>(
