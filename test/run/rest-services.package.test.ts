@@ -1,4 +1,4 @@
-/** The warning about a REST client that reaches its real database. A local server stands for that database. */
+/** The refusal of a REST client that would reach its real database. A local server stands for that database. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { Project } from './project.js';
 
 const project = new Project();
 const TIMEOUT = { timeout: 120_000 };
-const WARNING = /A connection goes to .*/g;
+const REFUSAL = /A connection to .* was refused.*/g;
 
 async function startDatabase(scheme: string): Promise<{ port: number; received: string[] }> {
   const received: string[] = [];
@@ -29,7 +29,7 @@ async function startDatabase(scheme: string): Promise<{ port: number; received: 
   return { port: (server.address() as AddressInfo).port, received };
 }
 
-/** A test file that sets the variable late, as dotenv does, and then sends two commands. */
+/** A test file that sets the variable late, as dotenv does, sends two commands, and swallows their errors. */
 function testFile(variable: string, variableUrl: string, url: string, client: string): string {
   return `
     const [url, method, body] = [${JSON.stringify(url)}, 'POST', '["flushall"]'];
@@ -40,8 +40,8 @@ function testFile(variable: string, variableUrl: string, url: string, client: st
           .on('error', reject).end(body));
     (globalThis.test ?? require('node:test').test)('flushes', async () => {
       process.env.${variable} = ${JSON.stringify(variableUrl)};
-      await send();
-      await send();
+      await send().catch(() => {});
+      await send().catch(() => {});
     }, 60_000);`;
 }
 
@@ -80,7 +80,7 @@ it.each([
   ['the setup entry', 'Jest', 'http', 'UPSTASH_REDIS_REST_URL'],
   ['the setup entry', 'Jest', 'fetch', 'KV_REST_API_URL'],
 ])(
-  'under %s in %s, a %s request to the Redis REST address in %s causes one warning unless passThrough lists it',
+  'under %s in %s, a %s request to the Redis REST address in %s is refused with one message unless passThrough lists it',
   TIMEOUT,
   async (entry, runner, client, variable) => {
     const scheme = client === 'https' ? 'https' : 'http';
@@ -89,31 +89,32 @@ it.each([
     const file = testFile(variable, `${url.replace('//', '//user:hidden@')}/?_token=hidden`, url, client);
     const first = await runFile(entry, runner, file);
     expect(first).toEqual({ code: 0, output: expect.not.stringContaining('hidden') });
-    expect(first.output.match(WARNING)).toEqual([
-      expect.stringMatching(`localhost:${port}, the address in ${variable}.*Upstash.*passThrough ends this`),
+    expect(first.output.match(REFUSAL)).toEqual([
+      expect.stringMatching(`localhost:${port}, the address in ${variable}.*Upstash.*passThrough`),
     ]);
+    expect(received).toEqual([]);
     const options = JSON.parse(/"redisTestCluster": (.*) in package\.json/.exec(first.output)?.[1] as string);
     const second = await runFile(entry, runner, file, options);
     expect(second).toEqual({ code: 0, output: expect.not.stringMatching(/passThrough|Warning/) });
-    expect(received).toEqual(Array(4).fill('["flushall"]'));
+    expect(received).toEqual(Array(2).fill('["flushall"]'));
   },
 );
 
 it.each(['run', 'the setup entry'])(
-  'under %s, a request to another port of the Redis REST host causes no warning',
+  'under %s, a request to another port of the Redis REST host is not refused',
   TIMEOUT,
   async (entry) => {
     const { port } = await startDatabase('http');
     const file = testFile('KV_REST_API_URL', 'https://127.0.0.1', `http://127.0.0.1:${port}`, 'fetch');
     expect(await runFile(entry, 'node:test', file)).toEqual({
       code: 0,
-      output: expect.not.stringMatching(WARNING),
+      output: expect.not.stringMatching(REFUSAL),
     });
   },
 );
 
 it.each(['run', 'the setup entry'])(
-  "under %s, a request to the suite's own mock of a Redis REST service causes no warning",
+  "under %s, a request to the suite's own mock of a Redis REST service is not refused",
   TIMEOUT,
   async (entry) => {
     const file = `require('node:test').test('flushes', async () => {
@@ -125,7 +126,7 @@ it.each(['run', 'the setup entry'])(
   });`;
     expect(await runFile(entry, 'node:test', file)).toEqual({
       code: 0,
-      output: expect.not.stringMatching(WARNING),
+      output: expect.not.stringMatching(REFUSAL),
     });
   },
 );
