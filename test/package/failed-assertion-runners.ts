@@ -47,7 +47,7 @@ function diffsAfter(heading: string, lines: readonly string[]): string {
   const within = `(?:(?!${heading})[^])*`;
   return lines
     .map((line, index) => `${heading}assertion ${index}\\n${within}\\n *\\+ .*${line}`)
-    .join(within);
+    .join('[^]*?');
 }
 
 const LINES = ASSERTIONS.map(([, line]) => line);

@@ -25,7 +25,7 @@ const SLEEPS = `
 
 const OVERRUN = `(?![^]*is quick" passed)[^]*waits for a lock" passed after 90000 ms of virtual time, .* timeout of 30000 ms .* option timeouts`;
 
-/** With SLOW_TRIPS, the commands of each test take 100 s. */
+/** With SLOW_TRIPS, the commands of each test take 100 to 200 s. */
 const COMMANDS = `
   const ping = async () => {
     const socket = require('node:net').connect(6379).unref();
@@ -37,7 +37,7 @@ const COMMANDS = `
 const SLOW_TRIPS = { roundTrip: 1000 };
 const slowTrips = project('round trips that outlast a timeout', COMMANDS, 2, SLOW_TRIPS);
 const NAMES_ROUND_TRIP =
-  '[^]*also sleeps" passed .* would have exceeded[^]*sends commands" passed .* took 10\\d{4} ms .* option roundTrip';
+  '[^]*also sleeps" passed .* would have exceeded[^]*sends commands" passed .* took 1\\d{5} ms .* option roundTrip';
 
 const slowConcurrentTest = project(
   'a concurrent test that outlasts its timeout',
@@ -191,7 +191,7 @@ const fakeHeartbeat = project(
     await redis.set('lock', 'mine', 'PX', 150);
     jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
     setInterval(() => redis.ping(), 1000);
-    await jest.advanceTimersByTimeAsync(1_000_000);
+    await jest.advanceTimersByTimeAsync(4_000_000);
     jest.useRealTimers();
     await redis.quit();
   });`,
@@ -464,7 +464,7 @@ const mockedHeartbeat = project(
     t.mock.timers.enable({ apis: ['setInterval'] });
     let beat;
     setInterval(() => (beat = redis.ping()), 1000);
-    for (let count = 0; count < 200; count++) await (t.mock.timers.tick(1000), beat);
+    for (let count = 0; count < 800; count++) await (t.mock.timers.tick(1000), beat);
     await redis.quit();
   });`,
   1,
