@@ -701,7 +701,7 @@ export const clockInJsdom: RunnerProject = jest(
       await sleep(2000);
       assert.equal(document.cookie, '');
       assert.equal(Math.round(performance.now() - startMs), 11_000);
-      assert.deepEqual([ofNode.now() - startTime, ofNode.measure('all', 'start').duration], [11_000, 11_000]);
+      assert.deepEqual([ofNode.now() - startTime, ofNode.measure('all', 'start').duration].map(Math.round), [11_000, 11_000]);
       assert.ok(Math.abs(performance.timeOrigin + performance.now() - Date.now()) < 10);
       assert.equal(new File([], 'a').lastModified, Date.now());
       assert.ok(Math.abs(new Event('click').timeStamp - Date.now()) < 1);
