@@ -51,7 +51,7 @@ export const LAZY_PARTS = {
   'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
   remedies: ['kit/testkit/time/remedies'],
   'real-time-clients': ['kit/waiting/real-time-clients'],
-  subscriptions: ['kit/virtual-time/sockets/subscriptions'],
+  'early-databases': ['kit/virtual-time/sockets/early-databases'],
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'slot-maps': ['kit/testkit/lifecycle/slot-maps'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],

@@ -2,7 +2,7 @@
 import type { RunnerTestSuite } from 'vitest';
 import type { Deployment } from '../index.js';
 import { mapFixtures, withSourceText } from '../runners/fixture-definitions.js';
-import { setUpForVirtualTime, watchSubscriptionsOf } from '../session/test-setup.js';
+import { setUpForVirtualTime, watchDatabasesOf } from '../session/test-setup.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { currentTask, internals } from './vitest-internals.js';
 
@@ -35,7 +35,7 @@ export function wrapHooksInVirtualTime(provider: DeploymentProvider<Deployment>)
   const collector = internals.currentCollector();
   providers.set(collector.tasks.at(-1) as object, provider);
   const file = currentTask()?.file;
-  if (file !== undefined) watchSubscriptionsOf(file);
+  if (file !== undefined) watchDatabasesOf(file);
   // The hooks are wrapped only when the suite starts, because more can be declared after the test.
   collector.on('beforeAll', wrapHooks);
 }

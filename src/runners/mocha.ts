@@ -12,6 +12,7 @@ import { mainFile } from './main-file.js';
 import { RunningTest } from './running-test.js';
 import { stopwatches } from './stopwatches.js';
 import { beforeSuiteHook } from './suite-hooks.js';
+import { watchWaitedTime } from './waited-time.js';
 
 type Done = (error?: unknown) => void;
 
@@ -78,9 +79,14 @@ export function measureMochaRunnables({ test: hook }: MochaContext): void {
   const timing: PatchHandler = (run, self, args) => {
     const [runnable, done] = [self as Runnable, args[0] as Done];
     const stopwatch = [...stopwatches].at(-1);
-    if (stopwatch === undefined) return run.call(runnable, done);
+    const isExcused = watchWaitedTime();
+    const start = (end: Done): unknown =>
+      run.call(runnable, (error: unknown) =>
+        end(Object(error).code === 'ERR_MOCHA_TIMEOUT' && isExcused(runnable.timeout()) ? undefined : error),
+      );
+    if (stopwatch === undefined) return start(done);
     const { nowMs: startMs, transitMs: earlierTransitMs } = stopwatch;
-    return run.call(runnable, (error: unknown) => {
+    return start((error) => {
       const [timeoutMs, tookMs] = [runnable.timeout(), stopwatch.nowMs - startMs];
       const transitMs = stopwatch.transitMs - earlierTransitMs;
       const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;

@@ -1,19 +1,37 @@
 /** A test may stub node:fs, or replace what is below it with mock-fs. The guard and `run` need the real files, which other processes see. */
-import { readSync, writeSync } from 'node:fs';
+import { fstatSync, readSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { withoutMockFs } from './internals/binding.js';
+import { isFsMocked, withoutMockFs } from './internals/binding.js';
+import { perThread } from './thread.js';
 import { unstubbedFs } from './unstubbed-fs.js';
 
 const unstubbed = unstubbedFs(createRequire('/')('node:fs'));
+const ownCalls = perThread('own file calls', (realm) => Object.assign(new realm.Object(), { depth: 0 }));
 
+/** Runs `run` with the real files, and with their real times. */
 export function withRealFiles<Result>(run: () => Result): Result {
-  return withoutMockFs(() => unstubbed(run));
+  return asOwnCall(() => unstubbed(run));
 }
 
-/** These two run for each jump of the clock. They are saved by value, so no stub has to be set aside. */
+/** Whether a call that reaches the binding of node:fs is about real files, and does not come from this package. */
+export function isFileCallOfUser(): boolean {
+  return ownCalls.depth === 0 && !isFsMocked();
+}
+
+/** These run for each jump of the clock. They are saved by value, so no stub has to be set aside. */
 export const realReadSync = pastMockFs(readSync);
 export const realWriteSync = pastMockFs(writeSync);
+export const realFstatSync = pastMockFs(fstatSync);
 
-function pastMockFs<Call extends (...args: never[]) => number>(call: Call): Call {
-  return ((...args) => withoutMockFs(() => call(...args))) as Call;
+function pastMockFs<Call extends (...args: never[]) => unknown>(call: Call): Call {
+  return ((...args) => asOwnCall(() => call(...args))) as Call;
+}
+
+function asOwnCall<Result>(run: () => Result): Result {
+  ownCalls.depth++;
+  try {
+    return withoutMockFs(run);
+  } finally {
+    ownCalls.depth--;
+  }
 }

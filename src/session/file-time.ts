@@ -17,9 +17,9 @@ import { TimeoutWarnings } from './timeout-warnings.js';
 /** How the clock moves while the hooks and tests of a file are in virtual time. */
 export interface FileTimeOptions {
   /**
-   * With `'real'` (default) the runner's timeouts count real time, so a test may take any virtual time. With `'both'` they also
-   * fire when that much virtual time has passed, as they would with a real server. While this option is not set, a test that
-   * passes after more virtual time than its timeout gets a warning.
+   * With `'both'`, the default of the setup entry, the runner's timeouts also fire when that much virtual time has passed, as
+   * they would with a real server. With `'real'`, the default of hooks, a test may take any virtual time. While a hook lacks
+   * this option, a test that passes after more virtual time than its timeout gets a warning.
    */
   readonly timeouts?: 'real' | 'both';
   /** Virtual time from a command to its reply. Each one takes up to twice as long. Default 0.2 ms. */
@@ -31,7 +31,7 @@ export interface FileTimeOptions {
    * Default `'2s'`.
    */
   readonly maxHold?: Duration;
-  /** How an open socket to a server outside of virtual time affects the clock. Default `'databases'`. */
+  /** Whether sleeps are skipped beside a database or another program. Default `'real-time'`. */
   readonly outsidePeers?: OutsidePeers;
 }
 
@@ -80,7 +80,7 @@ export class FileVirtualTime {
    */
   async open(handles: readonly HandleWithKit[], lazyDeployment?: LazyDeployment): Promise<void> {
     const { FileScope } = await import('../kit/virtual-time/runners/file-scope.js');
-    const { timeouts, roundTrip, timeout, maxHold, outsidePeers } = this.#options;
+    const { timeouts = this.#entry && 'both', roundTrip, timeout, maxHold, outsidePeers } = this.#options;
     const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
     const kits = handles.map(({ kit }) => kit) as [Kit, ...Kit[]];
     const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));

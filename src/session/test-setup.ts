@@ -4,11 +4,11 @@
  */
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import type { FixtureClock, SetUpFunction } from '../kit/virtual-time/runners/fixture-time.js';
-import { watchForSubscriptions } from '../kit/virtual-time/sockets/subscriptions.js';
+import { followEarlyDatabases } from '../kit/virtual-time/sockets/early-databases.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
 
-/** The function that stops tracking clients' subscriptions, for each vitest file. */
+/** The function that stops following database connections, for each vitest file. */
 const watches = new Map<object, () => void>();
 const times = new WeakMap<Deployment, FixtureClock>();
 
@@ -28,13 +28,13 @@ export async function withFixtureTime<Handle extends Deployment>(
   return handle;
 }
 
-/** Notes subscriptions from now until the end of a vitest file, whose `beforeAll` hooks precede the fixture's start. */
-export function watchSubscriptionsOf(file: object): void {
+/** Follows database connections from now until the end of a vitest file, whose `beforeAll` hooks precede the fixture's start. */
+export function watchDatabasesOf(file: object): void {
   if (watches.has(file)) return;
   // Earlier files' watches end here, because vitest reports no end for a file that is skipped or fails to
   // load.
   endWatches();
-  watches.set(file, watchForSubscriptions());
+  watches.set(file, followEarlyDatabases());
   ensureTeardown(file, async () => endWatches());
 }
 

@@ -7,7 +7,7 @@ import { Project } from '../run/project.js';
 import { useService } from './programs.js';
 
 const project = new Project();
-const service = useService(2000);
+const service = useService();
 
 interface Attempt {
   /** The arguments of Node.js, before the name of the test file. */
@@ -29,7 +29,6 @@ interface Row {
 }
 
 const ENTRY = ['--import', 'redis-test-cluster/setup', '--test-reporter=tap'];
-const RUN = [project.cli, 'run', '--', process.execPath, '--test-reporter=tap'];
 const JEST = [project.path('jest/bin/jest.js'), '--runInBand', '--forceExit', '--transform={}'];
 
 const nodeTest = (body: string, timeout = 60_000, before = '') => `
@@ -59,14 +58,9 @@ const SLOW_START = `let hasStarted = false;
     hasStarted = true;
   }`;
 
-const CHILD = `const child = require('node:child_process').spawn(process.execPath, ['-e',
-    "net.connect(6379).once('data', () => console.log(String(Date.now()))).end('PING\\\\r\\\\n')"]);
-  const [[dateMs]] = await Promise.all([once(child.stdout, 'data'), once(child, 'close')]);`;
-
-const IS_DONE = `async function isDone() {
+const ASK_SERVICE = `async function askService() {
     const socket = require('node:net').connect(Number(process.env.SERVICE), '127.0.0.1');
-    socket.write(String(process.pid));
-    return (await require('node:stream/consumers').text(socket)) === 'true';
+    await once(socket.end('question').resume(), 'close');
   }`;
 
 const underJest = (fakeTimers: string) => `
@@ -115,30 +109,22 @@ const ROWS: readonly Row[] = [
     nearMiss: { code: nodeTest('await new Promise(() => {});', 1000, 'currentDeployment();') },
   },
   {
-    name: "a child's clock, with run as the remedy",
-    note: /Its Date is real, .* use redis-test-cluster run/,
-    mistake: {
-      command: ENTRY,
-      code: nodeTest(
-        `await sleep(3_600_000);
-        const beforeMs = Date.now();
-        ${CHILD}
-        assert.ok(Number(String(dateMs)) > beforeMs - 1000);`,
-        Number.POSITIVE_INFINITY,
-      ),
-    },
-    remedy: () => ({ command: RUN }),
-    nearMiss: { code: nodeTest(`await sleep(30_000); ${NEAR_MISS}`) },
+    name: 'a sleep that outlasts the timeout under the setup entry',
+    note: /Skipped sleeps count towards the timeout\. .* set the option timeouts to 'real'/,
+    mistake: { command: ENTRY, code: nodeTest('await sleep(6000);', 5000) },
+    remedy: () => ({ options: { timeouts: 'real' } }),
+    nearMiss: { code: nodeTest('await new Promise(() => {});', 1000, 'currentDeployment();') },
   },
   {
-    name: 'a service that is still at work, with run as the remedy',
-    note: /shortly after contact with \S+, .* use redis-test-cluster run/,
+    name: "a sleep at real speed beside a service's clock",
+    note: /still waiting .* at real speed because of the clock of \S+ .* 'replies-only'/,
     mistake: {
       command: ENTRY,
-      code: nodeTest('await isDone(); await sleep(3000); assert.ok(await isDone());', 60_000, IS_DONE),
+      code: nodeTest('await askService(); await sleep(5000);', 2000, ASK_SERVICE),
+      options: { timeouts: 'real' },
     },
-    remedy: () => ({ command: RUN }),
-    nearMiss: { code: nodeTest(`await isDone(); ${NEAR_MISS}`, 60_000, IS_DONE) },
+    remedy: () => ({ options: { timeouts: 'real', outsidePeers: 'replies-only' } }),
+    nearMiss: { code: nodeTest('await new Promise(() => {});', 1000, 'currentDeployment();') },
   },
   {
     name: 'the default fake timers of Jest',

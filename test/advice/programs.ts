@@ -1,21 +1,17 @@
 /** Starts the programs that run in real time beside a row of the table. */
-import { spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, beforeAll } from 'vitest';
 
-export function startChild(code: string) {
-  return spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'pipe', 'inherit'] });
-}
+const SERVICE = `net.createServer((socket) => socket.resume().end('answer'))
+  .listen(0, '127.0.0.1', function () { console.log(String(this.address().port)); });`;
 
-/** Starts a service that tells whether its work on an item is done. The first request begins that work. */
-export function useService(workMs: number): { readonly port: number } {
-  let service: ReturnType<typeof startChild>;
+/** Starts a service that answers each connection once. */
+export function useService(): { readonly port: number } {
+  let service: ChildProcessWithoutNullStreams;
   const address = { port: 0 };
   beforeAll(async () => {
-    service = startChild(`const began = {};
-      net.createServer((socket) => socket.once('data', (item) => {
-        socket.end(String(Date.now() - (began[item] ??= Date.now()) >= ${workMs}));
-      })).listen(0, '127.0.0.1', function () { console.log(String(this.address().port)); });`);
+    service = spawn(process.execPath, ['-e', SERVICE]);
     address.port = Number(String(await once(service.stdout, 'data')));
   });
   afterAll(() => void service.kill());

@@ -257,8 +257,8 @@ const ROWS: Record<string, (port: number) => Row | Promise<Row>> = {
     clients: [`waiting@${await startService()}`],
     flags: ['--verbose'],
     code: 0,
-    advice: /outside the command\..* or set (outsidePeers: '.*')\./,
-    paste: (text) => Object.fromEntries([text.replaceAll("'", '').split(': ')]),
+    advice: /which does not jump\..* set outsidePeers: .* or '(.*)' beside any service/,
+    paste: (outsidePeers) => ({ outsidePeers }),
     pasted: { outsidePeers: 'replies-only' },
   }),
   'a REST client at the address of its database': async () => {

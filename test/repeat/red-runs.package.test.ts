@@ -201,7 +201,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
         await sleep(20);
         it('skips', () => sleep(7_200_000));
         it('fails', () => Promise.reject(new Error(record([Date.now(), Math.random()]))));`,
-      'package.json': JSON.stringify({ redisTestCluster: {} }),
+      'package.json': JSON.stringify({ redisTestCluster: { timeouts: 'real' } }),
     });
     const args = [...MOCHA_WITH_ENTRY, 'date.test.mjs'];
     const red = run(folder, args, SEED);
@@ -232,7 +232,7 @@ describe('the REDIS_TEST_CLUSTER_SEED line of a failed run', { timeout: 240_000 
             record(JSON.stringify({ ...seen, timerMs: Date.now() - seen.hookMs, hasFailure: /fail|suspect/i.test(nodes.timeline()) }));
             throw new Error('red');
           });`,
-        'package.json': JSON.stringify({ redisTestCluster: { ...nodes } }),
+        'package.json': JSON.stringify({ redisTestCluster: { ...nodes, timeouts: 'real' } }),
       });
       const args = [...MOCHA_WITH_ENTRY, 'slow.test.mjs'];
       const red = run(folder, args, SEED);

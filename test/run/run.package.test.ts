@@ -410,7 +410,7 @@ describe('the common clock', LONG, () => {
   it('does not mistake a client that exits right after connecting for a program outside the run', async () => {
     const { stderr } = await project.run('clock.cjs', 'shortClients', { flags: ['--verbose'] });
     expect(stderr).toContain('skipped 60 min');
-    expect(stderr).not.toContain('outside the command');
+    expect(stderr).not.toMatch(/outside the command|does not jump/);
   });
 
   it.skipIf(isWindows)(
@@ -450,7 +450,7 @@ describe('the common clock', LONG, () => {
       env: { SERVICE: `http://127.0.0.1:${port}` },
     });
     expect(result).toEqual([0]);
-    expect(stderr).toContain(`clock.cjs: contact with localhost:${port}, outside the command`);
+    expect(stderr).toContain(`the clock of localhost:${port}, which does not jump`);
   });
 
   it('jumps while a test has mocked the file system', async () => {
@@ -555,14 +555,22 @@ describe('advance() under run, once real work has held the clock for maxHold', L
   });
 });
 
-describe('a real PostgreSQL server under run', { ...needs(postgres()), timeout: 600_000 }, () => {
+describe("a real PostgreSQL server under run, with outsidePeers: 'databases'", {
+  ...needs(postgres()),
+  timeout: 600_000,
+}, () => {
+  const options = { outsidePeers: 'databases' };
+
   it("always replies before a client's timeout fires, and the clock jumps after each reply", async () => {
     const database = await startPostgres();
     onTestFinished(() => database.stop());
     const file = project.path('database-races.mjs');
     await bundle('test/run/database-races.ts', { file, format: 'esm' }, PACKAGES, []);
     const env = { DATABASE_URL: database.url };
-    const { result } = await project.run('database-races.mjs', process.env['DATABASE_RACES'] ?? '1', { env });
+    const { result } = await project.run('database-races.mjs', process.env['DATABASE_RACES'] ?? '1', {
+      env,
+      options,
+    });
     expect(result).toEqual({ races: expect.toSatisfy((count: number) => count >= 30), lost: [] });
   });
 
@@ -571,7 +579,10 @@ describe('a real PostgreSQL server under run', { ...needs(postgres()), timeout: 
     onTestFinished(() => database.stop());
     const file = project.path('abandoned-write.mjs');
     await bundle('test/run/abandoned-write.ts', { file, format: 'esm' }, PACKAGES, []);
-    const { result } = await project.run('abandoned-write.mjs', '', { env: { DATABASE_URL: database.url } });
+    const { result } = await project.run('abandoned-write.mjs', '', {
+      env: { DATABASE_URL: database.url },
+      options,
+    });
     expect(result).toEqual({ error: 'Error: Query read timeout', rowCount: 1 });
   });
 });
@@ -693,7 +704,7 @@ describe('the launcher', LONG, () => {
     const running = project.start([node, project.path('clock.cjs'), 'fails']);
     const { code, stderr } = await running.outcome;
     expect(code).toBe(7);
-    expect(stderr).toMatch(/skipped 60 min in \d+ jumps?,.*60 min behind Date\.now\(\).*run --real-time/s);
+    expect(stderr).toMatch(/skipped 60 min in \d+ jumps?,.*run --real-time/s);
     expect(foldersOf(running)).toEqual([]);
   });
 

@@ -9,7 +9,7 @@ const catalogue = require('./catalogue.json');
  * program.
  */
 const SKIPPED =
-  /^(_\w+|sys|punycode|wasi|repl|domain|trace_events|inspector.*|node:.*|std(in|out|err)|mainModule|cache|env|global(This)?|globalAgent|localStorage|sessionStorage|navigator|caller|arguments)$/;
+  /^(_\w+|sys|punycode|wasi|repl|domain|trace_events|inspector.*|node:.*|std(in|out|err)|mainModule|cache|env|global(This)?|globalAgent|localStorage|sessionStorage|navigator|FileHandle|caller|arguments)$/;
 const DEPTH = 3;
 /** Jest replaces Error.prepareStackTrace for its source maps. */
 const OF_RUNNER = 'prepareStackTrace';
@@ -22,6 +22,7 @@ const roots = {
   cares_wrap: process.binding('cares_wrap'),
   tcp_wrap: process.binding('tcp_wrap'),
   spawn_sync: process.binding('spawn_sync'),
+  fs_binding: process.binding('fs'),
   SubtleCrypto: Object.getPrototypeOf(require('node:crypto').subtle),
   nodeTiming: performance.nodeTiming,
 };

@@ -130,7 +130,7 @@ export const catalogueComparisons: readonly RunnerProject[] = [
         import { describe, it } from 'vitest';
         const { serverTest } = await import('redis-test-cluster/vitest');
         describe('with the fixture', () => serverTest({ virtualTime: true })('during', () => during()));
-        it('afterwards', () => assertReplaced('hooks'));`,
+        it('afterwards', () => assertReplaced('hooks', 'virtual fixture'));`,
     },
     command: VITEST,
     success: /Tests +2 passed/,

@@ -14,6 +14,14 @@ function project(name: string, code: string, passes: number, options: object = {
   return { name, files: { 'a.cjs': HEAD + code }, tests: ['a.cjs'], passes, env };
 }
 
+/** A hook puts this project in virtual time, so a test that outlasts its timeout there passes with a warning. */
+function hooked(name: string, code: string, passes: number, virtualTime: true | object = true) {
+  const hook = `const server = require('redis-test-cluster/hooks').useServer(${JSON.stringify({ virtualTime })}, runner);`;
+  return project(`${name}, with a hook`, hook + code, passes, { virtualTime: false });
+}
+
+const REAL = { timeouts: 'real' };
+
 function printing(runner: RunnerProject, text: string): RunnerProject {
   return { ...runner, success: new RegExp(`^(?=${text})(?=${runner.success.source})`) };
 }
@@ -28,18 +36,18 @@ const OVERRUN = `(?![^]*is quick" passed)[^]*waits for a lock" passed after 9000
 /** With SLOW_TRIPS, the commands of each test take 100 to 200 s. */
 const COMMANDS = `
   const ping = async () => {
-    const socket = require('node:net').connect(6379).unref();
+    const socket = require('node:net').connect(typeof server === 'object' ? server.port : 6379).unref();
     for (let i = 0; i < 100; i++) await new Promise((resolve) => socket.once('data', resolve).write('PING\\r\\n'));
     socket.destroy();
   };
   it('also sleeps', () => sleep(90_000).then(ping));
   it('sends commands', ping);`;
 const SLOW_TRIPS = { roundTrip: 1000 };
-const slowTrips = project('round trips that outlast a timeout', COMMANDS, 2, SLOW_TRIPS);
+const slowTrips = hooked('round trips that outlast a timeout', COMMANDS, 2, SLOW_TRIPS);
 const NAMES_ROUND_TRIP =
   '[^]*also sleeps" passed .* would have exceeded[^]*sends commands" passed .* took 1\\d{5} ms .* option roundTrip';
 
-const slowConcurrentTest = project(
+const slowConcurrentTest = hooked(
   'a concurrent test that outlasts its timeout',
   `it.concurrent('waits for a lock', () => sleep(90_000));`,
   1,
@@ -103,6 +111,7 @@ const endedCalls = project(
     await sleep(3_000_000);
   });`,
   3,
+  REAL,
 );
 
 const narrowOverrun = project(
@@ -154,7 +163,7 @@ const slowRepair = project(
   { cluster: {}, outsidePeers: 'always-real-time' },
 );
 
-const silencedHook = project(
+const silencedHook = hooked(
   'a slow hook beside a stub of console.error',
   `beforeAll(() => { console.error = () => assert.fail('the stub was called'); });
   afterEach(() => sleep(90_000));
@@ -306,6 +315,7 @@ const transformed = project(
   'a transformer that waits for a worker',
   `it('skips a sleep', () => sleep(60_000));`,
   1,
+  REAL,
 );
 /** The transformer calls its worker as esbuild's transformSync() does. */
 const TRANSFORMER = `
@@ -332,13 +342,12 @@ const delayedRetry = (declaration: string) =>
     1,
   );
 
-const tie = (options: object) =>
-  project(
-    `a sleep as long as the timeout, with ${JSON.stringify(options)}`,
+const tie = (create: typeof project) =>
+  create(
+    'a sleep as long as the timeout',
     `it('is quick', () => sleep(29_999));
   it('ties', () => sleep(30_000));`,
     2,
-    options,
   );
 
 const sharedError = project(
@@ -359,7 +368,7 @@ const LEAVES_LOOP = `${HEAD}
     again();
   });`;
 const leftLoop = {
-  ...project('the timers of an earlier file', '', 2),
+  ...project('the timers of an earlier file', '', 2, REAL),
   files: { 'a.cjs': LEAVES_LOOP, 'b.cjs': LEAVES_LOOP },
   tests: ['a.cjs', 'b.cjs'],
 };
@@ -385,7 +394,7 @@ const USES_DATE_LATE = `
     }
   };`;
 
-const slowAroundHook = project(
+const slowAroundHook = hooked(
   'an aroundEach hook that outlasts its timeout',
   `aroundEach(async (run) => { await new Promise((end) => setTimeout(end, 60_000)); await run(); }, 30_000);
   it('passes', () => {});`,
@@ -449,7 +458,7 @@ const secondCopy = project(
   1,
 );
 
-const failingHook = project(
+const failingHook = hooked(
   'a slow beforeEach hook that fails',
   `runner.beforeEach(() => sleep(90_000).then(() => assert.fail('the hook failed')), within(30_000));
   it('never runs', () => {});`,
@@ -509,15 +518,15 @@ export const setupClockProjects: readonly RunnerProject[] = [
   jest(leftLoop, '--runInBand'),
   nodeTest(secondCopy),
   vitest(faultyAroundHook),
-  printing(vitest(automaticFixture), '[^]*has a slow fixture" passed after 90000 ms'),
-  printing(vitest(slowAroundHook), '[^]*passes" passed after 60000 ms'),
+  expectedToFail(vitest(automaticFixture), /^(?=.*1 failed \| 2 passed).*FAIL .* has a slow fixture/s),
+  printing(vitest(slowAroundHook), '[^]* passed after 60000 ms'),
   jest({
     ...lateDate,
     files: { ...lateDate.files, 'environment.cjs': USES_DATE_LATE },
     jestConfig: { testEnvironment: './environment.cjs', testEnvironmentOptions: { globalsCleanup: 'on' } },
   }),
-  printing(mocha(viaFile(tie({}))), '(?![^]*is quick" passed)[^]*ties" passed after 30000 ms'),
-  expectedToFail(jest(tie(BOTH)), /Exceeded timeout of 30000 ms.*1 failed, 1 passed/s),
+  printing(mocha(viaFile(tie(hooked))), '(?![^]*is quick" passed)[^]*ties" passed after 30000 ms'),
+  expectedToFail(jest(tie(project)), /Exceeded timeout of 30000 ms.*1 failed, 1 passed/s),
   printing(jest(expectedTimeout), '(?![^]*hook timed out)'),
   vitest(delayedRetry(`it('is retried', { retry: { count: 1, delay: 200 } }, attempt);`)),
   jest(delayedRetry(`jest.retryTimes(1, { waitBeforeRetry: 200 }); it('is retried', attempt);`)),
@@ -527,7 +536,7 @@ export const setupClockProjects: readonly RunnerProject[] = [
     files: { ...transformed.files, 'transformer.cjs': TRANSFORMER },
     jestConfig: { cache: false, transform: { '\\ba\\.cjs$': './transformer.cjs' } },
   }),
-  printing(vitest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
+  printing(vitest(hooked('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
   vitest(slowRepair, '--hookTimeout=1500'),
   printing(vitest(slowTrips), NAMES_ROUND_TRIP),
   printing(mocha(viaFile(slowTrips)), NAMES_ROUND_TRIP),
@@ -543,12 +552,12 @@ export const setupClockProjects: readonly RunnerProject[] = [
     status: 2, // Mocha exits with the number of failures.
   },
   expectedToFail(nodeTest(hangingHook), LISTS_BLPOP),
-  printing(nodeTest(slowCleanUp({})), '(?![^]*is quick" passed)'),
+  printing(nodeTest(slowCleanUp(REAL)), '(?![^]*is quick" passed)'),
   printing(nodeTest(slowCleanUp(BOTH)), '(?![^]*hook timed out)'),
   printing(jest(fakeHeartbeat), '[^]*Fake timers do not move .* option roundTrip'),
   printing(
     nodeTest(
-      project('a test with a timeout of its own', SLEEPS.replaceAll("', ()", "', within(30_000), ()"), 2),
+      hooked('a test with a timeout of its own', SLEEPS.replaceAll("', ()", "', within(30_000), ()"), 2),
     ),
     `(?![^]*a suite passed)${OVERRUN}`,
   ),
@@ -611,12 +620,12 @@ const legacyTimers = project(
 
 /** This project needs jsdom. */
 export const timeoutsInJsdom: RunnerProject = vitest(
-  viaFile(project('real timeouts in jsdom', SLEEPS, 2)),
+  viaFile(project('real timeouts in jsdom', SLEEPS, 2, REAL)),
   '--pool=vmThreads',
   '--environment=jsdom',
 );
 
-const slowHooks = project(
+const slowHooks = hooked(
   'several slow hooks in a row',
   `beforeAll(() => sleep(40_000));
   beforeAll(() => sleep(50_000));
@@ -659,14 +668,14 @@ export const setupClockProjectsInOtherModes: readonly RunnerProject[] = [
     /^(?!.*a hook timed out)(?=.*a suite timed out).*keys: 0.*keys: 0/s,
   ),
   expectedToFail(nodeTest(uncaughtError), /(not ok 1 -|✖) throws in a timer/),
-  printing(jest(project('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
-  printing(vitest(project("timeouts: 'real'", SLEEPS, 2, { timeouts: 'real' })), '(?![^]*passed after)'),
+  printing(jest(hooked('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
+  printing(vitest(project("timeouts: 'real'", SLEEPS, 2, REAL)), '(?![^]*passed after)'),
   ...[vitest, jest].map((run) => expectedToFail(run(hangingHook), LISTS_BLPOP)),
   nodeTest(idleWorker),
   printing(nodeTest(slowTurns), '[^]*a loop around setImmediate'),
   nodeTest(endedCalls),
   nodeTest(wrappedRefresh),
-  printing(jest(narrowOverrun), '[^]*restarts" passed after 3'),
+  expectedToFail(jest(narrowOverrun), /Exceeded timeout of 30000 ms/),
   expectedToFail(jest(wrongSnapshot), /To repeat its random values/),
   expectedToFail(vitest(fakedSleep), /Fake timers were on/),
   printing(jest(withoutGlobals, '--injectGlobals=false'), '[^]*gets no hooks with injectGlobals'),
@@ -678,13 +687,10 @@ export const setupClockProjectsInOtherModes: readonly RunnerProject[] = [
   expectedToFail(nodeTest(lateStart), /The nodes started at their first use in this test/),
   printing(jest(slowConcurrentTest), `(?![^]*a suite passed)${OVERRUN}`),
   printing(
-    mocha(viaFile(project('an accepted timeout that is set midway', MIDWAY, 2))),
+    mocha(viaFile(hooked('an accepted timeout that is set midway', MIDWAY, 2))),
     '(?![^]*longer timeout" passed)[^]*restarts its timeout" passed after 40000 ms',
   ),
-  printing(
-    nodeTest(project('a timeout flag that tests may exceed in virtual time', SLEEPS, 2), LIMIT),
-    '[^]*passed after .* timeout of 60000 ms',
-  ),
+  nodeTest(project('a timeout flag that tests may exceed in virtual time', SLEEPS, 2, REAL), LIMIT),
 ];
 
 /** This project needs jest-environment-jsdom. */

@@ -6,6 +6,9 @@ import { JEST, type RunnerProject, VITEST } from '../package/runners.js';
 const ENTRY = 'redis-test-cluster/setup';
 export const APPLICATION_PACKAGES = ['ioredis@6', 'redis@6', 'bullmq@6', 'pg@8'];
 
+/** For a project whose sleeps are longer than the timeouts of its runner. */
+const FREE_SLEEPS = { REDIS_TEST_CLUSTER_SETUP: JSON.stringify({ timeouts: 'real' }) };
+
 interface Project {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
@@ -112,7 +115,10 @@ export const shop: Project = {
 };
 
 export function bookings(databaseUrl: string): Project {
-  const env = { BOOKINGS_DATABASE: databaseUrl };
+  const env = {
+    BOOKINGS_DATABASE: databaseUrl,
+    REDIS_TEST_CLUSTER_SETUP: JSON.stringify({ timeouts: 'real', outsidePeers: 'databases' }),
+  };
   return {
     name: 'the bookings',
     files: application('bookings'),
@@ -128,7 +134,7 @@ export const defaults: Project = {
   tests: ['entry.scenario.cjs'],
   passes: 9,
   // A worker thread refuses this flag in an explicit environment.
-  env: { NODE_OPTIONS: '--use-openssl-ca' },
+  env: { NODE_OPTIONS: '--use-openssl-ca', ...FREE_SLEEPS },
 };
 
 const runningWorker: Project = {
@@ -150,7 +156,7 @@ function explored(topology?: 'cluster' | 'sentinel'): Project {
     files: filesOf('explore.scenario.cjs'),
     tests: ['explore.scenario.cjs'],
     passes: topology === undefined ? 6 : 2,
-    env: topology === undefined ? {} : { TOPOLOGY: topology, REDIS_TEST_CLUSTER_SETUP: options },
+    env: topology === undefined ? FREE_SLEEPS : { TOPOLOGY: topology, REDIS_TEST_CLUSTER_SETUP: options },
   };
 }
 
@@ -245,6 +251,7 @@ const awaitedTests: Project = {
   },
   tests: ['a.mjs'],
   passes: 4,
+  env: FREE_SLEEPS,
 };
 
 const twoFiles: Project = {
@@ -252,6 +259,7 @@ const twoFiles: Project = {
   files: { 'a.cjs': COUNTS, 'b.cjs': COUNTS },
   tests: ['a.cjs', 'b.cjs'],
   passes: 2,
+  env: FREE_SLEEPS,
 };
 
 const ofHooks: Project = {
@@ -297,6 +305,7 @@ const fakeTimers = single(
     await new Promise((resolve) => setTimeout(resolve, 600_000));
     expect(Math.round((Date.now() - startMs) / 1000)).toBe(600);
   });`,
+  FREE_SLEEPS,
 );
 
 export const onEngine = single(
@@ -329,6 +338,7 @@ const brokenFile: Project = {
   },
   tests: ['a.cjs', 'b.cjs'],
   passes: 1,
+  env: FREE_SLEEPS,
 };
 
 /** @param code of the user's setup file, with `setUpTests` and `options`. */
@@ -373,7 +383,7 @@ function hangs(run: Run): RunnerProject {
     const redis = new Redis();
     it('hangs', ...('it' in globalThis ? [] : [{ timeout: 30_000 }]), () => redis.blpop('jobs', 0));
     it('runs after it', () => redis.disconnect());`;
-  const files = { 'a.cjs': code, 'package.json': JSON.stringify({ redisTestCluster: { timeouts: 'both' } }) };
+  const files = { 'a.cjs': code };
   return expectedToFail(
     run({ name: 'a test that hangs', files, tests: ['a.cjs'], passes: 1 }),
     /^(?=.*still waiting after \d+ ms of virtual time)(?=.*BLPOP).*(1 passed|1 passing|# pass 1)/is,

@@ -30,6 +30,10 @@ const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
     'In a file with a hook or fixture',
     'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends.',
   ],
+  'virtual fixture': [
+    'With a fixture in virtual time',
+    'These functions are replaced until the test file ends.',
+  ],
   'changed topology': [
     'After an outage or a change of the topology',
     'These functions are replaced when a cluster gets a fault, closes a connection, or changes its nodes, roles or slots. They stay replaced until a reset has waited for the clients, or the cluster stops.',

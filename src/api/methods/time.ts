@@ -85,7 +85,7 @@ export const TIME_METHODS = {
       maxHold: optional(duration(), 'Real time for which real work stops the clock. Default 2s.'),
       outsidePeers: optional(
         oneOf('real-time', 'replies-only', 'databases', 'always-real-time'),
-        'What an open socket to another peer means.',
+        'Whether sleeps are skipped beside a database or another program.',
       ),
       roundTrip: optional(
         duration(),

@@ -59,10 +59,7 @@ export interface VirtualTimeOptions {
    * Default `'2s'`.
    */
   readonly maxHold?: Duration;
-  /**
-   * What an open socket to a peer outside, such as a database, means for the clock. Default `'real-time'`.
-   * While it is not set, a fixture can jump beside a socket that only its set-up has used.
-   */
+  /** Whether sleeps are skipped beside a database or another program. Default `'real-time'`. */
   readonly outsidePeers?: OutsidePeers;
   /**
    * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Each one
@@ -77,11 +74,12 @@ export interface VirtualTimeOptions {
 }
 
 /**
- * What an open socket to a peer outside means for the virtual clock.
+ * What a database or another program, whose clock does not jump, means for the virtual clock.
  *
- * - `'real-time'`: time passes at real speed while such a socket is open, and jumps when none is.
- * - `'databases'`: the same, except that the clock jumps while PostgreSQL, MySQL or MongoDB owes no reply.
- * - `'always-real-time'`: the clock never jumps or stops, so it agrees with the clock of a database. `advance()` takes real time.
+ * - `'real-time'`: the first connection to another program, or use of SQLite, ties the date to real time. Sleeps then take
+ *   real time, while `advance()`, `waitFor()`, topology changes and drills still skip.
+ * - `'databases'`: the clock jumps while PostgreSQL, MySQL or MongoDB owes no reply, and no other socket is open.
+ * - `'always-real-time'`: the clock never jumps or stops, and `advance()` takes real time too.
  * - `'replies-only'`: the clock is held from a write until the first bytes of the reply, and jumps otherwise. A reply that pauses
  *   can be overtaken by a timeout.
  */

@@ -44,7 +44,10 @@ function flagOf(preloadPaths: PreloadPaths): string {
   const fields = Object.entries(preloadPaths).filter(([, value]) => value !== undefined);
   // `%` and `&` are replaced because they are special characters in shells.
   const text = String(new URLSearchParams(fields)).replaceAll('%', '@').replaceAll('&', ',');
-  const path = `${dirname(PRELOAD_PATH as string)}/join,${text}/../setup-child.cjs`;
+  return requireFlagOf(`${dirname(PRELOAD_PATH as string)}/join,${text}/../setup-child.cjs`);
+}
+
+export function requireFlagOf(path: string): string {
   return `--require=${PLAIN_PATH.test(path) ? path : JSON.stringify(path)}`;
 }
 
@@ -69,13 +72,17 @@ const earlier = ((): string[] => {
   return own < 0 ? flags : flags.slice(0, own);
 })();
 
-/**
- * Adds the --require flag of our preload script to a NODE_OPTIONS value. The flag goes first, with one
- * exception: --require flags that come before it in this process stay before it.
- */
+/** Adds the --require flag of our preload script to a NODE_OPTIONS value. */
 export function withPreload(preloadPaths: PreloadPaths, present = ''): string {
   if (PRELOAD_PATH === null || present.includes(flagOf(preloadPaths))) return present;
-  const given = withoutPreload(present) ?? '';
+  return withRequireFlag(flagOf(preloadPaths), withoutPreload(present));
+}
+
+/**
+ * Adds a flag to a NODE_OPTIONS value. It goes first, with one exception: --require flags that come before
+ * ours in this process stay before it.
+ */
+export function withRequireFlag(own: string, given = ''): string {
   const missing = earlier.filter(
     (flag) => IS_IN_YARN_ARCHIVE && flag.includes('.pnp.') && !given.includes(flag),
   );
@@ -84,7 +91,7 @@ export function withPreload(preloadPaths: PreloadPaths, present = ''): string {
     0,
     ...earlier.map((flag) => (options.includes(flag) ? options.indexOf(flag) + flag.length : 0)),
   );
-  return [options.slice(0, end), flagOf(preloadPaths), options.slice(end)]
+  return [options.slice(0, end), own, options.slice(end)]
     .map((part) => part.trim())
     .filter(Boolean)
     .join(' ');

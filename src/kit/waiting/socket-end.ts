@@ -109,3 +109,12 @@ export function externalContactOf(
   if (peer === 'redis') return { kind: 'redis', what, untilMs: Number.POSITIVE_INFINITY };
   return { kind: 'recent-contact', what, untilMs: rule === 'replies-only' ? 0 : atMs + AFTER_CONTACT_MS };
 }
+
+/**
+ * Whether the guard against real Redis addresses has refused the socket's first write, so that the peer got
+ * nothing. The operating system never gives this error.
+ */
+export function wasRefused({ errored }: Socket): boolean {
+  const { syscall, code } = Object(errored) as NodeJS.ErrnoException;
+  return syscall === 'write' && code === 'ECONNREFUSED';
+}

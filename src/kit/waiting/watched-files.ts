@@ -6,6 +6,7 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isStatWatcherActive } from '../../runtime/internals/handles.js';
 import { Patches } from '../../runtime/patches.js';
+import { withRealFiles } from '../../runtime/real-files.js';
 
 // The function is captured here, because a test may mock fs.statSync.
 const stat = statSync;
@@ -97,7 +98,7 @@ function isAboutToReport(polled: Polled, nowMs: number): boolean {
 
 function stateAt(path: string): string {
   try {
-    return stateOf(stat(path, { throwIfNoEntry: false }));
+    return stateOf(withRealFiles(() => stat(path, { throwIfNoEntry: false })));
   } catch {
     return stateOf(undefined);
   }

@@ -1,6 +1,15 @@
 import type { HoldCause, SocketHoldKind } from '../../kit/waiting/cause.js';
 
-type OwnKind = 'computing' | 'short' | 'unseen' | 'starting' | 'call' | 'hang' | 'unasked' | 'timers';
+type OwnKind =
+  | 'other-clock'
+  | 'computing'
+  | 'short'
+  | 'unseen'
+  | 'starting'
+  | 'call'
+  | 'hang'
+  | 'unasked'
+  | 'timers';
 
 /** A reason why idle time cannot be skipped now. The summary at the end of the run explains each kind. */
 export interface ClockHold extends HoldCause<SocketHoldKind | 'work' | 'child' | 'database' | OwnKind> {

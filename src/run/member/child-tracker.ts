@@ -17,7 +17,7 @@ export interface ChildTrackerOwner {
   /** Called before a program other than Node.js starts with these environment variables. */
   onOtherProgram(variables: Variables): void;
   /** Runs `wait`, a synchronous spawn that blocks this thread. */
-  whileBlocked<Result>(wait: () => Result): Result;
+  whileBlocked<Result>(wait: () => Result, isSkippable: boolean): Result;
 }
 
 export class ChildTracker {
@@ -70,7 +70,7 @@ export class ChildTracker {
           ? ''
           : this.#add({ pid: null, name: program.name, waitsFor: program.waitsFor }, () => true);
       try {
-        const result = isSkippable ? owner.whileBlocked(wait) : wait();
+        const result = owner.whileBlocked(wait, isSkippable);
         if (program !== null && Object(result).pid > 0) reportSpawnedProgram(journal, program);
         return result;
       } finally {

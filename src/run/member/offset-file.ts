@@ -3,13 +3,15 @@
  * before a message from the launcher arrives. The launcher locks the file during a jump, and a process that
  * wakes meanwhile waits.
  */
-import { openSync } from 'node:fs';
+import { openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { DateHistory } from '../../kit/processes/date-history.js';
 import { realReadSync, realWriteSync } from '../../runtime/real-files.js';
 import { machineClockMs } from './protocol.js';
 
 // The original Atomics.wait() is saved here, because it is patched later.
 const { wait } = Atomics;
+const { now: realDateMs } = Date;
 
 /** How long a reader waits for the lock. A launcher that is killed during a jump never unlocks the file. */
 const LOCK_TIMEOUT_MS = 5000;
@@ -17,23 +19,33 @@ const RETRY_MS = 0.05;
 
 export class SkippedTimeFile {
   readonly #file: number;
+  /** The earlier offsets of the common clock, for the times of files. */
+  readonly history: DateHistory;
+  readonly close: () => void;
   /**
-   * Two copies of the clock offset. They differ while the file is locked, and in a read that overlaps a
-   * write.
+   * The skipped time, its part that nobody has asked for, and the skipped time again. The two copies differ
+   * while the file is locked, and in a read that overlaps a write.
    */
-  readonly #cells = new Float64Array(2);
+  readonly #cells = new Float64Array(3);
   #pause: Int32Array | undefined;
 
   constructor(folder: string, side: 'launcher' | 'member') {
     this.#file = openSync(join(folder, 'offset'), side === 'launcher' ? 'w' : 'r', 0o600);
-    if (side === 'launcher') this.publish(0);
+    this.history = new DateHistory(realDateMs, statSync(folder).birthtimeMs);
+    this.close = this.history.shareThrough(openSync(join(folder, 'dates'), 'a+', 0o600));
+    if (side === 'launcher') this.publish(0, 0);
+  }
+
+  /** The part of the last read() that no call such as advance() has asked for. */
+  get unaskedMs(): number {
+    return this.#cells[1] as number;
   }
 
   read(): number {
     const cells = this.#cells;
     for (let endMs: number | undefined; ; ) {
       realReadSync(this.#file, cells, 0, cells.byteLength, 0);
-      if (cells[0] === cells[1]) return cells[0] as number;
+      if (cells[0] === cells[2]) return cells[0] as number;
       endMs ??= machineClockMs() + LOCK_TIMEOUT_MS;
       if (machineClockMs() > endMs) return cells[0] as number;
       this.#pause ??= new Int32Array(new SharedArrayBuffer(4));
@@ -43,11 +55,12 @@ export class SkippedTimeFile {
 
   /** Makes readers of the offset wait until the next publish(). */
   lock(): void {
-    this.#cells[1] = -1;
+    this.#cells[2] = -1;
     realWriteSync(this.#file, this.#cells, 0, this.#cells.byteLength, 0);
   }
 
-  publish(offsetMs: number): void {
-    realWriteSync(this.#file, this.#cells.fill(offsetMs), 0, this.#cells.byteLength, 0);
+  publish(skippedMs: number, unaskedMs: number): void {
+    this.#cells.set([skippedMs, unaskedMs, skippedMs]);
+    realWriteSync(this.#file, this.#cells, 0, this.#cells.byteLength, 0);
   }
 }

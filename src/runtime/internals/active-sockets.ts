@@ -11,6 +11,11 @@ export function canListSockets(): boolean {
   return host()._getActiveHandles !== undefined && !process.versions['bun'] && !process.versions['deno'];
 }
 
+/** The sockets, servers and other handles that keep this thread alive. */
+export function activeHandles(): object[] {
+  return host()._getActiveHandles?.() ?? [];
+}
+
 /** @param address of a client, as a server sees it. @returns undefined for a native client, or one in another thread. */
 export function findSocketByLocalAddress(address: string): Socket | undefined {
   if (byPort === null) {

@@ -19,10 +19,14 @@ export function binding(name: string): object | undefined {
 const MOCK = LIBRARIES['mock-fs'].bindingProperty;
 let files: { [MOCK]?: unknown } | undefined;
 
-export function withoutMockFs<Result>(run: () => Result): Result {
+export function isFsMocked(): boolean {
   files ??= binding('fs') ?? {};
+  return files[MOCK] !== undefined;
+}
+
+export function withoutMockFs<Result>(run: () => Result): Result {
+  if (!isFsMocked() || files === undefined) return run();
   const mock = files[MOCK];
-  if (mock === undefined) return run();
   files[MOCK] = undefined;
   try {
     return run();

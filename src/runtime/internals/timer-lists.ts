@@ -82,12 +82,21 @@ export class TimerLists {
 
   /** Empty lists are aged too, because they stay in the heap of Node.js, whose order must hold. Call rearm() afterwards. */
   age(byMs: number): void {
+    this.#ageAll(byMs);
+    for (const timer of this.held) postpone(timer as Timer, byMs);
+  }
+
+  /** Makes every timer fire later. libuv still wakes at the old time, and Node.js then schedules the timers again. */
+  delay(byMs: number): void {
+    this.#ageAll(-byMs);
+  }
+
+  #ageAll(byMs: number): void {
     for (const list of this.#lists.values()) {
       list.expiry -= byMs;
       for (let timer = list._idleNext; timer !== list; timer = timer._idleNext)
         (timer as Timer)._idleStart -= byMs;
     }
-    for (const timer of this.held) postpone(timer as Timer, byMs);
   }
 
   get pending(): object[] {

@@ -104,13 +104,13 @@ describe('advance() after real work has held the clock for maxHold', () => {
     });
   });
 
-  it("takes real time with an explicit outsidePeers: 'real-time'", async () => {
+  it("takes real time with an idle socket and outsidePeers: 'databases'", async () => {
     const port = await slowService();
     await inside(
       async (nodes) => {
         await expectRealSpeed((ms) => nodes.advance(ms), connected(port));
       },
-      { outsidePeers: 'real-time' },
+      { outsidePeers: 'databases' },
     );
   });
 
@@ -129,13 +129,16 @@ describe('advance() after real work has held the clock for maxHold', () => {
     });
   });
 
-  it('takes real time once a statement has used the clock of a database', async () => {
+  it("takes real time with outsidePeers: 'databases' once a statement has used the clock of a database", async () => {
     const port = await pausingDatabase();
-    await inside(async (nodes) => {
-      await expectRealSpeed(
-        (ms) => nodes.advance(ms),
-        openDatabaseSession(port, 'SELECT 1 FROM jobs WHERE due < now()'),
-      );
-    });
+    await inside(
+      async (nodes) => {
+        await expectRealSpeed(
+          (ms) => nodes.advance(ms),
+          openDatabaseSession(port, 'SELECT 1 FROM jobs WHERE due < now()'),
+        );
+      },
+      { outsidePeers: 'databases' },
+    );
   });
 });

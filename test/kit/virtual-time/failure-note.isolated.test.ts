@@ -1,11 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { FileScope } from '../../../src/kit/virtual-time/runners/file-scope.js';
 import { openDatabaseSession, pausingDatabase } from './databases/fake-database.js';
-import { client, listenOnFreePort, sleep } from './helpers.js';
+import { client, sleep } from './helpers.js';
 
 const server = await startServer();
 const file = await FileScope.open([server.kit], { outsidePeers: 'databases' });
@@ -58,38 +55,6 @@ it.each([
     file.beginTest('the next');
   },
 );
-
-it("the note on a failed test says how far a child process's clock is behind, if the child was connected in that test", async () => {
-  const runChild = (code: string) => once(spawn(process.execPath, ['-e', code], { stdio: 'ignore' }), 'exit');
-  await sleep(10_000);
-  await runChild('');
-  expect(file.noteOnFailure()).not.toContain('child process');
-  await runChild(`net.connect(${server.primary.address.port}, '127.0.0.1').end('PING\\r\\n').resume()`);
-  expect(file.noteOnFailure()).toMatch(/A child process .* \d{4,} ms behind .* redis-test-cluster run/);
-  file.beginTest('the next');
-  expect(file.noteOnFailure()).not.toContain('child process');
-});
-
-it('the note on a failed test mentions a sleep that was skipped after a request to an outside service', async () => {
-  const code = `http.createServer((_, reply) => reply.end()).listen(0, '127.0.0.1', function () { process.stdout.write(String(this.address().port)) })`;
-  const ask = async (port: unknown) => (await fetch(`http://127.0.0.1:${port}`)).text();
-  file.beginTest('with its own server');
-  await ask(await listenOnFreePort(createServer((_, reply) => reply.end())));
-  await sleep(60_000);
-  expect(file.noteOnFailure()).not.toContain('contact');
-
-  const service = spawn(process.execPath, ['-e', code]);
-  onTestFinished(() => void service.kill());
-  const [port] = await once(service.stdout, 'data');
-  await ask(port);
-  service.kill();
-  await once(service, 'close');
-  expect(file.noteOnFailure()).not.toContain('contact');
-  await sleep(60_000);
-  expect(file.noteOnFailure()).toMatch(new RegExp(`skipped \\d+ ms .* 127.0.0.1:${port}, .* outsidePeers`));
-  file.beginTest('the next');
-  expect(file.noteOnFailure()).not.toContain('contact');
-});
 
 it("virtual time for a whole file warns that clock: 'follow' has no effect", async () => {
   await using following = await startServer({ clock: 'follow' });

@@ -32,9 +32,14 @@ describe('the warning that the clock runs at real speed instead of jumping', () 
       /thread\. Each .* call unref\(\) on the worker after postMessage\(\)\.$/,
     ],
     ['work', 'a file operation', /because of a file operation\.$/],
-    ['peer', 'an open connection to 127.0.0.1:5432', /5432\. For PostgreSQL, .* 'databases'\.$/],
+    ['peer', 'an open connection to 127.0.0.1:5672', /5672\. Close idle connections, .* 'replies-only'\.$/],
+    [
+      'other-clock',
+      'the clock of localhost:5432',
+      /5432\. To skip sleeps anyway, set outsidePeers: 'databases'/,
+    ],
   ] as const)('gives only the advice that fits %s', ([kind, what, text]) => {
-    expect(describeRealSpeed({ kind, what }, 'real-time')).toMatch(text);
+    expect(describeRealSpeed({ kind, what })).toMatch(text);
   });
 
   it('adds up short periods at real speed, but not those before a timer that is cleared', () => {

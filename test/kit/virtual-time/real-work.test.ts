@@ -58,7 +58,10 @@ describe('real work inside inVirtualTime()', () => {
     ['messages within the thread', pingPong],
   ])('%s holds the clock, and lets it jump afterwards', async ([, work]) => {
     await (await server()).inVirtualTime(async () => {
-      expect(await measureMs(() => beforeTimeout(work()))).toBe(0);
+      // The date is no measure, because it catches up with the real one when a child starts.
+      const startMs = performance.now();
+      await beforeTimeout(work());
+      expect(performance.now() - startMs).toBeLessThan(1);
       await sleep(86_400_000);
     }, LONG_MAX_HOLD);
   });

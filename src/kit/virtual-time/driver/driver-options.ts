@@ -9,8 +9,6 @@ export interface DriverOptions {
   /** Real time for which real work stops the clock. After it, time flows at real speed. */
   readonly maxHoldMs: number;
   readonly outsidePeers: OutsidePeers;
-  /** The user has set `outsidePeers`, so advance() follows it too. */
-  readonly hasChosenPeers: boolean;
   readonly roundTripMs: number;
   /**
    * Whether a whole file is in virtual time. Child processes and workers then do not stop the clock, and at
@@ -34,7 +32,6 @@ const DEFAULT_ROUND_TRIP_MS = 0.2;
 export const DEFAULT_DRIVER_OPTIONS: DriverOptions = {
   maxHoldMs: DEFAULT_MAX_HOLD_MS,
   outsidePeers: 'real-time',
-  hasChosenPeers: false,
   roundTripMs: DEFAULT_ROUND_TRIP_MS,
   isWholeFile: false,
   isExploration: false,
@@ -47,8 +44,7 @@ export function mergeDriverOptions(
   return {
     ...base,
     ...(maxHold !== undefined && { maxHoldMs: toMilliseconds(maxHold, 'maxHold') }),
-    ...(base.isWholeFile && !base.hasChosenPeers && { outsidePeers: 'databases' }),
-    ...(outsidePeers !== undefined && { outsidePeers, hasChosenPeers: true }),
+    ...(outsidePeers !== undefined && { outsidePeers }),
     ...(roundTrip !== undefined && { roundTripMs: roundTripMsOf(roundTrip) }),
   };
 }

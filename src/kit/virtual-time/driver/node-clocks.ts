@@ -127,6 +127,12 @@ export class NodeClocks {
     return ms;
   }
 
+  /** Whether a pending call such as advance() asks for time to pass, or only lets the sockets settle. */
+  get demandOfWaits(): 'asking' | 'settling' | 'none' {
+    if (this.#parts.some(({ waits }) => waits.isAsking)) return 'asking';
+    return this.#parts.some(({ waits }) => waits.count > 0) ? 'settling' : 'none';
+  }
+
   /** The total virtual time that the test has requested with calls such as advance(). */
   get askedMs(): number {
     return this.#parts.reduce((sum, { waits }) => sum + waits.askedMs, 0);

@@ -47,6 +47,12 @@ export class PendingWaits implements ClockOwner {
     return Math.max(0, dueAtMs - this.#clockController.clock.steadyMs());
   }
 
+  /** Whether a wait asks for time to pass, and does not only let the sockets settle. */
+  get isAsking(): boolean {
+    for (const wait of this.#waits) if (wait.settlesSinceMs === null) return true;
+    return false;
+  }
+
   get pace(): Pace {
     let pace: Pace = 'skipping';
     for (const wait of this.#waits) if (wait.pace !== 'skipping' && pace !== 'instant') pace = wait.pace;

@@ -18,16 +18,12 @@ export class OtherProgramWait {
   }
 
   /**
-   * Lists the pending I/O and the external connections that keep the clock from jumping. It leaves out
-   * connections that are unused since a fixture's set-up. It also leaves out child processes and idle
-   * connections once advance() has waited `maxHold` for them.
+   * Lists the pending I/O and the external connections that keep the clock from jumping. It leaves out child
+   * processes once advance() has waited `maxHold` for them, and by default idle connections too.
    */
-  inspect({ maxHoldMs, hasChosenPeers, isExploration }: DriverOptions): SocketWork {
-    const sockets = this.#application.sockets.inspect();
-    const found: SocketWork = {
-      work: [...sockets.work, ...this.#application.work.pending],
-      peers: sockets.peers.filter(({ isDormant }) => hasChosenPeers || isDormant !== true),
-    };
+  inspect({ maxHoldMs, outsidePeers, isExploration }: DriverOptions): SocketWork {
+    const found = this.#application.sockets.inspect();
+    found.work.push(...this.#application.work.pending);
     // The limit below, on how long advance() waits for other programs, does not apply in explore(), whose
     // advance() calls are not the user's.
     if (found.work.length + found.peers.length === 0 || isExploration) return found;
@@ -38,7 +34,7 @@ export class OtherProgramWait {
     );
     const isOverdue = this.#advances.isOverdue(this.#nodes.kits, maxHoldMs);
     if (!isOverdue || !Number.isFinite(this.#nodes.msToNextWait)) return found;
-    const peers = found.peers.filter(({ isIdle }) => hasChosenPeers || isIdle !== true);
+    const peers = found.peers.filter(({ isIdle }) => outsidePeers !== 'real-time' || isIdle !== true);
     const isOnClock = (port: number): boolean => this.#application.connections.comesFrom(port);
     if (work.length + peers.length === 0 && this.#advances.leavesClientBehind(isOnClock))
       warnOnce(

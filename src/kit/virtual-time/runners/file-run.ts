@@ -39,7 +39,7 @@ export class SeededFileRun implements SeededRun {
   }
 
   hasMetRealClock(): boolean {
-    return this.#application.sockets.notesOnClocks().length > 0;
+    return this.#application.sockets.noteOnFailure() !== null;
   }
 
   /**

@@ -12,7 +12,6 @@ import type { Kit } from '../../testkit/kit.js';
 import { TestStartDates } from '../../testkit/repeat/run-dates.js';
 import { applicationOf, setUpBeforeVirtualTime, VirtualTimeScope } from '../scope.js';
 import { hasGlideClient } from '../sockets/destinations.js';
-import { looksLikeErrorReply } from './error-replies.js';
 import { FixtureClockPause } from './fixture-clock-pause.js';
 
 /**
@@ -47,16 +46,10 @@ export class FixtureClock {
   }
 
   /** Prepares the clock for a test. Call it right after the reset. */
-  beginTest(test: Pick<RunningTest, 'name' | 'noteOnFailure'>): void {
+  beginTest(test: Pick<RunningTest, 'name'>): void {
     const { startContext, time, events } = this.#kit;
     this.#testName = test.name;
-    if (this.#isSetUpVirtual) {
-      const { sockets } = applicationOf(this.#kit);
-      sockets.beginTest();
-      test.noteOnFailure((error) =>
-        looksLikeErrorReply(error) ? '' : (sockets.overtaken.noteOnFailure() ?? ''),
-      );
-    }
+    applicationOf(this.#kit).tie.betweenTests();
     if (this.#isSetUpVirtual || startContext.startTimeMs == null) return;
     this.#standStill().watch();
     // Rewind again, because a millisecond may have passed since the reset set the date.
@@ -150,9 +143,7 @@ export class FixtureClock {
 
   async #step<Result>(run: () => Promise<Result>): Promise<Result> {
     this.#standStill().unwatch();
-    // Mark idle external sockets as unused, so that the clock can jump, unless a concurrent test may still
-    // need them.
-    if (this.#runningSteps++ === 0) applicationOf(this.#kit).sockets.beginStep();
+    this.#runningSteps++;
     try {
       return await run();
     } catch (error) {

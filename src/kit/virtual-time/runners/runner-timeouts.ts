@@ -1,6 +1,7 @@
 /** The timeouts that the test runner has started. They count real time, and are compared here with the virtual time of a file. */
 import { exitOnNodeTestTimeout, fileTimeoutOfNodeTest } from '../../../runners/node-test.js';
 import { type Stopwatch, stopwatches, type TestTiming } from '../../../runners/stopwatches.js';
+import { waitedTime } from '../../../runners/waited-time.js';
 import type { RunningTimeout } from '../../../runtime/internals/timers.js';
 import { realSetImmediate } from '../../../runtime/natives.js';
 
@@ -134,6 +135,7 @@ export class RunnerTimeouts implements Stopwatch {
     if (next === undefined) return false;
     this.#drop(next);
     this.onEnforced?.(timingOf(next));
+    waitedTime.firedTimeouts++;
     realSetImmediate(() => next.timeout.fire());
     return true;
   }

@@ -4,6 +4,7 @@
  */
 import { realNowMs } from '../../../runtime/natives.js';
 import type { Kit } from '../../testkit/kit.js';
+import { TestStartDates } from '../../testkit/repeat/run-dates.js';
 
 export class SyncedDeployments {
   readonly #kits = new Set<Kit>();
@@ -21,6 +22,23 @@ export class SyncedDeployments {
     if ((aheadMs <= 0 && !isReplayed) || typeof startContext.startTimeMs === 'number') return;
     clockController.shift(aheadMs);
     clockController.creditRealTime(aheadMs, leadMs);
+  }
+
+  /** Takes back the real time for which the thread has just been blocked, with the file's clock stopped. */
+  onStopped(durationMs: number): void {
+    for (const { clockController } of this.#kits)
+      clockController.creditRealTime(-durationMs, clockController.leadMs);
+  }
+
+  /** Follows the file's date when that is set back. Timers and TTLs keep their remaining time. */
+  setBack(byMs: number): void {
+    for (const kit of this.#kits) {
+      const { clockController, startContext } = kit;
+      if (typeof startContext.startTimeMs === 'number') continue;
+      const { leadMs } = clockController;
+      TestStartDates.of(kit).followOtherClock(-byMs);
+      clockController.creditRealTime(-byMs, leadMs);
+    }
   }
 
   skip(durationMs: number): void {

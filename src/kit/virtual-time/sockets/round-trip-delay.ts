@@ -27,7 +27,7 @@ export class RoundTripDelay {
   }
 
   /**
-   * Whether `outsidePeers: 'always-real-time'` is set. Bytes then arrive without the delay of `roundTrip`, as
+   * Whether the clock keeps real time, as beside another clock. Bytes then arrive without the delay of `roundTrip`, as
    * on a loopback interface.
    */
   get isLikeLoopback(): boolean {

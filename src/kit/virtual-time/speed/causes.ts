@@ -1,6 +1,6 @@
 /** The causes of a slow clock in virtual time, and what a warning tells the user to do about each kind. */
-import type { OutsidePeers } from '../../../api/types/time.js';
 import type { HoldCause, SocketHoldKind, WorkKind } from '../../waiting/cause.js';
+import { HOW_TO_SKIP } from '../../waiting/other-clocks/waiting-out.js';
 
 type LoopKind =
   | 'loop'
@@ -13,6 +13,7 @@ type OwnKind =
   | 'blocking-sleep'
   | 'computation'
   | 'fake-timers'
+  | 'other-clock'
   | 'remote-client'
   | 'used-up-timeout'
   | 'intended';
@@ -73,8 +74,12 @@ export const OUTSIDE_TESTS_CAUSE = cause(
 );
 export const INNER_SUITE_CAUSE = cause('intended', 'a suite with a clock of its own');
 
+export function otherClockCause(name: string): SlowCause {
+  return cause('other-clock', `the clock of ${name}`);
+}
+
 const FOR_IDLERS = 'For a process or a worker that idles, call its unref().';
-const FOR_DATABASES = "For PostgreSQL, MySQL or MongoDB, set outsidePeers: 'databases'.";
+const FOR_SERVICES = "Close idle connections, or set outsidePeers: 'replies-only'.";
 
 const ADVICE: Readonly<Record<SlowCauseKind, string | null>> = {
   'earlier-timer': 'Create that client inside.',
@@ -99,8 +104,9 @@ const ADVICE: Readonly<Record<SlowCauseKind, string | null>> = {
   pipe: 'For a process or a worker that idles, call its unref(). Also unref() the pipes in child.stdio, and child.channel after fork().',
   child: FOR_IDLERS,
   worker: FOR_IDLERS,
-  peer: FOR_DATABASES,
-  reply: FOR_DATABASES,
+  'other-clock': `${HOW_TO_SKIP}.`,
+  peer: FOR_SERVICES,
+  reply: null,
   work: null,
   database: null,
   'in-flight': null,
@@ -109,8 +115,8 @@ const ADVICE: Readonly<Record<SlowCauseKind, string | null>> = {
   intended: null,
 };
 
-export function describeRealSpeed({ kind, what }: SlowCause, outsidePeers: OutsidePeers): string {
-  const advice = ADVICE[kind] === FOR_DATABASES && outsidePeers === 'databases' ? null : ADVICE[kind];
+export function describeRealSpeed({ kind, what }: SlowCause): string {
+  const advice = ADVICE[kind];
   return `time passes at real speed because of ${what}.${advice === null ? '' : ` ${advice}`}`;
 }
 

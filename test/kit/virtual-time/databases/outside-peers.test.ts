@@ -130,14 +130,6 @@ describe("outsidePeers: 'databases'", () => {
 });
 
 describe('virtual time with other values of outsidePeers', () => {
-  it('keeps real speed beside an idle database by default', async () => {
-    const port = await pausingDatabase();
-    await (await server()).inVirtualTime(
-      () => openDatabaseSession(port).then(expectRealSpeed),
-      LONG_MAX_HOLD,
-    );
-  });
-
   it("neither jumps nor stops with 'always-real-time'", async () => {
     await (await server()).inVirtualTime(
       async ({ hold }) => {

@@ -569,9 +569,9 @@ describe('a whole file in virtual time', () => {
 
   it('counts the whole seconds of a synchronous child process', SLOW, async () => {
     await redis.set('lock', 'held', 'PX', 900);
-    const startMs = Date.now();
+    const startMs = performance.now();
     execFileSync(process.execPath, ['-e', 'setTimeout(() => {}, 1000)']);
-    expect((Date.now() - startMs) % 1000).toBe(0);
+    expect(Math.round(performance.now() - startMs) % 1000).toBe(0);
     expect(await redis.get('lock')).toBeNull();
   });
 

@@ -3,24 +3,22 @@
 /** The application of a plan, with its slow import, and what each test checks. Problems go to trace.jsonl. */
 const { execFileSync } = require('node:child_process');
 const { once } = require('node:events');
-const { appendFileSync, statSync, writeFileSync } = require('node:fs');
+const { appendFileSync } = require('node:fs');
+const { uptime } = require('node:os');
 const { startApp } = require('./app.cjs');
 const { clientOf } = require('./peer.cjs');
-const { frame, peer, port, reader, sleeps, slowImport } = require('./plan.json');
+const { bootedAtMs, frame, peer, port, reader, sleeps, slowImport } = require('./plan.json');
 
 const IMPORT_MS = 700;
-/** File times are coarser than the clock. */
+/** The uptime is coarser than the clock. */
 const LEEWAY_MS = 50;
 /** A file cannot take this long, even with its skipped sleeps. */
 const LONGEST_FILE_MS = 600_000;
 /** A stall can make one sleep look like the other kind, so a check fails only if all of these do. */
 const SLEEPS_MS = { skipped: [2000, 4000, 8000], real: [200, 400, 800] };
 
-/** File times stay real in virtual time. */
-function realNowMs() {
-  writeFileSync('now', '.', { flag: 'a' });
-  return statSync('now').mtimeMs;
-}
+/** The uptime stays real in virtual time. */
+const realNowMs = () => bootedAtMs + uptime() * 1000;
 
 if (slowImport === 'runs a child process')
   execFileSync(process.execPath, ['-e', `setTimeout(() => {}, ${IMPORT_MS})`]);

@@ -1,6 +1,7 @@
 /** Are sleeps, dates and stream ids right beside a database, slow imports and a stream reader? */
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
+import { uptime } from 'node:os';
 import { basename, join } from 'node:path';
 import { SEED } from '../../../support/seed.js';
 import type { SeedVerdict, TestFileGenerator } from '../family.js';
@@ -23,7 +24,10 @@ async function runNeighbourhood(seed: number, folder: string): Promise<SeedVerdi
   const source = sourceOf(plan);
   await using peer = plan.peer && (await startPeer(plan.peer.protocol));
   const port = peer && (peer.address() as AddressInfo).port;
-  const modules = { ...MODULES, 'plan.json': JSON.stringify({ ...plan, port }) };
+  const modules = {
+    ...MODULES,
+    'plan.json': JSON.stringify({ ...plan, port, bootedAtMs: Date.now() - uptime() * 1000 }),
+  };
   const { trace, problems } = await runFile<string[]>(plan.frame, folder, source, modules);
   if (trace.length !== plan.tests.length) problems.push(`only ${trace.length} tests have ended`);
   return {

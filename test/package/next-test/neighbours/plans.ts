@@ -38,17 +38,13 @@ function drawPeer({ oneOf, chance }: RandomChoices, runner: FileSetup['runner'])
 function sleepsOf({ way, options: { virtualTime } }: FileSetup, peer: Peer | null): NeighbourPlan['sleeps'] {
   if (virtualTime === false) return 'real';
   if (peer === null) return 'skipped';
+  if (virtualTime === true || virtualTime.outsidePeers === 'real-time') return 'real';
   const { protocol, queriedIn, isLazy, use } = peer;
-  const outsidePeers = virtualTime === true ? null : virtualTime.outsidePeers;
   const isIdleDatabase = protocol === 'postgres' && use !== 'pending' && use !== 'listening';
-  if (way !== 'fixture') return isIdleDatabase && outsidePeers !== 'real-time' ? 'skipped' : 'real';
+  if (way !== 'fixture') return isIdleDatabase ? 'skipped' : 'real';
 
   const isQueriedInVirtualTime = queriedIn !== 'beforeAll';
-  const isOpenedBefore = !isLazy || queriedIn === 'beforeAll';
-  if (use === 'answered' && outsidePeers === null)
-    return isQueriedInVirtualTime || isOpenedBefore ? 'skipped' : null;
-  if (isIdleDatabase && outsidePeers === 'databases')
-    return isQueriedInVirtualTime && isLazy ? 'skipped' : null;
+  if (isIdleDatabase) return isQueriedInVirtualTime && isLazy ? 'skipped' : null;
   // Virtual time forgets a socket that only earlier tests have used, such as that of a file's fixture.
   const isKnown = isQueriedInVirtualTime && queriedIn !== 'file fixture';
   return isKnown || use === 'also in the test' ? 'real' : null;

@@ -1,0 +1,93 @@
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, it, onTestFinished } from 'vitest';
+import { LONG_MAX_HOLD, server, sleep } from '../helpers.js';
+
+const MINUTE = 60_000;
+const minutesSince = (timeMs: number | bigint): number =>
+  Math.round((Date.now() - Number(timeMs)) / MINUTE) + 0;
+
+async function withFile(action: (path: string) => Promise<void>): Promise<void> {
+  const folder = fs.mkdtempSync(join(tmpdir(), 'rtc-'));
+  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  const path = join(folder, 'file');
+  await (await server()).inVirtualTime(() => action(path), LONG_MAX_HOLD);
+}
+
+const WRITES: Record<string, (path: string) => unknown> = {
+  'writeFileSync()': (path) => fs.writeFileSync(path, 'a'),
+  'appendFileSync() of bytes': (path) => fs.appendFileSync(path, Buffer.from('a')),
+  'promises.writeFile()': (path) => fs.promises.writeFile(path, 'a'),
+  'a stream': (path) => new Promise((resolve) => fs.createWriteStream(path).end('a', () => resolve(null))),
+  'copyFileSync()': (path) => fs.copyFileSync(import.meta.filename, path),
+  'mkdirSync()': (path) => {
+    fs.rmSync(path, { recursive: true, force: true });
+    fs.mkdirSync(path);
+  },
+  'a write and a rename': (path) => {
+    fs.writeFileSync(`${path}.new`, 'a');
+    fs.renameSync(`${path}.new`, path);
+  },
+  'utimesSync() with the present': (path) => {
+    if (!fs.existsSync(path)) fs.writeFileSync(path, '');
+    fs.utimesSync(path, new Date(), new Date());
+  },
+};
+
+it.for(Object.entries(WRITES))('a file is new after %s, and ages across a skipped sleep', ([, write]) =>
+  withFile(async (path) => {
+    for (let round = 0; round < 3; round++) {
+      await write(path);
+      const { mtimeMs } = fs.statSync(path);
+      expect(minutesSince(mtimeMs)).toBe(0);
+      await sleep(10 * MINUTE);
+      expect(fs.statSync(path).mtimeMs).toBe(mtimeMs);
+    }
+  }),
+);
+
+it('every form of stat() shows the date of a write to an open file', () =>
+  withFile(async (path) => {
+    await using file = await fs.promises.open(path, 'a');
+    await sleep(10 * MINUTE);
+    fs.writeSync(file.fd, 'line');
+    await sleep(5 * MINUTE);
+    const all = [
+      fs.lstatSync(path),
+      fs.fstatSync(file.fd),
+      fs.statSync(path, { bigint: true }),
+      await promisify(fs.stat)(path),
+      await fs.promises.stat(path),
+      await file.stat(),
+    ];
+    expect(all.flatMap(({ mtime, ctimeMs }) => [mtime.getTime(), ctimeMs].map(minutesSince))).toEqual(
+      Array(12).fill(5),
+    );
+  }));
+
+it('a time that the code has set is shown as it is', () =>
+  withFile(async (path) => {
+    await sleep(10 * MINUTE);
+    fs.writeFileSync(path, '');
+    for (const dateMs of [Date.now() - 5 * MINUTE, Math.floor(Date.now() - 10 * MINUTE + 1), 1e12]) {
+      fs.utimesSync(path, new Date(dateMs), new Date(dateMs));
+      await sleep(MINUTE);
+      expect(fs.statSync(path).mtime.getTime()).toBe(dateMs);
+    }
+  }));
+
+it('an older file keeps its times, and the disk has the real ones', async () => {
+  const { mtimeMs } = fs.statSync(import.meta.filename);
+  let path = '';
+  await withFile(async (file) => {
+    path = file;
+    await sleep(50 * MINUTE);
+    fs.writeFileSync(file, '');
+    expect(fs.statSync(import.meta.filename).mtimeMs).toBe(mtimeMs);
+    expect(fs.statSync(`${file}.missing`, { throwIfNoEntry: false })).toBeUndefined();
+    await expect(promisify(fs.stat)(`${file}.missing`)).rejects.toMatchObject({ code: 'ENOENT' });
+  });
+  expect(fs.statSync(path).mtimeMs).toBeLessThan(Date.now() + MINUTE);
+});
