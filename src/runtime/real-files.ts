@@ -1,5 +1,5 @@
 /** A test may stub node:fs, or replace what is below it with mock-fs. The guard and `run` need the real files, which other processes see. */
-import { fstatSync, readSync, writeSync } from 'node:fs';
+import { existsSync, fstatSync, readSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isFsMocked, withoutMockFs } from './internals/binding.js';
 import { perThread } from './thread.js';
@@ -21,6 +21,7 @@ export function isFileCallOfUser(): boolean {
 /** These run for each jump of the clock. They are saved by value, so no stub has to be set aside. */
 export const realReadSync = pastMockFs(readSync);
 export const realWriteSync = pastMockFs(writeSync);
+export const realExistsSync = pastMockFs(existsSync);
 export const realFstatSync = pastMockFs(fstatSync);
 
 function pastMockFs<Call extends (...args: never[]) => unknown>(call: Call): Call {

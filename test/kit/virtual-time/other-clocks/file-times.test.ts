@@ -48,6 +48,54 @@ it.for(Object.entries(WRITES))('a file is new after %s, and ages across a skippe
   }),
 );
 
+const ATTEMPTS: Record<string, (path: string) => unknown> = {
+  'mkdir()': (path) => fs.promises.mkdir(path),
+  'a recursive mkdirSync()': (path) => fs.mkdirSync(path, { recursive: true }),
+  'an exclusive writeFileSync()': (path) => fs.writeFileSync(path, 'a', { flag: 'wx' }),
+  'an exclusive open()': async (path) => fs.closeSync(await promisify(fs.open)(path, 'wx')),
+  'an exclusive copyFileSync()': (path) =>
+    fs.copyFileSync(import.meta.filename, path, fs.constants.COPYFILE_EXCL),
+  'open() for appending': async (path) => (await fs.promises.open(path, 'a')).close(),
+};
+
+it.for(Object.entries(ATTEMPTS))('a lock stays stale when %s finds it', ([, attempt]) =>
+  withFile(async (path) => {
+    await sleep(10 * MINUTE);
+    await attempt(path);
+    await sleep(5 * MINUTE);
+    try {
+      await attempt(path);
+    } catch (error) {
+      expect(error).toMatchObject({ code: 'EEXIST' });
+    }
+    expect(minutesSince(fs.statSync(path).mtimeMs)).toBe(5);
+  }),
+);
+
+it('a later write does not make the birth of a file more recent', () =>
+  withFile(async (path) => {
+    await sleep(10 * MINUTE);
+    fs.appendFileSync(path, 'a');
+    const { birthtimeMs } = fs.statSync(path);
+    await sleep(5 * MINUTE);
+    fs.appendFileSync(path, 'b');
+    fs.renameSync(path, `${path}.1`);
+    expect(fs.statSync(`${path}.1`).birthtimeMs).toBe(birthtimeMs);
+  }));
+
+it('what is created right after a jump is new, for its descriptor and its folder too', () =>
+  withFile(async (path) => {
+    for (let round = 0; round < 20; round++) {
+      await sleep(MINUTE);
+      const folder = fs.mkdtempSync(path);
+      expect(minutesSince(fs.statSync(folder).mtimeMs)).toBe(0);
+      await sleep(MINUTE);
+      await using file = await fs.promises.open(join(folder, 'log'), 'a');
+      const times = [await file.stat(), fs.statSync(folder)].map(({ mtimeMs }) => mtimeMs);
+      expect(times.map(minutesSince)).toEqual([0, 0]);
+    }
+  }));
+
 it('every form of stat() shows the date of a write to an open file', () =>
   withFile(async (path) => {
     await using file = await fs.promises.open(path, 'a');
