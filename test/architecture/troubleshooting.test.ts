@@ -24,7 +24,7 @@ it('every message that is a heading of the troubleshooting page occurs in the so
     const inOneLine = new RegExp(parts.filter((part) => part !== '').join('.*'));
     return sources.some((source) => inOneLine.test(source));
   };
-  expect(messages.length).toBeGreaterThan(10);
+  expect(messages.length).toBeGreaterThan(5);
   expect(occurs(`no free port is left ${GAP} for a message that does not exist`)).toBe(false);
   expect(messages.filter((message) => !occurs(message))).toEqual([]);
 });

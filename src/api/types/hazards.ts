@@ -14,11 +14,13 @@ export const HAZARD_KINDS = [
  * - `cross-slot`: a command, transaction or script uses keys of several hash slots. A cluster refuses it, or for
  *   `JSON.MGET` and `CMS.MERGE` looks for all keys on the master of the first.
  * - `undeclared-key`: a script or a SORT pattern uses a key outside the slot of its declared keys.
- * - `database`: it needs a database that a cluster does not have.
- * - `single-node`: it sees or affects only the master that receives it.
- * - `hot-slot`: one hash slot gets more than half of the traffic.
- * - `pipeline`: commands on several slots arrived together. ioredis refuses such a pipeline on a cluster. This is advice.
- * - `standalone-only`: a cluster refuses the command, or the script because of its flag `no-cluster`.
+ * - `database`: SELECT, MOVE or COPY names a database that a cluster does not have, or the command is SWAPDB.
+ * - `single-node`: it sees or affects only the master that receives it. Examples are KEYS, SCAN, FLUSHDB, SCRIPT LOAD, PUBSUB,
+ *   TS.MRANGE, a subscription to keyspace notifications, and a WATCH in another slot than its transaction.
+ * - `hot-slot`: one hash slot gets more than half of at least 1,000 commands.
+ * - `pipeline`: commands on several slots arrived together. ioredis refuses such a pipeline on a cluster. They may be
+ *   separate calls, so this kind fails no check.
+ * - `standalone-only`: a cluster refuses the command, such as REPLICAOF or FAILOVER, or the script because of its flag `no-cluster`.
  */
 export type HazardKind = (typeof HAZARD_KINDS)[number];
 

@@ -44,7 +44,7 @@ export const EXPLORE_FAULT_KINDS = [
  *   with `'all'`, the slot also moves to a master that has just joined.
  * - `crash`: the command runs and is replicated, the master dies before it replies, and a replica takes over.
  * - `lost-write`: the write is acknowledged but not replicated, the master dies, and a replica takes over. If you select it
- *   by name or with `'latest'`, the master also dies later, after it has served further commands.
+ *   by name or with `'all'`, the master also dies later, after it has served further commands.
  * - `stall`: the command is delayed while virtual time passes and other connections continue.
  * - `cluster-down`: a network partition makes the node answer CLUSTERDOWN.
  * - `cut-reply`: the command runs, and the connection closes in the middle of its reply.
