@@ -1,7 +1,9 @@
+import { once } from 'node:events';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { Worker } from 'node:worker_threads';
 import { expect, it, onTestFinished } from 'vitest';
 import { LONG_MAX_HOLD, server, sleep } from '../helpers.js';
 
@@ -139,3 +141,23 @@ it('an older file keeps its times, and the disk has the real ones', async () => 
   });
   expect(fs.statSync(path).mtimeMs).toBeLessThan(Date.now() + MINUTE);
 });
+
+/** Like a transport of pino, this writes what it finds in shared memory, and sends no reply. */
+const LOGGER = `const { parentPort, workerData: { lines, path } } = require('node:worker_threads');
+const { writeFileSync } = require('node:fs');
+parentPort.postMessage('ready');
+Atomics.wait(lines, 0, 0);
+Atomics.wait(lines, 1, 0, 5);
+writeFileSync(path, 'line');`;
+
+it("the line that a logger's thread has got is in its file after a skipped sleep", () =>
+  withFile(async (path) => {
+    const lines = new Int32Array(new SharedArrayBuffer(8));
+    const logger = new Worker(LOGGER, { eval: true, workerData: { lines, path } });
+    await once(logger, 'message');
+    logger.unref();
+    Atomics.store(lines, 0, 1);
+    Atomics.notify(lines, 0);
+    await sleep(10 * MINUTE);
+    expect(fs.readFileSync(path, 'utf8')).toBe('line');
+  }));
