@@ -77,6 +77,9 @@ describe('tests beside another clock', needs(postgres(), redisServer(), program(
       // Under `run`, the contact of one file would keep all others at real speed.
       for (const files of entry === 'run' ? FILES.map((file) => [file]) : [FILES])
         verdicts.push(...(await verdictsOf(entry, files, real.url)));
+      // A connection to the real server would be a contact, after which nothing is skipped.
+      const statistics = String(await real.primary.command('INFO', 'commandstats'));
+      expect(statistics.includes('cmdstat_set:')).toBe(entry === 'Redis');
       expect(verdicts).toHaveLength(2 * FILES.length);
       expect(verdicts).toEqual(
         verdicts.map(([title]) => [
