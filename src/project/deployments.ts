@@ -25,7 +25,7 @@ import {
   needsLookup,
 } from '../kit/routing/hosts.js';
 import type { RedirectedTlsMode, RoutingRule } from '../kit/routing/rule.js';
-import { ADDRESS_BLOCK_OPTION } from '../kit/start/cluster-options.js';
+import { ADDRESS_BLOCK_OPTION } from '../kit/start/address-block.js';
 import type { RescheduleLog } from '../kit/testkit/names/reschedules.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';
