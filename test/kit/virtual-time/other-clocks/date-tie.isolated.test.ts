@@ -211,7 +211,7 @@ describe('the clock goes on skipping', () => {
       execFileSync('sh', ['-c', 'echo a | cat']);
       expect(Date.now() - realNowMs()).toBeGreaterThan(HOUR / 4);
       watchWarnings();
-      execFileSync('date');
+      execFileSync('/bin/date');
       expect(Date.now()).toBeLessThan(realNowMs() + 20);
       expect(await isSleepSkipped(nodes)).toBe(true);
     }),
