@@ -14,7 +14,7 @@ import { remoteAddressesOf } from '../kit/guard/early-connections.js';
 import { isCallerGuarded } from '../kit/guard/guard.js';
 import { formatAddress, UNIX_SOCKET_PREFIX } from '../kit/routing/hosts.js';
 import { watchFileEnd } from '../runners/file-end.js';
-import { bytesOfWrite, socketIoStateOf } from '../runtime/internals/sockets.js';
+import { bytesOfWrite, connectionOf, socketIoStateOf } from '../runtime/internals/sockets.js';
 import { outsideVirtualTime } from '../runtime/natives.js';
 import { systemError } from '../runtime/net/system-errors.js';
 import { Patches } from '../runtime/patches.js';
@@ -35,7 +35,8 @@ interface Watch {
 /** The hooks and fixtures of a file share one patch, so that the `passThrough` of each applies to all. */
 const watches = new Set<Watch>();
 const patches = new Patches();
-let checked = new WeakSet<Socket>();
+/** Connections. No listener marks their end, because one on stderr would keep a finished Jest file in memory. */
+let checked = new WeakSet<object>();
 
 export class MissedClients {
   readonly call: string;
@@ -93,7 +94,7 @@ function dropEndedWatches(): void {
 const checkFirstWrite: PatchHandler = (real, self, args) => {
   const socket = self as Socket;
   // Node.js repeats the write of a connecting socket after it has connected.
-  if (socket.connecting || checked.has(socket)) return real.apply(self, args);
+  if (socket.connecting || checked.has(connectionOf(socket))) return real.apply(self, args);
   dropEndedWatches();
   const bytes = Buffer.concat(bytesOfWrite(args));
   // A socket in memory leads to the nodes.
@@ -105,8 +106,7 @@ const checkFirstWrite: PatchHandler = (real, self, args) => {
   const proceed = (): unknown => {
     const text = isCommand ? refusalOf(socket) : undefined;
     if (text === undefined) {
-      // Old clients connect the same socket again.
-      if (bytes.length > 0) checked.add(socket.once('close', () => checked.delete(socket)));
+      if (bytes.length > 0) checked.add(connectionOf(socket));
       return real.apply(self, args);
     }
     warnOnce(text);

@@ -572,4 +572,19 @@ export const guardedProjects: readonly RunnerProject[] = [
     // Jest itself may still hold a reference to the last file.
     /kept false,false/,
   ),
+  // Such a listener would keep the file in memory until the run ends.
+  project(
+    'a Jest file whose hook leaves no listener on stderr',
+    {
+      'jest.config.js': 'module.exports = { transform: {} };',
+      'a.test.js': `const server = require('redis-test-cluster/hooks').useServer();
+        const before = process.stderr.listenerCount('close');
+        it('prints', async () => {
+          process.stderr.write(await server.primary.command('PING'));
+          expect(process.stderr.listenerCount('close')).toBe(before);
+        });`,
+    },
+    [...JEST, '--runInBand', '--no-cache'],
+    /PONG.*1 passed/s,
+  ),
 ];
