@@ -10,7 +10,7 @@ import { sentinelOptions, startOptions } from '../api/start-options.js';
 import { configWithPassword } from '../base/password-option.js';
 import { ExplorationFailure } from '../kit/explore/exploration-failure.js';
 import { exploreOptionSchemas, resolveExploreOptions } from '../kit/explore/explore-options.js';
-import { FAULT_NAMES, faultKindsInSet } from '../kit/explore/faults.js';
+import { FAULT_NAMES } from '../kit/explore/faults.js';
 import { EXPLORE_FAULT_KINDS } from '../kit/explore/schedule.js';
 import type { ScenarioTools } from '../kit/explore/types.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
@@ -109,7 +109,7 @@ function parse(args: readonly string[]): {
     words: [stray],
     flags,
   } = splitFlags('explore', args, entries);
-  const { exec, faults, accept = [], ...options } = flagValues('explore', entries, flags);
+  const { exec, accept = [], ...options } = flagValues('explore', entries, flags);
   if (typeof exec !== 'string' || exec.trim() === '' || stray !== undefined)
     throw new UsageError(
       `explore needs one quoted command, as in: explore --exec 'pytest test_charge.py'${stray === undefined ? '' : `; got ${quoteUnexpectedArgument(stray.text, args)}`}`,
@@ -118,24 +118,9 @@ function parse(args: readonly string[]): {
     command: exec,
     options: {
       ...options,
-      faults: setAmong([faults].flat()) ?? faults,
       accept: (accept as string[]).map(acceptedOf),
     },
   };
-}
-
-/** A set replaces the other names of `--faults`, so this warns of those that it lacks. */
-function setAmong(names: readonly unknown[]): string | undefined {
-  const set = (['latest', 'all'] as const).find((one) => names.includes(one));
-  if (set === undefined) return undefined;
-  const ignored = EXPLORE_FAULT_KINDS.filter(
-    (kind) => names.includes(kind) && !faultKindsInSet('all').includes(kind),
-  );
-  if (ignored.length > 0)
-    process.stderr.write(
-      `explore: the set ${set} cannot be combined with further faults, so these are not tried. Explore again with --faults ${ignored.join(',')}.\n`,
-    );
-  return set;
 }
 
 /** resolveExploreOptions() checks the result. */

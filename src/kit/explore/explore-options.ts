@@ -76,7 +76,7 @@ export interface ResolvedExploreOptions extends SearchLimits {
 /** The schemas of the options of explore(). The command line derives its flags from them. */
 export const exploreOptionSchemas = () => ({
   faults: optional(
-    v.union([oneOf('all', 'latest'), nonEmpty(oneOf(...FAULT_NAMES))]),
+    v.union([oneOf('all', 'latest'), nonEmpty(oneOf('all', 'latest', ...FAULT_NAMES))]),
     `The faults to try. Default: ${faultKindsInSet('default').join(', ')}.`,
   ),
   accept: optional(list(acceptedFindingSchema()), 'Findings that are listed but do not fail.'),

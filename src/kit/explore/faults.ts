@@ -107,6 +107,7 @@ export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
 /** The fault names that options accept. `migrate` is the name that simulate() has for `migration`. */
 export const FAULT_NAMES = [...EXPLORE_FAULT_KINDS, 'migrate'] as const;
 type FaultName = (typeof FAULT_NAMES)[number];
+type SetName = 'all' | 'latest';
 
 export function faultKindOf(name: FaultName): ExploreFaultKind {
   return name === 'migrate' ? 'migration' : name;
@@ -126,17 +127,18 @@ export function faultKindsInSet(set: (typeof SETS)[number]): ExploreFaultKind[] 
  * @param missing for each requirement, what the user would have to pass; null if it is met.
  */
 export function selectedFaultKinds(
-  faults: readonly FaultName[] | 'all' | 'latest' | undefined,
+  faults: readonly (FaultName | SetName)[] | SetName | undefined,
   missing: Readonly<Record<FaultRequirement, string | null>>,
 ): ExploreFaultKind[] {
-  const isNamed = typeof faults === 'object';
-  const wanted = isNamed
-    ? faults.map(faultKindOf)
-    : faultKindsInSet(faults === undefined ? 'default' : 'all');
+  const names = [faults ?? []].flat();
+  const named = names.flatMap((name) => (name === 'all' || name === 'latest' ? [] : faultKindOf(name)));
+  const hasSet = faults === undefined || named.length < names.length;
+  const inSet = hasSet ? faultKindsInSet(faults === undefined ? 'default' : 'all') : [];
   return EXPLORE_FAULT_KINDS.filter((kind) => {
-    if (!wanted.includes(kind)) return false;
+    if (!inSet.includes(kind) && !named.includes(kind)) return false;
     const lack = FAULTS[kind].needs?.map((need) => missing[need]).find(Boolean);
-    if (lack && isNamed) throwInvalidArgument('explore()', `the fault '${kind}' needs ${lack}.`);
+    if (lack && !inSet.includes(kind))
+      throwInvalidArgument('explore()', `the fault '${kind}' needs ${lack}.`);
     return !lack;
   });
 }

@@ -21,9 +21,10 @@ export interface ExploreSettings {
    *   `node-frozen`, `false-recovery`, `rolling-restart`, `key-expiry` and, with `virtualTime`, `slow-task`. `'latest'` is the
    *   same set.
    *
-   * `app-crash`, `out-of-memory` and `empty-restart` are in no set. `migrate`, as in `simulate()`, means `migration`.
+   * `app-crash`, `out-of-memory` and `empty-restart` are in no set: add them as in `['all', 'out-of-memory']`.
+   * `migrate`, as in `simulate()`, means `migration`.
    */
-  readonly faults?: readonly (ExploreFaultKind | 'migrate')[] | 'all' | 'latest';
+  readonly faults?: readonly (ExploreFaultKind | 'migrate' | 'all' | 'latest')[] | 'all' | 'latest';
   /** Known findings, as in a library that you cannot change. They are listed in the result and do not fail the exploration. */
   readonly accept?: readonly AcceptedFinding[];
   /**

@@ -97,9 +97,3 @@ it.each([
   expect(stdout + stderr).toContain(text);
   expect(code).toBe(expected);
 });
-
-it("the explore command warns that it has not tried a fault that --faults lists beside 'latest'", async () => {
-  const flags = ['--standalone', '--exec', 'exit 0', '--faults', 'latest,crash,out-of-memory'];
-  const { stderr } = await runProgram(['explore', ...flags]);
-  expect(stderr).toContain('not tried. Explore again with --faults out-of-memory.');
-});

@@ -43,6 +43,23 @@ it.each<[string, Task]>([
   expect(message).toContain(error);
 });
 
+it(
+  'explore() tries a fault that is listed beside a set, and leaves out impossible faults of the set',
+  SLOW,
+  async () => {
+    const options = {
+      ...virtualTimeOptions('crash'),
+      faults: ['all', 'migration', 'out-of-memory'],
+    } as const;
+    const scenario = scenarioOf((redis) => redis.set('k', 1));
+    const { findings } = await failureOf(explore(options, scenario));
+    expect(findings).toContainEqual(
+      expect.objectContaining({ remedy: expect.stringContaining('maxmemory') }),
+    );
+    expect(JSON.stringify(findings)).toContain('outage');
+  },
+);
+
 const REMOVE = `if redis.call('DEL', 'k') == 0 then return 0 end redis.call('SET', 'left', 0) return 7`;
 
 it.each<[string, string, string, Task]>([
