@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer, type Socket } from 'node:net';
@@ -67,6 +67,25 @@ describe('the first contact with another program', () => {
         expect(await isSleepSkipped(nodes)).toBe(false);
       }),
   );
+
+  it('does not shorten the next sleep by the time that the date has caught up', async () => {
+    const nodes = await server();
+    await nodes.inVirtualTime(
+      async () => {
+        // Pending work lets the clock run at real speed, but it stands still while code computes.
+        const child = spawn(process.execPath, ['-e', 'process.stdin.resume()']);
+        onTestFinished(() => void child.kill());
+        await sleep(5);
+        for (const endMs = realNowMs() + 200; realNowMs() < endMs; );
+        applicationOf(nodes.kit).tie.onContact('SQLite');
+        const startMs = realNowMs();
+        await sleep(200);
+        expect(realNowMs() - startMs).toBeGreaterThan(195);
+        expectRealDate();
+      },
+      { maxHold: 1 },
+    );
+  });
 
   it('stops the timers and TTLs while it waits', () =>
     inside(async (nodes) => {
