@@ -6,8 +6,10 @@ import { compose, dockerVariables } from './docker.js';
 import { Project } from './project.js';
 
 const project = new Project();
-const resultOf = async (scenario: string): Promise<unknown> =>
-  (await project.run('real-containers.cjs', scenario, { env: await dockerVariables() })).result;
+const resultOf = async (scenario: string, options = {}): Promise<unknown> =>
+  (await project.run('real-containers.cjs', scenario, { env: await dockerVariables(), options })).result;
+/** This option skips time beside any service, except a real Redis. */
+const SKIPPING = { outsidePeers: 'replies-only' };
 
 describe('a container that runs in Docker under run', needs(docker()), () => {
   it(
@@ -27,7 +29,7 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
   );
 
   it("is recognised as Redis by port 6379, and its keys expire in step with the test's clock", async () => {
-    expect(await resultOf('built')).toEqual({ owner: 'Docker', session: null, stopped: 'refused' });
+    expect(await resultOf('built', SKIPPING)).toEqual({ owner: 'Docker', session: null, stopped: 'refused' });
   });
 
   it('is recognised as a Sentinel by port 26379', async () => {
@@ -42,7 +44,7 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
     'does not stop clock jumps if it is not Redis, or is a Redis that no client uses',
     needs(compose()),
     async () => {
-      expect(await resultOf('besideService')).toEqual([200, 'an hour later']);
+      expect(await resultOf('besideService', SKIPPING)).toEqual([200, 'an hour later']);
     },
   );
 
@@ -50,7 +52,7 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
     'does not stop clock jumps if it is a Compose service that only has redis in its name',
     needs(compose()),
     async () => {
-      expect(await resultOf('besideTool')).toEqual([200, 'an hour later']);
+      expect(await resultOf('besideTool', SKIPPING)).toEqual([200, 'an hour later']);
     },
   );
 
@@ -59,7 +61,7 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
   });
 
   it('does not stop clock jumps if it is redis_exporter with a Compose label', async () => {
-    expect(await resultOf('besideLabelledTool')).toEqual([200, 'an hour later']);
+    expect(await resultOf('besideLabelledTool', SKIPPING)).toEqual([200, 'an hour later']);
   });
 
   it('is reached only at the address to which its port is bound', needs(compose()), async () => {
@@ -67,6 +69,6 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
   });
 
   it('does not stop clock jumps if clients use only a port other than its 6379', async () => {
-    expect(await resultOf('besideOtherPort')).toEqual([200, 'an hour later']);
+    expect(await resultOf('besideOtherPort', SKIPPING)).toEqual([200, 'an hour later']);
   });
 });
