@@ -17,7 +17,7 @@ let port: number;
 const BINARY = '\0';
 const FILES = {
   ...Object.fromEntries(
-    ['python3', 'bash', 'pnpm', 'redis-cli', 'bun'].map((name) => [`bin/${name}`, BINARY]),
+    ['python3', 'bash', 'pnpm', 'redis-cli', 'bun', 'find', 'xargs'].map((name) => [`bin/${name}`, BINARY]),
   ),
   'shims/node': '#!/bin/sh\nexec version-manager node "$@"\n',
   'node_modules/.bin/vitest': '#!/bin/sh\nexec "$basedir/node" vitest.mjs\n',
