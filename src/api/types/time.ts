@@ -63,7 +63,8 @@ export interface VirtualTimeOptions {
   readonly outsidePeers?: OutsidePeers;
   /**
    * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Each one
-   * takes between this time and twice as long. It also passes while `hold()` stops the clock. Default 0.2 ms.
+   * takes between this time and twice as long. It also passes while `hold()` stops the clock. Unless it is 0,
+   * a new connection takes 0.3 ms more than a round trip. Default 0.2 ms.
    */
   readonly roundTrip?: Duration;
   /**

@@ -127,7 +127,7 @@ describe('clients inside inVirtualTime()', () => {
       expect((await connect(redis.port).end('ECHO bye\r\n').toArray()).join('')).toBe('$3\r\nbye\r\n');
       const subscriber = connect(redis.port).on('error', ignore).pause();
       subscriber.write('SUBSCRIBE news\r\n');
-      await sleep(1);
+      await sleep(2);
       let published = 0;
       while ((await redis.primary.command('PUBLISH', 'news', 'x'.repeat(400_000))) === 1 && ++published < 50)
         await sleep(1);
@@ -204,15 +204,15 @@ describe('clients inside inVirtualTime()', () => {
   );
 });
 
-it('node-redis requests fail during a graceful failover, as on real servers', async () => {
-  const nodes = await cluster({ strict: true });
-  const errors = new Set<string>();
+it('node-redis requests fail in many graceful failovers, as on real servers', async () => {
+  const nodes = await cluster({ seed: 1 });
+  const errors = new Map<string, string>();
   await nodes.inVirtualTime(async () => {
     const redis = await createCluster({ rootNodes: nodes.rootNodes })
       .on('error', () => undefined)
       .connect();
-    for (const key of ['a', 'b', 'c']) {
-      const visitors = setInterval(() => redis.incr(key).catch(({ message }) => errors.add(message)), 1);
+    for (const key of 'abcdefghijkl') {
+      const visitors = setInterval(() => redis.incr(key).catch(({ message }) => errors.set(key, message)), 1);
       await sleep(20);
       await nodes.failover(nodes.nodeForKey(key));
       await sleep(20);
@@ -221,5 +221,6 @@ it('node-redis requests fail during a graceful failover, as on real servers', as
     }
     redis.destroy();
   });
-  expect([...errors]).toEqual(['Disconnects client']);
+  expect([...new Set(errors.values())]).toEqual(['Disconnects client']);
+  expect(errors.size).toBeGreaterThanOrEqual(3);
 });

@@ -177,7 +177,10 @@ export class InMemoryConnections {
     if (this.roundTripDelay.isLikeLoopback && ![...this.#ready.keys()].some((end) => end.hasEnded)) {
       client.beforeData = shakeHands;
       client.deliver()?.();
-    } else this.#scheduler.onReady(client);
+      return;
+    }
+    this.#ready.set(client, this.roundTripDelay.nextAttemptUs);
+    this.#onReady();
   }
 
   /**

@@ -4,6 +4,11 @@ import type { ApplicationClock } from '../application-clock.js';
 
 /** Into how many parts a microsecond is divided, to order the replies that arrive in it. */
 const ORDERS = 256;
+/**
+ * The time that a client needs to set up a connection. Without it, a cluster client would reconnect and read its slot map
+ * between two requests, and lose none of those that it loses on real servers.
+ */
+const OPENING_US = 300;
 
 export class RoundTripDelay {
   roundTripMs = 0;
@@ -62,6 +67,11 @@ export class RoundTripDelay {
     if (this.roundTripMs === 0 || areTimeoutsFaked()) return nowUs;
     if (this.#latestStep.atUs !== nowUs) this.#latestStep = { atUs: nowUs, delayUs: this.#drawDelayUs() };
     return nowUs + this.#latestStep.delayUs + this.#drawBelow(ORDERS) / ORDERS;
+  }
+
+  /** When a connection attempt that begins now leaves the client. */
+  get nextAttemptUs(): number {
+    return this.nowUs + (this.roundTripMs === 0 || areTimeoutsFaked() ? 0 : OPENING_US);
   }
 
   #drawDelayUs(): number {
