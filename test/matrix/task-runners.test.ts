@@ -126,6 +126,30 @@ async function runBehind(
   return { skippedSeconds, output };
 }
 
+/** Installs this package with Yarn 4, which leaves it in an archive. `runTests()` starts the script `test` under `run`. */
+async function plugAndPlayProject(test: string, redisTestCluster = {}) {
+  const yarn = join(await folderWith(['@yarnpkg/cli-dist@4']), 'node_modules/.bin/yarn');
+  const cwd = mkdtempSync(join(tmpdir(), 'rtc-yarn-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  const local = (...names: string[]) =>
+    Object.fromEntries(names.map((name) => [name, `file:${realpathSync(project.path(`${name}/`))}`]));
+  const manifest = {
+    dependencies: local('redis-test-cluster'),
+    resolutions: local('get-port', 'redis-parser', 'redis-errors'),
+    scripts: { test },
+    redisTestCluster,
+  };
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
+  writeFileSync(join(cwd, 'yarn.lock'), '');
+  const env = {
+    YARN_ENABLE_TELEMETRY: '0',
+    YARN_GLOBAL_FOLDER: join(cwd, 'global'),
+    YARN_ENABLE_HARDENED_MODE: '0',
+  };
+  await run(yarn, ['install', '--no-immutable'], cwd, env);
+  return { cwd, runTests: () => run(yarn, ['redis-test-cluster', 'run', '--', 'yarn', 'test'], cwd, env) };
+}
+
 describe('behind a task runner, run keeps clients away from a real Redis and still skips a sleep', {
   ...needs(registry(), redisServer(), program('make'), program('script'), program('ps')),
   timeout: 600_000,
@@ -154,25 +178,28 @@ describe('behind a task runner, run keeps clients away from a real Redis and sti
   });
 
   it("Yarn 4 with this package in an archive of Plug'n'Play", { timeout: 120_000 }, async () => {
-    const yarn = join(await folderWith(['@yarnpkg/cli-dist@4']), 'node_modules/.bin/yarn');
-    const cwd = mkdtempSync(join(tmpdir(), 'rtc-yarn-'));
-    onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
-    const local = (...names: string[]) =>
-      Object.fromEntries(names.map((name) => [name, `file:${realpathSync(project.path(`${name}/`))}`]));
-    const manifest = {
-      dependencies: local('redis-test-cluster'),
-      resolutions: local('get-port', 'redis-parser', 'redis-errors'),
-      scripts: { test: `node -e "setTimeout(console.log, 3_000_000, 'slept')"` },
-    };
-    writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
-    writeFileSync(join(cwd, 'yarn.lock'), '');
-    const env = {
-      YARN_ENABLE_TELEMETRY: '0',
-      YARN_GLOBAL_FOLDER: join(cwd, 'global'),
-      YARN_ENABLE_HARDENED_MODE: '0',
-    };
-    await run(yarn, ['install', '--no-immutable'], cwd, env);
-    expect(await run(yarn, ['redis-test-cluster', 'run', '--', 'yarn', 'test'], cwd, env)).toBe('slept\n');
+    const { runTests } = await plugAndPlayProject(`node -e "setTimeout(console.log, 3_000_000, 'slept')"`);
+    expect(await runTests()).toBe('slept\n');
+  });
+
+  it("redis-cli under Plug'n'Play, which is refused if its wrapper cannot be written", async () => {
+    const real = await startRealRedis();
+    onTestFinished(() => real.stop());
+    await real.command('SET', 'kept', 'yes');
+    const { cwd, runTests } = await plugAndPlayProject('node flush.cjs', {
+      addresses: [`localhost:${real.port}`],
+    });
+    writeFileSync(
+      join(cwd, 'flush.cjs'),
+      `require('node:child_process').execFile('redis-cli', ['-p', '${real.port}', 'FLUSHALL'], (error, reply) => console.log(error?.code ?? reply));`,
+    );
+    expect(await runTests()).toMatch(/^OK$/m);
+
+    const wrappers = join(cwd, '.yarn/unplugged/redis-test-cluster');
+    rmSync(wrappers, { recursive: true });
+    writeFileSync(wrappers, '');
+    expect(await runTests().catch(String)).toContain('NOT_ALLOWED');
+    expect(await real.command('GET', 'kept')).toBe('yes');
   });
 
   // The daemon has an interval of 20 ms, so the share that is skipped depends on the machine's speed.

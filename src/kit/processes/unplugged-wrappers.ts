@@ -27,7 +27,7 @@ export function copyWrapperOutOfArchive(entries: string, name: string): string |
     return folder;
   } catch (error) {
     warnOnce(
-      `The wrapper of ${name} could not be written to .yarn/unplugged (${Object(error).code}). If a child process calls that program, it reaches whatever really listens at its address. Make that folder writable, or give the program -u "$REDIS_URL".`,
+      `The wrapper of ${name} could not be written to .yarn/unplugged (${Object(error).code}), so that program is not redirected. Make that folder writable.`,
       'unplugged wrappers',
     );
     return undefined;

@@ -26,7 +26,7 @@ const NODE_FOLDER = 'preloaded-node';
 const HAS_WRAPPERS = PRELOAD_PATH !== null && process.platform !== 'win32';
 
 export function isWrappedClient(program: string): boolean {
-  return HAS_WRAPPERS && CLIENTS.includes(program);
+  return HAS_WRAPPERS && CLIENTS.includes(program) && folderOf(program) !== undefined;
 }
 
 export function isWrappedServer(program = ''): boolean {
