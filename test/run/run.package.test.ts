@@ -417,6 +417,7 @@ describe('the common clock', LONG, () => {
     'does not mistake a new Unix socket connection within the run for a program outside the run',
     async () => {
       expect((await project.run('clock.cjs', 'earlyUnixClient')).result).toEqual([1]);
+      expect((await project.run('clock.cjs', 'earlyUnixClientOfChild')).result).toEqual([1]);
     },
   );
 

@@ -32,9 +32,9 @@ export function trackListeningServers(patches: Patches, bookOf: () => AddressBoo
       listener.once('close', () => book.own.closed(address, wasServer || served.has(listener)));
     };
     const result = real.apply(self, args);
-    // If listen() needed no DNS lookup, the port is bound already, and a client may connect before
-    // 'listening' is emitted.
-    if (isChosen && listener.listening) note();
+    // If listen() needed no DNS lookup, the port or Unix socket is bound already, and a client may connect
+    // before 'listening' is emitted.
+    if (listener.listening) note();
     else listener.prependOnceListener('listening', note);
     return result;
   });

@@ -290,6 +290,20 @@ void main({
     return [await hoursDuring(() => sleep(HOUR_MS))];
   },
 
+  /** The server's process is still busy with its start when the client connects. */
+  async earlyUnixClientOfChild() {
+    const server = `require('node:net').createServer().listen('child.sock');
+      require('node:fs').writeSync(1, 'listening');
+      while (!require('node:fs').existsSync('connected'));`;
+    const child = spawn(process.execPath, ['-e', server]);
+    await once(child.stdout, 'data');
+    await once(require('node:net').connect('child.sock'), 'connect');
+    writeFileSync('connected', '');
+    const skipped = await hoursDuring(() => sleep(HOUR_MS));
+    child.kill();
+    return [skipped];
+  },
+
   async closedWatchers() {
     watch('.').close();
     require('node:assert').throws(() => watch('missing'));
