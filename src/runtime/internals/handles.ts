@@ -8,9 +8,9 @@ export function isAsyncCryptoJob(job: object): boolean {
   return 'ondone' in job;
 }
 
-/** Requests of lib/fs.js have a callback. The reads of src/node_file.cc for a Blob or a web stream have none, 20 to 26. */
+/** Requests and jobs of lib/fs.js have a callback. The reads of src/node_file.cc for a Blob or a web stream have none, 20 to 26. */
 export function isFileStreamRead(type: string, request: object): boolean {
-  return type === 'FSREQCALLBACK' && !('oncomplete' in request);
+  return type === 'FSREQCALLBACK' && !('oncomplete' in request || 'ondone' in request);
 }
 
 /** A property whose key is a symbol that Node.js does not export. */

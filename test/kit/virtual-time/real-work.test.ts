@@ -1,3 +1,4 @@
+import { createHook } from 'node:async_hooks';
 import { execFile } from 'node:child_process';
 import crypto from 'node:crypto';
 import { lookup } from 'node:dns/promises';
@@ -10,6 +11,7 @@ import { promisify } from 'node:util';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { createGunzip, gunzip, gzip, gzipSync } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
+import { isFileStreamRead } from '../../../src/runtime/internals/handles.js';
 import { realMonotonicMs } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
 import {
@@ -64,6 +66,17 @@ describe('real work inside inVirtualTime()', () => {
       expect(performance.now() - startMs).toBeLessThan(1);
       await sleep(86_400_000);
     }, LONG_MAX_HOLD);
+  });
+
+  it('does not take readFile() for the read of a Blob, which holds the clock only briefly', async () => {
+    const requests: object[] = [];
+    const hook = createHook({
+      init: (_id, type, _trigger, request) => type === 'FSREQCALLBACK' && requests.push(request),
+    }).enable();
+    const reading = promisify(readFile)(file);
+    hook.disable();
+    expect(requests.map((request) => isFileStreamRead('FSREQCALLBACK', request))).toEqual([false]);
+    await reading;
   });
 
   const sqlite = Object(process.getBuiltinModule('node:sqlite'));

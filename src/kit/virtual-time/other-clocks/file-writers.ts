@@ -11,7 +11,15 @@ import type { ApplicationClock } from '../application-clock.js';
 
 /** A thread gets as much real time as has passed for the test since it was woken, but no more than this. */
 const MAX_WORK_MS = 100;
-const READS = ['open', 'openFileHandle', 'readFileUtf8', 'stat', 'existsSync', 'readdir'] as const;
+const READS = [
+  'open',
+  'openFileHandle',
+  'readFileUtf8',
+  'stat',
+  'existsSync',
+  'readdir',
+  'ReadFileJob.prototype.run',
+] as const;
 
 export function waitForFileWriters(patches: Patches, clockOf: () => ApplicationClock | undefined): void {
   let woken: { clock: ApplicationClock; virtualMs: number; realMs: number } | null = null;

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { expect, it, onTestFinished } from 'vitest';
@@ -22,6 +23,9 @@ const WRITES: Record<string, (path: string) => unknown> = {
   'writeFileSync()': (path) => fs.writeFileSync(path, 'a'),
   'appendFileSync() of bytes': (path) => fs.appendFileSync(path, Buffer.from('a')),
   'promises.writeFile()': (path) => fs.promises.writeFile(path, 'a'),
+  'promises.appendFile()': (path) => fs.promises.appendFile(path, 'a'),
+  'writeFile() to a URL': (path) => promisify(fs.writeFile)(pathToFileURL(path), 'a'),
+  'appendFile()': (path) => promisify(fs.appendFile)(path, 'a'),
   'a stream': (path) => new Promise((resolve) => fs.createWriteStream(path).end('a', () => resolve(null))),
   'copyFileSync()': (path) => fs.copyFileSync(import.meta.filename, path),
   'mkdirSync()': (path) => {
@@ -40,6 +44,8 @@ const WRITES: Record<string, (path: string) => unknown> = {
 
 it.for(Object.entries(WRITES))('a file is new after %s, and ages across a skipped sleep', ([, write]) =>
   withFile(async (path) => {
+    fs.writeFileSync(path, '');
+    await sleep(10 * MINUTE);
     for (let round = 0; round < 3; round++) {
       await write(path);
       const { mtimeMs } = fs.statSync(path);
@@ -54,6 +60,8 @@ const ATTEMPTS: Record<string, (path: string) => unknown> = {
   'mkdir()': (path) => fs.promises.mkdir(path),
   'a recursive mkdirSync()': (path) => fs.mkdirSync(path, { recursive: true }),
   'an exclusive writeFileSync()': (path) => fs.writeFileSync(path, 'a', { flag: 'wx' }),
+  'an exclusive writeFile()': (path) => promisify(fs.writeFile)(path, 'a', { flag: 'wx' }),
+  'an exclusive promises.writeFile()': (path) => fs.promises.writeFile(path, 'a', { flag: 'wx' }),
   'an exclusive open()': async (path) => fs.closeSync(await promisify(fs.open)(path, 'wx')),
   'an exclusive copyFileSync()': (path) =>
     fs.copyFileSync(import.meta.filename, path, fs.constants.COPYFILE_EXCL),
@@ -150,14 +158,22 @@ Atomics.wait(lines, 0, 0);
 Atomics.wait(lines, 1, 0, 5);
 writeFileSync(path, 'line');`;
 
-it("the line that a logger's thread has got is in its file after a skipped sleep", () =>
-  withFile(async (path) => {
-    const lines = new Int32Array(new SharedArrayBuffer(8));
-    const logger = new Worker(LOGGER, { eval: true, workerData: { lines, path } });
-    await once(logger, 'message');
-    logger.unref();
-    Atomics.store(lines, 0, 1);
-    Atomics.notify(lines, 0);
-    await sleep(10 * MINUTE);
-    expect(fs.readFileSync(path, 'utf8')).toBe('line');
-  }));
+const READS: Record<string, (path: string) => unknown> = {
+  'readFileSync()': (path) => fs.readFileSync(path, 'utf8'),
+  'promises.readFile()': (path) => fs.promises.readFile(path, 'utf8'),
+};
+
+it.for(Object.entries(READS))(
+  "after a skipped sleep, %s finds the line that a logger's thread has got",
+  ([, read]) =>
+    withFile(async (path) => {
+      const lines = new Int32Array(new SharedArrayBuffer(8));
+      const logger = new Worker(LOGGER, { eval: true, workerData: { lines, path } });
+      await once(logger, 'message');
+      logger.unref();
+      Atomics.store(lines, 0, 1);
+      Atomics.notify(lines, 0);
+      await sleep(10 * MINUTE);
+      expect(await read(path)).toBe('line');
+    }),
+);
