@@ -1,12 +1,16 @@
 /** Records the addresses of the servers that listen in this thread, so that they are not redirected. */
 
 import { subscribe } from 'node:diagnostics_channel';
+import { errorMonitor } from 'node:events';
 import type { Server, Socket } from 'node:net';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
 import { type Address, canonicalHost, isSameAddress, unixSocketAddress } from '../routing/hosts.js';
 import type { AddressBook } from './address-book.js';
 import { releaseHeldPort } from './own-servers.js';
+
+/** The events with which a listen() ends. */
+const OUTCOMES = ['listening', errorMonitor, 'close'] as string[];
 
 export function trackListeningServers(patches: Patches, bookOf: () => AddressBook | undefined): void {
   const served = new WeakSet<object>();
@@ -31,13 +35,30 @@ export function trackListeningServers(patches: Patches, bookOf: () => AddressBoo
       book.own.listening(address);
       listener.once('close', () => book.own.closed(address, wasServer || served.has(listener)));
     };
+    const wanted = isChosen ? { host: 'localhost', port } : unixSocketIn(args[0]);
+    const endAnnouncement = wanted && book.own.announce(wanted);
+    const settle = (): void => {
+      for (const event of OUTCOMES) listener.off(event, settle);
+      endAnnouncement?.();
+    };
     const result = real.apply(self, args);
-    // If listen() needed no DNS lookup, the port or Unix socket is bound already, and a client may connect
-    // before 'listening' is emitted.
-    if (listener.listening) note();
-    else listener.prependOnceListener('listening', note);
+    // If listen() needed no DNS lookup, the address is bound already, and a client may connect before
+    // 'listening' is emitted.
+    if (listener.listening) {
+      note();
+      settle();
+    } else {
+      if (wanted) for (const event of OUTCOMES) listener.prependListener(event, settle);
+      listener.prependOnceListener('listening', note);
+    }
     return result;
   });
+}
+
+/** @param first the first argument of listen(). */
+function unixSocketIn(first: unknown): Address | undefined {
+  const path = Object(first).path ?? first;
+  return typeof path === 'string' && Number.isNaN(Number(path)) ? unixSocketAddress(path) : undefined;
 }
 
 /**

@@ -290,11 +290,15 @@ void main({
     return [await hoursDuring(() => sleep(HOUR_MS))];
   },
 
-  /** The server's process is still busy with its start when the client connects. */
+  /** The server's process has bound the socket, and is still inside listen() when the client connects. */
   async earlyUnixClientOfChild() {
-    const server = `require('node:net').createServer().listen('child.sock');
-      require('node:fs').writeSync(1, 'listening');
-      while (!require('node:fs').existsSync('connected'));`;
+    const server = `const server = net.createServer();
+      server._listen2 = (...args) => {
+        net.Server.prototype._listen2.apply(server, args);
+        fs.writeSync(1, 'bound');
+        while (!fs.existsSync('connected'));
+      };
+      server.listen('child.sock');`;
     const child = spawn(process.execPath, ['-e', server]);
     await once(child.stdout, 'data');
     await once(require('node:net').connect('child.sock'), 'connect');
