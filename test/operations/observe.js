@@ -61,14 +61,14 @@ export const CLIENTS = {
   },
 };
 
-/** @typedef {{ operation: keyof typeof OPERATIONS, client: keyof typeof CLIENTS }} Cell */
+/** @typedef {{ operation: keyof typeof OPERATIONS, client: keyof typeof CLIENTS, ignoredError?: string }} Cell */
 
 /**
  * For each master, one user writes single keys and another reads twenty at once.
  * @param {Cluster} cluster @param {typeof keysForSlot} keysFor @param {Cell} cell
  * @returns {Promise<Record<string, boolean>>}
  */
-export async function observe(cluster, keysFor, { operation, client }) {
+export async function observe(cluster, keysFor, { operation, client, ignoredError }) {
   const groups = cluster.masters.map((master) => ({
     master,
     keys: keysFor(master.slots[0]?.[0] ?? 0, KEYS_PER_MASTER),
@@ -87,7 +87,7 @@ export async function observe(cluster, keysFor, { operation, client }) {
       const timer = setTimeout(() => Object.assign(seen, { waitedASecond: true }), 1000);
       const hasFailed = await request(turn).then(
         () => false,
-        () => true,
+        (error) => error.message !== ignoredError,
       );
       clearTimeout(timer);
       seen.failed ||= hasFailed;

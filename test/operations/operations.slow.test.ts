@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { keysForSlot } from '../../src/index.js';
 import { startTestCluster } from '../kit/testkit/testkit.js';
 import { observe, SHAPE } from './observe.js';
-import { recordedCells } from './recording.js';
+import { inRealTime, recordedCells } from './recording.js';
 
 const cells = recordedCells();
 
@@ -21,7 +21,9 @@ describe('in real time, a client sees the same errors during an operation as on 
       const warn = vi.spyOn(process, 'emitWarning');
       // On a busy machine any request can take a second.
       const { waitedASecond: _, ...expected } = cell.seen;
-      expect(await observe(await startTestCluster(SHAPE), keysForSlot, cell)).toMatchObject(expected);
+      expect(await observe(await startTestCluster(SHAPE), keysForSlot, inRealTime(cell))).toMatchObject(
+        expected,
+      );
       expect(warn).not.toHaveBeenCalled();
     },
   );

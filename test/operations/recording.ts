@@ -9,3 +9,11 @@ export type RecordedCell = Cell & { readonly seen: Record<string, boolean> };
 export function recordedCells(): RecordedCell[] {
   return JSON.parse(readFileSync(RECORDING, 'utf8'));
 }
+
+/**
+ * node-redis drops its connection to a demoted master, also on real servers. In real time, chance decides
+ * whether a request is under way then, so only virtual time counts that error.
+ */
+export function inRealTime(cell: RecordedCell): RecordedCell {
+  return /failover|replace/.test(cell.operation) ? { ...cell, ignoredError: 'Disconnects client' } : cell;
+}
