@@ -117,6 +117,7 @@ const bundled = isBundled ? await buildTestedSources() : null;
 if (!existsSync('dist/page/index.html')) await writePart('pages');
 hideExtraCertificates();
 
+const SETUP_FILES = ['test/support/restore-globals.ts', 'test/support/seed-properties.ts'];
 const COMMON: ProjectConfig = {
   // Not threads: while one thread spawns a server, the child inherits ports that another thread is closing.
   pool: 'forks',
@@ -125,7 +126,7 @@ const COMMON: ProjectConfig = {
   expect: { poll: { timeout: 15_000 } },
   restoreMocks: true,
   env: SEED_ENV,
-  setupFiles: ['test/support/restore-globals.ts', 'test/support/seed-properties.ts'],
+  setupFiles: SETUP_FILES,
   server: { deps: { external: [/\/\.build\//] } },
 };
 
@@ -138,6 +139,7 @@ function projectOf(kind: Kind, tiers: readonly string[]) {
     test: {
       ...COMMON,
       ...options,
+      ...(tiers.join() === 'quick' && { setupFiles: [...SETUP_FILES, 'test/support/fail-on-warnings.ts'] }),
       tags: [
         { name: 'needs' },
         { name: 'slow', ...(tiers.includes('slow') ? { timeout: 120_000 } : { skip: true }) },

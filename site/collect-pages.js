@@ -50,8 +50,9 @@ for (const [page, text] of pages) {
 
 // The landing page takes its code from README, whose examples are tested.
 const readme = pages.get('README.md');
-const firstBlock = (_, language) => new RegExp(`^\`\`\`${language}\n.*?^\`\`\``, 'ms').exec(readme)[0];
-write('index.md', read('site/landing.md').replace(/<!-- first (\w+) block of README -->/g, firstBlock));
+const blockOf = (_, place, language) =>
+  readme.match(new RegExp(`^\`\`\`${language}\n.*?^\`\`\``, 'gms'))[place === 'first' ? 0 : 1];
+write('index.md', read('site/landing.md').replace(/<!-- (first|second) (\w+) block of README -->/g, blockOf));
 
 write(
   'licences.md',

@@ -10,6 +10,8 @@ import { builtPackage } from './built-package.js';
 import { lifeOf, type Steps } from './life.js';
 import { median } from './measure.js';
 import { measureCold } from './parts/first-test.js';
+import { jumpCosts } from './parts/jumps.js';
+import { ordinarySuiteCosts } from './parts/ordinary-suites.js';
 import { unusedEntryCosts } from './parts/unused-entry.js';
 import { loopCosts } from './parts/virtual-time.js';
 import type { Settings } from './settings.js';
@@ -18,11 +20,15 @@ import type { Settings } from './settings.js';
 const ROOT = join(import.meta.dirname, '../../..');
 const QUICK_ROUNDS = 6;
 const ROUNDS = 12;
+/** A round of these parts takes long, so they get half as many. */
+const LONG_PARTS = ['setup', 'jumps', 'ordinary-suites'];
 const MASTERS = 25;
 /** A smaller relative change is never reported as slower. */
 const LEAST_CHANGE = 0.05;
 const MEASURES: Readonly<Record<string, (path: string) => Steps | Promise<Steps>>> = {
   'first-test': failoverTests,
+  jumps: jumpCosts,
+  'ordinary-suites': ordinarySuiteCosts,
   'virtual-time': loopCosts,
 };
 
@@ -37,9 +43,9 @@ export async function compareWith(revision: string, { quick, parts }: Settings):
   try {
     const built = resolve(revision, 'dist/src/index.js');
     const then = existsSync(built) ? built : build(revision, folder);
-    const rounds = quick ? QUICK_ROUNDS : ROUNDS;
+    const rounds = (quick ? QUICK_ROUNDS : ROUNDS) / (LONG_PARTS.includes(parts.join()) ? 2 : 1);
     if (parts.join() === 'setup') {
-      const [after = [], before = []] = unusedEntryCosts([ROOT, join(then, '../../..')], rounds / 2);
+      const [after = [], before = []] = unusedEntryCosts([ROOT, join(then, '../../..')], rounds);
       return report(revision, after, before);
     }
     const measure = MEASURES[parts.join()] ?? stepsOf;
@@ -89,7 +95,10 @@ function build(revision: string, folder: string): string {
 
 function report(revision: string, now: readonly Steps[], then: readonly Steps[]): number {
   let slower = 0;
-  console.log(`\n${'CPU time'.padEnd(26)}${revision.slice(0, 12).padStart(12)}${'now'.padStart(12)}   ratio`);
+  const width = Math.max(...Object.keys(now[0] ?? {}).map(({ length }) => length));
+  console.log(
+    `\n${'CPU time'.padEnd(width)}${revision.slice(0, 12).padStart(12)}${'now'.padStart(12)}   ratio`,
+  );
   for (const name of Object.keys(now[0] ?? {})) {
     const [before, after] = [then, now].map((runs) => runs.map((steps) => steps[name] ?? Number.NaN)) as [
       number[],
@@ -105,7 +114,7 @@ function report(revision: string, now: readonly Steps[], then: readonly Steps[])
     const verdict = isClear ? (change > 0 ? 'SLOWER' : 'faster') : 'the same within noise';
     const cells = [median(before), median(after)].map((value) => value.toFixed(1).padStart(12));
     console.log(
-      `${name.padEnd(26)}${cells.join('')}   ${ratio.toFixed(2)} +- ${noise.toFixed(2)}  ${verdict}`,
+      `${name.padEnd(width)}${cells.join('')}   ${ratio.toFixed(2)} +- ${noise.toFixed(2)}  ${verdict}`,
     );
   }
   return slower > 0 ? 1 : 0;

@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { ChildRole } from './child-roles.js';
 
-const MAIN = join(import.meta.dirname, 'main.js');
+export const MAIN = join(import.meta.dirname, 'main.js');
 /** A child that takes longer than this is broken, unless it was given more time. */
 const CHILD_TIMEOUT_MS = 120_000;
 

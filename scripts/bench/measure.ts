@@ -1,10 +1,18 @@
 /** Helpers for measurements: CPU time, medians, and waiting for something outside of this process. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 
 /** CPU time of this process so far, all threads, ms. */
 export function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
+}
+
+/** The CPU time of the living threads of a process, to the nanosecond. Linux only. */
+export function exactCpuMsOf(pid: number): number {
+  const threadMs = (id: string): number =>
+    Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'), 10) / 1e6;
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + threadMs(id), 0);
 }
 
 export interface Cost {

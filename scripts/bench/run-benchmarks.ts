@@ -7,6 +7,7 @@ import { benchAdvance } from './parts/advance.js';
 import { benchCalls } from './parts/calls.js';
 import { benchClusterSuite, benchTraffic } from './parts/cluster-suite.js';
 import { benchData } from './parts/data.js';
+import { benchDrillCommand } from './parts/drill-command.js';
 import { benchDrills } from './parts/drills.js';
 import { benchDump } from './parts/dump.js';
 import { benchEngines } from './parts/engines.js';
@@ -17,11 +18,13 @@ import { benchFirstJobs } from './parts/first-jobs.js';
 import { benchFirstTest } from './parts/first-test.js';
 import { benchJobs } from './parts/jobs.js';
 import { benchJson } from './parts/json.js';
+import { benchJumps } from './parts/jumps.js';
 import { benchLayout } from './parts/layout.js';
 import { benchLeftClusters } from './parts/left-clusters.js';
 import { benchLongAdvance } from './parts/long-advance.js';
 import { benchMemory } from './parts/memory.js';
 import { benchMoves } from './parts/moves.js';
+import { benchOrdinarySuites } from './parts/ordinary-suites.js';
 import { benchOutageWait } from './parts/outage-wait.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
@@ -63,6 +66,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   start: benchStart,
   failover: benchFailover,
   drills: benchDrills,
+  'drill-command': benchDrillCommand,
   memory: benchMemory,
   data: benchData,
   snapshots: benchSnapshots,
@@ -87,6 +91,8 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   setup: benchSetup,
   run: benchRun,
   'run-overhead': benchRunOverhead,
+  jumps: benchJumps,
+  'ordinary-suites': benchOrdinarySuites,
   'first-jobs': benchFirstJobs,
   engines: benchEngines,
   relay: benchRelay,
@@ -104,6 +110,7 @@ const NEEDS_REDIS: ReadonlySet<Part> = new Set([
   'jobs',
   'scripts',
   'run-overhead',
+  'jumps',
   'profile',
 ]);
 

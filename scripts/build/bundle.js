@@ -20,7 +20,12 @@ export async function bundle(input, output, external = PACKAGES, plugins = []) {
     external,
     logLevel: 'warn',
     checks: { ineffectiveDynamicImport: false, pluginTimings: false },
-    transform: { target: 'es2022', define: { PACKAGE_VERSION: JSON.stringify(version) } },
+    transform: {
+      target: 'es2022',
+      define: { PACKAGE_VERSION: JSON.stringify(version) },
+      // Libraries use the global, which Jest's jsdom environment lacks.
+      inject: { TextDecoder: ['node:util', 'TextDecoder'] },
+    },
     plugins,
     output,
   });

@@ -32,6 +32,7 @@ export const LAZY_PARTS = {
   'option-checks': ['project/option-checks', 'api/file-time-options'],
   variables: within('kit/addresses', 'environment own-servers'),
   'with-nodes': within('kit/virtual-time', 'sockets/destinations driver/unsent-commands'),
+  'skipped-date': ['kit/other-clocks/skipped-date'],
   'database-protocols': within('kit/waiting/databases', 'connection-tracker statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
   connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector memory-socket'),
@@ -51,7 +52,6 @@ export const LAZY_PARTS = {
   'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
   remedies: ['kit/testkit/time/remedies'],
   'real-time-clients': ['kit/waiting/real-time-clients'],
-  'early-databases': ['kit/virtual-time/sockets/early-databases'],
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'slot-maps': ['kit/testkit/lifecycle/slot-maps'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
@@ -111,7 +111,7 @@ export const LAZY_PARTS = {
  */
 export const PER_THREAD = [
   ...within('runtime', 'registry errors'),
-  ...within('kit', 'routing/router guard/guard'),
+  ...within('kit', 'routing/router guard/guard other-clocks/child-dates'),
   'run/member/member',
   // These are separate programs, which have to start quickly.
   'kit/guard/cli-address',

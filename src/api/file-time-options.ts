@@ -1,7 +1,7 @@
 /** The schema of the options for a whole file in virtual time. */
 import * as v from 'valibot';
 import { checkValue } from './check-value.js';
-import { duration, flag, oneOf, optional } from './schema.js';
+import { duration, flag, integer, oneOf, optional } from './schema.js';
 
 /** @internal */
 export const fileTimeOptions = () => ({
@@ -10,9 +10,13 @@ export const fileTimeOptions = () => ({
   timeout: optional(duration()),
   maxHold: optional(duration()),
   outsidePeers: optional(oneOf('databases', 'real-time', 'always-real-time', 'replies-only')),
+  seed: optional(integer(0)),
 });
+
+/** @internal */
+export const virtualTimeOption = () => v.union([flag(), v.strictObject(fileTimeOptions())]);
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function checkVirtualTimeOption(call: string, given: unknown): void {
-  checkValue(call, v.union([flag(), v.strictObject(fileTimeOptions())]), given, 'virtualTime');
+  checkValue(call, virtualTimeOption(), given, 'virtualTime');
 }

@@ -7,6 +7,8 @@
  *   in the order in which the calls finish. They include `"state"` if the nodes have changed since this client's last reply.
  * - From the server: `{ "ping": 7 }`, which the client answers with `{ "pong": 7 }` after reading its other sockets. This
  *   lets the Redis clients in that process keep up with a fast-forward.
+ * - From the server during a drill: `{ "invoke": 3, "callback": 1, "args": [] }`, for a function that the client has sent
+ *   as `{ "$callback": 1 }`. The client answers with `{ "returned": 3, "result": ... }`, or with `"failure": "message"`.
  *
  * Values that JSON lacks are objects with one name that begins with `$`: see value-codec. A node is
  * `{ "$node": "127.0.0.1:7000" }`, by name, id, or the key that the state gives it.
@@ -26,6 +28,19 @@ export interface ControlResponse {
   readonly result?: unknown;
   readonly error?: WireError;
   readonly state?: ClusterStateMessage;
+}
+
+export interface CallbackRequest {
+  readonly invoke: number;
+  readonly callback: number;
+  readonly args: unknown;
+  readonly state?: ClusterStateMessage;
+}
+
+export interface CallbackResponse {
+  readonly returned: number;
+  readonly result?: unknown;
+  readonly failure?: string;
 }
 
 export interface WireError {

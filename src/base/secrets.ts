@@ -132,3 +132,21 @@ export function redactText(text: string): string {
     text.replace(/^>>> '(.*)'$/gm, (_, line: string) => `>>> '${redactDirective(line)}'`),
   );
 }
+
+/** The minimum length of a value to redact. Replacing shorter ones would garble unrelated words. */
+const SHORTEST_VALUE = 4;
+
+/** Secrets whose values are known. Errors and program output can quote them in any form. */
+export class SecretValues {
+  readonly #values = new Set<string>();
+
+  add(value: string): void {
+    if (value.length >= SHORTEST_VALUE) this.#values.add(value);
+  }
+
+  /** Replaces the longest values first, because one may contain another. */
+  redact(text: string): string {
+    const values = [...this.#values].sort((one, other) => other.length - one.length);
+    return redactText(values.reduce((result, value) => result.replaceAll(value, REDACTED), text));
+  }
+}

@@ -1,7 +1,7 @@
 /** The value of the variable that a failed test prints, and that repeats its file. */
 import { describeValue, throwInvalidArgument } from './arguments.js';
 
-const SEED_VARIABLE = 'REDIS_TEST_CLUSTER_SEED';
+export const SEED_VARIABLE = 'REDIS_TEST_CLUSTER_SEED';
 
 /** The dates of a test in virtual time. */
 export interface TestDates {

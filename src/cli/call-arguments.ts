@@ -95,7 +95,7 @@ function valueFrom(command: string, name: string, schema: Schema, texts: readonl
   const [path = ''] = texts;
   if (metadataOf(schema).kind !== 'snapshot' || path.trimStart().startsWith('{'))
     return parseTextValues(command, name, schema, texts);
-  return parseJson(command, path, decodeText(command, path, readInput(path)));
+  return parseJson(command, path, decodeText(readInput(path)));
 }
 
 /** @param path `-` for standard input. */

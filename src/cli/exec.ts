@@ -2,13 +2,14 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TOPOLOGIES } from '../api/topologies.js';
 import { seedsOf } from '../kit/control/control-methods.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import type { Deployment } from '../kit/topologies/deployment.js';
+import { createWritableFolder } from '../runtime/temporary-folders.js';
 import type { ExitWatcher } from './exit-watcher.js';
 import { forwardSignals } from './signals.js';
 
@@ -23,8 +24,8 @@ export function execEnvironmentOf(
   cluster: Deployment,
   control: string,
   config: ClusterOptions['config'] = {},
+  { host, port } = dataAddressOf(cluster),
 ): NodeJS.ProcessEnv {
-  const { host, port } = dataAddressOf(cluster);
   return {
     ...cluster.kit.topology.variables,
     REDIS_URL: `${cluster.tls === null ? 'redis' : 'rediss'}://${loginOf(config)}${host.includes(':') ? `[${host}]` : host}:${port}`,
@@ -39,7 +40,7 @@ export function execEnvironmentOf(
 /** @returns the path of a temporary file with the CA certificate; undefined without TLS. */
 export function writeCaFile({ tls }: Deployment, defer: (cleanup: () => void) => void): string | undefined {
   if (tls === null) return undefined;
-  const folder = mkdtempSync(join(tmpdir(), 'redis-test-cluster-ca-'));
+  const folder = createWritableFolder(tmpdir(), 'redis-test-cluster-ca-');
   defer(() => rmSync(folder, { recursive: true, force: true }));
   const file = join(folder, 'ca.pem');
   writeFileSync(file, tls.ca);

@@ -90,14 +90,18 @@ const VALUE_NAMES: Readonly<Record<string, string>> = {
   exec: 'command',
   faults: 'list',
   files: 'path',
+  header: 'header',
   host: 'host',
+  ignore: 'use',
   layout: 'file',
+  login: 'request',
   mapAddresses: 'list',
   name: 'name',
   port: 'port',
   report: 'folder',
   sentinelConfig: 'name=value',
   sentinelPort: 'port',
+  url: 'request',
 };
 
 /** A flag as help texts show it, such as `--masters <n>`. */

@@ -29,51 +29,73 @@ export function parentPids(): number[] {
   return pids;
 }
 
-/** A zombie (a process that has exited but has not been waited for) does not count on Linux. */
+/**
+ * A zombie (a process that has exited but has not been waited for) does not count on Linux. It has that state as soon
+ * as its main thread has ended, but keeps its ports until the last thread has.
+ */
 export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
-  return !/^State:\s+Z/m.test(readProcFile(pid, 'status'));
+  return !/^State:\s+Z.*^Threads:\s+[01]$/ms.test(readProcFile(pid, 'status'));
 }
 
 /** Signals a process and its descendants. A process group would be simpler, but Node.js creates one only without the terminal. */
 export function signalTree(root: number, signal: NodeJS.Signals): void {
   if (process.platform === 'win32') outputOf('taskkill', ['/pid', String(root), '/t', '/f']);
+  for (const pid of withDescendants([root], parentTable())) signalProcess(pid, signal);
+}
+
+/**
+ * The running processes of a command that leads a process group, also those whose parent has exited. On Linux, that
+ * includes daemons that have left the group.
+ * @param mark a text in the environment of the command.
+ */
+export function processesOfService(leader: number, mark: string): number[] {
   const table = parentTable();
-  const tree = new Set([root]);
-  for (const member of tree) {
-    for (const [pid = 0, parent] of table) if (parent === member) tree.add(pid);
-    try {
-      process.kill(member, signal);
-    } catch {
-      // It has exited already.
-    }
+  const roots = table.flatMap(([pid = 0, , group]) =>
+    group === leader || (pid !== process.pid && readProcFile(pid, 'environ').includes(mark)) ? pid : [],
+  );
+  return withDescendants([leader, ...roots], table).filter(isRunning);
+}
+
+export function signalProcess(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // It has exited already.
   }
 }
 
-/** Each process's pid and the pid of its parent. */
+function withDescendants(roots: readonly number[], table: readonly number[][]): number[] {
+  const tree = new Set(roots);
+  for (const member of tree) for (const [pid = 0, parent] of table) if (parent === member) tree.add(pid);
+  return [...tree];
+}
+
+/** Each process's pid, the pid of its parent, and its process group. */
 function parentTable(): number[][] {
   if (process.platform === 'win32') return [];
   if (process.platform === 'linux')
     return readdirSync('/proc')
       .map(Number)
       .filter(Boolean)
-      .map((pid) => [pid, parentOf(pid)]);
-  return outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid='])
+      .map((pid) => [pid, ...parentAndGroupOf(pid)]);
+  return outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid=', '-o', 'pgid='])
     .split('\n')
     .map((line) => line.trim().split(/ +/).map(Number));
 }
 
 /** NaN if there is no such process. */
-function parentOf(pid: number): number {
-  return Number(/^PPid:\s+(\d+)/m.exec(readProcFile(pid, 'status'))?.[1]);
+function parentAndGroupOf(pid: number): [parent: number, group: number] {
+  const [, parent, group] = /^.*\) \w (\d+) (\d+)/s.exec(readProcFile(pid, 'stat')) ?? [];
+  return [Number(parent), Number(group)];
 }
 
 function linuxEntry(pid: number): ProcessEntry | undefined {
-  const parent = parentOf(pid);
+  const [parent] = parentAndGroupOf(pid);
   if (Number.isNaN(parent)) return undefined;
   return { pid, parent, command: readProcFile(pid, 'cmdline').replaceAll('\0', ' ') };
 }

@@ -180,12 +180,11 @@ function valueFrom(command: string, name: string, schema: Schema, texts: readonl
   if (name === 'layout') return layoutOfFile(command, 'the file of --layout', readInput(last ?? ''));
   if (name === 'modules') {
     // The Python client writes `yes` or `no`, and repeats the flag for a list.
-    const isOn = parseBooleanText(last ?? '');
+    const switchOf = (text = ''): boolean | undefined => /^all$/i.test(text) || parseBooleanText(text);
+    const isOn = switchOf(last);
     if (isOn !== undefined) return isOn;
     if (texts.length > 1)
-      return valueFrom(command, name, schema, [
-        texts.filter((text) => parseBooleanText(text) === undefined).join(),
-      ]);
+      return valueFrom(command, name, schema, [texts.filter((text) => switchOf(text) === undefined).join()]);
   }
   // The last value wins, so that a script's defaults can be overridden.
   const value = parseTextValues(command, flagOf(name), schema, isList(schema) ? texts : texts.slice(-1));

@@ -33,6 +33,8 @@ export function usage(): string {
   redis-test-cluster <method> [arguments]        Control one that was started with --control: advance 15s,
                                                  kill 7001, failover 7000, command 7000 GET key, stop, ...
   redis-test-cluster methods                     List the methods. <method> --help describes one.
+  redis-test-cluster drill --url <request> -- <command>
+                                                 Show whether an application survives outages. See drill --help.
   redis-test-cluster explore --exec <command>    Run a test under every fault. See explore --help.
   redis-test-cluster server [redis.conf | -] [--directive value ...]
                                                  Run one node with the arguments of redis-server.
@@ -51,7 +53,9 @@ ${flagTable(cliOnlyFlags(), false)}
 }
 
 export function methodList(): string {
-  const lines = ENDPOINT_NAMES.toSorted().map((name) => `  ${name.padEnd(18)} ${endpointOf(name)?.summary}`);
+  // The subcommand drill starts its own nodes.
+  const names = ENDPOINT_NAMES.filter((name) => name !== 'drill');
+  const lines = names.toSorted().map((name) => `  ${name.padEnd(18)} ${endpointOf(name)?.summary}`);
   return `Methods of a running cluster (redis-test-cluster <method> --help describes one):\n${lines.join('\n')}`;
 }
 

@@ -1,5 +1,7 @@
 /** `redis-test-cluster/hooks`: clusters for any test runner with before and after hooks, and matchers for Jest and vitest. */
 
+import { MissedClients } from '../session/missed-clients.js';
+
 export {
   type DrillName,
   drills,
@@ -36,3 +38,5 @@ export {
 export { type UseClusterOptions, useCluster } from './use-cluster.js';
 export type { PassThroughOption } from './use-deployment.js';
 export { type UseSentinelOptions, type UseServerOptions, useSentinel, useServer } from './use-server.js';
+
+MissedClients.refuseDuringImports();

@@ -183,7 +183,6 @@ function useShared<Handle extends SharedDeployment>(
     betweenTests,
     passThrough: options.passThrough,
     address,
-    example: call.replace('()', '(hooks)'),
     timeoutMs: options.timeout ?? options.timeoutMs ?? LEASE_TIMEOUT_MS,
     begin: async () => {
       const lease = await takeLease(

@@ -2,9 +2,8 @@
 
 import type { OptionsInput } from '../api/types/options-input.js';
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
-import { stopAfterCalls } from '../runners/running-test.js';
 import { areHooks, type BetweenTests, type TestHooks } from '../session/test-hooks.js';
-import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
+import { type UseOptions, useOwnNodes } from './use-deployment.js';
 
 export interface UseClusterOptions extends ClusterOptions, UseOptions {
   /**
@@ -49,22 +48,9 @@ export function useCluster(...given: readonly (number | object | undefined)[]): 
   const [first, second, ...rest] = hooks === undefined ? given : given.filter((one) => one !== hooks);
   const isOptions = typeof first === 'object';
   const third = rest.find((one) => one !== undefined);
-  const {
-    betweenTests = 'reset',
-    virtualTime,
-    passThrough,
-    ...options
-  }: UseClusterOptions = startOptionsOf(hooks, isOptions ? first : third);
-  return useDeployment('useCluster()', Cluster.prototype, {
-    hooks,
-    betweenTests,
-    virtualTime,
-    passThrough,
-    example: 'useCluster(3, 1, hooks)',
-    begin: () =>
-      isOptions || (first ?? second) === undefined
-        ? startCluster(options)
-        : startCluster(first as number | undefined, second as number | undefined, options),
-    end: (handle) => stopAfterCalls(handle),
-  });
+  return useOwnNodes('useCluster()', Cluster.prototype, [hooks, isOptions ? first : third], (options) =>
+    isOptions || (first ?? second) === undefined
+      ? startCluster(options)
+      : startCluster(first as number | undefined, second as number | undefined, options),
+  );
 }

@@ -10,9 +10,8 @@ import {
   startSentinel,
   startServer,
 } from '../index.js';
-import { stopAfterCalls } from '../runners/running-test.js';
-import { areHooks, type BetweenTests, optionsBesideHooks, type TestHooks } from '../session/test-hooks.js';
-import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
+import type { BetweenTests, TestHooks } from '../session/test-hooks.js';
+import { type UseOptions, useOwnNodes } from './use-deployment.js';
 
 export interface UseServerOptions extends ServerOptions, UseOptions {
   /** What to do before each test: `'reset'` (default), `'rollback'`, `'flush'`, `'nothing'`, or reset and restore this snapshot. */
@@ -34,7 +33,7 @@ export interface UseServerOptions extends ServerOptions, UseOptions {
 export function useServer(options?: OptionsInput<UseServerOptions>, hooks?: TestHooks): Server;
 export function useServer(hooks: TestHooks, options?: OptionsInput<UseServerOptions>): Server;
 export function useServer(...given: readonly (object | undefined)[]): Server {
-  return usePrimary('useServer()', Server.prototype, startServer, [], given);
+  return useOwnNodes('useServer()', Server.prototype, given, startServer);
 }
 
 export interface UseSentinelOptions extends SentinelOptions, UseOptions {
@@ -60,40 +59,5 @@ export function useSentinel(hooks: TestHooks, options?: OptionsInput<UseSentinel
 export function useSentinel(...given: readonly (object | undefined)[]): SentinelGroup {
   // The class of the handle is loaded only by the start, so the proxy gets the prototype of its base class.
   const prototype = Object.getPrototypeOf(Server.prototype) as SentinelGroup;
-  return usePrimary('useSentinel()', prototype, startSentinel, Object.keys(sentinelOptions()), given);
-}
-
-/**
- * Implements useServer() and useSentinel().
- * @param ownOptions the names of the topology's options, besides those that all start functions take.
- */
-function usePrimary<Handle extends Server | SentinelGroup>(
-  call: string,
-  prototype: Handle,
-  start: (options: object) => Promise<Handle>,
-  ownOptions: readonly string[],
-  given: readonly (object | undefined)[],
-): Handle {
-  const hooks = given.find(areHooks);
-  const {
-    betweenTests = 'reset',
-    virtualTime,
-    passThrough,
-    ...options
-  }: UseServerOptions = {
-    ...optionsBesideHooks(hooks, ownOptions),
-    ...startOptionsOf(
-      hooks,
-      given.find((one) => one !== hooks),
-    ),
-  };
-  return useDeployment(call, prototype, {
-    hooks,
-    betweenTests,
-    virtualTime,
-    passThrough,
-    example: call.replace('()', '(hooks)'),
-    begin: () => start(options),
-    end: (handle) => stopAfterCalls(handle),
-  });
+  return useOwnNodes('useSentinel()', prototype, given, startSentinel, Object.keys(sentinelOptions()));
 }

@@ -2,23 +2,25 @@
 
 import { randomUUID } from 'node:crypto';
 import { test as base, type TestAPI, type TestContext } from 'vitest';
-import type { Deployment, VirtualTimeOptions } from '../index.js';
+import type { Deployment } from '../index.js';
 import { interceptExtend, withSourceText } from '../runners/fixture-definitions.js';
-import { withFixtureTime } from '../session/test-setup.js';
+import {
+  checkFixtureOptions,
+  FixtureDeployment,
+  type FixtureOptions,
+} from '../session/fixture-deployment.js';
 import type { DeploymentPool } from './deployment-pool.js';
 import type { TestWithNodes } from './vitest-builder-types.js';
 import { DeploymentProvider } from './vitest-deployment-provider.js';
 import { allowScopedDependents } from './vitest-scoped-fixtures.js';
-import { testInVirtualTime, withFixturesInVirtualTime } from './vitest-virtual-time.js';
+import { testInVirtualTime } from './vitest-virtual-time.js';
 
 type Use<Value> = (value: Value) => Promise<void>;
 
-interface FixtureOptions {
+interface TestOptions extends FixtureOptions {
   readonly scope?: 'file' | 'worker';
-  readonly betweenTests?: 'reset' | 'rollback';
   readonly port?: number | undefined;
   readonly sentinelPort?: number | undefined;
-  readonly virtualTime?: boolean | VirtualTimeOptions;
 }
 
 /**
@@ -30,7 +32,7 @@ interface FixtureOptions {
 export function withDeployment<
   Name extends string,
   Handle extends Deployment,
-  Options extends FixtureOptions,
+  Options extends TestOptions,
   Fixtures = object,
 >(
   name: Name,
@@ -38,15 +40,16 @@ export function withDeployment<
   given: Options,
   api?: TestAPI<Fixtures>,
 ): TestWithNodes<Fixtures & { readonly [Key in Name]: Handle }> {
-  const { scope = 'file', betweenTests = 'reset', virtualTime = false, ...options } = given;
-  const startWithTime = async () => await withFixtureTime(await start(options), virtualTime);
-  const provider = new DeploymentProvider(startWithTime, scope, {
-    isVirtual: virtualTime !== false,
-    betweenTests,
-  });
+  const { scope = 'file', betweenTests: _, virtualTime, ...options } = given;
+  checkFixtureOptions(given);
+  const isVirtual = Boolean(virtualTime);
+  const provider = new DeploymentProvider(
+    async () => new FixtureDeployment(await start(options), given),
+    scope,
+  );
   provider.isSingle = Boolean(given.port || given.sentinelPort);
   const ofWorker = provider.workerPool === undefined ? {} : fixtureThatOwns(provider.workerPool);
-  const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {
+  const provide = async (context: TestContext, use: Use<Deployment>): Promise<void> => {
     const reservation = provider.reservationOf(context);
     const handle = await reservation.handle;
     const release = reservation.retain();
@@ -57,13 +60,11 @@ export function withDeployment<
   // The fixtures are defined in the object form of test.extend(), which also works in vitest 3.
   const fixtures = {
     ...ofWorker,
-    [name]: [withSourceText(source, provide), { auto: virtualTime !== false }],
+    [name]: [withSourceText(source, provide), { auto: isVirtual }],
   };
-  const root =
-    virtualTime === false ? base : testInVirtualTime(name, provider, virtualTime === true ? {} : virtualTime);
+  const root = isVirtual ? testInVirtualTime(provider) : base;
   const extended = (api as TestAPI | undefined)?.extend<object>(fixtures) ?? extendFlatly(root, fixtures);
-  const test = allowScopedDependents(extended as TestAPI, name, provider);
-  return (virtualTime === false ? test : withFixturesInVirtualTime(test, name)) as never;
+  return allowScopedDependents(extended as TestAPI, name, provider) as never;
 }
 
 /**
@@ -81,7 +82,7 @@ function extendFlatly(root: TestAPI, fixtures: object): TestAPI {
 }
 
 /** A worker-scoped fixture, whose teardown stops the deployments. */
-function fixtureThatOwns(pool: DeploymentPool<Deployment>): object {
+function fixtureThatOwns(pool: DeploymentPool): object {
   // biome-ignore lint/correctness/noEmptyPattern: vitest reads from the pattern which fixtures this one needs.
   const provide = async ({}: object, use: Use<null>): Promise<void> => {
     const release = pool.retain();

@@ -17,7 +17,7 @@ import { ensureTeardown } from '../runners/vitest-suites.js';
 import { attachToTest } from '../session/failure-report.js';
 import { currentTask, internals, runAfterSuiteHooks } from './vitest-internals.js';
 
-wrapVitestTestFunctions(internals.Runner, internals.functionOf);
+wrapVitestTestFunctions(internals);
 watchScopedFixtures(vitest.test);
 
 type Started = Promise<Deployment | null>;
@@ -114,7 +114,7 @@ async function stopWithFile(file: RunnerTestFile, started: Started): Promise<voi
   runAfterSuiteHooks(file, () => stop(started));
   const deployment = await started;
   if (deployment !== null)
-    internals.hooksOf(file).beforeEach.unshift((context) => useIn(context, deployment));
+    internals.getSuiteHooks(file).beforeEach.unshift((context) => useIn(context as TestContext, deployment));
 }
 
 function stopWithSuite(deployment: Deployment): void {
@@ -122,7 +122,7 @@ function stopWithSuite(deployment: Deployment): void {
   // only once tests run, so the first beforeEach does it and sets this flag.
   let isMoved = false;
   vitest.afterAll(() => (isMoved ? undefined : stopAfterCalls(deployment)));
-  const { suite } = internals.currentCollector();
+  const { suite } = internals.getCurrentSuite();
   vitest.beforeEach(({ task }) => {
     if (!isMoved) runAfterSuiteHooks(suite ?? task.file, () => stopAfterCalls(deployment));
     isMoved = true;

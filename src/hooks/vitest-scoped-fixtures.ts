@@ -3,7 +3,7 @@
  * reset the nodes. So the dependency is hidden from vitest, and provided here.
  */
 import type { RunnerTask, TestAPI } from 'vitest';
-import { type Deployment, RedisTestClusterError } from '../index.js';
+import { RedisTestClusterError } from '../index.js';
 import {
   type Fixture,
   interceptExtend,
@@ -11,6 +11,7 @@ import {
   withSourceText,
 } from '../runners/fixture-definitions.js';
 import { FixtureLifetime } from '../runners/fixture-lifetime.js';
+import type { FixtureDeployment } from '../session/fixture-deployment.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { currentTask } from './vitest-internals.js';
 
@@ -18,11 +19,7 @@ import { currentTask } from './vitest-internals.js';
  * Wraps test.extend() so that file- and worker-scoped fixtures can depend on the deployment.
  * @param name the name of the deployment's fixture.
  */
-export function allowScopedDependents(
-  api: TestAPI,
-  name: string,
-  provider: DeploymentProvider<Deployment>,
-): TestAPI {
+export function allowScopedDependents(api: TestAPI, name: string, provider: DeploymentProvider): TestAPI {
   const dependency = dependencyOn(name);
   /** The source code of the scoped fixtures, by name. */
   const sources = new Map<string, string>();
@@ -32,7 +29,7 @@ export function allowScopedDependents(
       ([other, text]) =>
         !seen.has(other) && dependencyOn(other).test(source) && reachesNodes(text, seen.add(other)),
     );
-  let provided: Deployment | undefined;
+  let provided: FixtureDeployment | undefined;
   const withDeployment = (fixture: Fixture): Fixture =>
     // The dependency on the deployment is replaced by `task`, which vitest accepts in every scope.
     withSourceText(String(fixture).replace(dependency, '$1task'), async (context, helpers) => {
@@ -85,17 +82,18 @@ function dependencyOn(name: string): RegExp {
  * vitest sets the fixture up during the first test.
  */
 async function setUpOn(
-  handle: Deployment,
+  deployment: FixtureDeployment,
   name: string,
   fixture: Fixture,
   context: object,
   helpers: unknown,
 ): Promise<unknown> {
+  const { handle } = deployment;
   const ready = <Value>(value: Value): Value => {
     handle.kit.clients.reconnecting.noteKept();
     return value;
   };
   const given = typeof helpers === 'function' ? (value: unknown) => helpers(ready(value)) : helpers;
-  const result = await fixture({ ...context, [name]: handle }, given as never);
+  const result = await deployment.setUp(() => fixture({ ...context, [name]: handle }, given as never));
   return given === helpers ? ready(result) : result;
 }

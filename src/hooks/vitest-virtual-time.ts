@@ -1,41 +1,32 @@
-/** Makes a vitest `test` run the function of each test inside inVirtualTime(). The test's timeout stays in real time. */
+/** Finds the tests and suites of a fixture with `virtualTime`, and runs them in its virtual time. */
 
-import { test as base, type TestAPI } from 'vitest';
-import type { VirtualTimeOptions } from '../api/types/time.js';
-import type { Deployment } from '../index.js';
-import { interceptExtend, replaceMethod, withSourceText } from '../runners/fixture-definitions.js';
+import { test as base, type RunnerTask, type RunnerTestSuite, type TestAPI, type TestContext } from 'vitest';
+import { replaceMethod } from '../runners/fixture-definitions.js';
 import { watchScopedFixtures } from '../runners/fixture-lifetime.js';
-import { runFixtureTest } from '../session/test-setup.js';
+import {
+  beforeVitestSuiteListeners,
+  beforeVitestTestListeners,
+  vitestTestOf,
+} from '../runners/vitest-adapter.js';
+import { isConcurrent } from '../runners/vitest-suites.js';
+import { isThreadTaken } from '../session/fixture-deployment.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { internals } from './vitest-internals.js';
-import { wrapFixturesInVirtualTime, wrapHooksInVirtualTime } from './vitest-test-setup.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
-/**
- * Creates a vitest `test` whose tests run in virtual time. vitest derives `only`, `each`, `for` and the others from it.
- * @param fixture the name of the deployment's fixture, which must be automatic.
- */
-export function testInVirtualTime(
-  fixture: string,
-  provider: DeploymentProvider<Deployment>,
-  options: VirtualTimeOptions,
-): TestAPI {
-  const wrapTest = (test: Callable): Callable => {
-    const wrapped = (context: unknown): unknown =>
-      runFixtureTest(Reflect.get(context as object, fixture) as Deployment, () => test(context), options);
-    // test.for() notes on its function which parameter names the fixtures.
-    return Object.defineProperties(
-      withSourceText(String(test), wrapped),
-      Object.getOwnPropertyDescriptors(test),
-    );
-  };
+/** The source of the deployment for each test that runs in virtual time, by vitest's task. */
+const providers = new WeakMap<object, DeploymentProvider>();
+
+/** Creates a vitest `test` whose tests run in virtual time. vitest derives `only`, `each`, `for` and the others from it. */
+export function testInVirtualTime(provider: DeploymentProvider): TestAPI {
+  beforeVitestSuiteListeners.add(beginSuite as never);
+  beforeVitestTestListeners.add(beginTest as never);
   // vitest looks for the test's line in ten stack frames. With test.for(), this function takes the only spare one.
   const wrapping = (declare: Callable): TestAPI =>
-    internals.createTest(function (this: unknown, name: unknown, ...rest: unknown[]) {
-      const isTest = (arg: unknown): arg is Callable => typeof arg === 'function';
-      declare.call(this, name, ...rest.map((arg) => (isTest(arg) ? wrapTest(arg) : arg)));
-      if (rest.some(isTest)) wrapHooksInVirtualTime(provider);
+    internals.createTaskCollector(function (this: unknown, ...args: unknown[]) {
+      declare.call(this, ...args);
+      providers.set(internals.getCurrentSuite().tasks.at(-1) as object, provider);
     });
   const api = wrapping(Reflect.get(base, 'fn') as Callable);
   // Before vitest 3.2.4, the `test` of extend() declares its tests directly, so each one needs the wrapper again.
@@ -58,22 +49,40 @@ function declarerOf(api: TestAPI): Callable {
   };
 }
 
-/**
- * Makes the fixtures that are added to a `test`, or replaced in it, join the virtual time of its tests.
- * @param fixture the name of the deployment's fixture.
- */
-export function withFixturesInVirtualTime(api: TestAPI, fixture: string): TestAPI {
-  // Since vitest 4.1, scoped() calls override().
-  const method = 'override' in base ? 'override' : 'scoped';
-  const withOverride = (test: TestAPI): TestAPI => {
-    // These can be taken from a `test` in virtual time, as in `const { each } = test`.
-    for (const name of ['each', 'for', 'skipIf', 'runIf'] as const)
-      Reflect.set(test, name, test[name].bind(test));
-    return replaceMethod(test, method, (args, override) =>
-      override(...wrapFixturesInVirtualTime(args, fixture)),
-    );
+async function beginSuite(suite: RunnerTestSuite): Promise<void> {
+  const tests = testsIn(suite);
+  const [provider, ...others] = new Set(tests.map((test) => providers.get(test)));
+  if (provider === undefined && others.length === 0) return;
+  const { beforeEach, afterEach, aroundEach = [] } = internals.getSuiteHooks(suite);
+  for (const hooks of [beforeEach, afterEach, aroundEach])
+    for (const [index, hook] of hooks.entries())
+      hooks[index] = onClockOfTest(hook, hooks === aroundEach ? 1 : 0);
+  // The suite as a whole can have the clock only if no test in it needs another one, and the thread has none.
+  const isOwn = others.length === 0 && !tests.some(isConcurrent);
+  const willRun = tests.some(({ mode }) => mode !== 'skip');
+  if (isOwn && willRun && !isThreadTaken()) await provider?.cover(suite);
+}
+
+function testsIn(task: RunnerTask): RunnerTask[] {
+  if (task.type === 'suite') return task.tasks.flatMap(testsIn);
+  return task.mode === 'todo' ? [] : [task];
+}
+
+/** Waits for the test's nodes and their virtual time. If that fails, the automatic fixture throws the error. */
+async function beginTest(context: TestContext): Promise<void> {
+  await providers
+    .get(context.task)
+    ?.reservationOf(context)
+    .handle.catch(() => undefined);
+}
+
+/** @param position that of the test's context among the hook's arguments. */
+function onClockOfTest(hook: Callable, position: number): Callable {
+  const wrapped: Callable = (...args) => {
+    const context = args[position] as TestContext;
+    if (!providers.has(context.task)) return hook(...args);
+    return beginTest(context).then(() => vitestTestOf(context).enter(() => hook(...args)));
   };
-  return interceptExtend(withOverride(api), (args, extend) =>
-    withOverride(extend(...wrapFixturesInVirtualTime(args, fixture))),
-  );
+  // Vitest keeps the timeouts of a hook on its function.
+  return Object.assign(wrapped, hook, { original: hook });
 }

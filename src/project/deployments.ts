@@ -38,6 +38,7 @@ import type { SetupAddresses, SetupOptions } from './options.js';
 import { serializeDns } from './serialized-dns.js';
 
 const ANNOUNCED = 'announced';
+const CLUSTER_NODES = 'cluster';
 /** Begins the name of a list that assign() has made. */
 const ASSIGNED = 'node ';
 const MIGRATING_SCRIPT =
@@ -63,6 +64,8 @@ export class Deployments implements RedirectNodes {
   readonly standIns = new ExploreNodeOverrides();
   /** Called for each connection to an address of the book. */
   onRedirect: ((address: Address, target: RedirectTarget) => void) | undefined;
+  /** Called for each deployment that has started. */
+  onAdded: ((handle: Deployment) => void) | undefined;
   /** Set while the server waits for its first use. Called before a connection or a child needs the nodes. */
   onFirstUse: (() => void) | null = null;
   /** False if the nodes have only the users and passwords of their own configuration, as Compose services do. */
@@ -74,7 +77,7 @@ export class Deployments implements RedirectNodes {
   readonly #onNamesChanged: () => void;
   readonly #socketAt: RedirectHooks['socketAt'];
   readonly #onEvent: () => void;
-  readonly #planned: readonly Planned[];
+  readonly #planned: Planned[];
   /** Those that the addresses without a deployment of their own lead to. */
   readonly #usual: readonly Planned[];
   /** The lists that the book names. They are read at each connection, because roles and members change. */
@@ -83,30 +86,28 @@ export class Deployments implements RedirectNodes {
   /** The deployments that the file's own code has started, and has not stopped. */
   readonly #userStarted = new Set<Deployment>();
   #knownLogins: EnvironmentLogins | undefined;
+  #endpoint: { readonly handle: Deployment; readonly address: Address } | undefined;
   #isInTest = false;
+  /** Settles when the servers for the further ports of a host have started. */
+  #further: Promise<void> = Promise.resolve();
 
   /** Enters the addresses of the options in the book, so that they are guarded while the nodes start. */
   constructor(redirector: Redirector, options: SetupOptions) {
     const { book } = redirector;
-    const [servers, others] = plan(options);
-    const planned = [...servers, ...others];
-    const unaddressed = servers.filter((one) => one.options.addresses === undefined);
+    const { planned, usual } = plan(options);
     this.#book = book;
     this.#catchUp = () => redirector.catchUp();
     this.#onNamesChanged = () => redirector.announceNames();
     this.#socketAt = (clientPort, nodePort) => redirector.socketNotes?.find(clientPort, nodePort);
     this.#onEvent = oncePerTick(() => redirector.announceNodes());
     this.#planned = planned;
-    this.#usual = unaddressed.length > 0 ? unaddressed : planned.slice(0, 1);
-    book.data.hasSentinels = options.sentinel !== undefined;
-    for (const { options: own, list } of planned) {
-      book.list(own.addresses, list);
-      book.list(own.replicaAddresses, replicasOf(list));
+    this.#usual = usual;
+    // The book of a runner has them from its main process.
+    if (!redirector.isOfRunner) {
+      listAddresses(book, options);
+      const [only, other] = planned.filter(({ server }) => server !== undefined);
+      book.data.separatesPorts = only !== undefined && other === undefined;
     }
-    book.list(options.addresses, planned[0]?.list === SENTINEL_NODES ? SENTINEL_NODES : DEFAULT_NODES);
-    book.list(options.unreachable, REFUSED_ADDRESSES);
-    book.list(options.passThrough, PASS_THROUGH);
-    book.allowPrograms(options.allowPrograms);
     const secure = planned.filter((one) => Boolean(one.options.tls));
     // The guard outlives this file's sandbox, so it gets no array of it.
     redirector.expectTls(
@@ -119,11 +120,48 @@ export class Deployments implements RedirectNodes {
   async start(): Promise<void> {
     const library = await import('../index.js');
     for (const one of this.#planned) this.#add(one, await one.start(library, this.handles.length));
+    await this.startFurtherServers();
+  }
+
+  /** Starts a server for each further port in the environment. From now on, one that is found later gets its server too. */
+  startFurtherServers(): Promise<void> {
+    this.#book.onFurtherServer ??= () => {
+      this.#further = this.#further.then(() => this.#startMissing());
+    };
+    this.#book.placeFurtherServers();
+    if (this.#book.furtherServers.length > 0) this.#book.onFurtherServer();
+    return this.#further;
+  }
+
+  /** Starts no more servers. It settles when `handles` is complete. */
+  endStarts(): Promise<void> {
+    this.#book.onFurtherServer = null;
+    return this.#further;
+  }
+
+  async #startMissing(): Promise<void> {
+    for (const list of this.#book.furtherServers.filter((one) => !this.#lists.has(one)))
+      try {
+        this.onFirstUse?.();
+        const { port: _, ...options } = (this.#planned[0] as Planned).options as ServerOptions &
+          SetupAddresses;
+        const one = plannedServer(withoutAddresses(options), list, this.handles.length);
+        const started = await one.start(await import('../index.js'), this.handles.length);
+        this.#planned.push(one);
+        this.#add(one, started);
+      } catch (error) {
+        this.#lists.set(list, () => []);
+        warnOnce(`The ${list} did not start, so its connections are refused. ${Object(error).message}`);
+      }
+    this.#onEvent();
   }
 
   /** The start options of the only deployment, if that is a standalone server. */
   get onlyServer(): ServerOptions | undefined {
-    return this.#planned.length === 1 ? this.#planned[0]?.server : undefined;
+    this.#book.placeFurtherServers();
+    return this.#planned.length === 1 && this.#book.furtherServers.length === 0
+      ? this.#planned[0]?.server
+      : undefined;
   }
 
   /** In place of start(): takes the server that has been started with the options of `onlyServer`. */
@@ -162,9 +200,39 @@ export class Deployments implements RedirectNodes {
       },
     };
     this.startOptions.set(handle, one.options);
-    this.#lists.set(one.list, listed).set(replicasOf(one.list), () => handle.replicas);
-    if (this.#usual.includes(one)) this.#usualLists.push(forUsual);
+    const reached = (list: string, nodes: () => readonly TestNode[]): (() => readonly TestNode[]) =>
+      one.list === CLUSTER_NODES ? () => this.#asEndpoint(list, nodes()) : nodes;
+    this.#lists.set(one.list, reached(one.list, listed)).set(replicasOf(one.list), () => handle.replicas);
+    if (this.#usual.includes(one)) this.#usualLists.push(reached(DEFAULT_NODES, forUsual));
     this.#lists.set(DEFAULT_NODES, () => this.#usualLists.flatMap((nodes) => nodes()));
+    this.onAdded?.(handle);
+  }
+
+  /** A cluster's only address leads to a working node, as the configuration endpoint of a managed service does. */
+  #asEndpoint(list: string, nodes: readonly TestNode[]): readonly TestNode[] {
+    const working = nodes.find(isWorking);
+    return this.#book.hasSeveralAddresses(list) || working === undefined
+      ? nodes
+      : [working, ...nodes.slice(1)];
+  }
+
+  /** Opens a real port that leads to a working node of the cluster, for programs whose connections cannot be redirected. */
+  async openEndpoint(handle: Deployment): Promise<Address> {
+    const { PrimaryEndpoint } = await import('../kit/topologies/standalone/primary-endpoint.js');
+    const first = handle.nodes[0] as TestNode;
+    const endpoint = await PrimaryEndpoint.open(first.host, null, () => {
+      const open = handle.kit.nodes.nodes.filter(({ ports }) => ports.admitsClients);
+      return (open.find(isWorking) ?? open[0] ?? first).ports;
+    });
+    // While all nodes are down, any of them can be the first to return.
+    const watchNodes = (): void => {
+      for (const { ports } of handle.kit.nodes.nodes) ports.onAdmissionChanged = endpoint.follow;
+    };
+    watchNodes();
+    handle.kit.log.onEvent(oncePerTick(watchNodes));
+    handle.kit.lifecycle.onStop(() => endpoint.close());
+    this.#endpoint = { handle, address: { host: first.host, port: endpoint.port } };
+    return this.#endpoint.address;
   }
 
   /** Where a node of this deployment connects for MIGRATE or REPLICAOF. */
@@ -214,9 +282,19 @@ export class Deployments implements RedirectNodes {
     return needsLookup(host) && (relocation ?? relocations.publishedOf(node)) < relocations.latestOf(node);
   }
 
+  /** The first node for the addresses that have no deployment of their own. */
+  get usualNode(): TestNode {
+    return this.#lists.get(DEFAULT_NODES)?.()[0] as TestNode;
+  }
+
   handleAt(address: Address): Deployment | undefined {
     const route = this.#find(address)?.route ?? 'refused';
     return route === 'refused' ? undefined : this.#handleOf(route);
+  }
+
+  /** Leads all these addresses to a standalone server's primary, whichever node that is. */
+  assignToPrimary(addresses: readonly string[], deployment: number): void {
+    this.#book.list(addresses, (this.#planned[deployment] as Planned).list);
   }
 
   /** Leads all these addresses to one node. */
@@ -243,7 +321,7 @@ export class Deployments implements RedirectNodes {
     for (const { login, isOfSentinel, ...address } of addressesInEnvironment(variables)) {
       if (login === null || isOfSentinel || this.#book.isMeantAsReal(address)) continue;
       // Asking for the node of an address would give it a place in the book before its first connection.
-      const list = this.#book.listOf(address) ?? DEFAULT_NODES;
+      const list = this.#book.listOf(address) ?? this.#book.usualListOf(address, variables);
       const [only, other] = this.#planned.filter((one) =>
         list === DEFAULT_NODES ? this.#usual.includes(one) : [one.list, replicasOf(one.list)].includes(list),
       );
@@ -289,6 +367,8 @@ export class Deployments implements RedirectNodes {
     const found = this.#find(address);
     if (found === undefined) return undefined;
     const { route, target } = found;
+    if (target !== undefined && !this.#lists.has(target[0]) && this.#book.furtherServers.includes(target[0]))
+      return { wait: () => this.#further, isSecure: Boolean(this.#planned[0]?.options.tls) };
     if (target !== undefined) this.onRedirect?.(address, target);
     if (route !== 'refused') {
       // Each read of process.env searches the whole environment, and a spread reads each variable several times.
@@ -328,16 +408,21 @@ export class Deployments implements RedirectNodes {
     if (environment !== undefined) this.#allowLogins(environment);
     const announced = this.#announced();
     const lists = [...this.#lists, [ANNOUNCED, () => announced.map(([, node]) => node)] as const];
+    const own = this.areReplaced ? undefined : this.#endpoint;
+    const ofCluster = [CLUSTER_NODES, ...(this.#usual[0]?.list === CLUSTER_NODES ? [DEFAULT_NODES] : [])];
     return {
       lists: Object.fromEntries(
         lists.map(([name, nodes]) => [name, nodes().map((node) => this.#addressOf(node, name))]),
       ),
-      deployments: this.#withStandIn.map(({ tls, kit: { members, topology } }) => ({
-        ca: tls?.ca ?? null,
-        ports: [...members, ...(topology.endpoint === null ? [] : [topology.endpoint])].map(
-          ({ port }) => port,
-        ),
-      })),
+      ...(own && { endpoints: Object.fromEntries(ofCluster.map((list) => [list, own.address])) }),
+      deployments: this.#withStandIn.map((handle) => {
+        const { members, topology } = handle.kit;
+        const endpoint = handle === own?.handle ? own.address : topology.endpoint;
+        return {
+          ca: handle.tls?.ca ?? null,
+          ports: [members, endpoint ?? []].flat().map(({ port }) => port),
+        };
+      }),
       announced: Object.fromEntries(
         announced.map(([address], index) => [addressKeyOf(address), [ANNOUNCED, index, 'option']]),
       ),
@@ -433,8 +518,27 @@ export class Deployments implements RedirectNodes {
   }
 }
 
-/** @returns the standalone servers, and the other deployments. */
-function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Planned[], Planned[]] {
+/** Enters the addresses of the options in the book. */
+export function listAddresses(book: AddressBook, options: SetupOptions): void {
+  const { planned } = plan(options);
+  book.data.hasSentinels = options.sentinel !== undefined;
+  for (const { options: own, list } of planned) {
+    book.list(own.addresses, list);
+    book.list(own.replicaAddresses, replicasOf(list));
+  }
+  book.list(options.addresses, planned[0]?.list === SENTINEL_NODES ? SENTINEL_NODES : DEFAULT_NODES);
+  book.list(options.unreachable, REFUSED_ADDRESSES);
+  book.list(options.passThrough, PASS_THROUGH);
+  book.allowPrograms(options.allowPrograms);
+}
+
+/** @returns all deployments, and those that the addresses without a deployment of their own lead to. */
+function plan({
+  server,
+  servers = [],
+  cluster,
+  sentinel,
+}: SetupOptions): Record<'planned' | 'usual', Planned[]> {
   const standalone: NonNullable<SetupOptions['server']>[] = [
     ...(server === undefined ? [] : [server]),
     ...(typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers),
@@ -444,7 +548,7 @@ function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Plann
   if (cluster !== undefined)
     others.push({
       options: cluster,
-      list: 'cluster',
+      list: CLUSTER_NODES,
       start: ({ startCluster }, block) =>
         startCluster(forStart(cluster, block)).then((handle) => [handle, () => handle.nodes]),
     });
@@ -459,15 +563,19 @@ function plan({ server, servers = [], cluster, sentinel }: SetupOptions): [Plann
           () => [handle.primary],
         ]),
     });
-  const planned = standalone.map(
-    (options, index): Planned => ({
-      options,
-      list: `server ${index}`,
-      server: forStart(options, index),
-      start: ({ startServer }, block) => startServer(forStart(options, block)).then(startedServer),
-    }),
-  );
-  return [planned, others];
+  const ofServers = standalone.map((options, index) => plannedServer(options, `server ${index}`, index));
+  const planned = [...ofServers, ...others];
+  const unaddressed = ofServers.filter((one) => one.options.addresses === undefined);
+  return { planned, usual: unaddressed.length > 0 ? unaddressed : planned.slice(0, 1) };
+}
+
+function plannedServer(options: NonNullable<SetupOptions['server']>, list: string, index: number): Planned {
+  return {
+    options,
+    list,
+    server: forStart(options, index),
+    start: ({ startServer }, block) => startServer(forStart(options, block)).then(startedServer),
+  };
 }
 
 /** Roles are settled only when the step that has caused an event is over. */
@@ -481,6 +589,10 @@ function oncePerTick(run: () => void): () => void {
       run();
     });
   };
+}
+
+function isWorking({ state, isDark }: TestNode): boolean {
+  return state === 'running' && !isDark;
 }
 
 function startedServer(handle: Server): Started {

@@ -1,7 +1,7 @@
 /** Checks and merges the options of the setup entry. A project that has none does not load this. */
 import * as v from 'valibot';
 import { checkFields } from '../api/check-value.js';
-import { fileTimeOptions } from '../api/file-time-options.js';
+import { fileTimeOptions, virtualTimeOption } from '../api/file-time-options.js';
 import {
   flag,
   flagOrLatest,
@@ -21,6 +21,8 @@ const DEPLOYMENTS = ['server', 'servers', 'cluster', 'sentinel'] as const;
 
 function setupOptions() {
   const addresses = addressListOption();
+  // At the top level, a seed would be taken for that of the nodes.
+  const { seed: _, ...timeOptions } = fileTimeOptions();
   // The start functions check the rest.
   const started = withMetadata(
     v.pipe(
@@ -45,10 +47,10 @@ function setupOptions() {
       betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing', 'rollback')),
       rewind: optional(flag()),
       strict: optional(flagOrLatest()),
-      virtualTime: optional(flag()),
+      virtualTime: optional(virtualTimeOption()),
       // `run --explore` checks the rest.
       explore: optional(v.looseObject({})),
-      ...fileTimeOptions(),
+      ...timeOptions,
     },
   };
 }
@@ -60,7 +62,7 @@ export function mergeOptions(sources: readonly [string, unknown][]): object {
   let rewindSource = '';
   for (const [source, value = {}] of sources) {
     checkFields(source, all, value);
-    const fields = Object.entries(value as object).filter(([, field]) => field !== undefined);
+    const fields = Object.entries(flattened(value as object)).filter(([, field]) => field !== undefined);
     const deployments = fields.filter(([name]) => DEPLOYMENTS.some((one) => one === name));
     for (const [name, started] of deployments)
       for (const { addresses, replicaAddresses } of [started].flat() as Record<string, unknown>[])
@@ -71,6 +73,12 @@ export function mergeOptions(sources: readonly [string, unknown][]): object {
   }
   if (options['rewind'] === true) checkRewind(rewindSource, options);
   return options;
+}
+
+/** Moves the fields of `virtualTime: { ... }` to the top level, where they can be written too. */
+function flattened(options: { readonly virtualTime?: unknown }): object {
+  const { virtualTime } = options;
+  return typeof virtualTime === 'object' ? { ...options, ...virtualTime, virtualTime: true } : options;
 }
 
 function checkRewind(source: string, options: Record<string, unknown>): void {

@@ -17,9 +17,9 @@ export interface TestRunnerInfo {
   readonly endsWithFile: boolean;
   /**
    * Set if the runner's global setup runs without the entry. `remedy` is the sentence that says how to guard
-   * it.
+   * it. `isPresent()` gives undefined if the runner does not tell.
    */
-  readonly globalSetup?: { isPresent(): boolean; readonly remedy: string };
+  readonly globalSetup?: { isPresent(): boolean | undefined; readonly remedy: string };
   /** A warning for the user if the runner's version or configuration may not work. */
   readonly warning?: string | undefined;
   /**

@@ -9,10 +9,11 @@ interface VitestTask {
 }
 
 /**
+ * @param onEnd is called at the end of a Jest file, whose sandbox stays in memory for as long as a patch refers to it.
  * @returns a function that says whether the file has ended. It is undefined if that cannot be known, as in
  * Mocha, which loads all files first, and in Jest 29.
  */
-export function watchFileEnd(): (() => boolean) | undefined {
+export function watchFileEnd(onEnd: () => void): (() => boolean) | undefined {
   if (vitestWorker() !== undefined) {
     const currentFile = (): VitestTask | undefined =>
       (vitestWorker()?.current as VitestTask | undefined)?.file;
@@ -24,10 +25,18 @@ export function watchFileEnd(): (() => boolean) | undefined {
     let hasEnded = false;
     afterJestFile.add(() => {
       hasEnded = true;
+      onEnd();
       return Promise.resolve();
     });
     return () => hasEnded;
   }
   // node:test gives each file a process.
   return process.env['NODE_TEST_CONTEXT'] === undefined ? undefined : () => false;
+}
+
+/** Like watchFileEnd(), but ends with the loading of the file, if the runner shows that. */
+export function watchImportsEnd(onEnd: () => void): (() => boolean) | undefined {
+  const hasEnded = watchFileEnd(onEnd);
+  const file = (vitestWorker()?.current as VitestTask | undefined)?.file;
+  return hasEnded && (() => hasEnded() || file?.result !== undefined);
 }

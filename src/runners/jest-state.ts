@@ -23,6 +23,9 @@ export interface JestTest extends Omit<JestBlock, 'hooks' | 'children'> {
 interface JestState {
   readonly rootDescribeBlock: JestBlock;
   readonly testTimeout: number;
+  readonly testNamePattern?: RegExp | null;
+  readonly hasFocusedTests: boolean;
+  readonly unhandledErrors: unknown[];
   readonly currentDescribeBlock: JestBlock;
   readonly currentlyRunningTest: JestTest | null;
 }
@@ -39,7 +42,17 @@ export function stateOfJest(globals: object = globalThis): JestState | undefined
   return key && Reflect.get(globals, key);
 }
 
+/** Returns the test that is running; null if there is none, also after the file has ended. */
+export function runningJestTest(globals: object): object | null {
+  return dataOf(stateOfJest(globals), 'currentlyRunningTest') ?? null;
+}
+
 /** Returns the path of Jest's current test file; undefined in other runners, and while `setupFiles` run. */
 export function jestTestPath(globals: object = globalThis): string | undefined {
-  return Reflect.get(globals, Symbol.for('$$jest-matchers-object'))?.state?.testPath;
+  return dataOf(dataOf(Reflect.get(globals, Symbol.for('$$jest-matchers-object')), 'state'), 'testPath');
+}
+
+/** After a file, Jest 30 turns the properties of its globals into getters that print a warning. */
+function dataOf<Value = object>(owner: object | undefined, name: string): Value | undefined {
+  return Object.getOwnPropertyDescriptor(owner ?? {}, name)?.value;
 }

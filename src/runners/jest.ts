@@ -4,8 +4,8 @@
  */
 import { dirname } from 'node:path';
 import type { RunnerAdapter } from './adapter.js';
-import { hasGlobalSetupOfJest } from './global-setups.js';
 import type { TestHooks } from './hook-functions.js';
+import { folderFromWrapper, hasJestGlobalSetup } from './jest-projects.js';
 import {
   isInJest,
   type JestBlock,
@@ -27,7 +27,7 @@ interface JestEvent {
 }
 
 const WRAP_CONFIG =
-  "To guard the whole run, wrap the configuration in jest.config.js: module.exports = require('redis-test-cluster/config').withRedisTestCluster({ ... }).";
+  'To guard the whole run, wrap the configuration in jest.config.js: module.exports = require(\'redis-test-cluster/config\').withRedisTestCluster({ ... }). If the configuration is in package.json, move the value of its field "jest" into that call, because Jest refuses to have both.';
 
 const tests = new Map<JestTest, { readonly test: RunningTest; readonly fn: JestTest['fn'] }>();
 const watchedBlocks = new WeakSet<JestBlock>();
@@ -51,7 +51,7 @@ export const jestAdapter: RunnerAdapter = {
     // Jest starts in the root of a workspace, and does not tell a file which project it belongs to.
     const folders = (): string[] => {
       const path = jestTestPath();
-      return [...(path === undefined ? [] : [dirname(path)]), process.cwd()];
+      return [path === undefined ? (folderFromWrapper() ?? []) : dirname(path), process.cwd()].flat();
     };
     return {
       hooks,
@@ -59,7 +59,7 @@ export const jestAdapter: RunnerAdapter = {
         return folders();
       },
       endsWithFile: true,
-      globalSetup: { isPresent: () => hasGlobalSetupOfJest(folders()), remedy: WRAP_CONFIG },
+      globalSetup: { isPresent: hasJestGlobalSetup, remedy: WRAP_CONFIG },
       setsExitCode: 'readResultsAndExit',
       whenReady: (register) => whenJestHasHooks(hooks, register),
       // Jest runs no hook in a file whose tests are all skipped.
@@ -208,6 +208,7 @@ async function begin(entry: JestTest): Promise<void> {
   entry.fn = new Proxy(fn, {
     apply: (target, self, args) => test.run(() => Reflect.apply(target, self, args)),
   });
+  test.isConcurrent = entry.concurrent;
   if (entry.concurrent) for (const listener of onConcurrentJestTest) await listener(test);
 }
 

@@ -10,7 +10,7 @@ import type { MochaHooks, RunnerAdapter } from './adapter.js';
 import { addToError } from './add-to-error.js';
 import { mainFile } from './main-file.js';
 import { RunningTest } from './running-test.js';
-import { stopwatches } from './stopwatches.js';
+import { startStopwatch } from './stopwatches.js';
 import { beforeSuiteHook } from './suite-hooks.js';
 import { watchWaitedTime } from './waited-time.js';
 
@@ -78,27 +78,13 @@ export function measureMochaRunnables({ test: hook }: MochaContext): void {
   timed.add(prototype);
   const timing: PatchHandler = (run, self, args) => {
     const [runnable, done] = [self as Runnable, args[0] as Done];
-    const stopwatch = [...stopwatches].at(-1);
-    const isExcused = watchWaitedTime();
-    const start = (end: Done): unknown =>
-      run.call(runnable, (error: unknown) =>
-        end(Object(error).code === 'ERR_MOCHA_TIMEOUT' && isExcused(runnable.timeout()) ? undefined : error),
-      );
-    if (stopwatch === undefined) return start(done);
-    const { nowMs: startMs, transitMs: earlierTransitMs } = stopwatch;
-    return start((error) => {
-      const [timeoutMs, tookMs] = [runnable.timeout(), stopwatch.nowMs - startMs];
-      const transitMs = stopwatch.transitMs - earlierTransitMs;
-      const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
+    const [isTooSlow, isExcused] = [startStopwatch(), watchWaitedTime()];
+    return run.call(runnable, (given: unknown) => {
+      const timeoutMs = runnable.timeout();
+      const error = Object(given).code === 'ERR_MOCHA_TIMEOUT' && isExcused(timeoutMs) ? undefined : given;
       const hookTitle = runnable.type === 'hook' ? runnable.title : undefined;
-      // Drop the warning that was recorded when virtual time passed Mocha's timeout. For a slow hook, it
-      // would wrongly name the test. That hook has either failed, or gets its own warning below.
-      if (tookMs > timeoutMs) stopwatch.forgetOverrun(timeoutMs);
-      done(
-        isLate && stopwatch.onOverrun({ timeoutMs, tookMs, transitMs }, hookTitle)
-          ? runnable._timeoutError(timeoutMs)
-          : error,
-      );
+      const mustFail = isTooSlow?.(timeoutMs, !error && !runnable.isPending(), hookTitle);
+      done(mustFail ? runnable._timeoutError(timeoutMs) : error);
     });
   };
   const waiting: PatchHandler = (run, self, args) =>

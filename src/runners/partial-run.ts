@@ -1,5 +1,6 @@
-/** Tells whether a run leaves out some tests, as with a filter by name. It cannot tell in Jest 29, or for `.only` in Mocha. */
-import { mainFile } from './main-file.js';
+/** Tells whether a run leaves out some tests, as with a filter by name. */
+import { stateOfJest } from './jest-state.js';
+import { mainFile, readCodeWithoutComments } from './main-file.js';
 import type { VitestSuite } from './vitest-suites.js';
 
 const NODE_TEST_FILTER = /^--test-(only|(name|skip)-pattern)\b/;
@@ -15,11 +16,25 @@ export function noteSkippedTest(): void {
 /** @param vitestFile the task of the test file, in vitest. */
 export function isPartialRun(vitestFile: VitestSuite | undefined): boolean {
   if (vitestFile !== undefined) return hasSkipped(vitestFile);
+  const jest = stateOfJest();
   return (
     hasSkippedTest ||
+    Boolean(jest?.testNamePattern || jest?.hasFocusedTests) ||
     process.execArgv.some((word) => NODE_TEST_FILTER.test(word)) ||
-    (process.argv.some((word) => MOCHA_FILTER.test(word)) && /[\\/]mocha[-\d]*[\\/]/.test(mainFile()))
+    (process.argv.some((word) => MOCHA_FILTER.test(word)) && isInMocha())
   );
+}
+
+/**
+ * Whether the run may be partial although isPartialRun() denies it. Mocha and node:test do not show `.only`, so the
+ * text of the file is asked.
+ */
+export function mayHaveOnly(file: string): boolean {
+  return /\.only\s*\(|\bonly:\s*true/.test(readCodeWithoutComments(file));
+}
+
+function isInMocha(): boolean {
+  return /[\\/]mocha[-\d]*[\\/]/.test(mainFile());
 }
 
 function hasSkipped({ mode, tasks = [] }: VitestSuite): boolean {

@@ -9,7 +9,7 @@ import { isMochaContext, measureMochaRunnables, runLastInMocha } from './mocha.j
 import { endAfterNodeTests, isInNodeTestHook, withNodeTestHooksHeld } from './node-test.js';
 import { runningTestOf } from './runners.js';
 import type { RunningTest } from './running-test.js';
-import { vitestSuiteAmong, willRunSuiteCleanups, wrapGlobalVitestTests } from './vitest-adapter.js';
+import { vitestSuiteAmong, willRunSuiteCleanups, wrapVitestTestFunctions } from './vitest-adapter.js';
 import { ensureTeardown } from './vitest-suites.js';
 
 type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
@@ -44,7 +44,7 @@ export interface HookRegistrar {
 // Jest and Mocha would pass `done`, and vitest would look for fixtures in it.
 export function hookRegistrarOf(hooks: RunnerHooks): HookRegistrar {
   const isJest = hooks.isLikeJest && subscribeToJestEvents();
-  wrapGlobalVitestTests();
+  wrapVitestTestFunctions();
   const isBun = hooks.isLikeJest && !isJest && isInBun();
   const defineLast = (define: () => void): void => (isBun ? defineLastInBun(define) : define());
   const afterHooks: (() => void)[] = [];

@@ -61,6 +61,11 @@ export class TestFileRegistry<Guarded> {
     return own ?? (this.#isLaterFile(sandbox !== undefined) ? undefined : this.latest);
   }
 
+  /** Whether the test files have sandboxes, and none of these has made the call's arguments. */
+  isOutsideOfSandboxes(args: readonly unknown[]): boolean {
+    return this.#contexts !== null && sandboxOf(args) === undefined;
+  }
+
   #isLaterFile(isCalledInSandbox: boolean): boolean {
     const globals = this.#contexts?.find(isOfFile)?.deref() ?? threadGlobals;
     const setupFiles = setupFilesOf(globals);

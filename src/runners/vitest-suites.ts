@@ -2,7 +2,7 @@
 import { beforeSuiteHook } from './suite-hooks.js';
 
 /** A hook as vitest stores it. `original` is vitest's own function, if we have wrapped it. */
-type Hook = ((...args: unknown[]) => unknown) & { readonly original?: Hook };
+export type VitestHook = ((...args: unknown[]) => unknown) & { readonly original?: VitestHook };
 
 export interface VitestSuite {
   /** The suite's tests and nested suites; undefined if this is a test. */
@@ -16,13 +16,13 @@ export interface VitestSuite {
 }
 
 export interface VitestHooks {
-  readonly beforeAll: Hook[];
-  readonly afterAll: Hook[];
-  readonly beforeEach: Hook[];
-  readonly afterEach: Hook[];
-  /** The aroundAll() hooks, which exist from vitest 4.1 on. */
-  readonly aroundAll?: Hook[];
-  readonly aroundEach: object[];
+  readonly beforeAll: VitestHook[];
+  readonly afterAll: VitestHook[];
+  readonly beforeEach: VitestHook[];
+  readonly afterEach: VitestHook[];
+  /** The hooks of aroundAll() and aroundEach(), which exist from vitest 4.1 on. */
+  readonly aroundAll?: VitestHook[];
+  readonly aroundEach?: VitestHook[];
 }
 
 export interface TaskInFile extends VitestSuite {
@@ -62,7 +62,7 @@ export function watchVitestSuites(file: VitestSuite, hooksOf: (suite: VitestSuit
  * Whether the user has defined a hook. beforeAll() and aroundAll() keep a timeout on the function. The hooks
  * that this package adds directly have none.
  */
-function isUsers(hook: Hook): boolean {
+function isUsers(hook: VitestHook): boolean {
   return Object.getOwnPropertySymbols(hook).length > 0;
 }
 
@@ -92,4 +92,9 @@ export function runSkippedTeardowns(tasks: readonly object[]): Promise<void> | u
     for (const run of skipped) await run().catch(() => undefined);
   };
   return skipped.length === 0 ? undefined : runAll();
+}
+
+/** Whether other tests can run beside this test or suite. */
+export function isConcurrent({ concurrent, suite }: VitestSuite): boolean {
+  return concurrent === true || (suite !== undefined && isConcurrent(suite));
 }

@@ -10,7 +10,8 @@ export function captureCallSites(above: (...args: never[]) => unknown, count: nu
   Error.stackTraceLimit = count;
   try {
     Error.captureStackTrace(holder, above);
-    return holder.stack ?? [];
+    // While another stack is being formatted, as by a source map library, V8 gives only text.
+    return Array.isArray(holder.stack) ? holder.stack : [];
   } finally {
     Error.prepareStackTrace = prepareStackTrace;
     Error.stackTraceLimit = stackTraceLimit;

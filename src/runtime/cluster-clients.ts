@@ -117,8 +117,8 @@ export function watchClusterClients(
 }
 
 function loadedClusterClasses(): { readonly prototype?: object }[] {
-  // In the sandbox of a test runner, loading/package-loader has stored the runner's own cache.
-  const cache = perRealm(globalThis, 'module cache', () => createRequire('/').cache) ?? {};
+  // In the sandbox of a test runner, loading/package-loader has stored the runner's own require().
+  const cache = perRealm(globalThis, 'require', () => createRequire('/')).cache ?? {};
   return Object.keys(cache)
     .filter((path) => CLUSTER_FILES.test(path) && isClientFile(path))
     .map((path) => Object(cache[path]?.exports?.default));

@@ -84,9 +84,9 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'The event listeners run in virtual time.',
   },
   {
-    object: 'A child process with an IPC channel, when a whole test file runs in virtual time',
+    object: 'A child process with an IPC channel, in virtual time',
     properties: 'send',
-    purpose: 'A message does not overtake the Redis commands that were sent before it.',
+    purpose: 'A message does not overtake the date, or the Redis commands that were sent before it.',
   },
   {
     object: 'The Date class of a test file in Jest 30',

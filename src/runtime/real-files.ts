@@ -1,5 +1,5 @@
 /** A test may stub node:fs, or replace what is below it with mock-fs. The guard and `run` need the real files, which other processes see. */
-import { existsSync, fstatSync, readSync, writeSync } from 'node:fs';
+import { existsSync, fstatSync, lstatSync, readSync, statSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isFsMocked, withoutMockFs } from './internals/binding.js';
 import { perThread } from './thread.js';
@@ -23,6 +23,8 @@ export const realReadSync = pastMockFs(readSync);
 export const realWriteSync = pastMockFs(writeSync);
 export const realExistsSync = pastMockFs(existsSync);
 export const realFstatSync = pastMockFs(fstatSync);
+export const realStatSync = pastMockFs(statSync);
+export const realLstatSync = pastMockFs(lstatSync);
 
 function pastMockFs<Call extends (...args: never[]) => unknown>(call: Call): Call {
   return ((...args) => asOwnCall(() => call(...args))) as Call;

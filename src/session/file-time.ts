@@ -1,12 +1,13 @@
 /**
- * Runs a file's hooks and tests in virtual time, for the setup entry and for hooks with `virtualTime: true`.
+ * Runs a file's hooks and tests in virtual time, for the setup entry, and for hooks and fixtures with `virtualTime`.
  */
 
 import { checkVirtualTimeOption } from '../api/file-time-options.js';
 import type { OutsidePeers } from '../api/types/time.js';
 import type { Duration } from '../base/duration.js';
+import { MAX_WAIT_MS } from '../kit/other-clocks/waiting-out.js';
 import type { Kit } from '../kit/testkit/kit.js';
-import type { FileScope } from '../kit/virtual-time/runners/file-scope.js';
+import type { FileScope, FileScopeOptions } from '../kit/virtual-time/runners/file-scope.js';
 import type { LazyDeployment } from '../kit/virtual-time/scope.js';
 import { watchNodeTestHooks } from '../runners/node-test.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
@@ -18,8 +19,8 @@ import { TimeoutWarnings } from './timeout-warnings.js';
 export interface FileTimeOptions {
   /**
    * With `'both'`, the default of the setup entry, the runner's timeouts also fire when that much virtual time has passed, as
-   * they would with a real server. With `'real'`, the default of hooks, a test may take any virtual time. While a hook lacks
-   * this option, a test that passes after more virtual time than its timeout gets a warning.
+   * they would with a real server. With `'real'`, the default of hooks and fixtures, a test may take any virtual time. While a hook
+   * lacks this option, a test that passes after more virtual time than its timeout gets a warning.
    */
   readonly timeouts?: 'real' | 'both';
   /** Virtual time from a command to its reply. Each one takes up to twice as long. Default 0.2 ms. */
@@ -33,12 +34,19 @@ export interface FileTimeOptions {
   readonly maxHold?: Duration;
   /** Whether sleeps are skipped beside a database or another program. Default `'real-time'`. */
   readonly outsidePeers?: OutsidePeers;
+  /** The seed of the tests' random values, including those of `node:crypto`. Default: that of the nodes. */
+  readonly seed?: number;
 }
 
 /** What FileVirtualTime needs to know of the setup entry. @internal */
 interface SetupEntry {
   /** Whether the setup entry resets or rolls back the nodes between tests. */
   readonly resets: boolean;
+}
+
+interface Opening extends Pick<FileScopeOptions, 'fixture'> {
+  /** Without handles, the clock and the seed of a deployment that will join() later. */
+  readonly lazyDeployment?: LazyDeployment | undefined;
 }
 
 /** @internal The virtual time of one test file or suite. */
@@ -76,27 +84,22 @@ export class FileVirtualTime {
   /**
    * Puts this thread on the clock of the nodes.
    * @param handles the deployments, which run in this process.
-   * @param lazyDeployment without handles, the clock and the seed of a deployment that will join() later.
    */
-  async open(handles: readonly HandleWithKit[], lazyDeployment?: LazyDeployment): Promise<void> {
+  async open(handles: readonly HandleWithKit[], { lazyDeployment, ...opening }: Opening = {}): Promise<void> {
     const { FileScope } = await import('../kit/virtual-time/runners/file-scope.js');
-    const { timeouts = this.#entry && 'both', roundTrip, timeout, maxHold, outsidePeers } = this.#options;
-    const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
+    const { timeouts = opening.fixture ? 'real' : this.#entry && 'both' } = this.#options;
+    const options = { ...this.#options, ...opening, timeouts };
     const kits = handles.map(({ kit }) => kit) as [Kit, ...Kit[]];
-    const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));
     this.#scope =
       lazyDeployment === undefined
         ? await FileScope.open(kits, options)
         : FileScope.openAhead(lazyDeployment, options);
+    if (this.#entry !== undefined) this.#scope.application.tie.maxWaitMs = MAX_WAIT_MS;
     if (this.#entry?.resets) this.#scope.run.recommendRewind();
     this.#notes = new TimeoutWarnings(this.#scope, timeouts === undefined);
   }
 
-  join({ kit }: HandleWithKit): void {
-    this.#scope?.join(kit as Kit);
-  }
-
-  /** Lets the clock jump. Call it from a hook of the runner, before any `await`. */
+  /** Lets the clock jump. Except for a fixture, call it from a hook of the runner, before any `await`. */
   beginTests(): void {
     const scope = this.#scope;
     scope?.beginTests();
@@ -105,11 +108,6 @@ export class FileVirtualTime {
     // file, so there this is postponed until the next hook or test.
     if (watchNodeTestHooks()) beforeSuiteHook.watchers.set(this, () => void scope.catchUpDate());
     else scope.catchUpDate();
-  }
-
-  /** Lets the clients from the imports finish their handshakes. Await it after beginTests(). */
-  async finishImports(): Promise<void> {
-    await this.#scope?.finishImports();
   }
 
   beginTest(test: RunningTest): void {
@@ -122,21 +120,14 @@ export class FileVirtualTime {
     if (scope !== null) addRunToRepeatHint(test, scope.run);
   }
 
-  /**
-   * Sets the test's start date, and seeds its random values.
-   * @param isPrepared whether a reset or a flush has run since beginTest().
-   */
-  async handOver(test: RunningTest, isPrepared: boolean): Promise<void> {
-    await this.#scope?.handOver(test.name, isPrepared);
-  }
-
   endTests(): void {
     this.#scope?.endTests();
     this.#notes?.reportHooks();
   }
 
   async close(): Promise<void> {
-    await this.#scope?.close();
+    const scope = this.#scope;
     this.#scope = null;
+    await scope?.close();
   }
 }

@@ -4,12 +4,11 @@
  */
 import { bytesOfText, type StringOrBytes, textOfBytes, toPropertyName } from '../api/data/text.js';
 import { describeValue } from '../base/arguments.js';
+import { abbreviateList } from '../base/words.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import type { RunningTest } from '../runners/running-test.js';
 import type { Node } from '../server/node/node.js';
 import type { ByteString } from '../server/resp/byte-string.js';
-
-const MAX_NAMED = 3;
 
 /** The names of keys, by the index of their database. */
 type Keys = Map<number, Set<ByteString>>;
@@ -43,6 +42,7 @@ export class DeletedDataHint {
       for (const name of names) if (!isStored(nodes, dbIndex, name)) names.delete(name);
   }
 
+  /** Call it when the nodes have been reset for the test, before its `beforeEach` hooks. */
   afterReset(test: RunningTest): void {
     const { name, sharedFile } = test;
     if (this.#stored.size > 0)
@@ -97,7 +97,6 @@ function hasAny(nodes: readonly Node[], keys: Keys): boolean {
 function noteOn(lost: ReadonlySet<Keys>): string {
   const names = [...lost].flatMap((keys) => [...keys.values()]).flatMap((ofDatabase) => [...ofDatabase]);
   if (names.length === 0) return '';
-  const named = names.slice(0, MAX_NAMED).map((name) => describeValue(toPropertyName(textOfBytes(name))));
-  const others = names.length > MAX_NAMED ? ' and others' : '';
-  return `redis-test-cluster: the reset between tests has deleted what setData() stored in beforeAll: ${named.join(', ')}${others}. If this test needs that data, store it in beforeEach, or set betweenTests: 'rollback'.`;
+  const named = abbreviateList(names.map((name) => describeValue(toPropertyName(textOfBytes(name)))));
+  return `redis-test-cluster: the reset between tests has deleted what setData() stored in beforeAll: ${named}. If this test needs that data, store it in beforeEach, or set betweenTests: 'rollback'.`;
 }

@@ -4,7 +4,6 @@
  * Lost data gets a note only if a test fails, because a hook may store it just for a snapshot().
  */
 import { TOPOLOGIES } from '../api/topologies.js';
-import { markFaultChecked } from '../kit/testkit/faults/checked-faults.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import { reportSection } from '../kit/testkit/lifecycle/waiting-report.js';
 import { jestTestPath } from '../runners/jest-state.js';
@@ -20,6 +19,7 @@ const watches = new WeakMap<object, UndoneSetUpWarning>();
 const warnedFiles = new Set<string | undefined>();
 
 export class UndoneSetUpWarning {
+  readonly data: DeletedDataHint;
   readonly #call: string;
   readonly #kit: Kit;
   /** While `beforeAll` hooks run: what was in effect before the first of them. Otherwise null. */
@@ -29,8 +29,7 @@ export class UndoneSetUpWarning {
   /** What `beforeAll` hooks have set up since the last reset. */
   readonly #ofHooks = new Set<unknown>();
   /** What the reset has undone of that, until the next test has shown whether it is set up again. */
-  readonly #undone: { readonly identity: unknown; readonly words: string; readonly isLayout: boolean }[] = [];
-  readonly #data: DeletedDataHint;
+  readonly #undone: { readonly words: string; readonly isLayout: boolean }[] = [];
   /** The file of the latest test, if the nodes serve several files. */
   #sharedFile: string | undefined;
 
@@ -44,30 +43,23 @@ export class UndoneSetUpWarning {
     const watch = watches.get(kit) ?? new UndoneSetUpWarning(call, kit as Kit);
     watches.set(kit, watch);
     watch.#ofHooks.clear();
-    watch.#data.beginFile();
+    watch.data.beginFile();
     watch.#onHook('beforeAll');
     beforeSuiteHook.watchers.set(watch, (hook) => watch.#onHook(hook));
   }
 
-  /** Notes that the suite's hooks have ended. It does nothing for nodes that are not watched. */
-  static beginTest({ kit }: HandleWithKit, test: RunningTest): void {
-    const watch = watches.get(kit);
-    if (watch !== undefined) watch.#onTest(test);
-  }
-
-  /** Call it when the nodes have been reset for the test, before its `beforeEach` hooks. */
-  static afterReset({ kit }: HandleWithKit, test: RunningTest): void {
-    const watch = watches.get(kit);
-    if (watch !== undefined) watch.#data.afterReset(test);
+  /** @returns undefined for nodes that are not watched. */
+  static of({ kit }: HandleWithKit): UndoneSetUpWarning | undefined {
+    return watches.get(kit);
   }
 
   private constructor(call: string, kit: Kit) {
     this.#call = call;
     this.#kit = kit;
-    this.#data = new DeletedDataHint(kit);
+    this.data = new DeletedDataHint(kit);
     kit.lifecycle.beforeResetBetweenTests = () => this.#beforeReset();
     kit.lifecycle.afterSetData = (dbIndex, entries) => {
-      if (this.#beforeHooks !== null) this.#data.add(dbIndex, entries);
+      if (this.#beforeHooks !== null) this.data.add(dbIndex, entries);
     };
     kit.lifecycle.onLastUse(() => {
       beforeSuiteHook.watchers.delete(this);
@@ -92,7 +84,8 @@ export class UndoneSetUpWarning {
     return undefined;
   }
 
-  #onTest(test: RunningTest): void {
+  /** Notes that the suite's hooks have ended. */
+  beginTest(test: RunningTest): void {
     this.#sharedFile = test.sharedFile;
     this.#endHooks();
     test.watchSuiteHooks?.();
@@ -113,13 +106,13 @@ export class UndoneSetUpWarning {
   #beforeReset(): void {
     // Some runners do not report the end of a test.
     this.#warnOfLosses();
-    this.#data.beforeReset();
+    this.data.beforeReset();
     // A fixture resets its nodes before its test begins.
     this.#collect();
     if (this.#ofHooks.size === 0) return;
     const layout = this.#kit.lifecycle.layoutChanges();
     for (const [identity, words] of this.#inEffect)
-      if (this.#ofHooks.has(identity)) this.#undone.push({ identity, words, isLayout: layout.has(identity) });
+      if (this.#ofHooks.has(identity)) this.#undone.push({ words, isLayout: layout.has(identity) });
     this.#ofHooks.clear();
   }
 
@@ -128,7 +121,6 @@ export class UndoneSetUpWarning {
     if (this.#undone.length === 0) return;
     const again = new Set(this.#inEffect.values());
     const lost = this.#undone.splice(0).filter(({ words }) => !again.has(words));
-    for (const { identity } of lost) markFaultChecked(identity);
     const file = vitestWorker()?.filepath ?? jestTestPath() ?? this.#sharedFile;
     if (lost.length === 0 || warnedFiles.has(file)) return;
     warnedFiles.add(file);

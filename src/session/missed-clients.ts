@@ -9,16 +9,15 @@ import { ADDRESS_VARIABLE, connectCluster } from '../index.js';
 import { AddressBook, PASS_THROUGH } from '../kit/addresses/address-book.js';
 import type { Variables } from '../kit/addresses/environment.js';
 import { isAddressOfNodes } from '../kit/addresses/own-servers.js';
-import { startsWithRedisCommand } from '../kit/guard/clients.js';
 import { remoteAddressesOf } from '../kit/guard/early-connections.js';
+import { onFirstCommand } from '../kit/guard/first-commands.js';
 import { isCallerGuarded } from '../kit/guard/guard.js';
 import { formatAddress, UNIX_SOCKET_PREFIX } from '../kit/routing/hosts.js';
-import { watchFileEnd } from '../runners/file-end.js';
-import { bytesOfWrite, connectionOf, socketIoStateOf } from '../runtime/internals/sockets.js';
+import { watchFileEnd, watchImportsEnd } from '../runners/file-end.js';
+import { socketIoStateOf } from '../runtime/internals/sockets.js';
 import { outsideVirtualTime } from '../runtime/natives.js';
 import { systemError } from '../runtime/net/system-errors.js';
 import { Patches } from '../runtime/patches.js';
-import type { PatchHandler } from '../runtime/registry.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import { addressListOption } from './address-option.js';
 import { isOutgoing } from './other-servers.js';
@@ -35,8 +34,6 @@ interface Watch {
 /** The hooks and fixtures of a file share one patch, so that the `passThrough` of each applies to all. */
 const watches = new Set<Watch>();
 const patches = new Patches();
-/** Connections. No listener marks their end, because one on stderr would keep a finished Jest file in memory. */
-let checked = new WeakSet<object>();
 
 export class MissedClients {
   readonly call: string;
@@ -55,8 +52,17 @@ export class MissedClients {
 
   /** Refuses such clients until the end of the file that is being loaded, if the runner shows that end. */
   refuseInFile(): void {
-    const hasEnded = this.#isWatching ? undefined : watchFileEnd();
+    const hasEnded = this.#isWatching ? undefined : watchFileEnd(dropEndedWatches);
     if (hasEnded !== undefined) this.#begin(hasEnded);
+  }
+
+  /**
+   * Refuses such clients while the file's imports run, before it can call a hook. vitest loads them one by one, and
+   * a module can await. Call it when an entry point with hooks is imported.
+   */
+  static refuseDuringImports(): void {
+    const hasEnded = watchImportsEnd(dropEndedWatches);
+    if (hasEnded !== undefined) new MissedClients('the hook or fixture', undefined).#begin(hasEnded);
   }
 
   /** Refuses such clients, unless refuseInFile() does so already. @returns a function that ends this. */
@@ -78,10 +84,7 @@ export class MissedClients {
     dropEndedWatches();
     // The setup entry and `run` redirect these clients.
     if (isCallerGuarded()) return;
-    if (watches.size === 0) {
-      checked = new WeakSet();
-      patches.intercept('net.Socket.prototype._writeGeneric', checkFirstWrite);
-    }
+    if (watches.size === 0) onFirstCommand(patches, check);
     watches.add(this.#watch);
   }
 }
@@ -91,38 +94,26 @@ function dropEndedWatches(): void {
   if (watches.size === 0) patches.undo();
 }
 
-const checkFirstWrite: PatchHandler = (real, self, args) => {
-  const socket = self as Socket;
-  // Node.js repeats the write of a connecting socket after it has connected.
-  if (socket.connecting || checked.has(connectionOf(socket))) return real.apply(self, args);
+function check(socket: Socket): Error | undefined | Promise<Error | undefined> {
   dropEndedWatches();
-  const bytes = Buffer.concat(bytesOfWrite(args));
   // A socket in memory leads to the nodes.
-  const isCommand =
-    watches.size > 0 &&
-    startsWithRedisCommand(bytes) &&
-    socketIoStateOf(socket) !== null &&
-    isOutgoing(socket);
-  const proceed = (): unknown => {
-    const text = isCommand ? refusalOf(socket) : undefined;
-    if (text === undefined) {
-      if (bytes.length > 0) checked.add(connectionOf(socket));
-      return real.apply(self, args);
-    }
+  if (socketIoStateOf(socket) === null || !isOutgoing(socket) || refusalOf(socket) === undefined)
+    return undefined;
+  const refuse = (): Error | undefined => {
+    const text = refusalOf(socket);
+    if (text === undefined) return undefined;
     warnOnce(text);
-    const error = systemError('write', 'ECONNREFUSED', `: ${text}`);
-    socket.destroy(error);
-    return (args.at(-1) as (error: Error) => void)(error);
+    return systemError('write', 'ECONNREFUSED', `: ${text}`);
   };
-  const shared = isCommand ? sharedAddresses() : [];
-  if (shared.length === 0 || refusalOf(socket) === undefined) return proceed();
+  const shared = sharedAddresses();
+  if (shared.length === 0) return refuse();
   // A global setup or `start --exec` may have put the address of its nodes into the environment. A connection
   // records their addresses, even if it then fails because they are no cluster.
   const asked = shared.map((address) =>
     outsideVirtualTime(() => connectCluster(address)).then((handle) => handle.close()),
   );
-  return void Promise.allSettled(asked).then(proceed);
-};
+  return Promise.allSettled(asked).then(refuse);
+}
 
 function sharedAddresses(): string[] {
   const all = [readEnvVariable(ADDRESS_VARIABLE), ...[...watches].map(({ owner }) => owner.sharedAddress)];
@@ -138,14 +129,19 @@ function refusalOf(socket: Socket): string | undefined {
     socket.remotePort === undefined
       ? book.named.filter(({ host }) => host.startsWith(UNIX_SOCKET_PREFIX))
       : remoteAddressesOf(socket);
-  if (all.length === 0 || addresses.some((one) => isAddressOfNodes(one) || book.isMeantAsReal(one)))
+  // A setup file imports the hooks before it calls setUpTests().
+  if (
+    all.length === 0 ||
+    isCallerGuarded() ||
+    addresses.some((one) => isAddressOfNodes(one) || book.isMeantAsReal(one))
+  )
     return undefined;
   for (const address of addresses) {
     const [, , source] = book.placeOf(address) ?? [];
     if (source === undefined) continue;
     const place = formatAddress(address);
     const origin = source === 'port' ? '' : `, the address in ${source.slice(1)},`;
-    return `A connection to ${place}${origin} was refused before its first command, because it has missed the nodes of ${all[0]?.owner.call} and may reach a real Redis. Hooks and fixtures redirect nothing. If your application reads its address on import, use the setup entry or run: see "Test your application" in node_modules/redis-test-cluster/docs/applications.md. If the real server is meant, give the hook or fixture the option passThrough: ['${place}'].`;
+    return `A connection to ${place}${origin} was refused before its first command, because it has missed the nodes of ${all.at(-1)?.owner.call} and may reach a real Redis. Hooks and fixtures redirect nothing. If your application reads its address on import, use the setup entry or run: see "Test your application" in node_modules/redis-test-cluster/docs/applications.md. If the real server is meant, give the hook or fixture the option passThrough: ['${place}'].`;
   }
   return undefined;
 }

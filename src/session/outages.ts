@@ -7,7 +7,6 @@ import type { Deployment, RemoteCluster } from '../index.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';
 import { clientWaitMs } from './client-wait.js';
-import { betweenFixtureTests } from './test-setup.js';
 
 /** Arranges for the test's outage to end before the next suite hook. Call it when the test begins. */
 export function endOutageAfter(test: RunningTest, handle: HandleWithKit): void {
@@ -19,8 +18,7 @@ export function endOutageAfter(test: RunningTest, handle: HandleWithKit): void {
     if (kit.calls.owners.size > 0 || ('lifecycle' in kit && !kit.lifecycle.hasOutage)) return;
     const waitMs = clientWaitMs();
     beforeSuiteHook.set(handle, async () => {
-      if ('lifecycle' in kit)
-        await betweenFixtureTests(handle as Deployment, () => kit.lifecycle.endOutage(waitMs));
+      if ('lifecycle' in kit) await kit.lifecycle.endOutage(waitMs);
       else await kit.nodes.send('reset()', 'endOutage', { waitMs });
     });
     if (test.watchSuiteHooks?.() !== true) await beforeSuiteHook.run();

@@ -36,7 +36,7 @@ export class ResetGuard {
     test.onEnd(() => this.#running.delete(test));
     if (test.willEnd) this.#running.add(test);
     if (others.length === 0) return await this.#run(prepare);
-    if (!others.every((other) => isSubtest(test, other))) this.warnOfConcurrency(call);
+    if (!others.every((other) => test.isWithin(other))) this.warnOfConcurrency(call);
     await this.#prepared;
   }
 
@@ -54,8 +54,4 @@ export class ResetGuard {
       `${call}: concurrent tests share these nodes and their data, so nothing is reset while another test is running. To give each test its own nodes, use a fixture of redis-test-cluster/vitest, or start them inside the test. To share them on purpose, pass betweenTests: 'nothing'.`,
     );
   }
-}
-
-function isSubtest(test: RunningTest, parent: RunningTest): boolean {
-  return parent.path !== undefined && test.path?.startsWith(`${parent.path} > `) === true;
 }

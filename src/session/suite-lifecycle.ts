@@ -1,5 +1,5 @@
 /** The nodes, the clock and the tests of one file or suite. The setup entry, the hooks and the fixtures each configure one. */
-import type { LazyDeployment } from '../kit/virtual-time/scope.js';
+import type { Kit } from '../kit/testkit/kit.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { attachToTest } from './failure-report.js';
 import type { FileVirtualTime } from './file-time.js';
@@ -10,13 +10,8 @@ import { ResetGuard } from './reset-guard.js';
 export interface SuiteLifecycleOptions {
   /** The name that warnings use for the setup entry, hook or fixture, such as `useServer()`. */
   readonly call: string;
-  /** Puts the hooks and tests in virtual time. */
+  /** The virtual time of the hooks and tests. It must be open before a test begins. */
   readonly time?: FileVirtualTime | null;
-  /**
-   * The clock and the seed of a deployment that starts at its first use. It is set only in virtual time,
-   * while no deployment has started.
-   */
-  readonly lazyDeployment?: LazyDeployment | undefined;
   /** Runs before each test, unless another one is using the nodes. */
   readonly prepare?: ((test: RunningTest) => Promise<void>) | undefined;
   /** Whether a test's outage ends before the next `beforeAll` or `afterAll` hook. */
@@ -33,47 +28,44 @@ type Handle = HandleWithKit & {
 };
 
 export class SuiteLifecycle {
+  /** Prevents a reset while a test is running. All suites that share a handle share its guard. */
+  readonly resetGuard: ResetGuard;
   readonly #handles: Handle[];
   readonly #options: SuiteLifecycleOptions;
   /** The running tests that began before there was a deployment. join() ties its pending calls to them. */
   readonly #tests = new Set<RunningTest>();
   /** The tests that are still running, or after which the nodes are still being repaired. */
   readonly #unfinished = new Set<RunningTest>();
-  readonly #resetGuard: ResetGuard;
   #runningTests = 0;
   #afterTests: (() => Promise<void>) | undefined;
 
-  /**
-   * Creates the instance, and enters virtual time if the options ask for it.
-   * @param handles the deployments. The others follow the first one's clock.
-   */
-  static async open(handles: readonly Handle[], options: SuiteLifecycleOptions): Promise<SuiteLifecycle> {
-    await options.time?.open(handles, options.lazyDeployment);
-    return new SuiteLifecycle(handles, options);
-  }
-
-  private constructor(handles: readonly Handle[], options: SuiteLifecycleOptions) {
+  constructor(handles: readonly Handle[], options: SuiteLifecycleOptions) {
     this.#handles = [...handles];
     this.#options = options;
-    this.#resetGuard = ResetGuard.of(handles[0] ?? this);
+    this.resetGuard = ResetGuard.of(handles[0] ?? this);
   }
 
-  /** Prevents a reset while a test is running. All suites that share a handle share its guard. */
-  get resetGuard(): ResetGuard {
-    return this.#resetGuard;
+  /** Whether the running tests include a concurrent one. node:test shows that only by an overlap. */
+  get hasConcurrentTests(): boolean {
+    const tests = [...this.#unfinished].filter(({ isAbandoned }) => !isAbandoned);
+    return tests.some(
+      (test, at) =>
+        test.isConcurrent ||
+        tests.slice(0, at).some((one) => one.identity !== test.identity && !test.isWithin(one)),
+    );
   }
 
-  /** Adds a deployment that has started on first use, after open() was called without one. */
+  /** Adds a deployment that has started on first use, in a suite that had none. */
   join(handle: Handle): void {
     this.#handles.push(handle);
-    this.#options.time?.join(handle);
+    this.#options.time?.scope?.join(handle.kit as Kit);
     for (const test of this.#tests) void attachToTest(test, handle);
   }
 
   /** Lets the virtual clock jump from now on. Call it from a hook of the runner, before any `await`. */
   beginTests(): Promise<void> | undefined {
     this.#options.time?.beginTests();
-    return this.#options.time?.finishImports();
+    return this.#options.time?.scope?.finishImports();
   }
 
   /**
@@ -84,7 +76,7 @@ export class SuiteLifecycle {
     const { call, time, prepare, aroundTests, endsOutages } = this.#options;
     for (const earlier of this.#unfinished) if (earlier.isAbandoned) await earlier.end();
     time?.beginTest(test);
-    for (const handle of this.#handles) UndoneSetUpWarning.beginTest(handle, test);
+    for (const handle of this.#handles) UndoneSetUpWarning.of(handle)?.beginTest(test);
     if (this.#handles.length === 0 && test.willEnd) {
       this.#tests.add(test);
       test.onEnd(() => this.#tests.delete(test));
@@ -92,8 +84,8 @@ export class SuiteLifecycle {
     for (const handle of this.#handles) if (handle.kit.isStopped !== true) await attachToTest(test, handle);
     if (endsOutages) for (const handle of this.#handles) endOutageAfter(test, handle);
     if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, () => prepare(test));
-    for (const handle of this.#handles) UndoneSetUpWarning.afterReset(handle, test);
-    await time?.handOver(test, prepare !== undefined);
+    for (const handle of this.#handles) UndoneSetUpWarning.of(handle)?.data.afterReset(test);
+    await time?.scope?.handOver(test.name, prepare !== undefined);
     if (!test.willEnd) return;
     if (this.#runningTests++ === 0) this.#afterTests = aroundTests?.();
     this.#unfinished.add(test);
@@ -106,13 +98,9 @@ export class SuiteLifecycle {
     });
   }
 
-  /** Makes the virtual clock run at real speed again, after the last test. */
+  /** Call it after the last test. The clock runs at real speed again, and the nodes may keep running for clients. */
   endTests(): void {
     this.#options.time?.endTests();
-  }
-
-  /** Tells the deployments that the file's last test has ended. They may keep running for its clients. */
-  endUse(): void {
     for (const { kit } of this.#handles) kit.lifecycle?.endUse();
   }
 

@@ -7,14 +7,14 @@ import type { RunningTest } from '../runners/running-test.js';
 import { warn } from '../runtime/warning.js';
 
 export class TimeoutWarnings {
-  readonly #scope: FileScope;
+  readonly #timeouts: FileScope['timeouts'];
   readonly #reportsOverruns: boolean;
   readonly #running = new Set<RunningTest>();
   /** What the code was waiting for at each timeout since the running tests began. */
   readonly #waits: string[] = [];
 
   constructor(scope: FileScope, reportsOverruns: boolean) {
-    this.#scope = scope;
+    this.#timeouts = scope.timeouts;
     this.#reportsOverruns = reportsOverruns;
     scope.onTimeout = (waiting) => {
       this.#waits.push(waiting);
@@ -22,7 +22,7 @@ export class TimeoutWarnings {
     };
     scope.onTimeoutStarted = () => {
       const test = awaitedConcurrentJestTest();
-      if (test !== undefined) scope.nameLatestTimeout(() => (test.hasFailed() ? null : quoted(test.name)));
+      if (test !== undefined) this.#timeouts.nameLatest(() => (test.hasFailed() ? null : quoted(test.name)));
     };
     // Without a timeout the test never fails, so this warning is the only place for its notes.
     scope.onHang = (text) =>
@@ -34,7 +34,7 @@ export class TimeoutWarnings {
     if (this.#running.size === 0) this.reportHooks();
     this.#running.add(test);
     const subject = (): string | null => (test.outcome === 'passing' ? quoted(test.name) : null);
-    test.onTimeoutStarted = (isObsolete) => this.#scope.nameLatestTimeout(subject, isObsolete);
+    test.onTimeoutStarted = (isObsolete) => this.#timeouts.nameLatest(subject, isObsolete);
     test.onEnd(() => {
       this.#running.delete(test);
       // The error of a test that has timed out already says what it waited for, and an expected timeout needs
@@ -56,7 +56,7 @@ export class TimeoutWarnings {
    * @param subject returns the name of the test or hook, or null if it has failed anyway.
    */
   #reportOverrun(subject: () => string | null): void {
-    for (const one of this.#scope.takeOverruns()) this.#warnOf(one, (one.subject ?? subject)());
+    for (const one of this.#timeouts.takeOverruns()) this.#warnOf(one, (one.subject ?? subject)());
   }
 
   #warnOf(overrun: TimeoutOverrun, subject: string | null): void {

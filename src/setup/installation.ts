@@ -50,6 +50,8 @@ export class Installation {
   #repairers: Repairer[] | null = null;
   #rollback: Rollback | null = null;
   #hasHadTests = false;
+  /** The servers that have started after the rollback saved this file's state. Each test finds them empty. */
+  readonly #unsaved: Deployments['handles'] = [];
 
   /** From now on, connections to the addresses of Redis wait for start(). */
   constructor(options: SetupOptions) {
@@ -89,10 +91,10 @@ export class Installation {
         reservation !== null && virtualTime
           ? { clock: new VirtualClock(realNowMs()), seed: reservation.seed, strict: reservation.strict }
           : undefined;
-      this.#lifecycle = await SuiteLifecycle.open(handles, {
+      if (virtualTime) await this.#time.open(handles, { lazyDeployment });
+      this.#lifecycle = new SuiteLifecycle(handles, {
         call: SETUP_ENTRY_NAME,
         time: virtualTime ? this.#time : null,
-        lazyDeployment,
         prepare: this.#resets || betweenTests === 'flush' ? (test) => this.#prepare(test) : undefined,
         aroundTests: () => this.#aroundTests(),
       });
@@ -113,6 +115,13 @@ export class Installation {
       deployments.addUserStarted(handle);
       if (isFlowing) this.#time.scope?.lead(handle.kit);
     };
+    deployments.onAdded = (handle) => {
+      this.session.join(handle);
+      if (this.#hasHadTests) this.#unsaved.push(handle);
+      setupEntryDeployments.push(handle);
+      this.#repairers?.push(repairerOf(handle, this.#onUnhealthy));
+    };
+    await deployments.startFurtherServers();
     this.redirector.serve(deployments);
   }
 
@@ -122,9 +131,6 @@ export class Installation {
     this.#reservation = null;
     this.#deployments.onFirstUse = null;
     this.#deployments.addServer(server);
-    this.session.join(server);
-    setupEntryDeployments.push(server);
-    this.#repairers?.push(repairerOf(server, this.#onUnhealthy));
   }
 
   readonly #onUnhealthy = (problem: string): void => {
@@ -141,15 +147,21 @@ export class Installation {
       for (const handle of this.#running) UndoneSetUpWarning.beginFile(SETUP_ENTRY_NAME, handle);
   }
 
+  /** Call it after the imports, which may have loaded a .env file. */
+  startFurtherServers(): Promise<void> {
+    return this.#deployments.startFurtherServers();
+  }
+
   /** Another file may use the same nodes. @param isSetUpAgain the entry runs anew for that file. */
   async endFile(isSetUpAgain: boolean): Promise<void> {
+    this.#unsaved.length = 0;
     await this.#rollback?.endFile(this.#plan, isSetUpAgain);
   }
 
   /** No further test of this file runs. */
   endUse(): void {
     recordCacheMilestone('entry');
-    this.session.endUse();
+    this.session.endTests();
     if (this.#reservation !== null) saveCodeCache();
   }
 
@@ -192,6 +204,7 @@ export class Installation {
   /** @param keepsNodes for clients that were left open, which would otherwise try to reconnect for good. */
   async close(keepsNodes = false): Promise<void> {
     await this.#explorationHost.cancel();
+    await this.#deployments.endStarts();
     const reservation = this.#reservation;
     this.#reservation = null;
     this.#deployments.onFirstUse = null;
@@ -236,8 +249,9 @@ export class Installation {
 
   /** The first test keeps what the import and the hooks have stored. */
   async #prepare(test: RunningTest): Promise<void> {
-    if (this.#rollback !== null) await this.#rollback.beginTest(test, this.#plan);
-    else if (this.#hasHadTests) for (const handle of this.#running) await handle.betweenTests(this.#plan);
+    const emptied = this.#running.filter((one) => this.#rollback === null || this.#unsaved.includes(one));
+    if (this.#hasHadTests) for (const handle of emptied) await handle.betweenTests(this.#plan);
+    await this.#rollback?.beginTest(test, this.#plan);
     this.#hasHadTests = true;
   }
 

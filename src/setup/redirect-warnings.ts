@@ -1,4 +1,5 @@
 /** Tells the user about redirects that a test may not have meant. */
+import { abbreviateList } from '../base/words.js';
 import {
   type AddressBook,
   addressKeyOf,
@@ -10,8 +11,6 @@ import { type Address, formatAddress, isMalformedHost, UNIX_SOCKET_PREFIX } from
 import type { RunningTest } from '../runners/running-test.js';
 import { warnOnce } from '../runtime/warn-once.js';
 
-/** A note names this many addresses. */
-const MAX_NAMED = 3;
 const LOGIN_ERROR = /\b(WRONGPASS|NOAUTH)\b|called without any password configured/;
 /** Matches what the runners and assertion libraries say when an expected rejection has not come. */
 const MISSING_ERROR = /instead of reject|Missing expected rejection|to be rejected/;
@@ -77,6 +76,5 @@ export class RedirectWarnings {
 }
 
 function redirected(addresses: readonly string[]): string {
-  const others = addresses.length > MAX_NAMED ? ' and others' : '';
-  return `redis-test-cluster has redirected this test's connections to ${addresses.slice(0, MAX_NAMED).join(', ')}${others} to its nodes.`;
+  return `redis-test-cluster has redirected this test's connections to ${abbreviateList(addresses)} to its nodes.`;
 }

@@ -33,12 +33,12 @@ export function angleOf(slot: number): number {
   return (slot / SLOTS) * 2 * Math.PI;
 }
 
-/** Places the shards in the order of their slots. Roles play no part, so no node moves in a failover. */
+/** Places the shards in the order of their largest slot ranges. Roles play no part, so no node moves in a failover. */
 export function placeNodes(nodes: readonly UiNode[]): readonly PlacedNode[] {
   if (nodes.some(({ role }) => role === 'sentinel')) return placeGroup(nodes);
   const shards = new Map<string, UiNode[]>();
   for (const node of nodes) shards.set(node.shard, [...(shards.get(node.shard) ?? []), node]);
-  const groups = [...shards.values()].sort((one, other) => firstSlot(one) - firstSlot(other));
+  const groups = [...shards.values()].sort((one, other) => mainSlot(one) - mainSlot(other));
   const isRow = nodes.length <= MAX_NODES_PER_ROW;
   // Each shard gets room in proportion to its nodes. The ring shows who owns which slots.
   const shares = groups.map((group) => (isRow ? group.length : Math.max(1, group.length - 1)));
@@ -79,8 +79,10 @@ function placeGroup(nodes: readonly UiNode[]): readonly PlacedNode[] {
   return [...row(data, 0, 1), ...row(sentinels, Math.PI, -1)];
 }
 
-function firstSlot(shard: readonly UiNode[]): number {
-  return Math.min(...shard.map(({ slots }) => slots[0]?.[0] ?? SLOTS));
+/** Where the shard's largest range begins, so that it keeps its place when it gets a few other slots. */
+function mainSlot(shard: readonly UiNode[]): number {
+  const ranges = shard.flatMap(({ slots }) => slots);
+  return ranges.sort((one, other) => other[1] - other[0] - (one[1] - one[0]))[0]?.[0] ?? SLOTS;
 }
 
 /** The nodes on the side of the line that has fewer of them; none if the line separates no nodes. */

@@ -2,11 +2,13 @@
 import { signal } from '@preact/signals';
 import { printsPlainText } from '../server/resp/plain-text-commands.js';
 import { replyText, splitWords } from './reply-text.js';
-import { dataSource, refresh } from './store.js';
+import { dataSource, refresh, uiState } from './store.js';
 
 export interface ShellLine {
   readonly id: number;
   readonly node: string;
+  /** What sessionMarks() returned when the command was sent. */
+  readonly marks: string;
   readonly input: string;
   /** Null while the command waits. */
   readonly reply: { readonly text: string; readonly isError: boolean } | null;
@@ -18,6 +20,8 @@ const MAX_LINES = 200;
 const CANCELLED_EARLY = 'Cancelled before it was sent.';
 const CANCELLED_LATE = 'Cancelled by closing the connection. The node may still run the command.';
 
+const CHANGES_SESSION = /^\W*(?:select|multi|exec|discard|reset|quit)\b/i;
+
 export const shellLines = signal<readonly ShellLine[]>([]);
 
 /**
@@ -26,16 +30,23 @@ export const shellLines = signal<readonly ShellLine[]>([]);
  */
 const queues = new Map<string, Promise<void>>();
 
+/** The database and the transaction of the connection to a node, as in the prompt of redis-cli: `[2](TX)`. */
+export function sessionMarks(node: string): string {
+  const session = uiState.value?.nodes.find(({ name }) => name === node)?.commandSession;
+  return `${session?.db ? `[${session.db}]` : ''}${session?.isInTransaction ? '(TX)' : ''}`;
+}
+
 /** Shows a line at once, and sends its command when the node has answered the earlier ones. */
 export function submitShellLine(node: string, input: string, follow: boolean): void {
   const id = (shellLines.value.at(-1)?.id ?? 0) + 1;
   const caller = new AbortController();
   let isSent = false;
-  const finish = (text: string, isError: boolean): void => {
+  const update = (fields: Partial<ShellLine>): void => {
     shellLines.value = shellLines.value.map((line) =>
-      line.id === id && line.reply === null ? { ...line, reply: { text, isError } } : line,
+      line.id === id && line.reply === null ? { ...line, ...fields } : line,
     );
   };
+  const finish = (text: string, isError: boolean): void => update({ reply: { text, isError } });
   const cancel = (): void => {
     finish(isSent ? CANCELLED_LATE : CANCELLED_EARLY, true);
     caller.abort();
@@ -43,6 +54,7 @@ export function submitShellLine(node: string, input: string, follow: boolean): v
   const send = async (): Promise<void> => {
     if (caller.signal.aborted) return;
     isSent = true;
+    update({ marks: sessionMarks(node) });
     try {
       const words = splitWords(input);
       const params = { node, args: words.map((word) => ({ $bytes: btoa(word) })), follow };
@@ -51,10 +63,12 @@ export function submitShellLine(node: string, input: string, follow: boolean): v
     } catch (error) {
       finish((error as Error).message, true);
     }
-    void refresh();
+    const refreshed = refresh();
+    // The prompt of the next line depends on it.
+    if (caller.signal.aborted || CHANGES_SESSION.test(input)) await refreshed;
   };
   // A waiting line is never dropped, because only its button can free the node's queue.
   const kept = shellLines.value.filter((line) => line.reply === null || line.id > id - MAX_LINES);
-  shellLines.value = [...kept, { id, node, input, reply: null, cancel }];
+  shellLines.value = [...kept, { id, node, marks: sessionMarks(node), input, reply: null, cancel }];
   queues.set(node, Promise.resolve(queues.get(node)).then(send));
 }

@@ -25,8 +25,10 @@ export const events = signal<readonly ApiEvent[]>([]);
 /** The name of the selected node. */
 export const selectedNodeName = signal<string | null>(null);
 export const notice = signal<Notice | null>(null);
-/** A call is in progress. */
+/** A call that the user has asked for is in progress. */
 export const isBusy = signal(false);
+/** At which multiple of real time the page advances the clock, in a scene of the playground. Null elsewhere. */
+export const speed = signal<number | null>(null);
 /** The last request for the state failed, so `picture` may be outdated. */
 export const isDisconnected = signal(false);
 
@@ -58,41 +60,37 @@ export function withNodeLabels(text: string): string {
   return text.replace(/[\w.-]+:\d+/g, nodeLabel);
 }
 
-let isRefreshing = false;
-let refreshesAgain = false;
+let latestFetch = Promise.resolve();
+/** Whether that fetch has yet to send its request. */
+let isFetchWaiting = false;
 /** The number of the last state received. */
 let pictureNumber = 0;
 let restUntilMs = 0;
 
 /** Fetches the current state. A call during a fetch queues one more. */
-export async function refresh(): Promise<void> {
-  if (isRefreshing) {
-    refreshesAgain = true;
-    return;
-  }
-  isRefreshing = true;
+export function refresh(): Promise<void> {
+  if (!isFetchWaiting) latestFetch = latestFetch.then(fetchState);
+  isFetchWaiting = true;
+  return latestFetch;
+}
+
+async function fetchState(): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, restUntilMs - performance.now()));
+  isFetchWaiting = false;
   try {
-    do {
-      refreshesAgain = false;
-      await new Promise((resolve) => setTimeout(resolve, restUntilMs - performance.now()));
-      const beginMs = performance.now();
-      const changes = await dataSource.value?.call<UiStateChanges>('pictureChanges', {
-        since: pictureNumber,
-      });
-      if (changes !== undefined) {
-        pictureNumber = changes.number;
-        uiState.value = applyUiStateChanges(uiState.value, changes);
-      }
-      const nowMs = performance.now();
-      restUntilMs = nowMs + (nowMs - beginMs) * (1 / LARGEST_SHARE - 1);
-    } while (refreshesAgain);
+    const beginMs = performance.now();
+    const changes = await dataSource.value?.call<UiStateChanges>('pictureChanges', { since: pictureNumber });
+    if (changes !== undefined) {
+      pictureNumber = changes.number;
+      uiState.value = applyUiStateChanges(uiState.value, changes);
+    }
+    const nowMs = performance.now();
+    restUntilMs = nowMs + (nowMs - beginMs) * (1 / LARGEST_SHARE - 1);
     isDisconnected.value = false;
     if (notice.value?.text.startsWith('The cluster does not answer') === true) notice.value = null;
   } catch (error) {
     isDisconnected.value = true;
     notice.value = { text: (error as Error).message, isError: true };
-  } finally {
-    isRefreshing = false;
   }
 }
 
@@ -113,21 +111,23 @@ export function connectSource(from: DataSource): void {
  * Calls a method of the cluster, and shows the outcome.
  * @param done a notice to show on success.
  */
-export function callAndNotify(method: string, params: object = {}, done?: string): Promise<void> {
+export async function callAndNotify(method: string, params: object = {}, done?: string): Promise<void> {
   notice.value = null;
-  return callInBackground(method, params, done);
+  isBusy.value = true;
+  await callInBackground(method, params, done);
+  isBusy.value = false;
 }
 
-/** Like callAndNotify(), for a call that the user has not just asked for. It keeps the notice of an earlier one. */
+/**
+ * Like callAndNotify(), for a call that the user has not just asked for. It keeps the notice of an earlier one, and
+ * disables no button, which would lose a click.
+ */
 export async function callInBackground(method: string, params: object, done?: string): Promise<void> {
-  isBusy.value = true;
   try {
     await dataSource.value?.call(method, params);
     if (done !== undefined) notice.value = { text: done, isError: false };
   } catch (error) {
     notice.value = { text: (error as Error).message, isError: true };
-  } finally {
-    isBusy.value = false;
-    await refresh();
   }
+  void refresh();
 }

@@ -3,7 +3,7 @@
  * warning, and follows each remedy. Every case is a file of its own, because a file gets each warning only once.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Project } from '../run/project.js';
@@ -13,7 +13,9 @@ const project = new Project();
 
 interface Row {
   readonly name: string;
-  readonly warning: RegExp;
+  readonly warning?: RegExp;
+  /** The error with which the mistake fails its file. */
+  readonly error?: RegExp;
   readonly mistake: string;
   /** The same file after each remedy that the warning offers. Its test asserts that the remedy has worked. */
   readonly remedies: Readonly<Record<string, string>>;
@@ -61,7 +63,7 @@ const LAYOUT = ' .* use the option layout\\.';
 const ROWS: readonly Row[] = [
   {
     name: 'a filter that no command matches',
-    warning:
+    error:
       /on key user:\*", injected at .*\.test\.mjs:10:\d+\n.*\n +GET 'user:7' to .*\n(?: .*\n)*Correct the filter .* assert that the fault's hits is 0/,
     mistake: inTest(`${fail("{ key: 'user:*' }")} ${GET}`),
     remedies: {
@@ -77,7 +79,7 @@ const ROWS: readonly Row[] = [
   },
   {
     name: 'a fault on a node that gets no such command',
-    warning:
+    error:
       /GET at (\S+)", injected .*\n.*\n +GET 'user:7' to (?!\1).*\n(?: .*\n)*Correct the filter or the node/,
     mistake: inTest(`${fail("{ command: 'GET' }", "otherMaster(cluster, 'user:7')")} ${GET}`),
     remedies: {
@@ -92,7 +94,8 @@ const ROWS: readonly Row[] = [
     },
   },
   {
-    name: 'a fault of beforeAll, which only one warning names',
+    name: 'a fault of beforeAll',
+    error: /no command has matched this fault/,
     warning: undone('', 'the fault "replies ERR no: GET"'),
     mistake: inHook('beforeAll', fail("{ command: 'GET' }"), GET),
     remedies: { beforeEach: inHook('beforeEach', fail("{ command: 'GET' }"), FAILING_GET) },
@@ -213,13 +216,26 @@ const sources = ROWS.flatMap(({ mistake, remedies, nearMisses }) => [
 ]);
 const fileOf = (source: string) => `case-${sources.indexOf(source)}.test.mjs`;
 let warnings: string[] = [];
-const warningsOf = (source: string) => warnings.filter((text) => text.includes(fileOf(source)));
+let results: { name: string; status: string; message: string }[] = [];
+const reportsOf = (source: string) => [
+  ...warnings.filter((text) => text.includes(fileOf(source))),
+  ...results
+    .filter(({ name, status }) => name.endsWith(fileOf(source)) && status !== 'passed')
+    .map(({ message }) => message),
+];
 
 beforeAll(() => {
   const cwd = mkdtempSync(project.path('warnings-'));
   for (const source of sources) writeFileSync(join(cwd, fileOf(source)), HEADER + source);
   const inherited = Object.entries(process.env).filter(([name]) => !/^(REDIS|VITEST|GITHUB)/.test(name));
-  const flags = ['--no-isolate', '--maxWorkers=1', '--testTimeout=60000', '--hookTimeout=60000'];
+  const flags = [
+    '--no-isolate',
+    '--maxWorkers=1',
+    '--testTimeout=60000',
+    '--hookTimeout=60000',
+    '--reporter=json',
+    '--outputFile=results.json',
+  ];
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [project.path('vitest/vitest.mjs'), 'run', ...flags],
@@ -230,16 +246,19 @@ beforeAll(() => {
       timeout: 280_000,
     },
   );
-  expect(status, stdout + stderr).toBe(0);
+  expect(status, stdout + stderr).toBe(1);
+  results = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8')).testResults;
+  expect(results).toHaveLength(sources.length);
   warnings = stderr.split('RedisTestClusterWarning: ').slice(1);
 }, 300_000);
 
-describe.each(ROWS)('$name', ({ warning, mistake, remedies, nearMisses }) => {
-  it('a test with this mistake gets the warning', () =>
-    expect(warningsOf(mistake)).toEqual([expect.stringMatching(warning)]));
+describe.each(ROWS)('$name', ({ warning, error, mistake, remedies, nearMisses }) => {
+  it('a test with this mistake gets its warning or error', () =>
+    expect(reportsOf(mistake)).toEqual(
+      [warning ?? [], error ?? []].flat().map((text) => expect.stringMatching(text)),
+    ));
   for (const [name, source] of Object.entries(remedies))
-    it(`gets no warning with ${name}`, () => expect(warningsOf(source)).toEqual([]));
+    it(`gets no warning with ${name}`, () => expect(reportsOf(source)).toEqual([]));
   for (const [name, source] of Object.entries(nearMisses))
-    it(`gets no warning for the similar, correct case: ${name}`, () =>
-      expect(warningsOf(source)).toEqual([]));
+    it(`gets no warning for the similar, correct case: ${name}`, () => expect(reportsOf(source)).toEqual([]));
 });

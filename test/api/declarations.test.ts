@@ -98,6 +98,7 @@ type Undeclared =
   | 'release'
   | 'count'
   | 'begin'
+  | 'abandon'
   | 'holding'
   | 'inFlight';
 

@@ -49,6 +49,7 @@ const kit = [
   'backends',
   'testkit',
   'waiting',
+  'other-clocks',
   'virtual-time',
   'topologies',
   'drills',

@@ -67,6 +67,7 @@ const ARRAY = JSON.stringify([{ slots: [[0, 99]] }, { slots: [[100, 16_383]] }],
 it.each([
   ['CLUSTER NODES', Buffer.from(TABLE)],
   ['CLUSTER NODES and a byte order mark', Buffer.from(`\uFEFF${TABLE}`)],
+  ['CLUSTER NODES in UTF-16', Buffer.from(`\uFEFF${TABLE}`, 'utf16le')],
   ['JSON', Buffer.from(`\uFEFF${ARRAY}`)],
 ])('--layout reads a file with %s', async (name, content) => {
   const file = join(folder, name);
@@ -104,7 +105,8 @@ it('subcommands send and print binary values, follow redirects, and restore a sn
   const { ask, nodes } = await started('2', '0', '--clock', 'manual');
   const [bytes, file, other] = [Buffer.of(0, 255, 10), join(folder, 'saved.json'), nodes[0].name];
   ask(['command', other, 'SET', 'a', '--stdin', '--follow'], bytes);
-  writeFileSync(file, `\uFEFF${ask(['snapshot'])}`);
+  // Windows PowerShell's > writes UTF-16.
+  writeFileSync(file, `\uFEFF${ask(['snapshot'])}`, 'utf16le');
   ask(['flush']);
   ask(['restore', file]);
   ask(['migrate-slot', other, '--key', 'a', '--pause-at', '{"keys": 1}']);

@@ -1,10 +1,11 @@
 /** The options, the recipe and the table of docs/clients.md, run as the page prints them. */
 import { readFileSync } from 'node:fs';
 import { Queue, Worker } from 'bullmq';
-import type { Redis } from 'ioredis';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { Redis } from 'ioredis';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   CLIENTS_PAGE,
+  type ClientSetup,
   connectAsPrinted,
   createAsPrinted,
   subscribeAsPrinted,
@@ -60,14 +61,17 @@ describe.each(ROWS)('ioredis as recommended recovers from $name on a $topology',
   const ignore = () => undefined;
 
   /** @param start gets a function that creates a client, and returns the request and what ends the application. */
-  async function drill(start: (connect: () => Redis) => Application | Promise<Application>) {
+  async function drill(
+    start: (connect: () => Redis) => Application | Promise<Application>,
+    options: ClientSetup['options'] = 'recommended',
+  ) {
     await using handle = await START[topology](SEED);
     return await handle.inVirtualTime(async () => {
       const clients: Redis[] = [];
       const { request, end } = await start(() => {
         const redis = createAsPrinted(handle, topology, {
           library: 'ioredis',
-          options: 'recommended',
+          options,
         }) as Redis;
         clients.push(redis.on('error', ignore));
         return redis;
@@ -80,6 +84,21 @@ describe.each(ROWS)('ioredis as recommended recovers from $name on a $topology',
       }
     });
   }
+
+  it.each(['recommended', 'requests'] as const)(
+    'with four clients in turn, with the set %s',
+    async (options) => {
+      const { failed, slowestMs } = await drill((connect) => {
+        const clients = ['session', 'rate', 'cache', 'queue'].map((key) => ({ key, redis: connect() }));
+        const request = async () => {
+          for (const { key, redis } of clients) await (key === 'rate' ? redis.incr(key) : redis.get(key));
+        };
+        return { request };
+      }, options);
+      if (options === 'requests') expect(slowestMs).toBeLessThan(3000);
+      else expect(failed).toBe(0);
+    },
+  );
 
   it('with a script', async () => {
     const { failed } = await drill((connect) => {
@@ -124,6 +143,24 @@ describe.each(ROWS)('ioredis as recommended recovers from $name on a $topology',
       return { request, end: () => clearInterval(timer) };
     });
     expect(uses.map((use) => use.name).sort()).toEqual(['PUBLISH news', 'SUBSCRIBE news']);
+  });
+});
+
+it("the recommended options give a cluster's subscriber a backoff while all nodes are down", async () => {
+  await using cluster = await START.Cluster(SEED);
+  await cluster.inVirtualTime(async () => {
+    const redis = createAsPrinted(cluster, 'Cluster', {
+      library: 'ioredis',
+      options: 'recommended',
+    }) as Redis;
+    const timer = await subscribeAsPrinted(redis.on('error', () => undefined));
+    using connect = vi.spyOn(Redis.prototype, 'connect');
+    await Promise.all(cluster.nodes.map((node) => node.kill()));
+    await cluster.advance('10s');
+    clearInterval(timer);
+    redis.disconnect();
+    // Without a backoff, the subscriber alone makes over 4,000 attempts.
+    expect(connect.mock.calls.length).toSatisfy((attempts) => attempts > 0 && attempts < 1500);
   });
 });
 

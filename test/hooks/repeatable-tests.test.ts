@@ -33,8 +33,9 @@ describe.each([false, true])('the set-up of a fixture with strict: %s', (strict)
   testAfter((redis) => {
     compute(20);
     return redis.pttl('key');
-  })('takes no virtual time for its commands and computations', { repeats: 3 }, ({ result }) => {
-    expect([Date.now(), result]).toEqual([startTime, 10]);
+  })('takes virtual time only for its round trips', { repeats: 3 }, ({ result }) => {
+    expect(Date.now() - startTime).toBeOneOf([0, 1, 2]);
+    expect(result).toBeOneOf([9, 10]);
   });
 
   testAfter((redis) => sleep(20).then(() => redis.get('key')))(
@@ -135,17 +136,20 @@ describe('with a seed', () => {
   });
 });
 
-describe('a fixture in a run that REDIS_TEST_CLUSTER_SEED repeats', () => {
-  const test = serverTest({ virtualTime: true });
-  let year = 0;
+describe('a run that REDIS_TEST_CLUSTER_SEED repeats', () => {
   beforeAll(() => {
     vi.stubEnv('REDIS_TEST_CLUSTER_SEED', `1-${Date.parse('2020-06-01')}-00000000-0`);
     return () => void vi.unstubAllEnvs();
   });
-  test.beforeEach(() => {
-    year = new Date().getFullYear();
+
+  describe('with a fixture', () => {
+    const test = serverTest({ virtualTime: true });
+    let year = 0;
+    test.beforeEach(() => {
+      year = new Date().getFullYear();
+    });
+    test('runs beforeEach on the date of the repeated run', () => expect(year).toBe(2020));
   });
-  test('runs beforeEach on the date of the repeated run', () => expect(year).toBe(2020));
 });
 
 describe('advanceTo() beside a kept client', () => {

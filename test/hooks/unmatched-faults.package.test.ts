@@ -1,4 +1,4 @@
-/** Checks in real runners that the warning about unmatched faults is printed, and whose faults it ignores. */
+/** Checks in real runners that unmatched faults fail the run, and whose faults are ignored. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -107,7 +107,7 @@ function run(command: readonly string[], code: string, files: Way['files'] = {},
   return {
     status,
     listed: listed.map(([, name]) => name),
-    warnings: output.split('inject(): no').length - 1,
+    reports: output.split('inject(): no').length - 1,
     output,
   };
 }
@@ -115,30 +115,39 @@ function run(command: readonly string[], code: string, files: Way['files'] = {},
 describe.each(WAYS)('in $name', { timeout: 120_000 }, ({ header, command, filter, files }) => {
   const code = header + TESTS;
 
-  it('one warning lists the unmatched faults of a hook and of a test', () =>
-    expect(run(command, code, files)).toMatchObject({ status: 0, warnings: 1, listed: ['hook', 'test'] }));
+  it('one error lists the unmatched faults of a hook and of a test', () =>
+    expect(run(command, code, files)).toMatchObject({ status: 1, reports: 1, listed: ['hook', 'test'] }));
 
-  it('the unmatched faults of a failed test and of its hook get no warning', () =>
+  it('the unmatched faults of a failed test and of its hook are not listed', () =>
     expect(run(command, code, files, { FAILS: '1' })).toMatchObject({ status: 1, listed: ['test'] }));
 
-  it('the unmatched fault of a hook gets no warning if a filter skips tests', () =>
+  it('a run whose filter skips tests passes, and warns only of the fault of a test', () =>
     expect(run([...command, filter ?? '--testNamePattern=passes'], code, files)).toMatchObject({
       status: 0,
       listed: ['test'],
     }));
 });
 
-it('the setup entry warns of an unmatched fault of beforeAll, but not of one that afterAll injects', {
+it.each([
+  ['vitest', VITEST],
+  ['Jest', JEST],
+  ['Mocha', MOCHA],
+])('a run with .only passes in %s', { timeout: 120_000 }, (_, command) => {
+  const code = OF_HOOK + TESTS.replace("it('passes'", "it.only('passes'");
+  expect(run(command === VITEST ? [...VITEST, '--allowOnly'] : command, code)).toMatchObject({ status: 0 });
+});
+
+it('the setup entry fails for an unmatched fault of beforeAll, but not for one that afterAll injects', {
   timeout: 120_000,
 }, () => {
   const code = `${NODE_TEST} ${OF_ENTRY}
     hooks.before(() => { ${miss('first')} });
     it('passes', () => {});
     hooks.after(() => { ${miss('last')} });`;
-  expect(run(['--import=redis-test-cluster/setup'], code)).toMatchObject({ status: 0, listed: ['first'] });
+  expect(run(['--import=redis-test-cluster/setup'], code)).toMatchObject({ status: 1, listed: ['first'] });
 });
 
-it('a program without a runner gets the warning about unmatched faults when it stops the nodes', {
+it('a program without a runner fails for unmatched faults when it stops the nodes', {
   timeout: 120_000,
 }, () => {
   const code = `require('redis-test-cluster').startCluster(3, 1).then((cluster) => {
@@ -146,10 +155,10 @@ it('a program without a runner gets the warning about unmatched faults when it s
     ${miss('program')}
     return cluster.stop();
   });`;
-  expect(run([], code)).toMatchObject({ status: 0, warnings: 1, listed: ['program'] });
+  expect(run([], code)).toMatchObject({ status: 1, reports: 1, listed: ['program'] });
 });
 
-it('a fault of beforeEach gets no warning if it matches on the server of any concurrent test', {
+it('a fault of beforeEach passes if it matches on the server of any concurrent test', {
   timeout: 120_000,
 }, () => {
   const code = `import { Redis } from 'ioredis';
@@ -161,10 +170,10 @@ it('a fault of beforeEach gets no warning if it matches on the server of any con
       const redis = new Redis(server.url);
       await expect(redis.keys('*').finally(() => redis.disconnect())).rejects.toThrow('hook');
     });`;
-  expect(run(VITEST, code)).toMatchObject({ status: 0, warnings: 0 });
+  expect(run(VITEST, code)).toMatchObject({ status: 0, reports: 0 });
 });
 
-it('a fault injected on new nodes for each test gets one warning if it never matches, and none if it matches once', {
+it('a fault injected on new nodes for each test fails once if it never matches, and not if it matches once', {
   timeout: 120_000,
 }, () => {
   const code = `${NODE_TEST}
@@ -180,6 +189,6 @@ it('a fault injected on new nodes for each test gets one warning if it never mat
       await redis.call(process.env.COMMAND, '*').catch(() => {}).finally(() => redis.disconnect());
     });
     it('sends nothing', () => {});`;
-  expect(run([], code, {}, { COMMAND: 'KEYS' })).toMatchObject({ status: 0, warnings: 0 });
-  expect(run([], code, {}, { COMMAND: 'GET' })).toMatchObject({ status: 0, warnings: 1 });
+  expect(run([], code, {}, { COMMAND: 'KEYS' })).toMatchObject({ status: 0, reports: 0 });
+  expect(run([], code, {}, { COMMAND: 'GET' })).toMatchObject({ status: 1, reports: 1 });
 });

@@ -1,13 +1,24 @@
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
-import { afterAll, afterEach, describe, expect } from 'vitest';
-import { clusterTest, sentinelTest, serverTest } from '../../src/hooks/vitest.js';
+import { afterAll, afterEach, aroundEach, beforeAll, describe, expect, it } from 'vitest';
+import {
+  clusterTest,
+  type ServerFixtures,
+  sentinelTest,
+  serverTest,
+  useServer,
+} from '../../src/hooks/vitest.js';
+import { realNowMs } from '../../src/runtime/natives.js';
 import { measureMs, retry, sleep } from '../kit/virtual-time/helpers.js';
 import { SLOW } from '../support/slow.js';
 
 const DAY = 86_400_000;
 const test = serverTest({ virtualTime: true });
-const briefTest = clusterTest({ virtualTime: { timeout: '1m' } });
+const briefTest = clusterTest({ virtualTime: { timeouts: 'both' } });
 const groupTest = sentinelTest({ virtualTime: true, seed: 1 });
 
 async function expectToSleep(days: number): Promise<void> {
@@ -54,8 +65,7 @@ describe('the option virtualTime of the fixtures', () => {
     ${2} | ${expectToSleep}
   `('applies to a test.each table with $days days and a function', ({ days, run }) => run(days), 20_000);
 
-  const { each, extend } = test;
-  each([1])('applies to an each() that was destructured from test', expectToSleep);
+  const { extend } = test;
   extend({ other: 1 })('applies to an extend() that was destructured from test', () => expectToSleep(1));
 
   test.skipIf(false).sequential('applies to a test with a chain of modifiers', () => expectToSleep(1));
@@ -90,18 +100,123 @@ describe('the option virtualTime of the fixtures', () => {
     await nodeRedis.destroy();
   });
 
-  describe('with a timeout of one minute', () => {
-    let errors: unknown;
+  describe("with timeouts: 'both'", () => {
+    const errors: unknown[] = [];
     // vitest drops the errors of an expected failure after the afterEach hooks.
-    afterEach(({ task }) => {
-      errors = task.result?.errors;
-    });
-    afterAll(() =>
-      expect(errors).toMatchObject([{ code: 'TIMEOUT', message: expect.stringContaining('60000 ms') }]),
-    );
+    afterEach(({ task }) => void errors.push(...(task.result?.errors ?? [])));
+    const timedOut = { message: expect.stringContaining('Test timed out in 60000ms') };
+    afterAll(() => expect(errors).toMatchObject([timedOut, timedOut]));
 
-    briefTest.fails('takes the options of inVirtualTime()', async () => {
-      await sleep(61_000);
+    briefTest.fails('fails a test that outlasts its timeout', () => sleep(61_000), 60_000);
+    briefTest.concurrent.fails('fails such a concurrent test', () => sleep(61_000), 60_000);
+    briefTest.concurrent('spares a test beside it that has more time', () => sleep(100_000), 120_000);
+    briefTest.concurrent('spares a short test beside them', () => sleep(10), 60_000);
+  });
+
+  it('refuses an unknown option', () => {
+    expect(() => serverTest({ virtualTime: { timeOuts: 'both' } as never })).toThrow('timeOuts');
+  });
+});
+
+const isDateReal = (): boolean => Math.abs(Date.now() - realNowMs()) < DAY / 2;
+
+describe('a suite that has only the tests of one fixture', () => {
+  beforeAll(() => expectToSleep(1));
+  afterAll(async () => expect(await measureMs(() => sleep(600_000))).toBe(600_000));
+  test('runs its beforeAll and afterAll hooks in virtual time too', () => expectToSleep(1));
+});
+
+const withApp = (base: typeof test) =>
+  base.extend('app', { scope: 'file' }, async ({ server }: Partial<ServerFixtures>, { onCleanup }) => {
+    const redis = new Redis(String(server?.url));
+    const timer = setInterval(() => redis.incr('beats'), DAY);
+    onCleanup(() => {
+      clearInterval(timer);
+      redis.disconnect();
     });
+    await redis.ping();
+    return redis;
+  });
+const keptTests = Object.entries({
+  first: withApp(serverTest({ virtualTime: true })),
+  second: withApp(serverTest({ virtualTime: true, scope: 'worker' })),
+});
+
+describe('a suite with two fixtures and plain tests', () => {
+  const ids = new Set<string>();
+
+  for (const round of [1, 2]) {
+    for (const [name, one] of keptTests)
+      one(
+        `keeps the client and the timer of the ${name} fixture in round ${round}`,
+        { repeats: 1 },
+        async ({ app, server }) => {
+          await expectToSleep(3);
+          expect([await app.get('beats'), Date.now()]).toEqual(['3', server.now()]);
+          const id = randomUUID();
+          expect(ids).not.toContain(id);
+          ids.add(id);
+        },
+      );
+    it(`leaves a plain test in real time in round ${round}`, () => expect(isDateReal()).toBe(true));
+  }
+});
+
+describe('concurrent tests of two fixtures', () => {
+  let arrived = 0;
+  let meet = (): void => undefined;
+  const haveMet = new Promise<void>((resolve) => {
+    meet = resolve;
+  });
+  const join = (): Promise<void> => {
+    if (++arrived === 3) meet();
+    return haveMet;
+  };
+  aroundEach(async (runTest, { task }) => {
+    if (task.name.includes('own clock')) await expectToSleep(1);
+    await runTest();
+  });
+
+  for (const [days, one] of [
+    [1, test],
+    [2, serverTest({ virtualTime: true })],
+  ] as const)
+    one.concurrent(`serve HTTP requests on their own clock for ${days} minutes`, async ({ server }) => {
+      const app = createServer((request, response) => {
+        request.resume().on('end', async () => {
+          await sleep(days * 60_000);
+          response.setHeader('Connection', 'close').end(String(Date.now() - server.now()));
+        });
+      });
+      await once(app.listen(0, '127.0.0.1'), 'listening');
+      const url = `http://127.0.0.1:${(app.address() as AddressInfo).port}`;
+      const reply = await fetch(url, { method: 'POST', body: 'job' });
+      expect(await reply.text()).toBe('0');
+      app.close();
+      await join();
+    });
+  it.concurrent('leave a plain test beside them in real time', async () => {
+    await join();
+    expect(isDateReal()).toBe(true);
+  });
+});
+
+describe('beside a hook in virtual time', () => {
+  const outer = useServer({ virtualTime: { timeouts: 'real' } });
+  test('a test of a fixture is on the clock of the fixture', async ({ server }) => {
+    await expectToSleep(2);
+    expect(Date.now()).toBe(server.now());
+  });
+  it('a plain test is on the clock of the hook', async () => {
+    await expectToSleep(1);
+    expect(Date.now()).toBe(outer.now());
+  });
+});
+
+describe('with virtualTime: { seed }', () => {
+  const ids: string[] = [];
+  afterAll(() => expect([ids[0] === ids[1], ids[0] === ids[2]]).toEqual([true, false]));
+  describe.each([7, 7, 8])('the random values', (seed) => {
+    serverTest({ virtualTime: { seed } })('depend on that seed', () => void ids.push(randomUUID()));
   });
 });

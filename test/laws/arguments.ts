@@ -67,6 +67,8 @@ function arbitraryOfForm(form): fc.Arbitrary<unknown> {
         minLength: limit('length') ?? 1,
         maxLength: limit('length') ?? 2,
       });
+    case 'record':
+      return fc.dictionary(arbitraryOf(form.key), arbitraryOf(form.value), { noNullPrototype: true });
     case 'picklist':
       return fc.constantFrom(...form.options);
     case 'literal':

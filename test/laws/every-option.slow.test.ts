@@ -157,7 +157,9 @@ async function clientFaults(call, cluster, local) {
       [{ closeAfterReplies: 4 }, '4 replies'],
       ...Object.values(local([[{ handler: () => 1 }, 'handled']])),
     ]) {
-      const { description } = await call(`${prefix}inject`, { fault, ...filter });
+      const handle = await call(`${prefix}inject`, { fault, ...filter });
+      expect(await call('fault.hits', { handle })).toBe(0);
+      const { description } = handle;
       for (const part of [words, `GET on key ${key} in slot 0,9 from client /^ON/i`, HITS_TEXT])
         expect(description).toContain(part);
     }
@@ -387,7 +389,8 @@ it.each(Object.keys(CALL_PATHS))(
     const { call, unused } = await tracked(
       path,
       cluster,
-      methodNames('cluster').filter((name) => methodOf(name).only === undefined),
+      // A drill needs an application. test/kit/drills has the tests of its options.
+      methodNames('cluster').filter((name) => methodOf(name).only === undefined && name !== 'drill'),
     );
     // Functions cannot be sent to another process.
     const local = (options) => (path === 'in process' ? options : {});

@@ -47,12 +47,13 @@ it('a duration means the same in every spelling, in process and over HTTP', asyn
   const cluster = await startWithManualClock(SINGLE_MASTER);
   const { address } = await cluster.openControl();
   const send = (params) => post(address, 'advance', JSON.stringify(params));
-  const withMark = (duration) =>
-    post(address, 'advance', Buffer.from(`\uFEFF${JSON.stringify({ duration })}`));
+  const withMark = (encoding) => (duration) =>
+    post(address, 'advance', Buffer.from(`\uFEFF${JSON.stringify({ duration })}`, encoding));
   const ways = {
     'in process': (text) => cluster.advance(text),
     query: (text) => post(address, `advance?duration=${text}`),
-    'UTF-8 with a BOM': withMark,
+    'UTF-8 with a BOM': withMark('utf8'),
+    'UTF-16 with a BOM': withMark('utf16le'),
     words: (text) => send(paramsOf('advance', ...text.split(' '))),
     flag: (text) => send(paramsOf('advance', '--skip-idle', '--duration', ...text.split(' '))),
   };

@@ -1,7 +1,7 @@
 /** Each property fails when a fix that it guards is taken out. */
 import { expect, it, vi } from 'vitest';
 import * as secrets from '../../src/base/secrets.js';
-import * as format from '../../src/kit/testkit/data/snapshot/format.js';
+import * as assemble from '../../src/kit/testkit/data/snapshot/assemble.js';
 import * as values from '../../src/kit/testkit/data/snapshot/values.js';
 import * as logging from '../../src/kit/testkit/events/logging.js';
 import { MappedAddresses } from '../../src/kit/testkit/nodes/mapped-addresses.js';
@@ -13,12 +13,12 @@ import { checkLaws, LIMITS } from './check.js';
 import { COMMANDS_WITH_STATE } from './commands.js';
 
 const replace = (module, name, wrong) => () => vi.spyOn(module, name).mockImplementation(wrong);
+const { assembleSnapshot } = assemble;
 const saving = (change) =>
-  replace(format, 'withFormatVersion', (content) => ({
-    ...content,
-    ...change(content),
-    format: 'redis-test-cluster snapshot 2',
-  }));
+  replace(assemble, 'assembleSnapshot', (...args) => {
+    const snapshot = assembleSnapshot(...args);
+    return { ...snapshot, ...change(snapshot), format: 'redis-test-cluster snapshot 2' };
+  });
 const only = (word) => COMMANDS_WITH_STATE.filter((command) => command.includes(word));
 
 const SMALL = {

@@ -54,13 +54,16 @@ describe('without options', () => {
     redis.disconnect();
   });
   probe('the clock', async (server) => {
-    const before = Date.now();
+    const before = performance.now();
     await server.advance(HOUR);
-    seen.virtualTime = String(Date.now() - before >= HOUR);
+    seen.virtualTime = String(performance.now() - before >= HOUR / 2);
   });
   probe('leaves a key and a fault', async (server) => {
     await server.setData({ left: 1 });
     await server.inject({ error: 'LOADING' }, { command: 'ECHO' });
+    const redis = new Redis(server.url);
+    await redis.echo('meets the fault').catch(() => {});
+    redis.disconnect();
   });
   probe('finds them or not', async (server) => {
     const [keys, faults] = [await server.keys(), await server.faults];

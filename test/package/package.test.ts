@@ -182,7 +182,13 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
       join(project, 'node_modules/redis-test-cluster/dist/THIRD-PARTY-NOTICES.md'),
       'utf8',
     );
-    for (const text of ['Salvatore Sanfilippo', 'Valkey contributors', '## valibot', '## preact'])
+    for (const text of [
+      'Salvatore Sanfilippo',
+      'Valkey contributors',
+      '## valibot',
+      '## preact',
+      '## @exodus/bytes',
+    ])
       expect(notices).toContain(text);
   });
 
@@ -312,6 +318,19 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     const { imported, costly } = JSON.parse(run('bytes.cjs', code));
     expect(imported).toBeLessThan(290_000);
     expect(costly).toEqual([]);
+  });
+
+  it("reads a file without a global TextDecoder, which Jest's jsdom environment lacks", () => {
+    const code = `
+      delete globalThis.TextDecoder;
+      const { readSnapshot, startServer } = require('redis-test-cluster');
+      startServer().then(async (server) => {
+        await server.setData({ cart: 'book' });
+        const file = Buffer.from('\\uFEFF' + JSON.stringify(await server.snapshot()), 'utf16le');
+        console.log((await readSnapshot(file)).keys.length);
+        await server.stop();
+      });`;
+    expect(run('decoder.cjs', code)).toBe('1\n');
   });
 
   it('loads the code of drills only with the first drill', () => {
@@ -607,7 +626,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
   });
 
   describe("README's drills", () => {
-    const { code } = examplesIn(root, 'ts').find(({ name }) => name === 'README-2')!;
+    const { code } = examplesIn(root, 'ts').find(({ name }) => name === 'README-3')!;
     const outputOf = (test: string): string => {
       const command = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=30000', '--reporter=default'];
       const files = { 'outage.test.ts': test };
@@ -627,7 +646,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
       const output = outputOf(defaults.replace('drills.cluster', "['crash', 'freeze']"));
       expect(output).toMatch(/Tests +2 failed/);
       expect(output).toMatch(/recovers from crash\nAssertionError: expected \d+ to be \+0/);
-      const shown = examplesIn(root, 'text').find(({ name }) => name === 'README-1')!.code;
+      const shown = examplesIn(root, 'text').find(({ name }) => name === 'README-2')!.code;
       const withoutNumbers = (text: string): string => text.replace(/\d[\d.:]*/g, 'N');
       expect(withoutNumbers(output)).toContain(withoutNumbers(shown));
       expect(output).not.toContain('likely cause');

@@ -1,5 +1,6 @@
 /** Reading a Compose file for `run --compose`. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Compose.
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -7,6 +8,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseRunArguments } from '../../src/run/launcher/arguments.js';
 import { resolveRunOptions } from '../../src/run/launcher/options.js';
 import { readCompose } from '../../src/run/stand-ins/compose/compose.js';
+import { MARKED_ENCODINGS } from '../support/encodings.js';
 import { needs, posix } from '../support/needs.js';
 
 function read(text: string | Buffer, files: Record<string, string> = {}, environment = {}) {
@@ -740,10 +742,10 @@ describe('a Compose file', () => {
       'compose.override.yaml is not read.',
     ));
 
-  it('is refused with the name of its encoding if it is in UTF-16', () =>
-    expect(read(Buffer.from(`\uFEFF${service('restart: always')}`, 'utf16le'))).rejects.toThrow(
-      /is not UTF-8 text. If it is UTF-16/,
-    ));
+  it.each(MARKED_ENCODINGS)('is read in %s with a byte order mark', async (_, encode) => {
+    const { options } = await read(encode(service('command: redis-server --requirepass sécret')));
+    expect(JSON.stringify(options)).toContain('"sécret"');
+  });
 
   it('is read even if it has a byte order mark and a non-Redis service needs an unset variable', async () => {
     const text = `\uFEFF${service('restart: always')}\n  web: { image: nginx, command: '\${KEY:?}' }`;

@@ -34,6 +34,8 @@ export interface RunResult {
 export interface RunSettings {
   /** The options of the setup entry. */
   readonly options?: object;
+  /** Default `run`. */
+  readonly subcommand?: string;
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** Whether the launcher leads a process group. */
@@ -78,6 +80,7 @@ export class Project {
     command: readonly string[],
     {
       options = {},
+      subcommand = 'run',
       flags = [],
       env = {},
       files = {},
@@ -96,7 +99,7 @@ export class Project {
     const inherited = Object.entries(process.env).filter(([name]) => !/^(REDIS|VITEST)/.test(name));
     if (modules !== undefined) symlinkSync(modules, join(cwd, 'node_modules'), 'dir');
     const cli = system === 'imitated macOS' ? this.#cliForMacOs() : this.cli;
-    const words = [process.execPath, cli, 'run', ...flags, '--', ...command];
+    const words = [process.execPath, cli, subcommand, ...flags, '--', ...command];
     const [file = '', ...args] = hasTerminal ? inTerminal(words) : words;
     const launcher = spawn(file, args, {
       cwd,

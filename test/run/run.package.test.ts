@@ -272,7 +272,9 @@ describe.each(SYSTEMS)(
   'the common clock beside other programs on %s',
   { ...LONG, ...(!isWindows && needs(program('ps'))) },
   (system) => {
-    const run = (scenario: string) => project.run('clock.cjs', scenario, { system });
+    // Beside a developer's Redis, the guard would refuse to start Perl.
+    const options = { allowPrograms: ['perl'] };
+    const run = (scenario: string) => project.run('clock.cjs', scenario, { system, options });
 
     it('does not jump until a watcher has reported a changed file', async () => {
       expect((await run('watchers')).result).toEqual([0, 0, 0]);
@@ -305,6 +307,11 @@ describe.each(SYSTEMS)(
         lost: [],
         disordered: [],
       });
+    });
+
+    it('overtakes no work that a fast interval starts during advance()', async () => {
+      const { result } = await project.run('lease.cjs', 'races', { system });
+      expect(result).toMatchObject({ races: expect.toSatisfy((count: number) => count > 100), wrong: [] });
     });
 
     it('does not jump while a program in another language runs', needs(program('sleep')), async () => {
@@ -374,6 +381,23 @@ describe('the common clock', LONG, () => {
         ' ',
       );
     expect(result).toEqual(Object.fromEntries(clocks.map((name) => [name, 2])));
+  });
+
+  it('ends a blocking command, the timer of a thread and advance() on time beside a fast interval', async () => {
+    expect((await project.run('lease.cjs', 'events')).result).toEqual([0, 0, 0]);
+  });
+
+  it.runIf(process.platform === 'linux')('lets the only busy thread jump to its own timers', async () => {
+    const { result, stderr } = await project.run('lease.cjs', 'alone');
+    const [ticks = 0] = result as number[];
+    expect(ticks).toBeGreaterThan(2500);
+    expect(Number(/in (\d+) jumps/.exec(stderr)?.[1])).toBeLessThan(0.9 * ticks);
+  });
+
+  it('does not take a long advance() beside fast intervals for a run that hangs', async () => {
+    const { result, stderr } = await project.run('lease.cjs', 'long');
+    expect(result).toEqual([true]);
+    expect(stderr).not.toContain('made no progress');
   });
 
   it('makes a jump look like an idle event loop to monitorEventLoopDelay()', async () => {

@@ -67,4 +67,18 @@ describe('the time that run skips', { timeout: 120_000 }, () => {
     const outcome = await start(['a.test.js'], code).outcome;
     expect(outcome).toMatchObject({ code: 0, stderr: expect.stringContaining('skipped 12 h') });
   });
+
+  it('includes a sleep as long as a cleared timeout that advance() has passed', async () => {
+    const code = `require('redis-test-cluster').connectServer().then(async (server) => {
+      for (let round = 0; round < 5; round++) {
+        clearTimeout(setTimeout(() => {}, 600_000).unref());
+        await server.advance('1h');
+        await server.advance('1h');
+        await new Promise((wake) => setTimeout(wake, 600_000));
+      }
+      await server.close();
+    });`;
+    const outcome = await start(['a.test.js'], code).outcome;
+    expect(outcome).toMatchObject({ code: 0, stderr: expect.stringContaining('skipped 11 h') });
+  });
 });

@@ -11,3 +11,12 @@ it("a copy of an async stack frame prints like the original under the runner's s
   expect(sites.some((site) => site.isPromiseAll())).toBe(true);
   expect(stackOf(sites.map(copyCallSite))).toBe(stackOf(sites));
 });
+
+it('captures no frames, instead of text, while another stack is being formatted', () => {
+  const { prepareStackTrace } = Error;
+  const capture = () => captureCallSites(capture, 5);
+  Error.prepareStackTrace = capture;
+  const { stack } = new Error('formatted');
+  Error.prepareStackTrace = prepareStackTrace;
+  expect(stack).toEqual([]);
+});

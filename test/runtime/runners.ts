@@ -100,6 +100,18 @@ export const catalogueComparisons: readonly RunnerProject[] = [
     2,
   ),
   program(
+    'around a hook whose nodes skip time',
+    `import test from 'node:test';
+    import { useServer } from 'redis-test-cluster/hooks';
+    const server = useServer(test);
+    test('during', async () => {
+      await server.advance('1m');
+      assertReplaced('hooks', 'following date');
+    });
+    process.on('exit', () => assertReplaced());`,
+    2,
+  ),
+  program(
     'under the setup entry',
     `import { test } from 'node:test';
     during('guard');
@@ -130,7 +142,7 @@ export const catalogueComparisons: readonly RunnerProject[] = [
         import { describe, it } from 'vitest';
         const { serverTest } = await import('redis-test-cluster/vitest');
         describe('with the fixture', () => serverTest({ virtualTime: true })('during', () => during()));
-        it('afterwards', () => assertReplaced('hooks', 'virtual fixture'));`,
+        it('afterwards', () => assertReplaced('hooks'));`,
     },
     command: VITEST,
     success: /Tests +2 passed/,

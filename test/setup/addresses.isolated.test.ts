@@ -55,6 +55,23 @@ it('the setup entry gives Sentinels the logins from REDIS_SENTINEL_* variables, 
   await expect(sentinel.auth('app', 'three')).rejects.toThrow('WRONGPASS');
 });
 
+it.each([
+  ['only address to a working node', [], 1],
+  ['first of several addresses to the first node, even if that is down', ['b.test:6379'], null],
+])("the setup entry leads a cluster's %s", async (_, others, index) => {
+  const installation = new Installation({
+    virtualTime: false,
+    cluster: { addresses: ['a.test:6379', ...others] },
+  });
+  await installation.start();
+  onTestFinished(() => installation.close());
+  const { nodes } = currentDeployment('cluster');
+  expect(await portAt('redis://a.test:6379')).toBe(nodes[0]!.port);
+  await nodes[0]!.kill();
+  if (index === null) expect(await errorAt(6379, 'a.test')).toBe('ECONNREFUSED');
+  else expect(await portAt('redis://a.test:6379')).toBe(nodes[index]!.port);
+});
+
 it('the setup entry names the option to set when a client expects another topology than it has started', async () => {
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warning.mockRestore());
@@ -817,3 +834,69 @@ for (const virtualTime of [true, false])
       },
     );
   });
+
+describe('two ports of one host in the environment', () => {
+  const at = (port: number) => `redis://cache.test:${port}`;
+
+  async function install(variables: Record<string, string>, options: SetupOptions = {}, isLate = false) {
+    const stub = () => Object.entries(variables).map(([name, value]) => vi.stubEnv(name, value));
+    onTestFinished(() => void vi.unstubAllEnvs());
+    if (!isLate) stub();
+    const installation = new Installation({ virtualTime: false, ...options });
+    await installation.start();
+    onTestFinished(() => installation.close());
+    stub();
+  }
+
+  /** For each port, the index of the server that it leads to. */
+  async function serversAt(...ports: number[]): Promise<number[]> {
+    const indexes: number[] = [];
+    for (const port of ports) {
+      const real = await portAt(at(port));
+      indexes.push([0, 1].find((index) => currentDeployment('server', index).primary.port === real) ?? -1);
+    }
+    return indexes;
+  }
+
+  it.each([false, true])(
+    'are two servers, of which that of 6379 is the first (set late: %s)',
+    async (isLate) => {
+      await install({ QUEUE_URL: at(6378), CACHE_URL: at(6379) }, { server: { version: '7.4' } }, isLate);
+      expect(await serversAt(6378, 6379)).toEqual([1, 0]);
+      expect(await ioredis(at(6378)).info('server')).toContain('redis_version:7.4');
+    },
+  );
+
+  it('have the lower one first, and their own passwords', async () => {
+    await install({
+      REDIS_HOST: 'cache.test',
+      QUEUE_URL: 'redis://:secret@cache.test:6381',
+      REDIS_PORT: '6380',
+    });
+    expect(await serversAt(6380)).toEqual([0]);
+    expect(await portAt('redis://:secret@cache.test:6381')).toBe(currentDeployment('server', 1).primary.port);
+  });
+
+  it('keep the reader and the TLS port of each service with that service', async () => {
+    await install({
+      CACHE_URL: at(6379),
+      QUEUE_URL: at(6380),
+      QUEUE_READ_URL: at(6381),
+      CACHE_TLS_URL: at(6382),
+    });
+    expect(await serversAt(6379, 6380, 6381, 6382)).toEqual([0, 1, 1, 0]);
+  });
+
+  it.each<[string, Record<string, string>, SetupOptions?]>([
+    ['a list of seeds', { SEEDS_OF_CACHE: at(6379), CACHE_URLS: `${at(6379)},${at(6380)}` }],
+    ['numbered nodes', { REDIS_NODE_1: at(6379), REDIS_NODE_2: at(6380) }],
+    ['a replica', { REDIS_URL: at(6379), REDIS_REPLICA_URL: at(6380) }],
+    ['a TLS port', { REDIS_HOST: 'cache.test', REDIS_PORT: '6379', REDIS_TLS_PORT: '6380' }],
+    ['a host without a port', { REDIS_HOST: 'cache.test', QUEUE_URL: at(6380) }],
+    ['another host', { CACHE_URL: 'redis://other.test:6379', QUEUE_URL: at(6380) }],
+    ['a listed address', { CACHE_URL: at(6379), QUEUE_URL: at(6380) }, { addresses: ['cache.test:6380'] }],
+  ])('stay one server for %s', async (_, variables, options) => {
+    await install(variables, options);
+    expect(await serversAt(6380, 6379)).toEqual([0, 0]);
+  });
+});

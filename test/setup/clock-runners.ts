@@ -89,7 +89,7 @@ const blockingSleeps = project(
   `it('sleeps', () => {
     assert.throws(() => process.dlopen({ exports: {} }, './deasync.node'));
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2600);
-    return sleep(1);
+    return sleep(1).then(assert.fail);
   });`,
   1,
 );
@@ -210,15 +210,14 @@ const fakeHeartbeat = project(
 const idleWorker = project(
   'an idle worker',
   `const worker = new (require('node:worker_threads').Worker)('setInterval(() => {}, 1000)', { eval: true });
-  it('is told why its clock is slow', async () => {
-    const [warning] = await require('node:events').once(process, 'warning');
-    assert.match(warning.message, /at real speed because of a worker thread/);
-    process.on('warning', assert.ifError);
+  it('is told why its clock is slow when it fails', async () => {
+    await sleep(3000);
     const child = require('node:child_process').spawn(process.execPath, ['-e', 'process.stdin.resume()']);
     await worker.terminate();
     // This short wait for the child gets no warning of its own.
     await sleep(20);
     child.kill();
+    assert.fail();
   });`,
   1,
 );
@@ -427,8 +426,9 @@ const faultyAroundHook = project(
   describe('a suite', () => {
     aroundEach(async (run) => {
       await server().primary.command('INCR', 'seed');
-      server().inject({ error: 'LOADING' }, { command: 'HGET' });
+      const fault = server().inject({ error: 'LOADING' }, { command: 'HGET' });
       await run();
+      assert.equal(fault.hits, 0);
       await server().primary.kill();
     });
     for (const name of ['first', 'second'])
@@ -494,13 +494,12 @@ const busyLeftover = project(
 
 const shortBusyWaits = project(
   'many short loops around Date.now()',
-  `it('goes on until it is warned', async () => {
-    let isWarned = false;
-    process.once('warning', () => (isWarned = true));
-    while (!isWarned) {
+  `it('fails in the end', async () => {
+    for (const realEndMs = require('node:os').uptime() + 6; require('node:os').uptime() < realEndMs; ) {
       for (const endMs = Date.now() + 50; Date.now() < endMs; );
       await sleep(10_000);
     }
+    assert.fail();
   });`,
   1,
   { timeouts: 'real' },
@@ -509,7 +508,7 @@ const shortBusyWaits = project(
 export const setupClockProjects: readonly RunnerProject[] = [
   printing(nodeTest(mockedHeartbeat), '[^]*Fake timers do not move'),
   vitest(busyLeftover, '--hookTimeout=8000'),
-  printing(nodeTest(shortBusyWaits), '[^]*a loop around Date.now'),
+  expectedToFail(nodeTest(shortBusyWaits), /a loop around Date.now/),
   ...[nodeTest(failingHook), mocha(viaFile(failingHook))].map((runner) =>
     expectedToFail(runner, /^(?!.*passed after).*the hook failed/s),
   ),
@@ -671,8 +670,11 @@ export const setupClockProjectsInOtherModes: readonly RunnerProject[] = [
   printing(jest(hooked('a test that outlasts its timeout', SLEEPS, 2)), OVERRUN),
   printing(vitest(project("timeouts: 'real'", SLEEPS, 2, REAL)), '(?![^]*passed after)'),
   ...[vitest, jest].map((run) => expectedToFail(run(hangingHook), LISTS_BLPOP)),
-  nodeTest(idleWorker),
-  printing(nodeTest(slowTurns), '[^]*a loop around setImmediate'),
+  expectedToFail(
+    nodeTest(idleWorker),
+    /^(?!.*a child process)(?=.*at real speed because of a worker thread)/s,
+  ),
+  printing(nodeTest(slowTurns), '(?![^]*at real speed)'),
   nodeTest(endedCalls),
   nodeTest(wrappedRefresh),
   expectedToFail(jest(narrowOverrun), /Exceeded timeout of 30000 ms/),
@@ -682,7 +684,7 @@ export const setupClockProjectsInOtherModes: readonly RunnerProject[] = [
   jest(equalLoops),
   jest(stubbedBuiltIns),
   nodeTest(weakInterval),
-  printing(nodeTest(blockingSleeps), '[^]*deasync runs the event loop[^]*because of sleeps that block'),
+  expectedToFail(nodeTest(blockingSleeps), /deasync runs the event loop.*because of sleeps that block/s),
   printing(nodeTest(usedUpTimeout), '[^]*real speed because of a test that has used up'),
   expectedToFail(nodeTest(lateStart), /The nodes started at their first use in this test/),
   printing(jest(slowConcurrentTest), `(?![^]*a suite passed)${OVERRUN}`),

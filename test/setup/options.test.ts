@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { currentDeployment } from '../../src/index.js';
 import { rawProjectOptions, readOptions } from '../../src/project/options.js';
+import { MARKED_ENCODINGS } from '../support/encodings.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -29,7 +30,18 @@ describe('the options of the setup entry', () => {
     });
   });
 
+  it('take those of virtual time inside virtualTime, as hooks do', () => {
+    const folder = workspace({ virtualTime: { timeouts: 'real', roundTrip: 1 }, maxHold: 2 });
+    expect(readOptions({ virtualTime: { roundTrip: 3 } }, [folder])).toEqual({
+      virtualTime: true,
+      timeouts: 'real',
+      roundTrip: 3,
+      maxHold: 2,
+    });
+  });
+
   it.each([
+    [{ virtualTime: { roundTrp: 1 } }, /roundTrp/],
     [{ clutser: {} }, /package\.json.*unknown option clutser.*did you mean cluster/],
     [{ cluster: true }, /cluster must be an object with start options/],
     [{ server: [] }, /server must be an object with start options/],
@@ -74,22 +86,18 @@ describe('a file that the option layout names in package.json', () => {
 
   it.each([
     ['CLUSTER NODES', TABLE, TABLE],
-    ['a byte order mark', `\uFEFF${TABLE}`, TABLE],
     ['JSON', '[{ "replicas": 2 }]', [{ replicas: 2 }]],
   ])('is read relative to that package.json, and may contain %s', (_, content, layout) => {
     expect(readOptions({}, [withFile(content)])).toEqual({ cluster: { ...cluster, layout } });
   });
 
-  it('causes an error that names the encoding if it is in UTF-16', () => {
-    const folder = withFile(Buffer.from(`\uFEFF${TABLE}`, 'utf16le'));
-    expect(() => readOptions({}, [folder])).toThrow(/is not UTF-8 text. If it is UTF-16.*save it as UTF-8/);
-  });
-
-  it('is not ignored if package.json itself is in UTF-16', () => {
-    const folder = withFile(TABLE);
-    const json = JSON.stringify({ redisTestCluster: { cluster } });
-    writeFileSync(join(folder, '..', 'package.json'), `\uFEFF${json}`, 'utf16le');
-    expect(() => readOptions({}, [folder])).toThrow(/package\.json: is not UTF-8 text. If it is UTF-16/);
+  it.each(MARKED_ENCODINGS)('is read in %s with a byte order mark, as package.json is', (_, encode) => {
+    const folder = withFile(encode(TABLE));
+    writeFileSync(
+      join(folder, '..', 'package.json'),
+      encode(JSON.stringify({ redisTestCluster: { cluster } })),
+    );
+    expect(readOptions({}, [folder])).toEqual({ cluster: { ...cluster, layout: TABLE } });
   });
 
   it('stays a file name in the options that run suggests', () => {
@@ -120,3 +128,17 @@ describe('a file that the option layout names in package.json', () => {
     },
   );
 });
+
+it.each([{ 'redis-test-cluster': {} }, { redisTestClsuter: {} }, { jest: { redisTestCluster: {} } }])(
+  'a misspelt or misplaced field in package.json is an error: %j',
+  (content) => {
+    const folder = workspace(undefined);
+    writeFileSync(join(folder, 'package.json'), JSON.stringify(content));
+    expect(() => readOptions({}, [folder])).toThrow(
+      expect.objectContaining({
+        code: 'INVALID_ARGUMENT',
+        message: expect.stringContaining('belong in "redisTestCluster", at the top level'),
+      }),
+    );
+  },
+);

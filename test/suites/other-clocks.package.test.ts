@@ -37,10 +37,13 @@ async function verdictsOf(entry: string, files: readonly string[], redisUrl: str
   cpSync(join(import.meta.dirname, 'programs/other-clocks'), cwd, { recursive: true });
   const test = {
     include: files.map((name) => `${name}.mjs`),
-    setupFiles: entry === 'setup' ? ['redis-test-cluster/setup'] : [],
     testTimeout: 30_000,
   };
-  writeFileSync(join(cwd, 'vitest.config.mjs'), `export default ${JSON.stringify({ test })};`);
+  const plugins = entry === 'setup' ? "(await import('redis-test-cluster/config')).redisTestCluster()" : '';
+  writeFileSync(
+    join(cwd, 'vitest.config.mjs'),
+    `export default { plugins: [${plugins}], test: ${JSON.stringify(test)} };`,
+  );
   const launcher = entry === 'run' ? [project.cli, 'run', '--', process.execPath] : [];
   const vitest = [project.path('vitest/vitest.mjs'), 'run', '--reporter=json', '--outputFile=report.json'];
   const env = {

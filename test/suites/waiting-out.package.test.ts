@@ -76,14 +76,19 @@ describe('a wait for another clock', () => {
     ['node:test', [...WITH_ENTRY, '--test-reporter=tap', 'timeouts.cjs'], /not ok 5 - hangs[\s\S]*# pass 7/],
     ['run', [...UNDER_RUN, '--test-reporter=tap', 'timeouts.cjs'], /not ok 5 - hangs[\s\S]*# pass 7/],
   ] as const)(
-    'says why it takes place, and does not count towards the timeouts of tests and hooks, with %s',
+    'is silent if it is short, and does not count towards the timeouts of tests and hooks, with %s',
     SETTINGS,
     async ([, args, verdicts]) => {
       const { output } = await runNode(...args);
       expect(output).toMatch(verdicts);
-      expect(output).toMatch(/The process waits \d\.\d s for the clock of (date|localhost)/);
+      expect(output).not.toContain('The process waits');
     },
   );
+});
+
+it('Ctrl-C ends a wait for another clock, although a listener takes that signal', SETTINGS, async () => {
+  const { output } = await runNode(...WITH_ENTRY, 'interrupted.mjs');
+  expect(output).toContain('interrupted');
 });
 
 it.for([
@@ -101,28 +106,28 @@ it.for([
     fileInChild: 1,
     variables: '',
   });
-  expect(readdirSync(TMPDIR).filter((name) => /^redis-test-cluster-\w{6}$/.test(name))).toEqual([]);
+  expect(readdirSync(TMPDIR).filter((name) => name.startsWith('redis-test-cluster-of-'))).toEqual([]);
 });
 
 describe('under run', () => {
   it(
-    "all processes wait for a child's first contact, and the summary names the service",
+    "all processes wait for a child's first contact, and the summary counts that time as not skipped",
     SETTINGS,
     async () => {
-      const { stdout, output } = await runNode(...UNDER_RUN, 'processes.cjs', '1500', '4000');
+      const { stdout, output } = await runNode(...UNDER_RUN, 'processes.cjs', '1500', '0');
       expect(JSON.parse(stdout)).toEqual({ service: true, newFile: true, oldFile: true });
-      expect(output).toMatch(new RegExp(`the clock of localhost:${port}\\b.* outsidePeers: 'databases'`));
+      expect(output).toMatch(/skipped no time, and ran [\d.]+ s at real speed\.\n(?! )/);
     },
   );
 
   it(
-    'a date that is over 30 s ahead stays so with a warning, and files agree with it',
+    'a date that is over five minutes ahead stays so with a warning, and files agree with it',
     SETTINGS,
     async () => {
       const { stdout, output } = await runNode(...UNDER_RUN, 'processes.cjs', '600000', '0');
       expect(JSON.parse(stdout)).toEqual({ service: false, newFile: true, oldFile: true });
       expect(output).toMatch(
-        new RegExp(`The date is [\\d.]+ s ahead of the clock of localhost:${port}, .* --real-time`),
+        new RegExp(`The date is [\\d.]+ s ahead of the clock of localhost:${port}\\. .* --real-time`),
       );
     },
   );

@@ -1,4 +1,5 @@
 /** The page at a control address, in a real browser. */
+import type { Locator } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { type Cluster, keyForSlot, startServer } from '../../src/index.js';
 import { startWithManualClock } from '../kit/testkit/testkit.js';
@@ -194,6 +195,69 @@ describeWithBrowser('the web UI', () => {
     await cluster.reset();
     await migrationOf(2).waitFor({ state: 'detached' });
   });
+
+  it.each(['kill', 'pause'] as const)(
+    'keeps a migration that cannot be aborted after %s() of its target',
+    async (stop) => {
+      const { cluster, page } = await open();
+      const [source, to] = [cluster.nodeForSlot(0), cluster.nodeForSlot(16_383)];
+      await source.command('SET', keyForSlot(0), 'book');
+      await cluster.migrateSlot({ slot: 0, to, pauseAt: { keys: 1 } });
+      await to[stop]();
+      const row = page.getByLabel('Paused slot migrations');
+      await row.getByRole('button', { name: 'Abort' }).click();
+      await page.locator('.notice.bad', { hasText: 'cannot be rolled back' }).waitFor();
+      await (stop === 'kill' ? to.restart({ data: 'kept' }) : to.resume());
+      await row.getByRole('button', { name: 'Abort' }).press('Enter');
+      await row.waitFor({ state: 'detached' });
+      expect(await source.command('GET', keyForSlot(0))).toBe('book');
+    },
+  );
+
+  it("shows an open migration in its slot's card, and the refusal of a second one", async () => {
+    const { cluster, page } = await open();
+    const [source, to] = [cluster.nodeForSlot(0), cluster.nodeForSlot(16_383)];
+    await cluster.migrateSlot({ slot: 0, to, pauseAt: 'migrating' });
+    await page.getByRole('tab', { name: 'Keys' }).click();
+    await page.getByLabel('A key or a slot').fill('0');
+    await page.getByRole('button', { name: 'Find slot' }).click();
+    await page
+      .locator('.card', { hasText: `Slot 0 is migrating from ${source.port} to ${to.port}` })
+      .waitFor();
+    await page.getByRole('button', { name: 'Migrate slot' }).click();
+    await page
+      .locator('.notice.bad', { hasText: `already migrating from ${source.name} to ${to.name}` })
+      .waitFor();
+  });
+
+  it("marks a single slot in its new master's colour, and moves no node", async () => {
+    const { cluster, page } = await open();
+    const to = cluster.nodeForSlot(16_383);
+    const placeOfMaster = () => page.getByRole('button', { name: `${to.name}, master` }).boundingBox();
+    const before = await placeOfMaster();
+    await cluster.migrateSlot({ slot: 100, to });
+    const [marker, range] = [`slot 100: ${to.name}`, `to 16383: ${to.name}`].map((hasText) =>
+      page.locator('.slots', { hasText }),
+    );
+    const fillOf = (arc?: Locator) =>
+      arc?.evaluate((path) => path.ownerDocument.defaultView.getComputedStyle(path).fill);
+    expect(await fillOf(marker)).toBe(await fillOf(range));
+    expect((await marker!.boundingBox())?.width).toBeGreaterThan(4);
+    expect(await page.locator('.slots title').last().textContent()).toBe(`slot 100: ${to.name}`);
+    expect(await placeOfMaster()).toEqual(before);
+  });
+
+  it.each([1400, 400])(
+    "keeps long times clear of the nodes' names in the timeline, at a width of %i",
+    async (width) => {
+      const { cluster, page } = await open();
+      await page.setViewportSize({ width, height: 900 });
+      await cluster.advance('1h 10m 10s');
+      await cluster.nodeForSlot(0).kill();
+      const time = page.locator('.timeline time', { hasText: '+1 h 10 min' }).first();
+      expect(await time.evaluate((element) => element.scrollWidth - element.clientWidth)).toBe(0);
+    },
+  );
 
   it('goes back to the first choice of a drop-down once the chosen node is not offered', async () => {
     const { cluster, page } = await open();

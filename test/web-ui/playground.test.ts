@@ -39,6 +39,73 @@ describeWithBrowser('the playground', () => {
     expect(await hint.textContent()).not.toContain('paused');
   });
 
+  it('stops the clock at Pause time, and resumes at the same speed', async () => {
+    const page = await openPage(pathToFileURL(file).href, { offline: true });
+    await page.clock.install();
+    await page.reload();
+    await page.getByLabel('Speed').selectOption('10');
+    await page.locator('.clock', { hasNotText: '+0.000 s' }).waitFor();
+    await page.getByRole('button', { name: 'Pause time' }).click();
+    await page.getByText('The clock is paused').waitFor();
+    const timeAfterTwoSeconds = async () => {
+      await page.clock.runFor(2000);
+      return await page.locator('.clock').textContent();
+    };
+    const paused = await timeAfterTwoSeconds();
+    expect(await timeAfterTwoSeconds()).toBe(paused);
+    await page.getByRole('button', { name: 'Resume time' }).click();
+    expect(await page.getByLabel('Speed').inputValue()).toBe('10');
+    await page.locator('.clock', { hasNotText: paused ?? '' }).waitFor();
+  });
+
+  it('disables no button while the clock runs, which would lose a click', async () => {
+    const page = await openPage(pathToFileURL(file).href, { offline: true });
+    await page.getByRole('button', { name: 'Advance' }).waitFor();
+    await page.evaluate(`window.changes = 0;
+      new MutationObserver(() => changes++).observe(document.body, { subtree: true, attributeFilter: ['disabled'] })`);
+    await page.getByLabel('Speed').selectOption('100');
+    await page.getByRole('button', { name: '127.0.0.1:7003, master, running' }).waitFor();
+    expect(await page.evaluate('changes')).toBe(0);
+  });
+
+  it('marks only the slot that two masters claim', async () => {
+    const page = await openPage(`${pathToFileURL(file).href}#scene=epoch-collision`, { offline: true });
+    await page.locator('.claim').first().waitFor();
+    expect(await page.locator('.disputed title').allTextContents()).toEqual(
+      [7000, 7001].map((port) => `slot 0: 127.0.0.1:${port}, also claimed by other masters`),
+    );
+    expect(await page.locator('.slots:not(.disputed) title').first().textContent()).toBe(
+      'slots 1 to 5460: 127.0.0.1:7000',
+    );
+  });
+
+  it("has the controls of a scene's migration", async () => {
+    const page = await openPage(`${pathToFileURL(file).href}#scene=slot-migration`, { offline: true });
+    const row = page.getByLabel('Paused slot migrations');
+    await row.getByText('migrating, 1 key left').waitFor();
+    expect(await row.getByRole('button').allInnerTexts()).toEqual(['Step', 'Finish', 'Abort']);
+    await row.getByRole('button', { name: 'Step' }).click();
+    await row.getByText('keys, 0 keys left').waitFor();
+    await row.getByRole('button', { name: 'Finish' }).click();
+    await row.waitFor({ state: 'detached' });
+  });
+
+  it("keeps a scene's migration open while its target is down, and aborts it after the failover", async () => {
+    const page = await openPage(`${pathToFileURL(file).href}#scene=slot-migration`, { offline: true });
+    const row = page.getByLabel('Paused slot migrations');
+    await row.getByRole('button', { name: 'Step' }).click();
+    await row.getByText('keys, 0 keys left').waitFor();
+    await page.getByRole('button', { name: '127.0.0.1:7001, master' }).press('Enter');
+    await page.getByRole('button', { name: 'Kill' }).click();
+    await page.getByRole('button', { name: '127.0.0.1:7001, master, stopped' }).waitFor();
+    await row.getByRole('button', { name: 'Abort' }).click();
+    await page.getByText('cannot be rolled back').waitFor();
+    await page.getByRole('button', { name: 'Advance' }).click();
+    await page.getByRole('button', { name: '127.0.0.1:7004, master, running' }).waitFor();
+    await row.getByRole('button', { name: 'Abort' }).click();
+    await row.waitFor({ state: 'detached' });
+  });
+
   it('keeps the message of an error while the clock runs', async () => {
     const page = await openPage(pathToFileURL(file).href, { offline: true });
     await page.getByLabel('Speed').selectOption('10');

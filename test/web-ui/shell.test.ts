@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
-import { keyForSlot } from '../../src/index.js';
+import { keyForSlot, startServer } from '../../src/index.js';
 import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
@@ -31,7 +31,7 @@ async function openAt(where: string): Promise<{ page: Page; node: string }> {
 const linesOn = (page: Page) => async () =>
   (await page.locator('.shell-lines > :has(.prompt)').allInnerTexts()).map((line) =>
     line
-      .replace(/^\d+> /, '')
+      .replace(/^\d+\S*> /, '')
       .trim()
       .split(/\n+/),
   );
@@ -105,6 +105,28 @@ describeWithBrowser('the Shell tab', () => {
         .toEqual(lines);
     },
   );
+
+  it('shows the database and the transaction in the prompt, also after a cancel and a reload', async () => {
+    await using server = await startServer({ clock: 'manual' });
+    const page = await openPage((await server.openControl()).address);
+    const { name, port } = server.primary;
+    const expectPrompt = (text: string) =>
+      expect.poll(() => page.getByLabel('Prompt').textContent(), PATIENT).toBe(text);
+    await enter(page, name, 'SELECT 2', 'BLPOP jobs 0');
+    await expectPrompt('[2]>');
+    await page.locator('.prompt', { hasText: `${port}[2]> BLPOP` }).waitFor();
+    await page.getByRole('button', { name: 'Cancel' }).click();
+    await expectPrompt('>');
+    await enter(page, name, 'SELECT 3', 'MULTI');
+    await expectPrompt('[3](TX)>');
+    await page.reload();
+    await enter(page, name);
+    await expectPrompt('[3](TX)>');
+    await enter(page, name, 'PING', 'EXEC', 'PING');
+    await expect
+      .poll(() => page.locator('.prompt').allInnerTexts(), PATIENT)
+      .toEqual([`${port}[3](TX)> PING`, `${port}[3](TX)> EXEC`, `${port}[3]> PING`]);
+  });
 
   it('sends a command to the node that it shows, after the chosen one was removed', async () => {
     const cluster = await startWithManualClock();

@@ -30,9 +30,9 @@ const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
     'In a file with a hook or fixture',
     'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends.',
   ],
-  'virtual fixture': [
-    'With a fixture in virtual time',
-    'These functions are replaced until the test file ends.',
+  'following date': [
+    'While the date follows a hook or fixture',
+    'Without the option `virtualTime`, these parts are replaced until the nodes stop. See [the date](time.md#the-date).',
   ],
   'changed topology': [
     'After an outage or a change of the topology',

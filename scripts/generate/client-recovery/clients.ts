@@ -11,8 +11,8 @@ export type Topology = 'Cluster' | 'Server' | 'Sentinel';
 
 export interface ClientSetup {
   readonly library: 'ioredis' | 'node-redis';
-  /** `recommended` is the code under "Options that recover". */
-  readonly options: 'defaults' | 'recommended';
+  /** `recommended` is the code under "Options that recover". For ioredis that is the set for workers, beside that for `requests`. */
+  readonly options: 'defaults' | 'recommended' | 'requests';
 }
 
 export interface Counter {
@@ -48,7 +48,7 @@ export function createAsPrinted(
 
 /** Subscribes an ioredis client to `news` with the page's recipe. @returns the recipe's timer. */
 export function subscribeAsPrinted(subscriber: Redis | Cluster): Promise<NodeJS.Timeout> {
-  const [, code] = find(readFileSync(CLIENTS_PAGE, 'utf8'), '^// ioredis, subscriber\\n([^]*?)^```');
+  const code = printedBlock('ioredis, subscriber');
   return new Function('redis', `return (async () => { ${code} return timer; })();`)(subscriber);
 }
 
@@ -76,8 +76,19 @@ function printedCode(topology: Topology, { library, options }: ClientSetup): str
     return `const redis = ${library === 'ioredis' ? ioredis : nodeRedis};`;
   }
   const [, recipe] = find(page, '^```ts\\n(type Client [^]*?)^```');
-  const [, set] = find(page, `^\`\`\`ts\\n(// ${library}, ${topology}\\b[^]*?)^\`\`\``);
+  const set = options === 'requests' ? setForRequests(topology) : printedBlock(`${library}, ${topology}`);
   return `${recipe?.replace('export ', '')}\n${set}`;
+}
+
+function setForRequests(topology: Topology): string {
+  if (topology !== 'Sentinel') return printedBlock(`ioredis, requests to a ${topology}`);
+  const firstThree = setForRequests('Server').split('\n').slice(2, 5).join('\n');
+  return printedBlock('ioredis, Sentinel').replace(/^\}\);/m, `${firstThree}\n});`);
+}
+
+/** The block of code whose first line is a comment that starts with the title. */
+export function printedBlock(title: string): string {
+  return find(readFileSync(CLIENTS_PAGE, 'utf8'), `^\`\`\`[jt]s\\n(// ${title}\\b[^]*?)^\`\`\``)[1] as string;
 }
 
 function find(page: string, pattern: string): RegExpExecArray {

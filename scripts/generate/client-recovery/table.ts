@@ -24,29 +24,30 @@ export async function withRecoveryTable(page: string): Promise<string> {
   if (after === undefined) throw new Error(`${CLIENTS_PAGE} lacks the line ${MARK}`);
   const headings = [
     'Deployment',
-    'Drill',
+    'Drills',
     ...COLUMNS.map(({ library, options }) => `${library}, ${options}`),
   ];
-  const lines = [headings, headings.map(() => '---')];
+  // The drills of a deployment that have the same outcomes share a row.
+  const rows = new Map<string, string[]>();
   for (const { topology, name } of ROWS) {
-    const cells = [topology, `\`${name}\``];
+    const outcomes: string[] = [];
     for (const setup of COLUMNS) {
       const outcome = await outcomeInVirtualTime(topology, name, setup, SEED);
-      cells.push(outcome === 'never' ? '**never**' : outcome);
+      outcomes.push(outcome === 'never' ? '**never**' : outcome);
     }
-    lines.push(cells);
+    const key = [topology, ...outcomes].join();
+    const earlier = rows.get(key)?.[1];
+    rows.set(key, [topology, `${earlier ? `${earlier}, ` : ''}\`${name}\``, ...outcomes]);
   }
+  const lines = [headings, headings.map(() => '---'), ...rows.values()];
   const table = lines.map((cells) => `| ${cells.join(' | ')} |\n`).join('');
   return before + MARK + table + after.replace(/^(\|.*\n)*/, '');
 }
 
 /** The cell that the page has now. */
 export function printedOutcome(topology: Topology, name: DrillName, setup: ClientSetup): Outcome | undefined {
-  const start = `| ${topology} | \`${name}\` |`;
   const lines = readFileSync(CLIENTS_PAGE, 'utf8').split('\n');
-  const cells = lines
-    .find((line) => line.startsWith(start))
-    ?.slice(start.length)
-    .split('|');
-  return cells?.[COLUMNS.indexOf(setup)]?.replaceAll('*', '').trim() as Outcome | undefined;
+  const row = lines.find((line) => line.startsWith(`| ${topology} |`) && line.includes(`\`${name}\``));
+  const outcomes = row?.split('|').slice(3);
+  return outcomes?.[COLUMNS.indexOf(setup)]?.replaceAll('*', '').trim() as Outcome | undefined;
 }

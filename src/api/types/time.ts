@@ -54,7 +54,7 @@ export interface VirtualTimeOptions {
    */
   readonly timeout?: Duration;
   /**
-   * Real time for which files, DNS, crypto, child processes and `hold()` stop the clock without a break. After it, time passes
+   * Real time for which files, DNS, crypto and `hold()` stop the clock without a break. After it, time passes
    * at real speed until they end. `advance()` waits this long for other programs and idle sockets, and then skips the rest.
    * Default `'2s'`.
    */

@@ -1,25 +1,55 @@
-/** Records the addresses of the servers that listen in this thread, so that they are not redirected. */
+/** Records the addresses of the servers that listen in this thread, so that they are not redirected and count as no other clock. */
 
-import { subscribe } from 'node:diagnostics_channel';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { errorMonitor } from 'node:events';
 import type { Server, Socket } from 'node:net';
+import { activeHandles } from '../../runtime/internals/active-sockets.js';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
-import { type Address, canonicalHost, isSameAddress, unixSocketAddress } from '../routing/hosts.js';
+import { perThread } from '../../runtime/thread.js';
+import {
+  type Address,
+  canonicalHost,
+  formatAddress,
+  isSameAddress,
+  unixSocketAddress,
+} from '../routing/hosts.js';
 import type { AddressBook } from './address-book.js';
 import { releaseHeldPort } from './own-servers.js';
 
 /** The events with which a listen() ends. */
 const OUTCOMES = ['listening', errorMonitor, 'close'] as string[];
 
-export function trackListeningServers(patches: Patches, bookOf: () => AddressBook | undefined): void {
+/** The addresses of the servers that were seen to listen. Node.js does not list one that is unref()ed. */
+const listening = perThread('listening servers', (realm) => new realm.Set<string>());
+
+/** The addresses at which servers of this thread listen, each as `localhost:PORT` or as a Unix socket. */
+export function listeningAddresses(): Set<string> {
+  const servers = activeHandles().filter((handle) => Reflect.get(handle, 'listening') === true);
+  return new Set([...listening, ...servers.map((server) => localNameOf(server as Server))]);
+}
+
+function localNameOf(server: Server): string {
+  const address = addressOf(server, false) ?? { host: 'localhost', port: 0 };
+  return formatAddress(address.port === 0 ? address : { ...address, host: 'localhost' });
+}
+
+/** @param bookOf gives the guard's address book, which is told of the servers too. */
+export function trackListeningServers(patches: Patches, bookOf?: () => AddressBook | undefined): void {
   const served = new WeakSet<object>();
-  subscribe('net.server.socket', (message) => {
+  const onServed = (message: unknown): void => {
     served.add(Object(Reflect.get((message as { socket: Socket }).socket, 'server')));
-  });
+  };
+  subscribe('net.server.socket', onServed);
+  patches.onUndo(() => unsubscribe('net.server.socket', onServed));
   patches.intercept('net.Server.prototype.listen', (real, self, args) => {
-    const book = bookOf();
+    const book = bookOf?.();
     const listener = self as Server;
+    listener.prependOnceListener('listening', () => {
+      const name = localNameOf(listener);
+      if (!listening.has(name)) listener.once('close', () => listening.delete(name));
+      listening.add(name);
+    });
     if (book === undefined) return real.apply(self, args);
     const port = Number(Object(args[0]).port ?? args[0]);
     const isChosen = port > 0;

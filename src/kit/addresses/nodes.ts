@@ -2,6 +2,7 @@
 import type { Address } from '../routing/hosts.js';
 import type {
   LookupResult,
+  PendingRoute,
   RedirectedTlsMode,
   RoutedNode,
   RouteTarget,
@@ -17,6 +18,8 @@ export interface SerializedNodes {
    * name and an index. Connections that lead to a null entry are refused.
    */
   readonly lists: Record<string, readonly (Address | null)[]>;
+  /** For the lists of a cluster, an address that leads to a working node. A program without redirects gets it in place of the list's only address. */
+  readonly endpoints?: Record<string, Address>;
   readonly deployments: readonly { readonly ca: string | null; readonly ports: readonly number[] }[];
   /** The redirect targets of the addresses from the option `mapAddresses`. They override the address book. */
   readonly announced: Record<string, RedirectTarget>;
@@ -72,7 +75,7 @@ export interface RedirectNodes {
     address: Address,
     relocation?: number,
     variables?: Variables,
-  ): { readonly route: RouteTarget; readonly why: string } | undefined;
+  ): { readonly route: RouteTarget; readonly why: string } | PendingRoute | undefined;
   /** Whether the nodes announce this hostname to clients. */
   announces(name: string): boolean;
   tlsAt(host: string, port: number): RedirectedTlsMode | undefined;

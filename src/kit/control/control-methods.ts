@@ -1,6 +1,7 @@
 /** The control protocol methods that need more than a call of the cluster's method of the same name. */
 import { betweenTestsPlanOf } from '../../api/between-tests-plan.js';
 import { tagBytes } from '../../api/data/tagged-bytes.js';
+import type { DrillName } from '../../api/drill-names.js';
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
 import type { NodeLike } from '../../api/schema.js';
@@ -9,7 +10,7 @@ import { uiClusterViewOf, uiStateOf } from '../report/ui-state.js';
 import { uiStateChangesOf } from '../report/ui-state-changes.js';
 import { Fault } from '../testkit/faults/fault.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { RecordOptions } from '../testkit/types.js';
+import type { DrillOptions, DrillRequest, RecordOptions } from '../testkit/types.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { endHandle, type HandleRegistry } from './handle-registry.js';
@@ -100,6 +101,17 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   beforeTest: ({ cluster }, { resets, waitMs }) =>
     cluster.betweenTests(betweenTestsPlanOf(resets ? 'reset' : 'flush', waitMs)),
   endOutage: ({ cluster }, { waitMs }) => cluster.kit.lifecycle.endOutage(waitMs),
+  // A drill whose caller has gone would go on causing outages for others.
+  drill: async ({ cluster, signal }, { name, request, ...options }) => {
+    const { onApplicationClock } = await import('../drills/other-process.js');
+    const { calls } = cluster.kit;
+    return await calls.run('drill()', {}, (call) => {
+      signal?.addEventListener('abort', () => calls.cancel(call, 'its caller has disconnected'));
+      return onApplicationClock(cluster.kit, () =>
+        cluster.drill(name as DrillName, request as DrillRequest, options as DrillOptions),
+      );
+    });
+  },
   record: ({ cluster, handles }, options) => {
     const recording = cluster.record(options as RecordOptions);
     handles.recordings.add(recording);

@@ -64,8 +64,8 @@ async function invoke(
     typeof member === 'function'
       ? await member.apply(receiver, toPositionalArguments(method, params))
       : member;
-  // A warning about an unmatched fault would appear in this process, and could not name the caller's line.
-  markFaultChecked(result);
+  // The error for an unmatched fault would appear in this process, and could not name the caller's line.
+  markFaultChecked(Object(result));
   return name.startsWith('move.') ? migrationProgressOf(receiver as Migration) : result;
 }
 

@@ -25,11 +25,6 @@ export class HandleRegistry {
   readonly #ids = new WeakMap<object, number>();
   #lastId = 0;
 
-  /** The unfinished slot migrations of this caller. */
-  get migrations(): Migration[] {
-    return [...this.#own].filter(isMove).filter(({ isFinished }) => !isFinished);
-  }
-
   /**
    * Gives a fault, migration or similar resource an id, and returns its fields for the remote caller. The
    * resource is disposed of when that caller disconnects. Returns undefined if `value` is no such resource.

@@ -1,12 +1,13 @@
 /** The calls before the outage. A request that does not work steadily on healthy nodes is refused. */
 
 import { RedisTestClusterError } from '../../base/error.js';
+import { formatDuration } from '../../base/words.js';
 import type { Kit } from '../testkit/kit.js';
 import type { DrillCall, DrillCalls } from './calls.js';
 import { LEARNING_CALLS, type Learning } from './learning.js';
 import type { Pace } from './pace.js';
 import { DRILL_CALL } from './preconditions.js';
-import { formatDuration, formatErrorMessage } from './recovery.js';
+import { formatFailure } from './recovery.js';
 
 /** These calls follow each other, so that each can be checked by itself. */
 const FIRST_CALLS = 3;
@@ -69,7 +70,7 @@ function assertSucceeded(context: Context, call: DrillCall): void {
     throw refusalOfCall(context, call, problem, MUST_BE_ANSWERED);
   }
   if (failure !== null)
-    throw refusalOfCall(context, call, `failed with: ${formatErrorMessage(failure.message)}`, MUST_SUCCEED);
+    throw refusalOfCall(context, call, `failed with: ${formatFailure(failure)}`, MUST_SUCCEED);
 }
 
 /** Calls that wait for each other take ever longer, or fail by a timeout of their own. No outage is to blame for that. */

@@ -16,8 +16,27 @@ export function patternOfKey(key: string): KeyPattern {
   return parts.slice(0, MOST_PARTS).map((part) => part.replace(/[a-z]*\d.*/is, WILDCARD));
 }
 
-export function fitsPattern(key: KeyPattern, pattern: KeyPattern): boolean {
-  return key.length === pattern.length && pattern.every((part, at) => part === WILDCARD || part === key[at]);
+/** Finds the pattern that a key fits, at a cost that does not grow with their number. A word goes before a wildcard. */
+export class PatternIndex<Value> {
+  readonly #byPart = new Map<string, PatternIndex<Value>>();
+  #value: Value | undefined;
+
+  add([part, ...rest]: KeyPattern, value: Value): void {
+    if (part === undefined) {
+      this.#value ??= value;
+      return;
+    }
+    const next = this.#byPart.get(part) ?? new PatternIndex<Value>();
+    this.#byPart.set(part, next);
+    next.add(rest, value);
+  }
+
+  find(key: KeyPattern, at = 0): Value | undefined {
+    const part = key[at];
+    if (part === undefined) return this.#value;
+    const exact = part === WILDCARD ? undefined : this.#byPart.get(part)?.find(key, at + 1);
+    return exact ?? this.#byPart.get(WILDCARD)?.find(key, at + 1);
+  }
 }
 
 export function firstWordOf(pattern: KeyPattern): string {
@@ -50,7 +69,8 @@ export function steadyGroups<Item extends { readonly pattern: KeyPattern }>(
         recurrence.isSteady(same) &&
         (byWord.size <= FEW_WORDS || recurrence.isFrequent(same)),
     );
-    const others = group.filter((item) => words.every(([word]) => word !== item.pattern[at]));
+    const kept = new Set(words.map(([word]) => word));
+    const others = group.filter((item) => !kept.has(item.pattern[at] as string));
     return [
       ...words.flatMap(([word, same]) => refine(same, [...pattern, word])),
       ...refine(others, [...pattern, WILDCARD]),

@@ -1,21 +1,18 @@
 /** The passwords that an exploration has seen. Errors and program output can quote them in any form. */
-import { isSecretName, REDACTED, redactText } from '../../base/secrets.js';
+import { isSecretName, REDACTED, SecretValues } from '../../base/secrets.js';
 import { type ByteString, fromByteString } from '../../server/resp/byte-string.js';
 
-/** The minimum length of a password to redact. Replacing shorter ones would garble unrelated words. */
-const SHORTEST = 4;
 /** Matches the password in an ACL rule or in a `sentinel` directive. */
 const PASSWORD_IN_LINE = /(?:\s>|\b(?:auth-pass \S+|sentinel-pass) )(\S+)/g;
 
-export class Secrets {
-  readonly #values = new Set<string>();
-
+export class Secrets extends SecretValues {
   constructor(...configs: readonly Readonly<Record<string, unknown>>[]) {
+    super();
     for (const [name, value] of configs.flatMap((config) => Object.entries(config))) {
-      if (isSecretName(name)) this.#add(String(value));
+      if (isSecretName(name)) this.add(String(value));
       else
         for (const [, password = ''] of [value].flat().join(' ').matchAll(PASSWORD_IN_LINE))
-          this.#add(password);
+          this.add(password);
     }
   }
 
@@ -27,18 +24,8 @@ export class Secrets {
     if (redacted === argv) return;
     for (const [index, word] of argv.entries()) {
       if (redacted[index] !== REDACTED) continue;
-      if (name.startsWith('ACL')) this.#add(word.startsWith('>') ? fromByteString(word.slice(1)) : '');
-      else if (redacted[index + 1] !== REDACTED) this.#add(fromByteString(word));
+      if (name.startsWith('ACL')) this.add(word.startsWith('>') ? fromByteString(word.slice(1)) : '');
+      else if (redacted[index + 1] !== REDACTED) this.add(fromByteString(word));
     }
-  }
-
-  redact(text: string): string {
-    let result = text;
-    for (const value of this.#values) result = result.replaceAll(value, REDACTED);
-    return redactText(result);
-  }
-
-  #add(value: string): void {
-    if (value.length >= SHORTEST) this.#values.add(value);
   }
 }

@@ -11,7 +11,7 @@ import { type AddressMapper, REDIS_PORT } from '../addresses/urls.js';
 import { CLOSED_ADDRESS, inheritedAddressMapper } from '../processes/inheritance.js';
 import { type Address, canonicalHost, formatAddress } from '../routing/hosts.js';
 import { currentRoutingRules } from '../routing/router.js';
-import { firstRuleResult } from '../routing/rule.js';
+import { firstRuleResult, type RoutingOutcome } from '../routing/rule.js';
 import type { ExpectedTopology } from './expected-topology.js';
 import type { Redirector } from './redirector.js';
 import { packageJsonSettingText, type UnlistedAddressPolicy } from './unlisted.js';
@@ -37,11 +37,14 @@ export async function nativeAddressMapper(
   expected?: ExpectedTopology,
 ): Promise<AddressMapper> {
   await redirector.started();
+  const routeOf = ({ host, port }: Address): RoutingOutcome | undefined =>
+    firstRuleResult(currentRoutingRules(), (rule) => rule.route(host, port, false));
+  for (const outcome of expected?.addresses.map(routeOf) ?? [])
+    if (typeof outcome === 'object' && 'wait' in outcome) await outcome.wait();
   return (address) => {
-    const outcome = firstRuleResult(currentRoutingRules(), (rule) =>
-      rule.route(address.host, address.port, false),
-    );
+    const outcome = routeOf(address);
     if (typeof outcome === 'object' && 'error' in outcome) return undefined;
+    if (typeof outcome === 'object' && 'wait' in outcome) return CLOSED_ADDRESS;
     if (typeof outcome !== 'object' || !('route' in outcome)) {
       // The client may already have a node's real address, because the parent process rewrites Redis URLs in
       // the command line. If that node uses TLS, the client must use TLS too.

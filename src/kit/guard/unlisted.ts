@@ -2,7 +2,6 @@
 
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
-import { bytesOfWrite } from '../../runtime/internals/sockets.js';
 import { nodeSockets, remoteNodePorts } from '../../runtime/natives.js';
 import { systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -10,8 +9,8 @@ import { warnOnce } from '../../runtime/warn-once.js';
 import type { ComposeTargets } from '../addresses/address-book.js';
 import { isAddressOfNodes } from '../addresses/own-servers.js';
 import { type Address, formatAddress, isMalformedHost } from '../routing/hosts.js';
-import { isIncompleteRespHeader, startsWithRedisCommand } from './clients.js';
 import { type ExpectedTopology, expectedTopologyAt, trackIoredisClients } from './expected-topology.js';
+import { onFirstCommand } from './first-commands.js';
 import { howToReachService, SERVER_BESIDE_CLUSTER_ADVICE, TOPOLOGY_NAMES } from './wrong-topology.js';
 
 const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${SERVER_BESIDE_CLUSTER_ADVICE}`;
@@ -23,34 +22,24 @@ const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a 
 export type UnlistedAddressPolicy = (address: Address, expected?: ExpectedTopology) => Error | null;
 
 export class UnlistedConnections {
-  /** The address of each watched socket whose first bytes have not yet shown its protocol. */
-  readonly #unidentified = new WeakMap<Socket, Address>();
-  /** The bytes that each watched socket has written so far, while they are too few to show the protocol. */
-  readonly #firstBytes = new WeakMap<Socket, Buffer>();
-
-  readonly #refusalOf: UnlistedAddressPolicy;
+  /** The address of each watched socket. */
+  readonly #addresses = new WeakMap<Socket, Address>();
+  readonly #checkAgain: (socket: Socket) => void;
 
   constructor(patches: Patches, refusalOf: UnlistedAddressPolicy) {
-    this.#refusalOf = refusalOf;
     trackIoredisClients(patches);
-    patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
-      const socket = self as Socket;
-      const address = this.#unidentified.get(socket);
-      // A write on a connecting socket is not checked, because Node.js repeats the call after it has
-      // connected.
-      const refusal =
-        address === undefined || socket.connecting ? undefined : this.#onFirstWrite(socket, address, args);
-      if (refusal === undefined) return real.apply(self, args);
-      socket.destroy(refusal);
-      return (args.at(-1) as (error: Error) => void)(refusal);
+    this.#checkAgain = onFirstCommand(patches, (socket) => {
+      const address = this.#addresses.get(socket);
+      if (address === undefined || (nodeSockets.has(socket) && isAddressOfNodes(address))) return undefined;
+      return refusalOf(address) ?? undefined;
     });
   }
 
   /** Watches a socket for Redis commands. It reads the stack, so call it synchronously within connect(). */
   watch(socket: Socket, address: Address, compose?: ComposeTargets): void {
     if (remoteNodePorts.has(address.port)) return;
-    this.#unidentified.set(socket, address);
-    this.#firstBytes.delete(socket);
+    this.#addresses.set(socket, address);
+    this.#checkAgain(socket);
     const expected = expectedTopologyAt(address);
     if (expected === null || (address.port > 0 && isMalformedHost(address.host))) return;
     const onError = ({ code }: NodeJS.ErrnoException): void =>
@@ -65,25 +54,13 @@ export class UnlistedConnections {
    * then.
    */
   forget(socket: Socket): void {
-    this.#unidentified.delete(socket);
+    this.#addresses.delete(socket);
   }
 
   /** Watches the TLS socket that wraps a watched socket, because only the TLS socket sees the plain text. */
   watchInstead(socket: Socket, secure: Socket): void {
-    const address = this.#unidentified.get(socket);
-    if (address !== undefined) this.#unidentified.set(secure, address);
-  }
-
-  #onFirstWrite(socket: Socket, address: Address, args: unknown[]): Error | undefined {
-    const first = Buffer.concat([this.#firstBytes.get(socket) ?? Buffer.alloc(0), ...bytesOfWrite(args)]);
-    if (first.length === 0 || isIncompleteRespHeader(first)) {
-      this.#firstBytes.set(socket, first);
-      return undefined;
-    }
-    this.#unidentified.delete(socket);
-    if (!startsWithRedisCommand(first) || (nodeSockets.has(socket) && isAddressOfNodes(address)))
-      return undefined;
-    return this.#refusalOf(address) ?? undefined;
+    const address = this.#addresses.get(socket);
+    if (address !== undefined) this.#addresses.set(secure, address);
   }
 }
 
@@ -123,10 +100,10 @@ export function restServiceRefusal(address: Address, reason: string): string {
   return `A connection to ${formatAddress(address)}, ${reason}, was refused. REST clients, such as that of Upstash, cannot be redirected to the nodes, so a test's FLUSHALL would delete the real data there. If that database is meant for tests, list its address in the option passThrough, as in ${setting} in package.json. "redis-test-cluster run" then skips no time from the first connection on, because keys expire there in real time.`;
 }
 
-/** Explains a refusal in the main process of a runner, or in a worker before its setup entry. */
-export function warnOfUseOutsideTests(address: string): void {
+/** Explains the placeholder that a program gets as its address of Redis outside of test files. */
+export function warnOfProgramOutsideTests(): void {
   warnOnce(
-    `A connection to ${address} was refused, because it may be a real Redis, and there are no nodes outside of test files, as in a global setup, a global teardown, a custom environment or the setupFiles of Jest 30. Each test file gets empty nodes, so move that code to a hook or a setup file (setupFilesAfterEnv in Jest), or use "npx redis-test-cluster run -- npm test" in place of the plugin or wrapper, to share one server. If the real server is meant, list the address in the option passThrough.`,
+    'A connection to Redis was refused, because only Node.js and redis-cli have nodes outside of test files, as in a global setup. Each test file gets empty nodes, so move that command to a hook, or use "npx redis-test-cluster run -- npm test" in place of the plugin or wrapper, to share one server. If the real server is meant, list the address in the option passThrough.',
   );
 }
 

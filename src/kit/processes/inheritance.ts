@@ -119,12 +119,15 @@ export function inheritedAddressMapper(
   return (address: Address) => {
     const target = nodes.announced[addressKeyOf(address)] ?? book.placeOf(address);
     if (target === undefined) return undefined;
-    if (book.data.isOfRunner) return { host: NO_NODES_HOST, port: address.port, isSecure: false };
+    if (book.data.runnerFolders !== undefined)
+      return { host: NO_NODES_HOST, port: address.port, isSecure: false };
     // While the nodes cannot answer, the client gets an unresolvable host, so that it fails instead of
     // hanging.
     if (isBlocked || starting !== undefined)
       return { host: isBlocked ? BLOCKED_HOST : STARTING_HOST, port: address.port, isSecure: false };
-    const node = nodeOfTarget(target, nodes.lists[target[0]]);
+    const [list] = target;
+    const endpoint = book.hasSeveralAddresses(list) ? undefined : nodes.endpoints?.[list];
+    const node = endpoint ?? nodeOfTarget(target, nodes.lists[list]);
     if (node === 'refused') return CLOSED_ADDRESS;
     return { ...node, isSecure: tlsOf(nodes, node.port) !== 'plain' };
   };

@@ -43,7 +43,8 @@ export function withInheritedHostnames(
     },
     routeOf(address, relocation) {
       const found = nodes.routeOf(address);
-      if (typeof found?.route !== 'object' || !needsLookup(address.host)) return found;
+      if (found === undefined || 'wait' in found) return found;
+      if (typeof found.route !== 'object' || !needsLookup(address.host)) return found;
       const move = present()?.relocations[found.route.address.port];
       return move !== undefined && (relocation ?? move.published) < move.latest
         ? { route: 'swallowed', why: 'this is the address that the node had before reschedule()' }

@@ -5,6 +5,8 @@
  */
 import { closeSync } from 'node:fs';
 import { realReadSync, realWriteSync, withRealFiles } from '../../runtime/real-files.js';
+import { describeUnwritable } from '../../runtime/temporary-folders.js';
+import { warnOnce } from '../../runtime/warn-once.js';
 
 const { parse, stringify } = JSON;
 const NEW_LINE = 10;
@@ -18,6 +20,8 @@ export class JournalFile<Entry> {
   /** Lines that have been read, and how many of them the listeners have got. */
   #lines: string[] = [];
   #delivered = 0;
+  /** The lines for which the disk had no room. Only this process gets them. */
+  readonly #unwritten: string[] = [];
 
   /** @param file a file descriptor that is open for reading and appending. */
   constructor(file: number) {
@@ -32,7 +36,8 @@ export class JournalFile<Entry> {
   }
 
   append(entry: Entry): void {
-    if (this.#file !== null) realWriteSync(this.#file, `${stringify(entry)}\n`);
+    const line = stringify(entry);
+    if (this.#file !== null && !this.#write(this.#file, `${line}\n`)) this.#unwritten.push(line);
   }
 
   /** Appends an entry, unless this method has already appended an equal one. */
@@ -48,12 +53,28 @@ export class JournalFile<Entry> {
   catchUp(): void {
     this.#deliver();
     for (let hasMore = true; hasMore; this.#deliver()) hasMore = this.#readSome();
+    if (this.#unwritten.length === 0) return;
+    this.#lines = this.#unwritten.splice(0);
+    this.#delivered = 0;
+    this.#deliver();
   }
 
   close(): void {
     const file = this.#file;
     if (file !== null) withRealFiles(() => closeSync(file));
     this.#file = null;
+  }
+
+  /** It must not throw, because it runs within the user's calls, such as spawn(), whose errors a runner may swallow. */
+  #write(file: number, text: string): boolean {
+    try {
+      if (realWriteSync(file, text) === Buffer.byteLength(text)) return true;
+      // A write is cut short without an error. The next one gives the reason, or ends the broken line.
+      realWriteSync(file, '\n');
+    } catch (error) {
+      warnOnce(`${describeUnwritable(error)} Until then, child processes may miss the nodes or the date.`);
+    }
+    return false;
   }
 
   /** Reads the next complete lines of the file, and returns whether there may be more. */
@@ -72,8 +93,17 @@ export class JournalFile<Entry> {
 
   #deliver(): void {
     while (this.#delivered < this.#lines.length) {
-      const entry = parse(this.#lines[this.#delivered++] as string) as Entry;
-      for (const listener of this.#listeners) listener(entry);
+      const entry = entryIn(this.#lines[this.#delivered++] as string) as Entry | undefined;
+      if (entry !== undefined) for (const listener of this.#listeners) listener(entry);
     }
+  }
+}
+
+/** Undefined for a line that a full disk has cut short. */
+function entryIn(line: string): unknown {
+  try {
+    return parse(line);
+  } catch {
+    return undefined;
   }
 }

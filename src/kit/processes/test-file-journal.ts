@@ -1,8 +1,8 @@
 /** The temporary file with the journal of a test file and its descendants. It also carries their warnings to the test file. */
-import { constants, existsSync, fstatSync, mkdtempSync, openSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { constants, existsSync, fstatSync, openSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { withRealFiles } from '../../runtime/real-files.js';
+import { createTemporaryFolder } from '../../runtime/temporary-folders.js';
 import { warningListeners, warnOnce } from '../../runtime/warn-once.js';
 import { JournalFile } from './journal.js';
 import type { SharedJournalEntry } from './journal-protocol.js';
@@ -24,9 +24,7 @@ export class TestFileJournal extends JournalFile<Entry> {
    * @returns null if no temporary folder is writable. Child processes then get no updates after their start.
    */
   static create(): TestFileJournal | null {
-    const journal = orNull(
-      () => new TestFileJournal(join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal'), 'a+'),
-    );
+    const journal = orNull(() => new TestFileJournal(join(createTemporaryFolder(), 'journal'), 'a+'));
     journal?.onEntry((entry) => {
       // Print a child's warning here too, unless the child writes to the same stderr as this process. The
       // test may capture the child's stderr and never show it.

@@ -16,8 +16,7 @@ import type { LatestCommand } from '../testkit/faults/latest-commands.js';
 import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js';
 import { clusterStateOf } from '../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { AtomicMove } from '../topologies/cluster/moves/atomic-move.js';
-import type { SlotMove } from '../topologies/cluster/moves/slot-move.js';
+import type { ClusterTopology } from '../topologies/cluster/cluster-topology.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
 import { countKeys, keyDistributionOf, type UiKeyDistribution } from './ui-keys.js';
@@ -45,7 +44,7 @@ export interface UiState {
   /** The latest commands of clients, newest first. */
   readonly commands: readonly UiCommand[];
   readonly faults: readonly UiFault[];
-  /** The unfinished slot migrations that were begun over HTTP. */
+  /** The unfinished slot migrations. */
   readonly migrations: readonly UiMigration[];
   /** The handles of the active record() calls that were made over HTTP. */
   readonly recordings: readonly number[];
@@ -77,6 +76,8 @@ export interface UiNode extends Omit<NodeSummary, 'slots' | 'role'> {
   /** False if `keys` is 0 only because the node cannot be asked: it is stopped, or a paused real server. */
   readonly hasKeyCount: boolean;
   readonly clients: number;
+  /** The connection of `node.command()`, which the Shell uses too. */
+  readonly commandSession: { readonly db: number; readonly isInTransaction: boolean };
   /** Migrating slots: `42 to 127.0.0.1:7001`. */
   readonly moving: readonly string[];
   /**
@@ -143,7 +144,6 @@ export interface UiMessage {
 interface Numbering {
   show(fault: object): number;
   numberOf(message: object): number;
-  readonly migrations?: readonly (SlotMove | AtomicMove)[];
   readonly recordings?: ReadonlySet<object>;
 }
 
@@ -168,6 +168,9 @@ export async function uiStateOf(
   const nodes = [...cluster.nodes, ...(group?.sentinels ?? [])];
   // Count the keys first, because that also refreshes the state of real servers.
   const keys = await Promise.all(cluster.nodes.map(countKeys));
+  const migrations = TOPOLOGIES[topology.kind].hasClusterMode
+    ? (topology as ClusterTopology).openMigrations.all
+    : [];
   const views = viewsOf(nodes);
   const shards = shardsOf(cluster);
   const clients = nodes.flatMap((node) => clientsOf(node));
@@ -200,13 +203,13 @@ export async function uiStateOf(
       hits: Fault.hitsOf(fault),
       partition: fault instanceof Partition ? fault.sides : null,
     })),
-    migrations: (handles.migrations ?? []).map((move) => ({
+    migrations: migrations.map((move) => ({
       handle: handles.show(move),
       slot: move.slot,
       source: move.source.name,
       target: move.target.name,
       state: move.state,
-      left: 'left' in move ? move.left : null,
+      left: move.left ?? null,
     })),
     recordings: [...(handles.recordings ?? [])].map((recording) => handles.show(recording)),
     messages: messages.slice(0, MAX_MESSAGES).map((message) => {
@@ -257,6 +260,7 @@ function uiNodeOf(node: TestNode, sees: string, keys: number): Omit<UiNode, 'sha
   const state = clusterStateOf(node);
   const running = node.isRunning ? node.backendNode.node : null;
   const master = node.master?.isRunning === true ? node.master.backendNode.node : null;
+  const session = node.commandSession;
   const offset = running?.replication.offset() ?? 0;
   return {
     ...node.toJSON(),
@@ -270,6 +274,7 @@ function uiNodeOf(node: TestNode, sees: string, keys: number): Omit<UiNode, 'sha
     keys,
     hasKeyCount: node.state === 'running' || (node.isRunning && node.backendNode.builtIn !== null),
     clients: running === null ? 0 : clientsOf(node).length,
+    commandSession: { db: session?.dbIndex ?? 0, isInTransaction: session?.transaction != null },
     moving: state === null ? [] : movingOf(state),
     sees,
   };

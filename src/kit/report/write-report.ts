@@ -47,7 +47,7 @@ export async function writeFailureReport(
   folder: string,
   cluster: Deployment,
   failure: string,
-  { repeat, run }: ReportDetails,
+  { repeat, run, redact }: ReportDetails,
 ): Promise<string | null> {
   let last = 0;
   const numbering = { show: () => ++last, numberOf: () => ++last };
@@ -62,7 +62,13 @@ export async function writeFailureReport(
     picture: await uiStateOf(cluster, numbering, MAX_COMMANDS),
     events: cluster.events.map((entry, index) => apiEvent(cluster, entry, index + 1)),
   };
-  return writeHtmlFile(target, 'failure', cluster.seed, recorded);
+  const shown: unknown =
+    redact === undefined
+      ? recorded
+      : JSON.parse(JSON.stringify(recorded), (_, value) =>
+          typeof value === 'string' ? redact(value) : value,
+        );
+  return writeHtmlFile(target, 'failure', cluster.seed, shown);
 }
 
 function lostWritesOf({ kit }: Deployment): Pick<ReportData, 'lostWrites'> {
@@ -98,4 +104,6 @@ export interface ReportDetails {
   readonly repeat?: string;
   /** The options that repeat a run of simulate(), or a sentence on why the playground cannot repeat it. */
   readonly run?: object | string;
+  /** Removes further secrets from each text, such as the ids of sessions from the commands. */
+  readonly redact?: (text: string) => string;
 }

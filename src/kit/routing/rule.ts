@@ -51,11 +51,14 @@ export type RoutingOutcome =
    * This port is not redirected, although others of the host are, so the system's DNS must resolve the host.
    */
   | { readonly realHost: string }
-  /**
-   * The nodes are still starting, so the connection is routed again after `wait`. `isSecure` says whether
-   * they will use TLS, which a TLS client must know at once.
-   */
-  | { readonly wait: () => Promise<void>; readonly isSecure: boolean };
+  | PendingRoute;
+
+/** The nodes are still starting, so the connection is routed again after `wait`. */
+export interface PendingRoute {
+  readonly wait: () => Promise<void>;
+  /** Whether they will use TLS, which a TLS client must know at once. */
+  readonly isSecure: boolean;
+}
 
 /**
  * How a redirected TLS client connects, since it does not trust the node's certificate: without TLS

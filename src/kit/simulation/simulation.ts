@@ -106,7 +106,7 @@ export class Simulation {
       this.#moveTime(condition, limitMs),
     );
     this.client = this.newClient();
-    cluster.kit.clients.faults.warnsOfUnmatched = false;
+    cluster.kit.clients.faults.failsIfUnmatched = false;
     cluster.kit.network.latencyMs = this.random.below(LONGEST_LATENCY_MS + 1);
   }
 

@@ -11,26 +11,14 @@ import { invalidConfigError } from '../backends/tls.js';
 import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import type { GroupSettings } from '../topologies/sentinel/sentinel-config.js';
 import { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
-import { type ClusterOptions, checkStartOptions, resolveClusterOptions } from './cluster-options.js';
+import {
+  type ClusterOptions,
+  checkStartOptions,
+  resolveClusterOptions,
+  SHARED_OPTIONS,
+} from './cluster-options.js';
 import { DEPLOYMENT_SERVICES, launch } from './launch.js';
 
-const SHARED_OPTIONS = [
-  'host',
-  'clock',
-  'startTime',
-  'seed',
-  'strict',
-  'password',
-  'tls',
-  'engine',
-  'version',
-  'modules',
-  'files',
-  'ownAddresses',
-  'hazards',
-  'onLog',
-  'report',
-] as const;
 /**
  * The default Sentinel timeouts, which for built-in nodes are those of Redis. Real servers cannot
  * fast-forward, so by default they fail over quickly.

@@ -1,7 +1,7 @@
 /** Synchronizes replicas and checks that they have caught up, in any topology. */
 
 import type { FailoverMode } from '../../api/types/topology.js';
-import { warn } from '../../runtime/warning.js';
+import { RedisTestClusterError } from '../../base/error.js';
 import type { ClockController } from '../../server/io/clock-controller.js';
 import type { NodeProcess } from '../../server/virtual-network/node-process.js';
 import type { LinkFaults } from '../testkit/faults/link-faults.js';
@@ -108,10 +108,11 @@ export function bestFailoverCandidates(
 }
 
 /**
- * Warns if a graceful failover has lost writes. Redis gives up the graceful failover of a master that stays
+ * Fails if a graceful failover has lost writes. Redis gives up the graceful failover of a master that stays
  * cut off, and the automatic failover that follows can lose writes.
+ * @throws RedisTestClusterError COMMAND_FAILED
  */
-export function warnIfFailoverLostWrites(links: LinkFaults, demoted: TestNode, promoted: TestNode): void {
+export function assertFailoverKeptWrites(links: LinkFaults, demoted: TestNode, promoted: TestNode): void {
   if (!demoted.isRunning || demoted.role !== 'master' || !links.silences('replication', demoted, promoted))
     return;
   // Only built-in nodes are checked, because a real server does not report the offset of its last write.
@@ -120,7 +121,8 @@ export function warnIfFailoverLostWrites(links: LinkFaults, demoted: TestNode, p
   );
   if (sender === undefined || receiver === undefined) return;
   if (sender.lastWriteOffset < receiver.secondReplicationOffset) return;
-  warn(
+  throw new RedisTestClusterError(
+    'COMMAND_FAILED',
     `failover(): ${demoted.name} is cut off, so the graceful failover did not happen. An automatic failover has promoted ${promoted.name}, which lacks some writes. End the fault first, or use mode: 'force'.`,
   );
 }

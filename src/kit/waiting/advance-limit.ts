@@ -1,6 +1,7 @@
 /**
  * Limits how long advance() waits for other programs. A sleep may be a wait for such a program, but advance()
- * asks for time to pass. So other programs and idle sockets get some real time, and the rest is skipped.
+ * asks for time to pass. So other programs get some real time, and the rest is skipped. The same holds for
+ * idle connections to other services, in every call that moves the clock.
  */
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
@@ -8,6 +9,9 @@ import { RealTimeClients } from './real-time-clients.js';
 
 /** The default of the option `maxHold`. */
 export const DEFAULT_MAX_HOLD_MS = 2000;
+
+/** Matches the names of the calls that can be pending for long, but do not move the clock themselves. */
+const PASSIVE_CALL = /\b(inVirtualTime|withFaults|when|command)/;
 
 export class AdvanceWaitLimit {
   /** The real time at which each pending advance() call, child process or pipe was first seen. */
@@ -26,6 +30,16 @@ export class AdvanceWaitLimit {
         if (!this.#seenMs.has(call)) this.#clients = new RealTimeClients(kits);
         return this.hasLasted(call, maxHoldMs);
       }),
+    );
+  }
+
+  /**
+   * Whether any call that moves the clock, such as waitFor() or drill(), has been pending for `maxHoldMs`. Call
+   * it after isOverdue().
+   */
+  hasWaitedForPeers(kits: readonly Kit[], maxHoldMs: number): boolean {
+    return kits.some(({ calls }) =>
+      calls.some((call) => !PASSIVE_CALL.test(call.name) && this.hasLasted(call, maxHoldMs)),
     );
   }
 

@@ -166,10 +166,7 @@ export class RealWork {
     );
   }
 
-  /**
-   * Keeps the clock from jumping until the promise settles. With a whole file in virtual time, the clock runs
-   * at real speed meanwhile instead of stopping.
-   */
+  /** Keeps the clock at real speed until the promise settles. In an exploration, it stops instead. */
   waitForOtherClock<Result>(promise: Result, what: string): Promise<Awaited<Result>> {
     return this.#during(promise, {
       kind: 'work',

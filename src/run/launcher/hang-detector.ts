@@ -23,7 +23,10 @@ const SAME_MS = 2;
 export interface PlannedJump {
   readonly gapMs: number;
   readonly isAwaited: boolean;
-  /** The due time of the latest one-shot timer that keeps a process alive, or null if there is none. */
+  /**
+   * The due time of the latest one-shot timer that keeps a process alive, or of a call such as advance(). It is
+   * null if there is none.
+   */
   readonly goalMs: number | null;
 }
 

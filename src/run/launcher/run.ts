@@ -22,7 +22,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   if (own.includes('--help') || own.includes('-h')) return await help();
   const given = parseRunArguments(args);
-  assertCanLaunch();
+  assertCanLaunch('run');
   // The replay variable is validated now, because the nodes that read it may start only at their first use.
   readSeedVariable();
   const composition =
@@ -72,11 +72,11 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   }
 }
 
-function assertCanLaunch(): void {
+export function assertCanLaunch(command: 'run' | 'drill'): void {
   if (launchers.length > 0)
     throw new RedisTestClusterError(
       'IN_USE',
-      'run: this process is part of another redis-test-cluster run, which has the nodes and the clock already. Use only one of the two.',
+      `${command}: this process is part of another redis-test-cluster run, which has the nodes and the clock already. Use only one of the two.`,
     );
   if (
     PRELOAD_PATH === null ||
@@ -85,7 +85,7 @@ function assertCanLaunch(): void {
   )
     throw new RedisTestClusterError(
       'UNSUPPORTED',
-      'run: it needs Node.js and the installed package, because every process loads a file of it. Start it with npx redis-test-cluster run.',
+      `${command}: it needs Node.js and the installed package, because every process loads a file of it. Start it with npx redis-test-cluster ${command}.`,
     );
 }
 

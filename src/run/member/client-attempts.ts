@@ -1,15 +1,17 @@
-/** Tells the launcher what clients expect and which connections fail, for its advice at the end. */
+/** Tells the launcher what clients expect and which connections fail, for its advice at the end and for drills. */
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { AddressBook } from '../../kit/addresses/address-book.js';
+import { RetryStreak } from '../../kit/drills/retry-storm.js';
 import { type ExpectedTopology, expectedTopologyAt } from '../../kit/guard/expected-topology.js';
 import { addressInOptions } from '../../kit/routing/connect.js';
-import { currentRoutingRules } from '../../kit/routing/router.js';
+import { currentRoutingRules, joinRouter } from '../../kit/routing/router.js';
 import { firstRuleResult } from '../../kit/routing/rule.js';
 import { connectArguments } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';
 
 export function reportClientAttempts(patches: Patches, journal: Journal): void {
+  reportStorms(journal);
   const ports = new WeakMap<object, number>();
   function onError(this: object, { code }: NodeJS.ErrnoException): void {
     const port = ports.get(this) ?? 0;
@@ -29,6 +31,21 @@ export function reportClientAttempts(patches: Patches, journal: Journal): void {
     const expectation = expectedTopologyAt(address);
     if (expectation !== null) journal.appendOnce({ kind: 'expected', expectation });
     return real.apply(self, args);
+  });
+}
+
+/** Single attempts would flood the journal. Each port has its own streak, since only the launcher knows those of the nodes. */
+function reportStorms(journal: Journal): void {
+  const streaks = new Map<number, RetryStreak>();
+  joinRouter({
+    rulesFor: () => [],
+    onAttempt: (options, isRouted) => {
+      const { port } = addressInOptions(options);
+      const streak = streaks.get(port) ?? new RetryStreak();
+      streaks.set(port, streak);
+      const storm = streak.add(performance.now(), null);
+      if (storm !== null) journal.append({ kind: 'storm', port, isRouted, storm });
+    },
   });
 }
 

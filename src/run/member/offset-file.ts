@@ -1,11 +1,11 @@
 /**
  * Shares the total skipped time between processes. It is in a file because one process can wake another
- * before a message from the launcher arrives. The launcher locks the file during a jump, and a process that
- * wakes meanwhile waits.
+ * before a message from the launcher arrives. The file is locked during a jump, and a process that wakes
+ * meanwhile waits.
  */
 import { openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { DateHistory } from '../../kit/processes/date-history.js';
+import { DateHistory } from '../../kit/other-clocks/date-history.js';
 import { realReadSync, realWriteSync } from '../../runtime/real-files.js';
 import { machineClockMs } from './protocol.js';
 
@@ -16,6 +16,8 @@ const { now: realDateMs } = Date;
 /** How long a reader waits for the lock. A launcher that is killed during a jump never unlocks the file. */
 const LOCK_TIMEOUT_MS = 5000;
 const RETRY_MS = 0.05;
+/** Enough for the lease of a run with 100 threads. A longer one is not read. */
+const MAX_LEASE_BYTES = 8192;
 
 export class SkippedTimeFile {
   readonly #file: number;
@@ -27,10 +29,11 @@ export class SkippedTimeFile {
    * while the file is locked, and in a read that overlaps a write.
    */
   readonly #cells = new Float64Array(3);
+  readonly #leaseBytes = Buffer.alloc(MAX_LEASE_BYTES);
   #pause: Int32Array | undefined;
 
   constructor(folder: string, side: 'launcher' | 'member') {
-    this.#file = openSync(join(folder, 'offset'), side === 'launcher' ? 'w' : 'r', 0o600);
+    this.#file = openSync(join(folder, 'offset'), side === 'launcher' ? 'w+' : 'r+', 0o600);
     this.history = new DateHistory(realDateMs, statSync(folder).birthtimeMs);
     this.close = this.history.shareThrough(openSync(join(folder, 'dates'), 'a+', 0o600));
     if (side === 'launcher') this.publish(0, 0);
@@ -39,6 +42,23 @@ export class SkippedTimeFile {
   /** The part of the last read() that no call such as advance() has asked for. */
   get unaskedMs(): number {
     return this.#cells[1] as number;
+  }
+
+  /** The rest of the last read(). */
+  get askedMs(): number {
+    return (this.#cells[0] as number) - this.unaskedMs;
+  }
+
+  /** The ClockLeaseTerms as JSON, or '' if no thread may move the clock. They are the line after the cells. */
+  get lease(): string {
+    const bytes = this.#leaseBytes;
+    const size = realReadSync(this.#file, bytes, 0, bytes.length, this.#cells.byteLength);
+    const end = bytes.indexOf('\n');
+    return end > 0 && end < size ? bytes.toString('latin1', 0, end) : '';
+  }
+
+  set lease(text: string) {
+    realWriteSync(this.#file, `${text}\n`, this.#cells.byteLength);
   }
 
   read(): number {

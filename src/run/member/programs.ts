@@ -3,9 +3,11 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { foreignProgramsIn, stepsToCheck } from '../../kit/processes/foreign-programs.js';
 import { toolKindOf } from '../../kit/processes/known-tools.js';
+import { isPlainTool } from '../../kit/processes/plain-tools.js';
 import { runsNodeJs } from '../../kit/processes/program-paths.js';
 import { type SpawnOptions, spawnEnvironmentOf, spawnPlanOf } from '../../kit/processes/spawn-plan.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
+import { withRealFiles } from '../../runtime/real-files.js';
 import { nameOfProgram, type ProgramCall } from '../../shell/program-call.js';
 import type { Journal } from './journal.js';
 import type { StartedChild } from './protocol.js';
@@ -65,10 +67,11 @@ export function classifySpawn(options: SpawnOptions): SpawnedProgram {
       others.every((step) => (step === steps.at(-1) ? isTool(step) : !INCLUDES.test(step.name))));
   const checked = plan.runsOnlyNode ? [] : stepsToCheck(plan.steps);
   const containers = checked.filter(({ name }) => toolKindOf(name) === 'container');
+  const foreign = withRealFiles(() => foreignProgramsIn(checked).filter((step) => !isPlainTool(step)));
   return {
     name: (others[0] ?? steps[0])?.name ?? nameOfProgram(options.file),
     waitsFor: isSequential && isOnlyNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
-    uncovered: [...new Set([...foreignProgramsIn(checked), ...containers].map(({ name }) => name))],
+    uncovered: [...new Set([...foreign, ...containers].map(({ name }) => name))],
     isNode: isOnlyNode,
     // Look for `&` and setsid in the command's text. Linux needs no such guess, because /proc shows every
     // background program. A script of `npm run` is checked later, when npm spawns it.

@@ -19,3 +19,6 @@ export interface JumpingClock extends PatchedClock {
   /** @param realMs a reading of the real performance.now(). @returns what this clock's showed then. */
   monotonicMsAt(realMs: number): number;
 }
+
+/** The part of a clock that only its date needs. */
+export type DateClock = Pick<PatchedClock, 'readDateMs'>;

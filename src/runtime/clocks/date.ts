@@ -2,7 +2,7 @@
 import { locatePatchTarget } from '../catalogue.js';
 import type { Patches, ReplacementLookup } from '../patches.js';
 import { threadGlobals } from '../thread.js';
-import type { PatchedClock } from './clock.js';
+import type { DateClock } from './clock.js';
 
 /** One for all calls, so that what a module has saved in one call is still `Date` in the next. */
 const virtualDates = new WeakMap<object, DateConstructor>();
@@ -13,7 +13,7 @@ const realDates = new WeakMap<object, DateConstructor>();
  * The global is not left to the registry, because test runners assign it, and what they assign has to be translated.
  * @returns a function that translates an assignment that no setter has seen.
  */
-export function patchDate(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): () => void {
+export function patchDate(patches: Patches, clockOf: ReplacementLookup<DateClock>): () => void {
   const found = realOf(Date) as DateConstructor;
   /** That of the engine too, which comes back when a mock from before the call ends. */
   const known = new Set<unknown>([found, nativeDateOf(found)]);
@@ -79,7 +79,7 @@ export function nativeDateOf(given: DateConstructor): DateConstructor {
     : (realOf(given) as DateConstructor);
 }
 
-function virtualOf(RealDate: DateConstructor, clockOf: ReplacementLookup<PatchedClock>): DateConstructor {
+function virtualOf(RealDate: DateConstructor, clockOf: ReplacementLookup<DateClock>): DateConstructor {
   const VirtualDate = virtualDates.get(RealDate) ?? virtualDateOf(RealDate, clockOf);
   virtualDates.set(RealDate, VirtualDate);
   realDates.set(VirtualDate, RealDate);
@@ -89,7 +89,7 @@ function virtualOf(RealDate: DateConstructor, clockOf: ReplacementLookup<Patched
 /** A mock from before the call answers inside too, unless it shows the real time. */
 export function virtualDateOf(
   RealDate: DateConstructor,
-  clockOf: ReplacementLookup<PatchedClock>,
+  clockOf: ReplacementLookup<DateClock>,
 ): DateConstructor {
   const EngineDate = nativeDateOf(RealDate);
   const showsRealTime = (): boolean => {

@@ -2,15 +2,20 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { withRealFiles } from '../real-files.js';
 
-/** @param at a local TCP port, or the path of a Unix socket. */
+/** The addresses of other programs. Linux needs milliseconds to list its sockets, and a pool opens many connections. */
+const ofOthers = new Set<number | string>();
+
+/** @param at a local TCP port, or the path of a Unix socket, at which something listens. */
 export function listensInThisProcess(at: number | string): boolean {
-  if (process.platform !== 'linux') return false;
-  return withRealFiles(() => {
+  if (process.platform !== 'linux' || ofOthers.has(at)) return false;
+  const isOwn = withRealFiles(() => {
     const links = new Set(inodesListeningAt(at).map((inode) => `socket:[${inode}]`));
     if (links.size === 0) return false;
     const descriptors = orEmpty(() => readdirSync('/proc/self/fd').join(' ')).split(' ');
     return descriptors.some((fd) => links.has(orEmpty(() => readlinkSync(`/proc/self/fd/${fd}`))));
   });
+  if (!isOwn) ofOthers.add(at);
+  return isOwn;
 }
 
 /** proc_net(5) has the columns. */

@@ -50,11 +50,13 @@ export class TimerLists {
   /** A timer of 0 ms, which only Node.js itself can have. When it has run, Node.js looks at all lists again. */
   readonly #kick: Timer;
   #afterKick: (() => void) | null = null;
+  /** The ageing since the last kick. Node.js still has the lists that have expired only through it, and reuses them. */
+  #unseenMs = 0;
 
   /** @param nowMs a real monotonic clock. */
   constructor(patches: Patches, nowMs: () => number) {
     const lists = this.#lists;
-    const kick = setTimeout(() => this.#afterKick?.(), NEVER_MS).unref() as Timer;
+    const kick = setTimeout(() => this.#onKick(), NEVER_MS).unref() as Timer;
     this.#nowMs = nowMs;
     this.#kick = kick;
     this.#baseMs = nowMs() - kick._idleStart;
@@ -82,6 +84,7 @@ export class TimerLists {
 
   /** Empty lists are aged too, because they stay in the heap of Node.js, whose order must hold. Call rearm() afterwards. */
   age(byMs: number): void {
+    this.#unseenMs += byMs;
     this.#ageAll(byMs);
     for (const timer of this.held) postpone(timer as Timer, byMs);
   }
@@ -116,9 +119,14 @@ export class TimerLists {
     this.#kick.refresh();
   }
 
+  #onKick(): void {
+    this.#unseenMs = 0;
+    this.#afterKick?.();
+  }
+
   get outlook(): UpcomingTimers {
     const outlook = { nextMs: Number.POSITIVE_INFINITY, goalMs: Number.NEGATIVE_INFINITY, isAwaited: false };
-    const oldMs = this.#nowMs() - this.#baseMs - FORGET_MS;
+    const oldMs = this.#nowMs() - this.#baseMs - this.#unseenMs - FORGET_MS;
     for (const [durationMs, list] of this.#lists) {
       if (list._idlePrev === list && list.expiry < oldMs) this.#lists.delete(durationMs);
       if (list._idlePrev === list || durationMs === 0) continue;

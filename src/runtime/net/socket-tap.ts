@@ -35,10 +35,6 @@ export function tapSocket(socket: Socket, listener: Listener): void {
     });
 }
 
-export function isSocketTapped(socket: Socket): boolean {
-  return listeners.has(socket);
-}
-
 /** A TLS socket carries on the conversation of the socket that it wraps. */
 export function patchTlsUpgrades(patches: Patches): void {
   patches.intercept('tls.TLSSocket.prototype._init', (real, self, args) => {

@@ -4,8 +4,15 @@ import { redactDirective, redactText } from '../../base/secrets.js';
 import { type RedisVersion, releaseOf } from '../releases/releases.js';
 import { isValkeyProduct } from '../releases/since.js';
 
-/** The UTF-8 byte order mark, which editors do not show. */
-const BYTE_ORDER_MARK = '\xef\xbb\xbf';
+/** The byte order mark of UTF-8 or UTF-16. */
+const BYTE_ORDER_MARK = /^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)/;
+
+/** Returns a line for the end of an error about a text that begins with a byte order mark, or else ''. */
+export function byteOrderMarkHint(text: string | null): string {
+  return BYTE_ORDER_MARK.test(text ?? '')
+    ? '\nThe file begins with a byte order mark, which editors do not show and Redis does not accept. Save it as UTF-8 without one.'
+    : '';
+}
 
 export class ConfigError extends Error {
   readonly code = 'BAD_CONFIG';
@@ -21,7 +28,7 @@ export class ConfigError extends Error {
   constructor(cause: string, line: number | null = null, text: string | null = null) {
     const reason = redactText(cause);
     const lineText = text === null ? null : redactDirective(text);
-    super(lineText === null ? reason : `${reason} (in '${lineText}')`);
+    super(lineText === null ? reason : `${reason} (in '${lineText}')${byteOrderMarkHint(lineText)}`);
     this.name = 'ConfigError';
     this.reason = reason;
     this.line = line;
@@ -34,9 +41,6 @@ export class ConfigError extends Error {
       this.lineText === null
         ? ''
         : `Reading the configuration file, at line ${this.line ?? 1}\n>>> '${this.lineText}'\n`;
-    const hint = this.lineText?.startsWith(BYTE_ORDER_MARK)
-      ? 'The line begins with a byte-order mark, which cannot be seen: save the file as UTF-8 without one.\n'
-      : '';
-    return `\n*** FATAL CONFIG FILE ERROR (${isValkeyProduct(version) ? 'Version' : 'Redis'} ${releaseOf(version).number}) ***\n${where}${this.reason}\n${hint}`;
+    return `\n*** FATAL CONFIG FILE ERROR (${isValkeyProduct(version) ? 'Version' : 'Redis'} ${releaseOf(version).number}) ***\n${where}${this.reason}${byteOrderMarkHint(this.lineText)}\n`;
   }
 }

@@ -88,6 +88,7 @@ export interface NodeOptions {
 }
 
 export class Node implements NodeContext, ExecutionHost, DispatchHost {
+  refusalOf: NonNullable<NodeContext['refusalOf']> | null = null;
   readonly version: RedisVersion;
   readonly runId: string;
   readonly config: Config;

@@ -25,6 +25,8 @@ export interface Clock {
    * advanced the clock.
    */
   readonly isRunning: boolean;
+  /** True while the clock moves with real time. False if only a test or fake timers move it. */
+  readonly isFlowing: boolean;
   /** Current time in whole milliseconds since the Unix epoch. */
   nowMs(): number;
   /** Current time in whole microseconds since the Unix epoch. */

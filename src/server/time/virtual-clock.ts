@@ -16,6 +16,7 @@ export class VirtualClock implements Clock {
   cronsSleep = true;
   expiresOnTime = false;
   isRunning = false;
+  isFlowing = false;
   /** The start of the run, which is the period that a seed makes repeatable. */
   #runStartMs = 0;
   /** nowMs() minus steadyMs(). */

@@ -71,6 +71,10 @@ export class ProcessClock implements Clock {
     return this.#clock.isRunning;
   }
 
+  get isFlowing(): boolean {
+    return this.#clock.isFlowing;
+  }
+
   nowMs(): number {
     return this.#clock.nowMs() + this.#aheadMs;
   }

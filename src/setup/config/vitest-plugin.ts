@@ -17,6 +17,7 @@ interface ViteConfig {
   readonly root: string;
   readonly configFile?: string | undefined;
   readonly plugins: readonly VitestPlugin[];
+  readonly server: { readonly fs: { readonly allow: string[] } };
 }
 
 interface Project {
@@ -28,12 +29,19 @@ interface Project {
     readonly pool?: string;
     readonly browser?: { readonly enabled?: boolean };
   };
+  /** What decides whether Node.js loads a module itself: the first from vitest 4 on, the second in vitest 3. */
+  readonly _resolver?: { readonly options: Inlining };
+  readonly vitenode?: { readonly options: { readonly deps?: Inlining } };
   isRootProject(): boolean;
 }
 
+interface Inlining {
+  readonly inlineFiles?: string[];
+}
+
 /**
- * The plugin for vitest. It installs the setup entry in every project, before other setup files. It also keeps a
- * global setup and a custom environment from every real Redis. Outside of vitest, as in `vite build`, it does nothing.
+ * The plugin for vitest. It installs the setup entry in every project, before other setup files. A global setup
+ * and a custom environment get empty nodes, which they can check and empty. Outside of vitest, as in `vite build`, it does nothing.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  * @example
  * export default defineConfig({ plugins: [redisTestCluster()] });
@@ -53,7 +61,7 @@ export function redisTestCluster(options: RunnerOptions = {}): VitestPlugin {
         const { configFile, root } = owner.vite.config;
         const entry =
           options.setupFile === undefined
-            ? entryPath('setup-vitest.mts')
+            ? entryPath('setup.js')
             : resolve(configFile ? dirname(configFile) : root, options.setupFile).replaceAll('\\', '/');
         const others = owner.isRootProject() ? owner.vitest.projects.filter(lacksPlugin) : [];
         for (const project of [owner, ...others]) installEntry(project, entry);
@@ -68,8 +76,14 @@ function lacksPlugin({ config }: Project): boolean {
   return ![config.globalSetup ?? []].flat().some((file) => file.endsWith(`/${GLOBAL_SETUP}`));
 }
 
-function installEntry({ config }: Project, entry: string): void {
+function installEntry(project: Project, entry: string): void {
+  const { config } = project;
   if (config.browser?.enabled === true || !NODE_POOLS.includes(config.pool ?? 'forks')) return;
   const replaced = [entry, entryPath('setup.js')];
   config.setupFiles = [entry, ...config.setupFiles.filter((file) => !replaced.includes(file))];
+  // vitest has listed its setup files by now. It evaluates only those again for each test file, even in node_modules.
+  const { inlineFiles } = project._resolver?.options ?? project.vitenode?.options.deps ?? {};
+  inlineFiles?.push(entry);
+  // For jsdom, Vite reads no file above the workspace's root, which it does not find in every monorepo.
+  project.vite.config.server.fs.allow.push(entry);
 }

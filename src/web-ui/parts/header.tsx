@@ -1,7 +1,16 @@
 /** The header: the cluster's health, the virtual time and its controls. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { callAndNotify, isBusy, isDisconnected, isSourceLive, uiState, withNodeLabels } from '../store.js';
+import { useRef } from 'preact/hooks';
+import {
+  callAndNotify,
+  isBusy,
+  isDisconnected,
+  isSourceLive,
+  speed,
+  uiState,
+  withNodeLabels,
+} from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { ThemeButton } from './theme-button.js';
 
@@ -48,7 +57,13 @@ export function Header({
 function TimeControls(): JSX.Element {
   // One press gets past a failover with the default node timeout.
   const duration = useSignal('30s');
-  const isFlowing = uiState.value?.isFlowing === true;
+  const isFlowing = speed.value === null ? uiState.value?.isFlowing === true : speed.value > 0;
+  const pausedSpeed = useRef(1);
+  const toggle = (): void => {
+    if (speed.value === null) return void callAndNotify(isFlowing ? 'pause' : 'resume');
+    if (isFlowing) pausedSpeed.current = speed.value;
+    speed.value = isFlowing ? 0 : pausedSpeed.current;
+  };
   return (
     <form
       class="controls"
@@ -58,7 +73,7 @@ function TimeControls(): JSX.Element {
         void callAndNotify('advance', { duration: duration.value });
       }}
     >
-      <button type="button" onClick={() => void callAndNotify(isFlowing ? 'pause' : 'resume')}>
+      <button type="button" onClick={toggle}>
         {isFlowing ? '❚❚ Pause time' : '▶ Resume time'}
       </button>
       <button type="button" data-repeats disabled={isBusy.value} onClick={() => void callAndNotify('next')}>

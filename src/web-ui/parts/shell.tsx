@@ -3,7 +3,7 @@
 import { signal, useSignal } from '@preact/signals';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { type ShellLine, shellLines, submitShellLine } from '../shell-lines.js';
+import { type ShellLine, sessionMarks, shellLines, submitShellLine } from '../shell-lines.js';
 import { isStandalone, nodeLabel, selectedNode, selectedNodeName, uiState } from '../store.js';
 import { Scroll } from './scroll.js';
 
@@ -42,7 +42,7 @@ export function ShellTab(): JSX.Element {
         <div class="shell-lines" role="log">
           {shellLines.value.map((line) => (
             <div key={line.id}>
-              <div class="prompt">{`${nodeLabel(line.node)}> ${line.input}`}</div>
+              <div class="prompt">{`${nodeLabel(line.node)}${line.marks}> ${line.input}`}</div>
               {line.reply === null ? (
                 <Waiting line={line} />
               ) : (
@@ -73,6 +73,7 @@ export function ShellTab(): JSX.Element {
             </option>
           ))}
         </select>
+        <output aria-label="Prompt">{`${sessionMarks(node)}>`}</output>
         <input
           aria-label="Command"
           placeholder={

@@ -2,6 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { slotForKey } from '../../../fixtures/keys.js';
+import { countWithNoun } from '../../base/words.js';
 import type { UiMigration, UiNode } from '../../kit/report/ui-state.js';
 import { callAndNotify, isSourceLive, nodeLabel, uiState } from '../store.js';
 import { FilterSelect } from './timeline.js';
@@ -85,6 +86,7 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
     (node) =>
       node.role === 'master' && node.state === 'running' && node.replacedBy === null && node !== owner,
   );
+  const migration = uiState.value?.migrations.find((one) => one.slot === slot);
   const begin = (): void => {
     const params = {
       slot,
@@ -96,6 +98,7 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
   return (
     <section class="card">
       <h2>{`Slot ${slot}: ${owner === undefined ? 'not served' : ownerText(owner)}`}</h2>
+      {migration !== undefined && <p>{migrationText(migration)}</p>}
       {isSourceLive.value && others.length > 0 && (
         <div class="controls">
           <FilterSelect
@@ -134,27 +137,33 @@ export function PausedMigrations(): JSX.Element | null {
   );
 }
 
-function PausedMigration({ handle, slot, source, target, state, left }: UiMigration): JSX.Element {
+function migrationText({ slot, source, target, state, left }: UiMigration): string {
+  const isCounted =
+    left !== null && uiState.value?.nodes.find(({ name }) => name === source)?.state !== 'stopped';
+  return `Slot ${slot} is migrating from ${nodeLabel(source)} to ${nodeLabel(target)}: ${state}${isCounted ? `, ${countWithNoun(left, 'key')} left` : ''}`;
+}
+
+function PausedMigration(migration: UiMigration): JSX.Element {
+  const { handle, left } = migration;
   const call = (method: string) => (): void => void callAndNotify(method, { handle });
   return (
     <li>
-      <span>
-        {`Slot ${slot} is migrating from ${nodeLabel(source)} to ${nodeLabel(target)}: ${state}`}
-        {left !== null && `, ${left} keys left`}
-      </span>
-      <span class="actions">
-        {left !== null && (
-          <button type="button" data-repeats onClick={call('step')}>
-            Step
+      <span>{migrationText(migration)}</span>
+      {isSourceLive.value && (
+        <span class="actions">
+          {left !== null && (
+            <button type="button" data-repeats onClick={call('step')}>
+              Step
+            </button>
+          )}
+          <button type="button" onClick={call('continue')}>
+            Finish
           </button>
-        )}
-        <button type="button" onClick={call('continue')}>
-          Finish
-        </button>
-        <button type="button" onClick={call('abort')}>
-          Abort
-        </button>
-      </span>
+          <button type="button" onClick={call('abort')}>
+            Abort
+          </button>
+        </span>
+      )}
     </li>
   );
 }

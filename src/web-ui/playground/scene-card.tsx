@@ -1,9 +1,8 @@
 /** A scene: a healthy cluster, and what happens to it. */
-import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import { startClusterInMemory } from '../../kit/start/start-cluster.js';
-import { callInBackground, connectSource, isBusy, uiState } from '../store.js';
+import { callInBackground, connectSource, isBusy, speed } from '../store.js';
 import { openScene, urlParams } from './address.js';
 import { localSource } from './local-source.js';
 import { SCENES, type Scene } from './scenes.js';
@@ -31,14 +30,18 @@ export async function playScene(): Promise<void> {
 }
 
 export function SceneCard(): JSX.Element {
-  const speed = useSignal(0);
-  useEffect(() => {
-    const timer = setInterval(() => {
-      if (speed.value > 0 && !isBusy.value)
-        void callInBackground('advance', { duration: speed.value * BEAT_MS });
-    }, BEAT_MS);
+  useLayoutEffect(() => {
+    speed.value = 0;
+    let isAdvancing = false;
+    const beat = async (): Promise<void> => {
+      if (!speed.value || isAdvancing || isBusy.value) return;
+      isAdvancing = true;
+      await callInBackground('advance', { duration: speed.value * BEAT_MS });
+      isAdvancing = false;
+    };
+    const timer = setInterval(() => void beat(), BEAT_MS);
     return () => clearInterval(timer);
-  }, [speed]);
+  }, []);
   return (
     <section class="card scene" aria-label="Scene">
       <div class="controls">
@@ -65,7 +68,7 @@ export function SceneCard(): JSX.Element {
         <label>
           {'Speed '}
           <select
-            value={speed.value}
+            value={speed.value ?? 0}
             onChange={(event) => {
               speed.value = Number(event.currentTarget.value);
             }}
@@ -80,9 +83,7 @@ export function SceneCard(): JSX.Element {
       </div>
       <p>{scene.watch}</p>
       <p class="invitation">
-        {speed.value === 0 &&
-          uiState.value?.isFlowing !== true &&
-          'The clock is paused: press Advance, or choose a speed. '}
+        {speed.value === 0 && 'The clock is paused: press Advance, or choose a speed. '}
         Click a node to inspect, kill or restart it.
       </p>
     </section>

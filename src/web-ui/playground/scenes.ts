@@ -65,7 +65,7 @@ export const SCENES: readonly Scene[] = [
     name: 'slot-migration',
     title: 'Slot migration and ASK',
     watch:
-      'Slot 0 is migrating from the first master to the second. In the shell, send GET {06S}new to the first one. It replies ASK, because a missing key may already be on the target. Keys that have not moved are still served there.',
+      'Slot 0 is migrating from the first master to the second. In the shell, send GET {06S}new to the first one. It replies ASK, because a missing key may already be on the target. Keys that have not moved are still served there. Step, finish or abort the migration below the ring.',
     masters: 3,
     replicas: 1,
     begin: async (cluster) => {

@@ -34,6 +34,8 @@ const nodeRedis = (options = ''): string => `
   await cluster.nodeForKey('cart').kill();
   await cluster.waitFor('ok');`;
 const QUICK_RELOAD = 'topologyRefreshOnReconnectionAttemptStrategy: 50';
+// node-redis measures the 5 s until a reload with Date.now(), so after waitFor() its next reconnect would reload the slot map.
+const NO_RELOAD = 'topologyRefreshOnReconnectionAttemptStrategy: false';
 const OTHER_NODE = "cluster.masters.find((node) => node !== cluster.nodeForKey('cart'))";
 
 export const FAILURES: readonly Failure[] = [
@@ -112,14 +114,14 @@ export const FAILURES: readonly Failure[] = [
   },
   {
     name: 'node-redis waits for the dead master until the test times out',
-    code: `${nodeRedis('topologyRefreshOnReconnectionAttemptStrategy: false, commandOptions: { timeout: 0 }')} await redis.get('cart');`,
+    code: `${nodeRedis(`${NO_RELOAD}, commandOptions: { timeout: 0 }`)} await redis.get('cart');`,
     timeoutMs: 4000,
     error: TIMEOUT,
     note: NODE_REDIS,
   },
   {
     name: 'node-redis rejects the first read after a crash',
-    code: `${nodeRedis('commandOptions: { timeout: 100 }')} await redis.get('cart');`,
+    code: `${nodeRedis(`${NO_RELOAD}, commandOptions: { timeout: 100 }`)} await redis.get('cart');`,
     error: /Command timed out|Socket closed/,
     note: NODE_REDIS,
   },

@@ -31,12 +31,12 @@ function faultInBeforeAll(isKept: boolean): string {
 /** Only the last block's beforeAll deserves a warning. It kills the node that the test before it has left down. */
 export const LATER_BLOCK_SOURCE = `
   describe('an afterAll leaves a fault', () => {
-    afterAll(() => { ${INJECT_OTHER}; });
+    afterAll(() => { ${INJECT_OTHER}.hits; });
     test('first', () => {});
   });
   describe('a test leaves an outage', () => {
     beforeAll(() => {});
-    test('first', async () => { ${INJECT_OTHER}; await cluster.nodes[0].kill(); });
+    test('first', async () => { ${INJECT_OTHER}.hits; await cluster.nodes[0].kill(); });
   });
   describe('while a master is down', () => {
     beforeAll(() => cluster.nodes[0].kill());

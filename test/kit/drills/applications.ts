@@ -2,6 +2,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { Cluster, Redis } from 'ioredis';
 import type {
+  DrillDamage,
   DrillName,
   DrillOptions,
   RedisTestClusterError,
@@ -65,7 +66,11 @@ export const subscriber =
   };
 
 /** Repeats a step in the background. An error ends the loop, unless `onError` handles it. */
-function loop({ isOpen }: Context, step: () => Promise<unknown>, onError?: (error: Error) => unknown): void {
+export function loop(
+  { isOpen }: Context,
+  step: () => Promise<unknown>,
+  onError?: (error: Error) => unknown,
+): void {
   const run = async () => {
     while (isOpen()) await (onError === undefined ? step() : step().catch(onError));
   };
@@ -178,7 +183,7 @@ export const OTHERS: readonly Application[] = [
 /** Runs the application's drill, and closes its clients. */
 export async function drillApplication(
   handle: Server | TestCluster,
-  { drill, start }: Pick<Application, 'drill' | 'start'>,
+  { drill, start }: { readonly drill: DrillName | DrillDamage; readonly start: Start },
   options: DrillOptions = {},
 ) {
   const clients: Redis[] = [];
@@ -195,7 +200,8 @@ export async function drillApplication(
     await redis.ping();
     const use = await start({ redis, connect, isOpen: () => clients.length > 0 });
     let calls = 0;
-    return await handle.drill(drill, () => Promise.all([redis.incr('visits'), use(calls++)]), options);
+    const request = async () => (await Promise.all([redis.incr('visits'), use(calls++)]))[1];
+    return await handle.drill(drill, request, options);
   } finally {
     for (const client of clients.splice(0)) client.disconnect();
   }

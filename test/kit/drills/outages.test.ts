@@ -246,7 +246,7 @@ describe('a drill on a server', () => {
     const handle = await server();
     await handle.inVirtualTime(async () => {
       const drill = (redis: Redis) => handle.drill('silent-connection', () => redis.incr('visits'));
-      await expect(drill(client(handle))).rejects.toThrow(/Calls hang.*add socketTimeout: 15_000/s);
+      await expect(drill(client(handle))).rejects.toThrow(/Calls hang.*add socketTimeout: 12_000/s);
       const { failed, outageMs, slowestMs } = await drill(client(handle, PATIENT));
       expect([failed, outageMs, Math.floor(slowestMs / 1000)]).toEqual([0, 0, 15]);
     });

@@ -46,11 +46,11 @@ it('a drill refuses built-in nodes outside virtual time, without a call', async 
   await expect(drilling).rejects.toMatchObject(errorMatching('UNSUPPORTED', 'the option virtualTime: true'));
 });
 
-it('a drill refuses nodes in another process', async () => {
+it('a drill on a remote handle refuses a request that sends its nodes nothing', async () => {
   await using shared = await shareCluster(await cluster());
   await using remote = await connectCluster(shared.address);
-  await expect((remote as unknown as Handle).drill('crash', () => 1)).rejects.toMatchObject(
-    errorMatching('UNSUPPORTED', 'useCluster('),
+  await expect(remote.drill('crash', () => 1)).rejects.toMatchObject(
+    errorMatching('INVALID_ARGUMENT', 'call 1 of the request sent these nodes no command'),
   );
 });
 

@@ -1,6 +1,6 @@
 /** Drills on a real server and a real Sentinel group give the verdicts of built-in nodes. */
 import { Redis } from 'ioredis';
-import { describe, it } from 'vitest';
+import { describe, it, type TestContext } from 'vitest';
 import {
   type DrillName,
   type RedisTestClusterError,
@@ -12,6 +12,7 @@ import {
 } from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';
 import { brokenUses, COMPARED } from './applications.js';
+import { DAMAGES, type Damage, verdictOn } from './damage.js';
 
 const real = redisServer();
 const READONLY = { reconnectOnError: ({ message }: Error) => message.includes('READONLY') && 2 };
@@ -74,6 +75,22 @@ describe.concurrent('real servers give the verdict of built-in nodes', {
       : server({ engine }));
     expect(await brokenUses(handle, application, { every: 250, within: '20s' })).toEqual(application.broken);
   });
+});
+
+describe('real servers show the damage that built-in nodes show', {
+  ...needs(real),
+  timeout: 180_000,
+}, () => {
+  const twinsOf = (damages: Damage[]) =>
+    damages.flatMap((damage) => [true, false].map((isBroken) => ({ ...damage, isBroken })));
+
+  async function check(damage: Damage & { isBroken: boolean }, { expect }: TestContext) {
+    await using handle = await server({ engine: real.path });
+    const verdict = await verdictOn(handle, damage, damage.isBroken, { every: 500, within: '12s' });
+    expect(verdict).toMatch(damage.isBroken ? damage.says : /^recovers$/);
+  }
+
+  it.concurrent.for(twinsOf(DAMAGES))('if $title: $isBroken', check);
 });
 
 it.for(['built-in', real.path])(

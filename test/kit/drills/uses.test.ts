@@ -1,5 +1,4 @@
 /** A drill finds each use of Redis, lets it meet the outage, and demands that it works again. */
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { type DrillName, type DrillOptions, keyForNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
@@ -74,15 +73,18 @@ describe('a use that ends', () => {
     expect(uses).toContainEqual({ name: "HGETALL ada's\\ncart", hit: true, recoveryMs: null });
   });
 
-  it('gives the error that the manual shows', async () => {
+  it('is named in the error, with what the nodes see of it', async () => {
     const parts = COMPARED.filter(({ drill, broken }) => drill === 'failover' && broken.length > 0);
     const { message } = await drillServer('failover', async (context) => {
       const uses = await Promise.all(parts.map(({ start }) => start(context)));
       return (call) => Promise.all(uses.map((use) => use(call)));
     }).catch((error) => error);
-    const [, shown] = /```text\n(.*?)\n```/s.exec(readFileSync('docs/drills.md', 'utf8'))!;
-    const withoutNumbers = (text: string) => text.replace(/\d[\d.:]*/g, 'N');
-    expect(withoutNumbers(message)).toContain(withoutNumbers(shown!));
+    expect(message.split('\n').slice(2, 6)).toEqual([
+      'Calls succeed, but 2 uses of Redis have not come back:',
+      '  BLPOP jobs: the nodes see nothing',
+      "  SET price:*: the nodes answer READONLY You can't write against a read only replica.",
+      "If that is intended, pass { ignore: ['BLPOP jobs', 'SET price:*'] }.",
+    ]);
   });
 });
 

@@ -43,9 +43,11 @@ function inNamespace(
     'package.json': JSON.stringify({ redisTestCluster: { addresses: ['*:7000'] } }),
     'setup.mjs': "export * from 'redis-test-cluster/setup'; import './early.cjs';",
     'setup.cjs': "module.exports = require('redis-test-cluster/setup/jest');",
-    'vitest.config.mjs': `export default ${JSON.stringify({
-      test: { globals: true, include: ['*suite.cjs'], setupFiles: ['./setup.mjs'], testTimeout: 40_000 },
-    })}`,
+    'vitest.config.mjs': `import { redisTestCluster } from 'redis-test-cluster/config';
+      export default {
+        plugins: [redisTestCluster({ setupFile: './setup.mjs' })],
+        test: { globals: true, include: ['*suite.cjs'], testTimeout: 40_000 },
+      };`,
     'jest.config.json': JSON.stringify({
       transform: {},
       testMatch: ['**/*suite.cjs'],

@@ -131,8 +131,6 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
       'inline',
       'by-path',
     ];
-    const OUTSIDE =
-      'localhost:6379 was refused, because it may be a real Redis, and there are no nodes outside';
     const files = {
       'global.cjs': `const { execFileSync, spawn } = require('node:child_process');
         module.exports = async () => {
@@ -191,7 +189,30 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
           await attempt('environment');
           export default builtinEnvironments.node;`,
       });
-      expectOutcome(outcome, 0, [], OUTSIDE, '3 passed');
+      expectOutcome(outcome, 0, [], '3 passed');
+    });
+
+    it('lets redis-cli and BullMQ check and empty Redis without a warning', async () => {
+      const outcome = await besideRealServers(['global-setup'], [...JEST, '--runInBand'], {
+        'jest.config.js': jestConfig({ globalSetup: './empty.cjs', globalTeardown: './empty.cjs' }),
+        'a.test.js': "it('runs', () => {});",
+        'empty.cjs': `const assert = require('node:assert');
+          const { execFileSync, execSync } = require('node:child_process');
+          module.exports = async () => {
+            const options = { encoding: 'utf8', env: { ...process.env, REDIS_URL: 'redis://localhost:6379/1' } };
+            assert.equal(execFileSync('redis-cli', ['flushall'], options), 'OK\\n');
+            assert.equal(execSync('echo ping | redis-cli -u "$REDIS_URL"', options), 'PONG\\n');
+            assert.throws(() => execSync('redis-cli -e nothing 2>&1', options), { status: 1 });
+            const queue = new (require('bullmq').Queue)('mail', { connection: {} });
+            await queue.drain();
+            await queue.clean(0, 0);
+            await queue.obliterate({ force: true });
+            await queue.close();
+            console.log('has emptied');
+          };`,
+      });
+      expectOutcome(outcome, 0, [], '1 passed');
+      expect(outcome.output).toMatch(/^(?!.*Warning)(.*has emptied){2}/s);
     });
 
     it.each(['--runInBand', '--maxWorkers=2'])('loses no key in Jest with %s', async (flag) => {
@@ -212,7 +233,7 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
           async setup() { await ${attempting('environment')}; }
         };`,
       });
-      expectOutcome(outcome, 0, [], OUTSIDE, '3 passed');
+      expectOutcome(outcome, 0, [], '3 passed');
     });
   });
 
@@ -228,7 +249,7 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
     {
       runner: 'Jest',
       command: JEST,
-      line: 'withRedisTestCluster({ ... })',
+      line: 'withRedisTestCluster({ ... }). If the configuration is in package.json',
       config: (config: object) => ({
         'jest.config.js': jestConfig(
           { setupFilesAfterEnv: ['redis-test-cluster/setup/jest'], ...config },
@@ -245,6 +266,12 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
       expectOutcome(outcome, 1, [], 'can reach a real Redis at localhost:6379', line);
     });
 
+    it('fails without a global setup only if the runner does not tell', async () => {
+      const outcome = await besideRealServers(['usual-port'], command, { ...files, ...config({}) });
+      if (command === JEST) expectOutcome(outcome, 0, []);
+      else expectOutcome(outcome, 1, [], 'does not tell', line);
+    });
+
     it('closes the connection of an earlier setup file, whose commands before the entry have reached the server', async () => {
       const connect = `const redis = (globalThis.redis = new Redis().on('error', () => {}));`;
       const outcome = await besideRealServers(['before', 'after'], command, {
@@ -257,7 +284,7 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
       });
       expectOutcome(
         outcome,
-        0,
+        command === JEST ? 0 : 1,
         ['before'],
         'localhost:6379 was closed, because it is older than the setup entry',
       );
@@ -306,6 +333,26 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
       });
       expectOutcome(outcome, 0, ['unlisted-port'], REFUSAL, "passThrough: ['localhost:6379']");
     });
+
+    it.each([
+      ['vitest', VITEST, "import { useServer } from 'redis-test-cluster/vitest';", 'useServer()'],
+      [
+        'node:test',
+        [node, '--test', 'a.test.mjs'],
+        "import { useServer } from 'redis-test-cluster/hooks'; import * as hooks from 'node:test'; const { it } = hooks;",
+        'useServer(hooks)',
+      ],
+    ])(
+      'is refused in %s while the application is imported, before the hook is called',
+      async (_, command, head, hook) => {
+        const outcome = await besideRealServers(['usual-port'], command, {
+          'vitest.config.mjs': vitestConfig({}, ''),
+          'app.mjs': `import attempts from './attempts.cjs'; await attempts.attempt('usual-port');`,
+          'a.test.mjs': `${head} import './app.mjs'; ${hook}; it('runs', () => {});`,
+        });
+        expectOutcome(outcome, 0, [], REFUSAL);
+      },
+    );
 
     it('of a hook in node:test is refused at the address that the environment had', async () => {
       const command = ['env', 'REDIS_URL=redis://localhost:6380', node, '--test', 'a.test.js'];

@@ -15,7 +15,21 @@ const server = createServer();
 let port: number;
 
 const BINARY = '\0';
+const compiled = (text = '') => `\x7fELF\0You may redistribute it.\0rl_redisplay\0${text}`;
 const FILES = {
+  ...Object.fromEntries(
+    ['iconv', 'gm', 'convert', 'nc', 'strace', 'ruby', 'redis-sync'].map((name) => [
+      `bin/${name}`,
+      compiled(),
+    ]),
+  ),
+  'bin/worker': compiled('github.com/redis/go-redis'),
+  // The name lies across the end of the first megabyte.
+  'bin/large': `${compiled().padEnd(2 ** 20 - 7)}libhiredis.so`.padEnd(2 ** 21),
+  'bin/exiftool': '#!/usr/bin/perl\n',
+  'node_modules/sass-embedded/dart': compiled(),
+  'node_modules/sass-embedded/sass.snapshot': BINARY,
+  'node_modules/sass-embedded/cache.snapshot': 'package:redis',
   ...Object.fromEntries(
     ['python3', 'bash', 'pnpm', 'redis-cli', 'bun', 'find', 'xargs'].map((name) => [`bin/${name}`, BINARY]),
   ),
@@ -111,6 +125,31 @@ describe('a command beside a real server', needs(posix()), () => {
   });
 
   it.each([
+    'iconv -f utf8 notes.txt',
+    'gm convert /home/ada/redis-shop/a.png b.png',
+    'strace iconv',
+    'node_modules/sass-embedded/dart node_modules/sass-embedded/sass.snapshot --embedded',
+  ])('starts if it is a compiled program without a sign of Redis: %s', (command) => {
+    expect(refusalOf(command)).toBeUndefined();
+  });
+
+  it('is refused if an argument has the port of the real server', () => {
+    expect(refusalOf(`nc localhost ${port}`)).toMatch('"nc" was not started');
+  });
+
+  it.each([
+    ['worker', 'worker'],
+    ['large', 'large'],
+    ['redis-sync', 'redis-sync'],
+    ['ruby -e 0', 'ruby'],
+    ['exiftool a.png', 'exiftool'],
+    ['nc localhost 6379', 'nc'],
+    ['nc localhost $(cat port)', 'nc'],
+    ['iconv redis://cache', 'iconv'],
+    ['strace -f ruby', 'strace'],
+    ['strace bin/worker', 'strace'],
+    ['node_modules/sass-embedded/dart notes.txt', 'dart'],
+    ['node_modules/sass-embedded/dart node_modules/sass-embedded/cache.snapshot', 'dart'],
     ['python3 -c pass', 'python3'],
     ['node a.js && python3 reset.py', 'reset.py'],
     ['bun test', 'bun'],

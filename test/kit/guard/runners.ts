@@ -76,6 +76,25 @@ const HAS_OPTIONS = `${HEAD}
     assert.ok(require('redis-test-cluster').currentDeployment());
   }, 30_000);`;
 const WITH_ENTRY = { transform: {}, setupFilesAfterEnv: [`${ENTRY}/jest`] };
+const VERSION_74 = '{ "redisTestCluster": { "server": { "version": "7.4" } } }';
+const WRAP = "module.exports = require('redis-test-cluster/config').withRedisTestCluster";
+const wrapped = (config: object): string => `${WRAP}(${JSON.stringify({ transform: {}, ...config })});`;
+const OUTSIDE_OF_FILES = {
+  'package.json': VERSION_74,
+  'a.test.js': HAS_OPTIONS,
+  'check.js': `${HEAD.replace(/.*node:test.*/, '')}
+    module.exports = async () => {
+      const redis = new Redis(process.env.REDIS_URL);
+      assert.match(await redis.info(), /redis_version:7\\.4/);
+      assert.deepEqual([await redis.get('owner'), await redis.del('owner'), await redis.flushall()], [null, 0, 'OK']);
+      await assert.rejects(redis.set('cart', 'book'), /the tests would not see its data/);
+      await assert.rejects(redis.eval("return redis.call('INCR', 'visits')", 0), /the tests would not see its data/);
+      await redis.quit();
+      const child = 'const redis = new (require("ioredis").Redis)(); redis.flushdb().then(console.log).then(() => redis.quit())';
+      assert.equal(String(children.execFileSync(process.execPath, ['-e', child])), 'OK\\n');
+      console.log('has checked');
+    };`,
+};
 const PERMISSION = process.allowedNodeEnvironmentFlags.has('--permission')
   ? '--permission'
   : '--experimental-permission';
@@ -278,10 +297,10 @@ export const guardedProjects: readonly RunnerProject[] = [
       `it('expects a wrong host to fail', async () => assert.equal(await ask('wrong.test:6379', 'PING'), 'down'));
       it('sleeps', () => require('node:timers/promises').setTimeout(60_000));`,
       /^/,
-      { 'package.json': '{ "redis-test-cluster": {} }' },
+      {},
       { NODE_DEBUG: 'redis-test-cluster' },
     ),
-    /^(?=.*"unreachable": \["wrong.test:6379"\])(?=.*'redis-test-cluster' in \S+package.json is ignored)(?=.*"wrong.test:6379" goes to the node at \S+, because port 6379)(?=.*the clock jumped \d+ ms)(?=.*the clock runs at real speed, because)/s,
+    /^(?=.*"unreachable": \["wrong.test:6379"\])(?=.*"wrong.test:6379" goes to the node at \S+, because port 6379)(?=.*the clock jumped \d+ ms)(?=.*the clock runs at real speed, because)/s,
   ),
   nodeTest(
     'mocks of sockets, as nock and MSW make them',
@@ -369,21 +388,72 @@ export const guardedProjects: readonly RunnerProject[] = [
     // The machine may have a real Redis at the usual ports.
     const redisTestCluster = { passThrough: ['*:6379', '*:26379', ...passThrough] };
     const runner = project(
-      `a global setup beside the bare entry, ${passThrough.length > 0 ? 'with' : 'without'} passThrough for another host`,
+      `a global setup in a preset beside the bare entry, ${passThrough.length > 0 ? 'with' : 'without'} passThrough for another host`,
       {
-        'package.json': JSON.stringify({ redisTestCluster }),
-        'vitest.config.mjs': `export default { test: { globalSetup: ['./global.mjs'], setupFiles: ['${ENTRY}'] } };`,
-        'global.mjs': 'export default () => {};',
-        'a.test.mjs': "import { it } from 'vitest'; it('runs', () => {});",
+        'package.json': JSON.stringify({ redisTestCluster, jest: { ...WITH_ENTRY, preset: './preset.js' } }),
+        'preset.js': "module.exports = { ['global' + 'Setup']: './global.js' };",
+        'global.js': 'module.exports = async () => {};',
+        'a.test.js': "it('runs', () => {});",
       },
-      VITEST,
-      /Tests +1 passed/,
+      JEST,
+      /Tests: +1 passed/,
       { REDIS_URL: 'redis://cache.invalid:6380' },
     );
     return passThrough.length > 0
       ? runner
-      : expectedToFail(runner, /real Redis at cache\.invalid:6380.*plugins: \[redisTestCluster\(\)\]/);
+      : expectedToFail(runner, /real Redis at cache\.invalid:6380.*withRedisTestCluster/);
   }),
+  project(
+    'a global setup and teardown that check and empty Redis, under the plugin',
+    {
+      ...OUTSIDE_OF_FILES,
+      'vitest.config.mjs': `import { redisTestCluster } from 'redis-test-cluster/config';
+        export default { plugins: [redisTestCluster()], test: { globals: true, globalSetup: './global.mjs' } };`,
+      'global.mjs': "import check from './check.js'; export const setup = check, teardown = check;",
+    },
+    VITEST,
+    /^(?=.*Tests +1 passed)(?=.*Warning: SET was refused outside of a test file)(.*has checked){2}/s,
+    { NAMED: '1' },
+  ),
+  project(
+    'a global setup and teardown that check and empty Redis, under the wrapper',
+    {
+      ...OUTSIDE_OF_FILES,
+      'jest.config.js': wrapped({ globalSetup: './check.js', globalTeardown: './check.js' }),
+    },
+    [...JEST, '--runInBand'],
+    /^(?=.*Tests: +1 passed)(.*has checked){2}/s,
+    { NAMED: '1' },
+  ),
+  project(
+    'the wrapper in a preset and a base, with flags that replace both lists of setup files',
+    {
+      'package.json': '{}',
+      'jest.preset.js': wrapped({}),
+      'base.js': wrapped({}),
+      'jest.config.js': `${WRAP}({ ...require('./base.js'), preset: './jest.preset.js' });`,
+      'seed.js': `${HEAD} module.exports = () => ask(process.env.REDIS_URL, 'SET', 'owner', 'setupFiles');`,
+      'other.js': '',
+      'api/package.json': VERSION_74,
+      'api/a.test.js': `${HAS_OPTIONS}
+        it('has the data', async () => assert.equal(await ask(6379, 'GET', 'owner'), 'setupFiles'), 30_000);`,
+    },
+    [...JEST, '--setupFiles=./seed.js', '--setupFilesAfterEnv=./other.js'],
+    /^(?!.*Warning).*Tests: +2 passed/s,
+    { NAMED: '1' },
+  ),
+  project(
+    'jest --projects with a project that is not wrapped',
+    {
+      'package.json': VERSION_74,
+      'plain/jest.config.js': 'module.exports = { transform: {} };',
+      'wrapped/jest.config.js': wrapped({}),
+      ...Object.fromEntries(['plain/a.test.js', 'wrapped/b.test.js'].map((name) => [name, HAS_OPTIONS])),
+    },
+    [...JEST, '--maxWorkers=2', '--projects', 'plain', 'wrapped'],
+    /Tests: +2 passed/,
+    { NAMED: '1' },
+  ),
   project(
     'the plugin for vitest with a setup file of the user, without isolation',
     {
@@ -404,7 +474,8 @@ export const guardedProjects: readonly RunnerProject[] = [
     {
       'package.json': '{ "redisTestCluster": { "server": { "version": "7.4" } } }',
       'vitest.config.mjs': `import { redisTestCluster } from 'redis-test-cluster/config';
-        export default { plugins: [redisTestCluster()], test: { globals: true, isolate: false, pool: 'threads', maxWorkers: 1 } };`,
+        export default { plugins: [redisTestCluster()], test: {
+          globals: true, isolate: false, pool: 'threads', maxWorkers: 1, server: { deps: { external: [/node_modules/] } } } };`,
       ...Object.fromEntries(['a.test.cjs', 'b.test.cjs'].map((name) => [name, HAS_OPTIONS])),
     },
     VITEST,
@@ -548,29 +619,18 @@ export const guardedProjects: readonly RunnerProject[] = [
     ),
     /^(?=.*saw down).*was loaded but not run/s,
   ),
-  project(
+  finishedJestFiles(
     'finished Jest files',
-    {
-      'jest.config.js': `module.exports = require('redis-test-cluster/config')
-        .withRedisTestCluster({ transform: {}, testTimeout: 30_000, globalTeardown: './end.js' });`,
-      ...Object.fromEntries(
-        ['a', 'b', 'c'].map((name) => [
-          `${name}.test.js`,
-          `${HEAD} (net.files ??= require('node:vm').runInThisContext('[]')).push(new (require('node:vm').runInThisContext('WeakRef'))(globalThis));
-          it('leaves a call pending', async () => {
-            assert.equal(await ask('cache.test:6379', 'PING'), 'PONG');
-            require('redis-test-cluster').currentDeployment().whenCommand('GET');
-          });`,
-        ]),
-      ),
-      'end.js': `module.exports = async () => {
-        for (const _ of [1, 2, 3, 4]) await new Promise(setImmediate).then(() => gc());
-        console.log('kept', require('node:net').files.map((file) => file.deref() !== undefined).join());
-      };`,
-    },
-    ['--expose-gc', ...JEST, '--runInBand', '--no-cache', '--forceExit'],
-    // Jest itself may still hold a reference to the last file.
-    /kept false,false/,
+    "require('redis-test-cluster/config').withRedisTestCluster",
+    `it('leaves a call pending', async () => {
+      assert.equal(await ask('cache.test:6379', 'PING'), 'PONG');
+      require('redis-test-cluster').currentDeployment().whenCommand('GET');
+    });`,
+  ),
+  finishedJestFiles(
+    'finished Jest files with hooks and no client',
+    'Object',
+    `require('redis-test-cluster/hooks'); it('passes', () => {});`,
   ),
   // Such a listener would keep the file in memory until the run ends.
   project(
@@ -588,3 +648,27 @@ export const guardedProjects: readonly RunnerProject[] = [
     /PONG.*1 passed/s,
   ),
 ];
+
+/** Three files with these tests, which must not stay in memory. @param wrapper an expression that wraps the configuration. */
+function finishedJestFiles(name: string, wrapper: string, tests: string) {
+  return project(
+    name,
+    {
+      'jest.config.js': `module.exports = ${wrapper}({ transform: {}, testTimeout: 30_000, globalTeardown: './end.js' });`,
+      ...Object.fromEntries(
+        ['a', 'b', 'c'].map((file) => [
+          `${file}.test.js`,
+          `${HEAD} (net.files ??= require('node:vm').runInThisContext('[]')).push(new (require('node:vm').runInThisContext('WeakRef'))(globalThis));
+          ${tests}`,
+        ]),
+      ),
+      'end.js': `module.exports = async () => {
+        for (const _ of [1, 2, 3, 4]) await new Promise(setImmediate).then(() => gc());
+        console.log('kept', require('node:net').files.map((file) => file.deref() !== undefined).join());
+      };`,
+    },
+    ['--expose-gc', ...JEST, '--runInBand', '--no-cache', '--forceExit'],
+    // Jest itself may still hold a reference to the last file.
+    /kept false,false/,
+  );
+}

@@ -1,9 +1,11 @@
 /** The directive `aclfile` with the absolute path of a file on the user's disk. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startSentinel, startServer, type TestNode } from '../../../src/index.js';
+import { MARKED_ENCODINGS } from '../../support/encodings.js';
 import { needs, posix, redisServer } from '../../support/needs.js';
 import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
 
@@ -73,3 +75,14 @@ it('an aclfile on disk is refused if it is missing, unreadable, or named by a re
     errorMatching('INVALID_ARGUMENT', 'Is a directory. Name a readable file'),
   );
 });
+
+it.each(MARKED_ENCODINGS)(
+  'an aclfile in %s is refused as by Redis, and the error names its byte order mark',
+  async (_, encode) => {
+    const aclfile = savedAclFile();
+    writeFileSync(aclfile, encode(usersFile('reports')));
+    await expect(startServer({ config: { aclfile } })).rejects.toThrow(
+      /should start with user keyword.*\nThe file begins with a byte order mark/,
+    );
+  },
+);

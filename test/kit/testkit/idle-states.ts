@@ -1,5 +1,5 @@
 /** States in which a cluster can be idle, and how to compare its nodes afterwards. */
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { type Cluster, keyForSlot, type TestNode } from '../../../src/index.js';
 
 const key = keyForSlot(0);
@@ -56,7 +56,7 @@ async function killMajority(cluster: Cluster): Promise<void> {
 function addUnrelatedFaults(cluster: Cluster): void {
   cluster.dropMessages({ type: 'FAIL', probability: 0.5 });
   cluster.delayMessages('1s', { type: 'FAILOVER_AUTH_REQUEST' });
-  cluster.inject({ error: 'LOADING' }, { command: 'MGET' });
+  expect(cluster.inject({ error: 'LOADING' }, { command: 'MGET' }).hits).toBe(0);
   cluster.record({ messages: { type: 'UPDATE' } });
 }
 

@@ -71,11 +71,11 @@ describe.each(['7.2', 'valkey-9.0'] as const)('lostWrites() in an interrupted mi
     expect(lost()).toEqual(expected);
   });
 
-  it('lists the keys that abort() leaves on a stopped target', async () => {
+  it('lists the keys on the target if the source closes the slot meanwhile', async () => {
     await using paused = await pausedMigration({ version });
     const { cluster, migration } = paused;
     await migration.target.kill();
-    await migration.abort();
+    await migration.source.command('CLUSTER', 'SETSLOT', migration.slot, 'STABLE');
     await migration.target.restart({ data: 'kept' });
     expect(listed(cluster)).toEqual(['{a}order stranded']);
   });

@@ -127,11 +127,34 @@ describe('a deadline from Date.now() after a skipped failover', () => {
     expect([await redis.exists('lock'), warnings]).toEqual([0, []]);
   });
 
-  it('stays as it is if it is past by the real date, or still ahead on the nodes', async () => {
+  it('gets the skipped time however distant it is, so a later one never expires first', async () => {
+    const { cluster, redis } = await afterFailover();
+    const nowMs = Date.now();
+    const deadlines: number[] = [];
+    for (const lifetimeMs of [60_000, 180_000, 3_600_000]) {
+      await redis.pexpireat('lock', nowMs + lifetimeMs);
+      deadlines.push((await redis.pexpiretime('lock')) - lifetimeMs);
+    }
+    expect(Math.max(...deadlines) - Math.min(...deadlines)).toBeLessThanOrEqual(1);
+    expect(deadlines[0]).toBeGreaterThan(nowMs + 100_000);
+    expect(deadlines[0]).toBeLessThanOrEqual(cluster.now() + 1);
+  });
+
+  it('stays exact after a skip of under a second, unless it would expire before an earlier one', async () => {
+    const cluster = await startTestCluster({ masters: 1, replicas: 0 });
+    const redis = ioredis(cluster);
+    await redis.set('lock', 'mine');
+    await cluster.runUntil(() => false, { timeout: 900 });
+    const nowMs = Date.now();
+    await redis.pexpireat('lock', nowMs + 3_600_000);
+    expect(await redis.pexpiretime('lock')).toBe(nowMs + 3_600_000);
+    const script = `for i, at in ipairs(ARGV) do redis.call('SET', KEYS[1], 1, 'PXAT', at); ARGV[i] = redis.call('PEXPIRETIME', KEYS[1]) end return ARGV`;
+    const deadlines = (await redis.eval(script, 1, 'lock', nowMs + 700, nowMs + 1000)) as number[];
+    expect(deadlines[1]).toBeGreaterThanOrEqual(deadlines[0]!);
+  });
+
+  it('stays as it is if it is past by the real date', async () => {
     const { redis } = await afterFailover();
-    const distantMs = Date.now() + 3_600_000;
-    await redis.pexpireat('lock', distantMs);
-    expect(await redis.pexpiretime('lock')).toBe(distantMs);
     await redis.pexpireat('lock', Date.now() - 1000);
     expect(await redis.exists('lock')).toBe(0);
   });

@@ -1,4 +1,4 @@
-/** Which faults the warning about unmatched faults lists, and what it prints. test/hooks has the runners. */
+/** Which faults the error about unmatched faults lists, and what it prints. test/hooks has the runners. */
 import { Redis } from 'ioredis';
 import { afterAll, describe, expect, it, type TestOptions, vi } from 'vitest';
 import {
@@ -13,24 +13,23 @@ import {
 } from '../../../src/index.js';
 import { HandleRegistry } from '../../../src/kit/control/handle-registry.js';
 import { uiStateOf } from '../../../src/kit/report/ui-state.js';
+import { takeFileErrors } from '../../support/file-errors.js';
 
 const FAIL = { error: 'ERR no' };
 const KEYS = { command: 'KEYS' };
 
 type Body = (server: Server, redis: Redis) => unknown;
 
-/** Defines a test with a new server. The warning comes after the test's last callback, so `afterAll` checks it. */
+/** Defines a test with a new server. The error comes after the test's last callback, so `afterAll` checks it. */
 function judge(
   title: string,
   body: Body,
-  check: (warnings: string[]) => void,
+  check: (errors: string[]) => void,
   options: TestOptions = {},
 ): void {
   describe(title, options, () => {
-    const warnings: string[] = [];
-    afterAll(() => check(warnings.map((text) => text.replaceAll(/127\.0\.0\.1:\d+/g, 'NODE'))));
+    afterAll(() => check(takeFileErrors().map((text) => text.replaceAll(/127\.0\.0\.1:\d+/g, 'NODE'))));
     it('runs', async () => {
-      vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(String(text)));
       await using server = await startServer();
       const redis = new Redis(server.url);
       await redis.ping();
@@ -44,19 +43,19 @@ function judge(
 }
 
 const isSilent = (title: string, body: Body, options?: TestOptions) =>
-  judge(title, body, (warnings) => expect(warnings).toEqual([]), options);
-const warns = (title: string, body: Body, text: RegExp, options?: TestOptions) =>
-  judge(title, body, (warnings) => expect(warnings).toEqual([expect.stringMatching(text)]), options);
+  judge(title, body, (errors) => expect(errors).toEqual([]), options);
+const fails = (title: string, body: Body, text: RegExp, options?: TestOptions) =>
+  judge(title, body, (errors) => expect(errors).toEqual([expect.stringMatching(text)]), options);
 const lists = (title: string, body: Body, commands: string[]) =>
-  judge(title, body, ([warning]) => expect(warning?.match(/(?<=^ {6}).*/gm)).toEqual(commands));
+  judge(title, body, ([error]) => expect(error?.match(/(?<=^ {6}).*/gm)).toEqual(commands));
 
-describe('the warning about a fault that matched no command is given for', () => {
-  warns(
+describe('the error about a fault that matched no command is given for', () => {
+  fails(
     'a filter, although clients sent nothing',
     (server) => server.inject(FAIL, KEYS),
     /"replies ERR no: KEYS", injected at .*unmatched-faults\.isolated\.test\.ts:\d+:\d+\n +Clients sent nothing/,
   );
-  warns(
+  fails(
     'a fault that ended before its command came',
     (server, redis) => {
       server.inject(FAIL, KEYS).dispose();
@@ -64,7 +63,7 @@ describe('the warning about a fault that matched no command is given for', () =>
     },
     /Clients sent nothing/,
   );
-  warns(
+  fails(
     'a fault that only node.command() would match',
     async (server) => {
       server.inject(FAIL, KEYS);
@@ -72,7 +71,7 @@ describe('the warning about a fault that matched no command is given for', () =>
     },
     /Clients sent nothing/,
   );
-  warns(
+  fails(
     'a `match` that has rejected every command, and has seen each once',
     async (server, redis) => {
       const match = vi.fn(() => false);
@@ -82,7 +81,7 @@ describe('the warning about a fault that matched no command is given for', () =>
     },
     /GET 'cart' to NODE/,
   );
-  warns(
+  fails(
     'the one command of a loop that was not sent',
     async (server, redis) => {
       for (const command of ['GET', 'DEL']) server.inject(FAIL, { command });
@@ -90,7 +89,7 @@ describe('the warning about a fault that matched no command is given for', () =>
     },
     /this fault, .*\n {2}"replies ERR no: DEL"/,
   );
-  warns(
+  fails(
     'a fault whose hits only a report has read',
     async (server) => {
       server.inject(FAIL, KEYS);
@@ -98,7 +97,7 @@ describe('the warning about a fault that matched no command is given for', () =>
     },
     /KEYS/,
   );
-  warns(
+  fails(
     'a fault without a filter on a replica of a Sentinel group, if clients used the primary',
     async () => {
       await using group = await startSentinel({ replicas: 1 });
@@ -108,7 +107,7 @@ describe('the warning about a fault that matched no command is given for', () =>
     },
     /any command at NODE.*\n.*\n +GET 'cart' to NODE/,
   );
-  warns(
+  fails(
     'many faults, of which it lists ten',
     (server) => {
       for (let index = 0; index < 25; index++)
@@ -118,7 +117,7 @@ describe('the warning about a fault that matched no command is given for', () =>
   );
 });
 
-describe('no warning about a fault that matched no command is given for', () => {
+describe('no error about a fault that matched no command is given for', () => {
   const checks: Record<string, (fault: ClientFault) => unknown> = {
     hits: (fault) => fault.hits,
     log: (fault) => fault.log,
@@ -184,7 +183,7 @@ describe('no warning about a fault that matched no command is given for', () => 
   );
 });
 
-describe('the warning about a fault that matched no command lists', () => {
+describe('the error about a fault that matched no command lists', () => {
   lists(
     'five distinct commands, first those that resemble the filter, and no values',
     async (server, redis) => {

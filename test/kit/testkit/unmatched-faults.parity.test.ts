@@ -1,20 +1,21 @@
-/** The warning about unmatched faults, on a real server. */
+/** The error about unmatched faults, on a real server. */
 import { Redis } from 'ioredis';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { startServer } from '../../../src/index.js';
+import { takeFileErrors } from '../../support/file-errors.js';
 import { needs, redisServer } from '../../support/needs.js';
 
 const engine = redisServer();
 
 describe('a real server', needs(engine), () => {
-  const warnings: string[] = [];
-  // The warning comes after the test's last callback.
+  // The error comes after the test's last callback.
   afterAll(() =>
-    expect(warnings).toEqual([expect.stringMatching(/this fault, .*\n.*: SET",.*\n.*\n +SETEX 'cart' to /)]),
+    expect(takeFileErrors()).toEqual([
+      expect.stringMatching(/this fault, .*\n.*: SET",.*\n.*\n +SETEX 'cart' to /),
+    ]),
   );
 
-  it('warns of the one fault that no command has matched', async () => {
-    vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(String(text)));
+  it('fails the file for the one fault that no command has matched', async () => {
     await using server = await startServer({ engine: engine.path });
     server.inject({ error: 'ERR no' }, { command: 'SET' });
     server.inject({ error: 'ERR no' }, { command: 'GET' });

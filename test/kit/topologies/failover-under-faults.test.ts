@@ -1,6 +1,6 @@
 /** failover() and the other topology changes neither wait until a fault ends nor bypass it. */
 import { Redis } from 'ioredis';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { type Server, startCluster, startSentinel, startServer, type TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 
@@ -131,33 +131,26 @@ describe('a failover in a cluster', () => {
 });
 
 describe('a graceful failover of a master that is cut off', () => {
-  function spyOnWarnings() {
-    const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    onTestFinished(() => warning.mockRestore());
-    return warning;
-  }
+  const LOST = { code: 'COMMAND_FAILED', message: expect.stringContaining('lacks some writes') };
 
   it.each([
-    { options: { mode: 'graceful' }, command: 'INCR', warnings: 1 },
-    { options: { mode: 'graceful' }, command: 'GET', warnings: 0 },
-    { options: {}, command: 'INCR', warnings: 1 },
+    { options: { mode: 'graceful' }, command: 'INCR', outcome: LOST },
+    { options: { mode: 'graceful' }, command: 'GET', outcome: { promoted: expect.anything() } },
+    { options: {}, command: 'INCR', outcome: LOST },
   ] as const)(
-    'with the options $options after $command gives $warnings warning(s)',
-    async ({ options, command, warnings }) => {
-      const warning = spyOnWarnings();
+    'with the options $options after $command rejects only if a write is lost',
+    async ({ options, command, outcome }) => {
       await using shard = await startShard();
       const { cluster, master, replica } = shard;
       await master.command('SET', 'lock', 1);
       cluster.isolate(master);
       await master.command(command, 'lock');
-      await cluster.failover(master, options);
-      expect(warning).toHaveBeenCalledTimes(warnings);
+      expect(await cluster.failover(master, options).catch((error) => error)).toMatchObject(outcome);
       expect(replica.role).toBe('master');
     },
   );
 
-  it('gives a warning in a Sentinel group', async () => {
-    const warning = spyOnWarnings();
+  it('rejects in a Sentinel group', async () => {
     await using group = await startSentinel({
       ...STILL,
       version: 'valkey-9.1',
@@ -166,8 +159,7 @@ describe('a graceful failover of a master that is cut off', () => {
     });
     group.isolate(group.primary);
     await group.primary.command('SET', 'lock', 'mine');
-    await group.failover({ mode: 'graceful' });
-    expect(warning.mock.lastCall?.[0]).toContain('lacks some writes');
+    await expect(group.failover({ mode: 'graceful' })).rejects.toMatchObject(LOST);
   });
 });
 

@@ -1,7 +1,7 @@
 /** Slot migrations whose source or target is replaced or goes silent. */
 import { describe, expect, it } from 'vitest';
 import type { ClusterOptions, TestNode } from '../../../src/index.js';
-import { startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
 
 async function start(options: ClusterOptions) {
   const cluster = await startWithManualClock({ masters: 3, replicas: 1, nodeTimeout: 3000, ...options });
@@ -109,20 +109,101 @@ describe('an atomic migration', () => {
   );
 });
 
-it.each(['source', 'target'] as const)(
-  'a second abort() cleans up the %s, which was paused during the first',
-  async (end) => {
-    const { cluster, source, route } = await start({});
-    const migration = await cluster.migrateSlot({ ...route, pauseAt: { keys: 1 } });
-    migration[end].pause();
-    await migration.abort();
-    migration[end].resume();
-    await migration.abort();
+describe('a paused migration', () => {
+  async function paused(options: ClusterOptions = {}) {
+    const started = await start(options);
+    const move = await started.cluster.migrateSlot({ ...started.route, pauseAt: { keys: 1 } });
+    return { ...started, move, third: started.cluster.nodeForKey('a') };
+  }
+
+  type Paused = Awaited<ReturnType<typeof paused>>;
+
+  async function expectRolledBack({ cluster, source, target }: Paused) {
     expect(await source.command('MGET', '{b}1', '{b}2')).toEqual(['1', '2']);
-    expect(await migration[end].command('CLUSTER', 'NODES')).not.toContain('[');
+    for (const node of [source, target]) expect(await node.command('CLUSTER', 'NODES')).not.toContain('[');
     expect(cluster.lostWrites()).toEqual([]);
-  },
-);
+  }
+
+  it.each([
+    ['source', 'paused'],
+    ['target', 'paused'],
+    ['source', 'stopped'],
+    ['target', 'stopped'],
+  ] as const)('stays open if abort() finds the %s %s, and is aborted when it is back', async (end, state) => {
+    const started = await paused();
+    const { move, source } = started;
+    const node = move[end];
+    await (state === 'paused' ? node.pause() : node.kill());
+    await expect(move.abort()).rejects.toThrow(
+      `${node.name} is ${state}, so the migration of slot ${move.slot}`,
+    );
+    expect(move.state).toBe('keys');
+    if (end === 'target') await expect(source.command('GET', move.movedKeys[0]!)).rejects.toThrow('ASK');
+    await (state === 'paused' ? node.resume() : node.restart({ data: 'kept' }));
+    await move.abort();
+    expect(move.state).toBe('aborted');
+    await expectRolledBack(started);
+  });
+
+  it('goes on redirecting to the moved keys if abort() cannot return them', async () => {
+    const started = await paused();
+    const { cluster, move, source, target } = started;
+    const partition = cluster.partition([source], [target]);
+    await expect(move.abort()).rejects.toThrow('IOERR');
+    await expect(source.command('GET', move.movedKeys[0]!)).rejects.toThrow('ASK');
+    partition.dispose();
+    await move.abort();
+    await expectRolledBack(started);
+  });
+
+  it('can be aborted after its target was stopped and removed', async () => {
+    const { cluster, source } = await start({});
+    const to = await cluster.addNode();
+    const move = await cluster.migrateSlot({ key: 'b', to, pauseAt: 'migrating' });
+    await to.kill();
+    await cluster.removeNode(to);
+    await move.abort();
+    expect(await source.command('MGET', '{b}1', '{b}absent')).toEqual(['1', null]);
+  });
+
+  it.each<[string, (started: Paused) => Promise<unknown>]>([
+    ['migrateSlot() to the same target', ({ cluster, route }) => cluster.migrateSlot(route)],
+    ['migrateSlot() to another master', ({ cluster, third }) => cluster.migrateSlot({ key: 'b', to: third })],
+    ['an atomic migrateSlot()', ({ cluster, route }) => cluster.migrateSlot({ ...route, how: 'atomic' })],
+    ['reshard()', ({ cluster, source, third }) => cluster.reshard({ from: source, to: third, slots: 5000 })],
+    ['rebalance()', ({ cluster, source }) => cluster.rebalance({ weights: new Map([[source, 0]]) })],
+    ['removeNode() of the source', ({ cluster, source }) => cluster.removeNode(source)],
+    ['removeNode() of the target', ({ cluster, target }) => cluster.removeNode(target)],
+  ])('is named in the refusal of %s', async (_, call) => {
+    const started = await paused({ version: '8.8' });
+    const { move, source, target } = started;
+    await expect(call(started)).rejects.toMatchObject(
+      errorMatching(
+        'INVALID_ARGUMENT',
+        `slot ${move.slot} is already migrating from ${source.name} to ${target.name}`,
+      ),
+    );
+    await move.abort();
+    await expectRolledBack(started);
+  });
+
+  it('is the only one of two that begin at once', async () => {
+    const { cluster, route } = await start({});
+    const begin = () => cluster.migrateSlot({ ...route, pauseAt: 'migrating' });
+    const outcomes = await Promise.allSettled([begin(), begin()]);
+    expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected']);
+  });
+
+  it('stays open if it is disposed of while the target is down, and the next migration returns its keys first', async () => {
+    const { cluster, move, source, target, third } = await paused();
+    target.pause();
+    await move[Symbol.asyncDispose]();
+    await expect(source.command('GET', move.movedKeys[0]!)).rejects.toThrow('ASK');
+    target.resume();
+    await cluster.migrateSlot({ key: 'b', to: third });
+    expect(await third.command('MGET', '{b}1', '{b}2')).toEqual(['1', '2']);
+  });
+});
 
 describe('lostWrites() after the promoted source has kept a migrated key', () => {
   async function duplicate(...later: string[]) {

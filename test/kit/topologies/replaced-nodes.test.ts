@@ -351,12 +351,13 @@ it('a reply counts as activity, so that the directive timeout does not close a c
 });
 
 describe('a migration beside a lost node', () => {
-  it('has its moved keys listed in lostWrites() when the target is removed', async () => {
+  it('has its moved keys listed in lostWrites() when the target is killed and removed', async () => {
     await using cluster = await startCluster({ clock: 'manual', seed: 1 });
-    const [source, target] = cluster.masters as Pair;
+    const [source, target] = [cluster.nodeForKey('b'), await cluster.addNode()];
     const redis = new Redis(source.port);
     await redis.set('b', 1).finally(() => redis.disconnect());
     await cluster.migrateSlot({ key: 'b', to: target, pauseAt: { keys: 1 } });
+    await target.kill();
     await cluster.removeNode(target);
     expect(cluster.lostWrites()).toMatchObject([{ keys: ['b'] }]);
   });

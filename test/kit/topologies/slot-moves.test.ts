@@ -186,8 +186,7 @@ describe('an aborted slot migration', () => {
 
 it('a migration that a node refuses is rolled back', async () => {
   const { cluster, source, target } = await start();
-  await target.command('ASKING');
-  await cluster.migrateSlot({ slot: SLOT, to: target, pauseAt: 'importing' });
+  await target.command('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', source.id);
   await target.command('ASKING');
   await target.command('SET', first, 'in the way');
   await target.command('CLUSTER', 'SETSLOT', SLOT, 'STABLE');

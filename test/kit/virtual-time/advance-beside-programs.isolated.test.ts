@@ -5,7 +5,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../../src/index.js';
 import { realNowMs } from '../../../src/runtime/natives.js';
 import { FileVirtualTime } from '../../../src/session/file-time.js';
-import { openDatabaseSession, pausingDatabase } from './databases/fake-database.js';
+import { openDatabaseSession, pausingDatabase, sendRequest } from './databases/fake-database.js';
+import { postgresMessages } from './databases/messages.js';
 import { client, listenOnFreePort, measureMs, server, sleep } from './helpers.js';
 
 const HOUR_MS = 3_600_000;
@@ -129,6 +130,18 @@ describe('advance() after real work has held the clock for maxHold', () => {
     });
   });
 
+  it('skips time beside an idle LISTEN, but waits for a reply on that connection', async () => {
+    const port = await pausingDatabase();
+    await inside(async (nodes) => {
+      const socket = await openDatabaseSession(port, 'LISTEN jobs');
+      const reply = sleep(HOUR_MS).then(() =>
+        Promise.race([sendRequest(socket, postgresMessages('Q', 'SELECT 1')), sleep(HOUR_MS / 2, 'timeout')]),
+      );
+      await nodes.advance('2h');
+      expect(await reply).toBeUndefined();
+    });
+  });
+
   it("takes real time with outsidePeers: 'databases' once a statement has used the clock of a database", async () => {
     const port = await pausingDatabase();
     await inside(
@@ -140,5 +153,26 @@ describe('advance() after real work has held the clock for maxHold', () => {
       },
       { outsidePeers: 'databases' },
     );
+  });
+});
+
+describe('other calls that move the clock, after maxHold', () => {
+  it('waitFor() skips time beside an idle socket and an idle LISTEN', async () => {
+    const [port, database] = [await slowService(), await pausingDatabase()];
+    await inside(async (nodes) => {
+      await Promise.all([connected(port), openDatabaseSession(database, 'LISTEN jobs')]);
+      await nodes.setData({ cart: 'book' }, { ttl: '100s' });
+      expect(await nodes.waitFor(async () => (await nodes.keys()).length === 0)).toBeGreaterThan(90_000);
+    });
+  });
+
+  it('a drill skips time beside an idle socket', async () => {
+    const port = await slowService();
+    await inside(async (nodes) => {
+      await connected(port);
+      const redis = client(nodes);
+      const drill = () => nodes.drill('restart-all', () => redis.incr('visits'));
+      expect(await measureMs(drill)).toBeGreaterThan(60_000);
+    });
   });
 });

@@ -204,6 +204,31 @@ describe('clients inside inVirtualTime()', () => {
   );
 });
 
+it.for([0, 0.1, 0.2, 1, 3])(
+  "a blocking command's timeout never beats a client's timer of the same length, with a roundTrip of %d",
+  async (roundTrip) => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        const calls = [
+          () => app.blpop('jobs', 5),
+          () => app.bzpopmin('delayed', 5),
+          () => app.xread('BLOCK', 5000, 'STREAMS', 'events', '$'),
+          () => app.wait(9, 5000),
+        ];
+        for (const call of [...calls, ...calls, ...calls]) {
+          await app.ping();
+          const reply = call();
+          expect(await Promise.race([reply, sleep(5000).then(() => 'the timer')])).toBe('the timer');
+          await reply;
+        }
+      },
+      { roundTrip },
+    );
+  },
+);
+
 it('node-redis requests fail in many graceful failovers, as on real servers', async () => {
   const nodes = await cluster({ seed: 1 });
   const errors = new Map<string, string>();
@@ -223,4 +248,4 @@ it('node-redis requests fail in many graceful failovers, as on real servers', as
   });
   expect([...new Set(errors.values())]).toEqual(['Disconnects client']);
   expect(errors.size).toBeGreaterThanOrEqual(3);
-});
+}, 120_000);

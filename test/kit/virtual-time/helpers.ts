@@ -39,9 +39,9 @@ export async function measureMs(work: () => unknown): Promise<number> {
 /** With these options, real work never exceeds maxHold, however busy the machine is. */
 export const LONG_MAX_HOLD = { maxHold: '1m' } as const;
 
-/** Fails if a timeout of one millisecond beats the work. */
-export function beforeTimeout(work: PromiseLike<unknown>): Promise<unknown> {
-  return Promise.race([work, sleep(1).then(() => Promise.reject(new Error('false timeout')))]);
+/** Fails if a timeout beats the work. */
+export function beforeTimeout(work: PromiseLike<unknown>, timeoutMs = 1): Promise<unknown> {
+  return Promise.race([work, sleep(timeoutMs).then(() => Promise.reject(new Error('false timeout')))]);
 }
 
 /** Starts listening. @returns the port. */

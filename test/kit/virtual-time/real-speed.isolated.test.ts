@@ -3,8 +3,10 @@ import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
 import { Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Deployment } from '../../../src/index.js';
 import { ApplicationClock } from '../../../src/kit/virtual-time/application-clock.js';
 import { RealWorkHold } from '../../../src/kit/virtual-time/real-work/work-hold.js';
+import { applicationOf } from '../../../src/kit/virtual-time/scope.js';
 import { describeRealSpeed, type SlowCause } from '../../../src/kit/virtual-time/speed/causes.js';
 import { ExpiryPollDetector } from '../../../src/kit/virtual-time/speed/expiry-polls.js';
 import { SlowClockMeter } from '../../../src/kit/virtual-time/speed/slow-clock.js';
@@ -13,11 +15,25 @@ import { realMonotonicMs } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
 import { client, cluster, server, sleep } from './helpers.js';
 
-/** @returns the warning so far that names this cause. */
-function watchFor(cause: string): () => unknown {
+/**
+ * Runs an action that fails at its end, and returns the warning that names this cause.
+ * @param action gets a function that tells whether the cause has been found. Nothing is printed until then.
+ */
+async function warningAfter(
+  nodes: Deployment,
+  cause: string,
+  action: (isFound: () => boolean) => Promise<unknown>,
+): Promise<string | undefined> {
   const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   onTestFinished(() => spy.mockRestore());
-  return () => spy.mock.calls.map(([text]) => String(text)).find((text) => text.includes(cause));
+  const printed = () => spy.mock.calls.map(([text]) => String(text)).filter((text) => text.includes(cause));
+  const { held } = applicationOf(nodes.kit).slowClock.warnings;
+  const failing = nodes.inVirtualTime(async () => {
+    await action(() => [...held.values()].some((text) => text.includes(cause)));
+    throw new Error(`failed after ${printed().length} warnings`);
+  });
+  await expect(failing).rejects.toThrow('failed after 0 warnings');
+  return printed()[0];
 }
 
 const named = (what: string): SlowCause => ({ kind: 'work', what });
@@ -25,6 +41,7 @@ const named = (what: string): SlowCause => ({ kind: 'work', what });
 describe('the warning that the clock runs at real speed instead of jumping', () => {
   it.for([
     ['pipe', 'an open pipe', /child\.channel after fork/],
+    ['child', 'a child process', /command redis-test-cluster drill, or connectServer\(\).* run\.$/],
     ['worker', 'a worker thread', /thread\. For a process or a worker that idles, call its unref\(\)\.$/],
     [
       'worker-reply',
@@ -120,56 +137,54 @@ describe('the warning that the clock runs at real speed instead of jumping', () 
   });
 
   it('names a loop around Date.now()', SLOW, async () => {
-    const warning = watchFor('Date.now()');
-    await (await server()).inVirtualTime(async () => {
+    const warning = await warningAfter(await server(), 'Date.now()', async () => {
       for (const endMs = realMonotonicMs() + 3000; realMonotonicMs() < endMs; ) Date.now();
       await sleep(1);
     });
-    expect(warning()).toContain('Let the loop sleep');
+    expect(warning).toContain('Let the loop sleep');
   });
 
   it('names a loop around setImmediate() that delays the timeout of BLPOP', SLOW, async () => {
-    const warning = watchFor('setImmediate()');
     const redis = await server();
-    await redis.inVirtualTime(async () => {
+    const warning = await warningAfter(redis, 'setImmediate()', async (isFound) => {
       void client(redis).blpop('queue', 3600).catch(String);
-      while (warning() === undefined) await new Promise(setImmediate);
+      while (!isFound()) await new Promise(setImmediate);
     });
-    expect(warning()).toContain('Let the loop sleep');
+    expect(warning).toContain('Let the loop sleep');
   });
 
   it('names a client whose commands keep advance() from jumping', SLOW, async () => {
-    const [warning, redis] = [watchFor('sends commands during a wait'), await server()];
-    await redis.inVirtualTime(async () => {
+    const redis = await server();
+    const warning = await warningAfter(redis, 'sends commands during a wait', async (isFound) => {
       const app = client(redis);
       const waiting = redis.advance('10m');
-      for (let count = 0; warning() === undefined; count++) await app.set(`key:${count}`, 1);
+      for (let count = 0; !isFound(); count++) await app.set(`key:${count}`, 1);
       await waiting;
     });
-    expect(warning()).toContain('Let the loop sleep');
-    expect(warning()).toMatch(/A long advance\(\) .* \{ suspend: true \}\.$/);
+    expect(warning).toContain('Let the loop sleep');
+    expect(warning).toMatch(/A long advance\(\) .* \{ suspend: true \}\.$/);
   });
 
   it('names a subscriber that reconnects without a pause while its nodes are down', SLOW, async () => {
-    const [warning, handle] = [watchFor('passes at real speed'), await cluster()];
-    await handle.inVirtualTime(async () => {
+    const handle = await cluster();
+    const warning = await warningAfter(handle, 'passes at real speed', async (isFound) => {
       const subscriber = new Cluster(handle.seeds).on('error', () => undefined);
       await subscriber.subscribe('news');
       for (const node of handle.nodes) await node.kill();
-      await handle.waitFor(() => warning() !== undefined, { timeout: '1h' });
+      await handle.waitFor(isFound, { timeout: '1h' });
       subscriber.disconnect();
     });
-    expect(warning()).toContain('a client that reconnects without a pause');
+    expect(warning).toContain('a client that reconnects without a pause');
   });
 
   it('names a loop that polls a key with a TTL', SLOW, async () => {
-    const [warning, redis] = [watchFor('a loop around a Redis command'), await server()];
-    await redis.inVirtualTime(async () => {
+    const redis = await server();
+    const warning = await warningAfter(redis, 'a loop around a Redis command', async (isFound) => {
       const app = client(redis);
       await app.set('attempts', 0, 'EX', 600);
-      while (warning() === undefined) await app.incr('attempts');
+      while (!isFound()) await app.incr('attempts');
     });
-    expect(warning()).toContain('If the loop waits for a key to expire');
+    expect(warning).toContain('If the loop waits for a key to expire');
   });
 
   it.for([
@@ -186,34 +201,34 @@ describe('the warning that the clock runs at real speed instead of jumping', () 
   });
 
   it('names a loop of real work, commands and short sleeps', SLOW, async () => {
-    const [warning, redis] = [watchFor('a loop around a file operation'), await server()];
-    await redis.inVirtualTime(async () => {
+    const redis = await server();
+    const warning = await warningAfter(redis, 'a loop around a file operation', async (isFound) => {
       const app = client(redis);
-      while (warning() === undefined) {
+      while (!isFound()) {
         await promisify(scrypt)('password', 'salt', 32);
         await app.ping();
         await sleep(1);
       }
     });
-    expect(warning()).toContain('Let the loop sleep');
+    expect(warning).toContain('Let the loop sleep');
   });
 
   it(
     'names the timers of a subscriber that connected before the call, although each is short',
     SLOW,
     async () => {
-      const [warning, redis] = [watchFor('connected before the call'), await server()];
+      const redis = await server();
       const subscriber = client(redis);
       await subscriber.subscribe('changes');
       subscriber.on('message', () => setTimeout(() => undefined, 500));
-      await redis.inVirtualTime(async () => {
+      const warning = await warningAfter(redis, 'connected before the call', async (isFound) => {
         const publisher = client(redis);
-        for (let count = 0; count < 40 && warning() === undefined; count++) {
+        for (let count = 0; count < 40 && !isFound(); count++) {
           await publisher.publish('changes', 'cart');
           await sleep(10);
         }
       });
-      expect(warning()).toContain('Create that client inside');
+      expect(warning).toContain('Create that client inside');
     },
   );
 });

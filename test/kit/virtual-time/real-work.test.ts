@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { createGunzip, gunzip, gzip, gzipSync } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
+import { explore } from '../../../src/index.js';
 import { isFileStreamRead } from '../../../src/runtime/internals/handles.js';
 import { realMonotonicMs } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
@@ -51,8 +52,6 @@ describe('real work inside inVirtualTime()', () => {
     ['pbkdf2', () => promisify(crypto.pbkdf2)('password', 'salt', 20_000, 32, 'sha256')],
     ['Web Crypto', () => crypto.subtle.digest('SHA-512', new Uint8Array(8_000_000))],
     ['gzip', () => promisify(gzip)(Buffer.alloc(4_000_000))],
-    ['a child process', () => promisify(execFile)(process.execPath, ['-p', '"x".repeat(300000)'])],
-    ['a worker thread', () => once(new Worker('', { eval: true }), 'exit')],
     ['WebAssembly.compile()', () => Reflect.get(globalThis, 'WebAssembly').compile(EMPTY_WASM)],
     ["vitest's import()", () => import('./imported-inside.js').then(({ isLoaded }) => isLoaded)],
     ['vi.importActual()', () => vi.importActual('./helpers.js')],
@@ -60,12 +59,44 @@ describe('real work inside inVirtualTime()', () => {
     ['messages within the thread', pingPong],
   ])('%s holds the clock, and lets it jump afterwards', async ([, work]) => {
     await (await server()).inVirtualTime(async () => {
-      // The date is no measure, because it catches up with the real one when a child starts.
       const startMs = performance.now();
       await beforeTimeout(work());
       expect(performance.now() - startMs).toBeLessThan(1);
       await sleep(86_400_000);
     }, LONG_MAX_HOLD);
+  });
+
+  describe.for<[string, () => Promise<unknown>]>([
+    ['a child process', () => promisify(execFile)(process.execPath, ['-p', '"x".repeat(300000)'])],
+    ['a worker thread', () => once(new Worker('setTimeout(() => {}, 20)', { eval: true }), 'exit')],
+  ])('%s', ([, work]) => {
+    it('lets time pass at real speed, and jump afterwards', async () => {
+      await (await server()).inVirtualTime(async () => {
+        const running = work();
+        await expect(beforeTimeout(running)).rejects.toThrow('false timeout');
+        await beforeTimeout(running, 86_400_000);
+        await sleep(86_400_000);
+      });
+    });
+
+    it('stops the clock in an exploration', SLOW, async () => {
+      let runs = 0;
+      await explore(
+        { standalone: true, virtualTime: true, maxRuns: 1, requireComplete: false },
+        async ({ server, withFaults }) => {
+          const [startMs, realStartMs] = [performance.now(), realMonotonicMs()];
+          await work();
+          const tookMs = performance.now() - startMs;
+          // On a loaded machine, the work can outlast maxHold.
+          expect(tookMs).toBeLessThan(Math.max(1, realMonotonicMs() - realStartMs - 1000));
+          const redis = client(server);
+          await withFaults(() => redis.incr('runs'));
+          redis.disconnect();
+          runs++;
+        },
+      );
+      expect(runs).toBeGreaterThan(0);
+    });
   });
 
   it('does not take readFile() for the read of a Blob, which holds the clock only briefly', async () => {

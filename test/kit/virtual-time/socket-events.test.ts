@@ -349,7 +349,7 @@ it('a socket ends one event loop turn after the reply to QUIT', () =>
     expect(socket.readableEnded).toBe(true);
   }));
 
-it('HTTP requests without keep-alive take no virtual time', () =>
+it('HTTP requests without keep-alive take only their round trips', () =>
   withServer({}, async () => {
     await using web = http.createServer((_, response) => response.end()).listen(0, '127.0.0.1');
     await once(web, 'listening');
@@ -357,7 +357,7 @@ it('HTTP requests without keep-alive take no virtual time', () =>
     const startMs = Date.now();
     for (let count = 0; count < 50; count++)
       await new Promise((resolve) => http.get(options, (response) => response.resume().on('end', resolve)));
-    expect(Date.now()).toBe(startMs);
+    expect(Date.now()).toBe(startMs + 10);
   }));
 
 it.each([

@@ -76,10 +76,10 @@ describe('inVirtualTime() with threads and processes that were started outside',
         return () => once(child, child.kill() ? 'exit' : 'error');
       },
     ],
-  ])('holds the clock for %s', async ([, prepare]) => {
+  ])('keeps the clock from jumping during %s', async ([, prepare]) => {
     const [redis, work] = [await server(), prepare()];
     await redis.inVirtualTime(async () => {
-      await beforeTimeout(work());
+      await beforeTimeout(work(), DAY);
       await sleep(DAY);
     }, LONG_MAX_HOLD);
   });

@@ -123,8 +123,8 @@ describe('18. redirection loops with node-redis', () => {
     const client = await nodeRedis(cluster, { maxCommandRedirections: 4 });
     await client.set(key, 1);
     const [a, b] = cluster.masters;
+    // After MOVED, it reloads the slot map, which leads to the same node again.
     a!.inject({ moved: b!, slot: 0 }, { command: 'GET' });
-    b!.inject({ moved: a!, slot: 0 }, { command: 'GET' });
     expect(await rejectionMessage(client.get(key))).toBe('Too many Cluster redirections');
     expect(cluster.counters.redirects.moved).toBe(5);
   });

@@ -115,7 +115,6 @@ describe('12. reads from replicas', () => {
     await redis.set(key, 1);
     await cluster.waitFor('in-sync');
     const master = cluster.nodeForSlot(0);
-    master.inject({ error: 'ERR not here' }, { command: 'GET' });
     await master.kill();
     await cluster.advance(100);
     expect(await rejectionMessage(redis.get(key))).toContain('MASTERDOWN Link with MASTER is down');

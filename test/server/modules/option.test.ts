@@ -19,6 +19,7 @@ it.each(['7.0', 'valkey-9.1'] as const)('modules are refused on %s', async (vers
 it.each([
   [['--modules', '3', '1'], { modules: true, masters: 3 }],
   [['--modules', 'json'], { modules: ['json'] }],
+  [['--modules', 'all', '3', '1'], { modules: true, masters: 3 }],
   [['--modules=yes'], { modules: true }],
   [['--modules=no'], { modules: false }],
   [['--modules=json', '--modules=bloom'], { modules: ['json', 'bloom'] }],

@@ -334,11 +334,14 @@ describe('a server exits at start', () => {
     expect(server.log).toContain(`Fatal error: can't open the ${named} for reading`);
   });
 
-  it('fails on a byte-order mark in its config file', () => {
-    const { code, stderr } = runToEnd(['-'], { input: '\xef\xbb\xbfport 1\n' });
+  it.each([
+    ['UTF-8', '\xef\xbb\xbfport 1\n'],
+    ['UTF-16', Buffer.from('\uFEFFport 1\r\n', 'utf16le').toString('latin1')],
+  ])('fails on the byte order mark of %s in its config file, and names it', (_, input) => {
+    const { code, stderr } = runToEnd(['-'], { input });
     expect(code).toBe(1);
     expect(stderr).toContain(
-      'Bad directive or wrong number of arguments\nThe line begins with a byte-order mark',
+      'Bad directive or wrong number of arguments\nThe file begins with a byte order mark',
     );
   });
 

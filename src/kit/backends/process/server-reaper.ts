@@ -1,8 +1,7 @@
 /** Kills the servers of a cluster and deletes their directory, even if this process is killed. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { createWritableFolder } from '../../../runtime/temporary-folders.js';
 
 /**
  * The script of the watchdog process. It reads `+pid` and `-pid` until its input closes, which happens
@@ -30,7 +29,7 @@ export class ServerReaper {
   readonly #gone: Promise<void>;
 
   constructor() {
-    this.directory = mkdtempSync(join(tmpdir(), 'redis-test-cluster-'));
+    this.directory = createWritableFolder(tmpdir(), 'redis-test-cluster-');
     this.#guard = spawn(process.execPath, ['-e', GUARD, this.directory], {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,

@@ -54,6 +54,7 @@ export class Relay {
       version: host.version,
       saysValkey: inValkey(host.version),
       halted: false,
+      timeoutLagMs: 0,
       nowMs: () => clock.nowMs(),
       schedule: (dueAtMs, run) => clock.schedule(dueAtMs, run),
       dispatch: (session, argv) => this.#dispatch(session, argv),

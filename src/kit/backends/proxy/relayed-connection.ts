@@ -48,6 +48,10 @@ export class RelayedConnection {
   readonly #decoder = new ReplyDecoder((frame) => {
     this.#matcher.receive(frame);
     this.#session.subscriptions = this.#matcher.subscriptions;
+    // The server keeps the queued commands.
+    this.#session.transaction = this.#matcher.isInTransaction
+      ? { queue: [], aborted: false, bytes: 0 }
+      : null;
   });
   /** Replication, a slot migration or a Sentinel has taken over the connection: its bytes pass without being matched. */
   #isStream = false;

@@ -211,17 +211,19 @@ export class RelayedOutput {
 }
 
 /**
- * Updates our record of a client after a successful CLIENT, HELLO or RESET, for example its name and RESP
+ * Updates our record of a client after a successful CLIENT, HELLO, SELECT or RESET, for example its name and RESP
  * version. Faults and their filters read that record.
  */
 function followCommand(session: ClientSession, { name, argv }: SentCommand): void {
   if (name === 'client') followClientCommand(session, argv);
+  else if (name === 'select') session.dbIndex = Number(argv[1]);
   else if (name === 'hello' && argv.length > 1) {
     session.protocol = argv[1] === '3' ? 3 : 2;
     const place = argv.findIndex((word) => word.toLowerCase() === 'setname');
     if (place > 0) session.name = argv[place + 1] ?? '';
   } else if (name === 'reset') {
     session.protocol = 2;
+    session.dbIndex = 0;
     session.name = '';
     if (session.replyMode === 'off') session.replyMode = 'on';
   }

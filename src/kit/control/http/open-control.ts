@@ -105,11 +105,7 @@ async function paramsOf(
   { name: method, entries }: MethodEndpoint,
   { query, body }: LocalRequest,
 ): Promise<unknown> {
-  const text = decodeText(
-    call,
-    'the body',
-    await body(method === 'restore' ? LONGEST_SNAPSHOT : LONGEST_BODY),
-  );
+  const text = decodeText(await body(method === 'restore' ? LONGEST_SNAPSHOT : LONGEST_BODY));
   const params = text.trim() === '' ? {} : parseJson(call, 'the body', text);
   if (!isPlainObject(params)) return params;
   const fromQuery = [...new Set(query.keys())].map((name) => {

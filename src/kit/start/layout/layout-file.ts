@@ -9,7 +9,7 @@ import { decodeText } from '../../../base/text.js';
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function layoutOfFile(call: string, what: string, bytes: Buffer): unknown {
-  const content = decodeText(call, what, bytes);
+  const content = decodeText(bytes);
   // A prompt such as `[root@redis-0 ~]#` begins with a bracket too.
   return /^\s*\[\s*[{\]]/.test(content) ? parseJson(call, what, content) : content;
 }

@@ -1,9 +1,9 @@
-/** Tells the warning about unmatched faults that a fault needs none. It imports nothing, because the setup entry loads it. */
+/** Tells the check for unmatched faults that a fault needs no match. */
 
 /** What to call when a fault is marked as checked, by fault. */
 export const faultCheckListeners = new WeakMap<object, () => void>();
 
-/** Call it when a test looks at a fault's hits, or another warning names the fault. It ignores other values. */
-export function markFaultChecked(fault: unknown): void {
-  faultCheckListeners.get(fault as object)?.();
+/** Call it when a test looks at a fault's hits. */
+export function markFaultChecked(fault: object): void {
+  faultCheckListeners.get(fault)?.();
 }

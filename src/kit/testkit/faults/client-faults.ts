@@ -29,7 +29,7 @@ import { Fault } from './fault.js';
 import { HoldingFault } from './fault-handles.js';
 import { HeldCalls } from './held-calls.js';
 import { FaultTrigger, parseFaultDelay } from './triggers.js';
-import { type FaultMatchWatcher, warnUnlessMatched } from './unmatched-faults.js';
+import { type FaultMatchWatcher, failUnlessMatched } from './unmatched-faults.js';
 
 const CALL = 'inject()';
 
@@ -58,7 +58,7 @@ type KitSubset = DeploymentState & {
 
 export class ClientFaults {
   /** False in the runs of explore() and simulate(), where a fault often gets no chance to match. */
-  warnsOfUnmatched = true;
+  failsIfUnmatched = true;
   readonly #kit: KitSubset;
   /** The rules of the active command faults, newest first. */
   #rules: readonly Rule[] = [];
@@ -113,8 +113,8 @@ export class ClientFaults {
     });
     fault.holding = () => held?.list ?? [];
     this.#kit.faults.hitRules.set(fault, hit);
-    if (entry !== undefined && this.warnsOfUnmatched)
-      watch = warnUnlessMatched(this.#kit, captureCallSite(entry), fault, nodes, filter);
+    if (entry !== undefined && this.failsIfUnmatched)
+      watch = failUnlessMatched(this.#kit, captureCallSite(entry), fault, nodes, filter);
     if (watch !== null) this.#watches = [...this.#watches, watch];
     return fault;
   }

@@ -1,12 +1,15 @@
 /**
- * Warns of the faults of inject() that no command has matched, because their tests pass without the failure that
+ * Fails a file for the faults of inject() that no command has matched, because their tests pass without the failure that
  * they are about. The faults of one calling line and `command` filter are judged together, so a loop over the
  * masters or a `beforeEach` hook needs only one match.
  */
+import { fileURLToPath } from 'node:url';
 import { escapeControlCharacters } from '../../../base/arguments.js';
 import { type CallSite, callerLineOf } from '../../../base/call-site.js';
+import { RedisTestClusterError } from '../../../base/error.js';
 import { type CallingTest, findCallingTests } from '../../../runners/calling-tests.js';
-import { isPartialRun } from '../../../runners/partial-run.js';
+import { failFile } from '../../../runners/fail-file.js';
+import { isPartialRun, mayHaveOnly } from '../../../runners/partial-run.js';
 import { ensureTeardown, type TaskInFile, type VitestSuite } from '../../../runners/vitest-suites.js';
 import { vitestWorker } from '../../../runners/vitest-worker.js';
 import { warn } from '../../../runtime/warning.js';
@@ -54,18 +57,18 @@ export interface FaultMatchWatcher {
 }
 
 const lines = new Map<string, Line>();
-/** The lines that have had their match or their warning. A `beforeEach` may run them again on new nodes. */
+/** The lines that have had their match or their verdict. A `beforeEach` may run them again on new nodes. */
 const settled = new Set<string>();
 const watchedOwners = new WeakSet<object>();
 /** The tests whose result is not known yet, although they may have stopped their nodes. */
 const runningTests = new WeakSet<object>();
 
 /**
- * Includes a fault in the warning, unless a command matches it.
+ * Fails the test file later, unless a command matches the fault.
  * @param nodes the affected nodes; null for all.
  * @returns null if there is nothing to find out.
  */
-export function warnUnlessMatched(
+export function failUnlessMatched(
   kit: KitSubset,
   site: CallSite,
   fault: Fault,
@@ -173,7 +176,7 @@ function decideFinishedLines(): void {
   decide(({ kits, tests }) => kits.size === 0 && ![...tests.keys()].some((test) => runningTests.has(test)));
 }
 
-/** Forgets the lines that are due, and warns of those among them that deserve it. */
+/** Forgets the lines that are due, and reports those among them that deserve it. */
 function decide(isDue: (line: Line) => boolean): void {
   const due = [...lines].filter(([, line]) => isDue(line));
   for (const [id, line] of due) {
@@ -183,14 +186,23 @@ function decide(isDue: (line: Line) => boolean): void {
   }
   const missed = due.map(([, line]) => line).filter(isMissed);
   if (missed.length === 0) return;
-  warn(
-    [
-      `inject(): no command has matched ${missed.length === 1 ? 'this fault, so it' : 'these faults, so they'} never happened.`,
-      ...missed.slice(0, MAX_LISTED).flatMap(describe),
-      ...(missed.length > MAX_LISTED ? [`  and ${missed.length - MAX_LISTED} more`] : []),
-      "Correct the filter or the node. If no command should match, assert that the fault's hits is 0.",
-    ].join('\n'),
+  const text = [
+    `inject(): no command has matched ${missed.length === 1 ? 'this fault, so it' : 'these faults, so they'} never happened.`,
+    ...missed.slice(0, MAX_LISTED).flatMap(describe),
+    ...(missed.length > MAX_LISTED ? [`  and ${missed.length - MAX_LISTED} more`] : []),
+    "Correct the filter or the node. If no command should match, assert that the fault's hits is 0.",
+  ].join('\n');
+  // A test that the run has left out may be the one whose command matches.
+  const [failing] = missed.filter(
+    ({ vitestFile, place }) => !isPartialRun(vitestFile) && !mayHaveOnly(fileOf(place)),
   );
+  if (failing === undefined) warn(text);
+  else failFile(new RedisTestClusterError('INVALID_ARGUMENT', text), failing.vitestFile);
+}
+
+function fileOf(place: string): string {
+  const file = place.replace(/(:\d+)+$/, '');
+  return file.startsWith('file:') ? fileURLToPath(file) : file;
 }
 
 function isMissed({ isExcused, hasFilter, sent, tests, mayBeInHook, vitestFile }: Line): boolean {

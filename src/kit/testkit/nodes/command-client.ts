@@ -50,6 +50,10 @@ export class CommandClient {
     this.#isOperator = isOperator;
   }
 
+  get session(): ClientSession | null {
+    return this.#session;
+  }
+
   /**
    * Runs one command and returns its reply. An error reply rejects with COMMAND_FAILED and the server's text.
    */

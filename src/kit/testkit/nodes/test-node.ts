@@ -302,6 +302,11 @@ export class TestNode extends ShownNode {
     if (this.#backendNode.settled !== undefined) await this.#backendNode.settled();
   }
 
+  /** @internal The node's session for the connection that command() uses; null while none is open. */
+  get commandSession(): CommandClient['session'] {
+    return this.#client.session;
+  }
+
   /** Closes the connection that command() uses, so that the next command starts a new session. */
   forgetConnection(): void {
     this.#client.close();

@@ -38,6 +38,11 @@ export function defaultSeed(file = callingFile()): number {
   return seed;
 }
 
+/** Makes the next default seeds those of a new process. */
+export function restartDefaultSeeds(): void {
+  counts.clear();
+}
+
 /**
  * Returns the value of REDIS_TEST_CLUSTER_SEED with which the running test file would get `seed`. It differs
  * from rootSeed() if an earlier test file has started the nodes.

@@ -14,7 +14,3 @@ export const ONE_CLOCK_REMEDY =
 export function hasSeparateClock({ backend, clockController, isStopped }: DeploymentState): boolean {
   return backend.kind === 'built-in' && !isStopped && !clockOwners.has(clockController);
 }
-
-export function seconds(ms: number): string {
-  return `${Math.round(ms / 100) / 10} s`;
-}

@@ -113,7 +113,7 @@ export class Cluster extends Deployment {
    *
    * A stopped or paused master needs `force` or `takeover`, and a paused one becomes a replica once it is
    * resumed. On Redis, a master without slots is refused. If the master is cut off, `graceful` waits for the
-   * automatic failover instead, which can lose writes.
+   * automatic failover instead, and rejects with COMMAND_FAILED if that has lost writes.
    * @param target the shard's master, or the replica to promote.
    * @returns the promoted and the demoted node, the time on the nodes' clock that it took, and the partition of `oldMaster:
    *   'partitioned'`.

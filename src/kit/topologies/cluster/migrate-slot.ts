@@ -21,7 +21,7 @@ export async function migrateSlotAtomically(
   if ((options as MigrateSlotOptions).batch !== undefined)
     throwInvalidArgument(call, 'batch does not apply to an atomic migration');
   if (hasStaleAddress(kit)) await untilSettled(kit);
-  const move = new AtomicMove(kit, endsOf(kit, call, options));
+  const move = new AtomicMove(kit, await endsOf(kit, call, options));
   try {
     await move.begin(options.pauseAt);
   } catch (error) {
@@ -35,7 +35,7 @@ export async function migrateSlot(kit: ClusterKit, options: MigrateSlotOptions):
   const call = 'migrateSlot()';
   await untilSettled(kit);
   const { pauseAt, batch = DEFAULT_MIGRATE_BATCH } = options;
-  const { slot: moving, source, target } = endsOf(kit, call, options);
+  const { slot: moving, source, target } = await endsOf(kit, call, options);
   if (pauseAt !== undefined) checkValue(call, migrationPausePointSchema(), pauseAt, 'pauseAt');
   const move = new SlotMove(kit, moving, source, target, batch);
   await move.begin();
@@ -43,22 +43,22 @@ export async function migrateSlot(kit: ClusterKit, options: MigrateSlotOptions):
     if (pauseAt === undefined) await move.continue();
     else await move.continueTo(pauseAt);
   } catch (error) {
-    // Abort the failed migration here. The caller gets only the error, and has no object to call abort() on.
-    if (move.state !== 'node-dst' && move.state !== 'node-src')
-      await uninterrupted(() => move.abort()).catch(() => undefined);
+    // The caller gets only the error, and has no object to call abort() on.
+    await uninterrupted(() => move.abandon()).catch(() => undefined);
     throw error;
   }
   return move;
 }
 
-function endsOf(
+async function endsOf(
   kit: ClusterKit,
   call: string,
   { slot, key, to }: Pick<MigrateSlotOptions, 'slot' | 'key' | 'to'>,
-): Pick<SlotMove, 'slot' | 'source' | 'target'> {
+): Promise<Pick<SlotMove, 'slot' | 'source' | 'target'>> {
   if ((slot === undefined) === (key === undefined))
     throwInvalidArgument(call, 'takes either a slot or a key');
   const moving = slot ?? slotForKey(key as string);
+  await kit.topology.openMigrations.requireNone(call, [moving]);
   const source = kit.nodes.nodeForSlot(moving);
   const target = requireRunningMaster(call, 'to', to);
   if (source === target) throwInvalidArgument(call, `${target.name} already owns slot ${moving}`);

@@ -12,11 +12,11 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelFailoverOptions } from '../../testkit/types.js';
 import { replicaObstacles } from '../replica-obstacles.js';
 import {
+  assertFailoverKeptWrites,
   isLaggingByFault,
   isLoadingData,
   replicaPriorityOf,
   syncProblem,
-  warnIfFailoverLostWrites,
 } from '../replication.js';
 import { whyReplicasAreUnknown } from './failover-obstacle.js';
 import { untilLoadingReplicasRankLower, untilPrefersLiveReplica } from './replica-choice.js';
@@ -94,7 +94,7 @@ export async function failOverGroup(
   if (to === undefined || rivals.length === 0) await replacePrimary();
   else await withPreferredReplica(kit, to, rivals, replacePrimary);
   const promoted = topology.primary;
-  if (mode === 'graceful') warnIfFailoverLostWrites(links, demoted, promoted);
+  if (mode === 'graceful') assertFailoverKeptWrites(links, demoted, promoted);
   if (to !== undefined && promoted !== to)
     throw new RedisTestClusterError(
       'COMMAND_FAILED',

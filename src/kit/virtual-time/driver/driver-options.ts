@@ -10,10 +10,7 @@ export interface DriverOptions {
   readonly maxHoldMs: number;
   readonly outsidePeers: OutsidePeers;
   readonly roundTripMs: number;
-  /**
-   * Whether a whole file is in virtual time. Child processes and workers then do not stop the clock, and at
-   * real speed it also moves within a turn of the event loop.
-   */
+  /** Whether a whole file is in virtual time. At real speed, the clock then also moves within a turn of the event loop. */
   readonly isWholeFile: boolean;
   /**
    * Whether explore() is running. Only the clock driver's loop then delivers bytes, because replay strings

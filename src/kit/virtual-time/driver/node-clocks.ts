@@ -59,13 +59,19 @@ export class NodeClocks {
   }
 
   /**
-   * Adds a deployment that has started on `clock` after takeOver(). It follows real time once the clock is
+   * Adds a deployment that has started after takeOver(). It follows real time once the clock is
    * given back.
    */
   join(kit: Kit): void {
+    this.#returns.push(kit.time.handOver(this.add(kit), 'flowing'));
+    kit.clockController.shift(this.clock.nowMs() - kit.clockController.clock.nowMs());
+  }
+
+  /** Adds a deployment without takeOver(). */
+  add(kit: Kit): PendingWaits {
     const part = partOf(kit);
     this.#parts.push(part);
-    this.#returns.push(kit.time.handOver(part.waits, 'flowing'));
+    return part.waits;
   }
 
   /**
@@ -191,6 +197,11 @@ export class NodeClocks {
     return this.#parts.every(({ kit }) => kit.isStopped || kit.time.idle.hasNothingAhead());
   }
 
+  /** For how much of `limitMs` all nodes are certain to send nothing to a client. */
+  silentMs(limitMs: number): number {
+    return Math.min(limitMs, ...this.#parts.map((part) => silentMsOf(part, limitMs)));
+  }
+
   /**
    * Runs the nodes until the time has passed, or something happens that the application could notice.
    * @param application the run ends when its `activity` counter changes, as when an event listener sets a
@@ -221,7 +232,7 @@ export class NodeClocks {
   #runTogether(durationMs: number, isRunning: boolean, mustStop: () => boolean): void {
     let leftMs = durationMs;
     do {
-      const stepMs = Math.min(leftMs, ...this.#parts.map((part) => silentMsOf(part, leftMs)));
+      const stepMs = this.silentMs(leftMs);
       for (const part of this.#parts) run(part, stepMs, isRunning, () => false);
       leftMs -= stepMs;
     } while (leftMs > 0 && !mustStop());

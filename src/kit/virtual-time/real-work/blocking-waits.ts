@@ -20,7 +20,7 @@ const FRAMES = 10;
 export function patchBlockingWaits(patches: Patches): void {
   const counting: PatchHandler = (real, self, args) => {
     const application = currentApplication();
-    if (application?.policy.ownsThread !== true) return real.apply(self, args);
+    if (application?.ownsThread !== true) return real.apply(self, args);
     const { clock } = application;
     application.beforeOutgoingMessage();
     clock.syncWithRealTime();

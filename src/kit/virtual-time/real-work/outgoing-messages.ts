@@ -26,7 +26,7 @@ export function patchOutgoingMessages(patches: Patches): void {
     const result = real.apply(self, args);
     const child = self as ChildProcess;
     const { send } = child;
-    if (send !== undefined && currentApplication()?.policy.ownsThread === true)
+    if (send !== undefined && currentApplication() !== undefined)
       child.send = function (this: ChildProcess, ...message: unknown[]): boolean {
         currentApplication()?.beforeOutgoingMessage();
         return Reflect.apply(send, this, message);

@@ -7,6 +7,9 @@ import { TestStartDates } from '../../testkit/repeat/run-dates.js';
 import type { Application } from '../application.js';
 import { SeededRandomness } from '../seeded-randomness.js';
 
+/** By name, the number of each test's latest attempt. With a fixture, each attempt can have a scope of its own. */
+const attempts = new WeakMap<Application, Map<string, number>>();
+
 export class SeededFileRun implements SeededRun {
   readonly seed: number;
   readonly isSeedGiven: boolean;
@@ -16,11 +19,12 @@ export class SeededFileRun implements SeededRun {
   readonly #kits: readonly Kit[];
   readonly #allDates: readonly TestStartDates[];
   readonly #application: Application;
-  /** By name, the number of each test's latest attempt. */
-  readonly #attempts = new Map<string, number>();
+  readonly #attempts: Map<string, number>;
+  readonly #ownSeed: number | undefined;
   #exits: (() => void)[] = [];
 
-  constructor(first: SeededRun, kits: readonly Kit[], application: Application) {
+  /** @param ownSeed the seed of the random values, if it is not that of the nodes. */
+  constructor(first: SeededRun, kits: readonly Kit[], application: Application, ownSeed?: number) {
     this.seed = first.seed;
     this.isSeedGiven = first.isSeedGiven ?? false;
     this.strict = first.strict ?? false;
@@ -28,6 +32,9 @@ export class SeededFileRun implements SeededRun {
     this.#kits = kits;
     this.#allDates = [first.dates, ...kits.slice(1).map((kit) => TestStartDates.of(kit))];
     this.#application = application;
+    this.#ownSeed = ownSeed;
+    this.#attempts = attempts.get(application) ?? new Map();
+    attempts.set(application, this.#attempts);
   }
 
   /**
@@ -97,10 +104,13 @@ export class SeededFileRun implements SeededRun {
   }
 
   #keyOf(name: string): string {
-    return `${this.seed} ${this.#attempts.get(name)} ${name}`;
+    return `${this.#ownSeed ?? this.seed} ${this.#attempts.get(name)} ${name}`;
   }
 
   #drawFrom(key: string): void {
-    this.#application.random = new SeededRandomness(seedOfText(key), this.isSeedGiven);
+    this.#application.random = new SeededRandomness(
+      seedOfText(key),
+      this.isSeedGiven || this.#ownSeed !== undefined,
+    );
   }
 }

@@ -1,9 +1,17 @@
 /** The timeouts that the test runner has started. They count real time, and are compared here with the virtual time of a file. */
 import { exitOnNodeTestTimeout, fileTimeoutOfNodeTest } from '../../../runners/node-test.js';
-import { type Stopwatch, stopwatches, type TestTiming } from '../../../runners/stopwatches.js';
+import { type DurationCheck, type Stopwatch, stopwatches } from '../../../runners/stopwatches.js';
 import { waitedTime } from '../../../runners/waited-time.js';
 import type { RunningTimeout } from '../../../runtime/internals/timers.js';
 import { realSetImmediate } from '../../../runtime/natives.js';
+
+/** The virtual time that a test or a hook has taken, beside its timeout. */
+interface TestTiming {
+  readonly timeoutMs: number;
+  readonly tookMs: number;
+  /** The part of `tookMs` in which commands and replies were on their way. */
+  readonly transitMs: number;
+}
 
 /** A test or a hook has taken at least as much virtual time as its timeout. */
 export interface TimeoutOverrun extends TestTiming {
@@ -38,9 +46,9 @@ export function roundTripHint({ timeoutMs, tookMs, transitMs }: TestTiming): str
 }
 
 export class RunnerTimeouts implements Stopwatch {
-  transitMs = 0;
   /** Called when a test or a hook is made to fail because of its virtual time. */
   onEnforced: ((timing: TestTiming) => void) | undefined;
+  #transitMs = 0;
   #pending: Deadline[] = [];
   readonly #overruns: TimeoutOverrun[] = [];
   readonly #obsoleteChecks = new WeakMap<Timeout, () => boolean>();
@@ -51,10 +59,6 @@ export class RunnerTimeouts implements Stopwatch {
   constructor(readMs: () => number, areFired: boolean) {
     this.#readMs = readMs;
     this.#areFired = areFired;
-  }
-
-  get nowMs(): number {
-    return this.#readMs();
   }
 
   beginTests(): void {
@@ -77,23 +81,28 @@ export class RunnerTimeouts implements Stopwatch {
     stopwatches.delete(this);
   }
 
-  forgetOverrun(timeoutMs: number): void {
-    this.#sweep();
-    const last = this.#overruns.at(-1);
-    if (last?.timeoutMs === timeoutMs && !last.subject) this.#overruns.pop();
-  }
-
-  onOverrun(timing: TestTiming, hookTitle?: string): boolean {
-    this.#sweep();
-    const subject = hookTitle === undefined ? undefined : () => `The ${hookTitle}`;
-    if (this.#areFired) this.onEnforced?.(timing);
-    else this.#overruns.push({ ...timing, subject });
-    return this.#areFired;
+  start(): DurationCheck {
+    const [startMs, earlierTransitMs] = [this.#readMs(), this.#transitMs];
+    return (timeoutMs, hasPassed, hookTitle) => {
+      const tookMs = this.#readMs() - startMs;
+      if (timeoutMs <= 0 || tookMs <= timeoutMs) return false;
+      // Drop the warning that was recorded when virtual time passed the runner's timer. For a slow hook, it
+      // would wrongly name the test. That hook has either failed, or gets its own warning below.
+      this.#sweep();
+      const last = this.#overruns.at(-1);
+      if (last?.timeoutMs === timeoutMs && !last.subject) this.#overruns.pop();
+      if (!hasPassed) return false;
+      const timing = { timeoutMs, tookMs, transitMs: this.#transitMs - earlierTransitMs };
+      const subject = hookTitle === undefined ? undefined : () => `The ${hookTitle}`;
+      if (this.#areFired) this.onEnforced?.(timing);
+      else this.#overruns.push({ ...timing, subject });
+      return this.#areFired;
+    };
   }
 
   add(timeout: RunningTimeout): void {
     this.#sweep();
-    const { nowMs } = this;
+    const nowMs = this.#readMs();
     const deadline = { timeout, startMs: nowMs, seenMs: nowMs, transitMs: 0 };
     this.#pending.push(deadline);
     // A timeout that really fires is reported by the runner itself.
@@ -141,7 +150,7 @@ export class RunnerTimeouts implements Stopwatch {
   }
 
   beforeTransit(durationMs: number): void {
-    this.transitMs += durationMs;
+    this.#transitMs += durationMs;
     for (const deadline of this.#pending) if (this.#applies(deadline)) deadline.transitMs += durationMs;
   }
 

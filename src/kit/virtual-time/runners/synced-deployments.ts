@@ -24,6 +24,10 @@ export class SyncedDeployments {
     clockController.creditRealTime(aheadMs, leadMs);
   }
 
+  delete(kit: Kit): void {
+    this.#kits.delete(kit);
+  }
+
   /** Takes back the real time for which the thread has just been blocked, with the file's clock stopped. */
   onStopped(durationMs: number): void {
     for (const { clockController } of this.#kits)

@@ -227,7 +227,7 @@ export class InMemoryConnections {
     this.deliverSetAside();
     const ends: InMemoryEnd[] = [];
     for (const [end, sentUs] of this.#byArrival()) {
-      if (this.roundTripDelay.msToArrival(sentUs) > 0) break;
+      if (this.roundTripDelay.msToArrival(sentUs) > 0 || this.roundTripDelay.yieldsToTimers(sentUs)) break;
       this.roundTripDelay.onArrival(sentUs);
       this.#ready.delete(end);
       ends.push(end);

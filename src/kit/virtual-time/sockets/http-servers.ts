@@ -44,8 +44,7 @@ export function patchHttpServers(patches: Patches): void {
       currentApplication()?.requestTimeouts.onAccepted(self as object);
     const socket = REQUESTS.has(args[0]) ? socketOfRequest(args[1]) : null;
     const application = socket === null ? undefined : (applicationBehind(socket) ?? currentApplication());
-    if (socket === null || application === undefined || application.policy.ownsThread)
-      return real.apply(self, args);
+    if (socket === null || application === undefined || application.ownsThread) return real.apply(self, args);
     const isOutside = currentApplication() !== application || isHandlerOfOutsideServer();
     if (isOutside) application.sockets.add(socket, true);
     const enter = (run: () => unknown): unknown =>
@@ -59,7 +58,7 @@ export function patchHttpServers(patches: Patches): void {
   // From Node.js 26 on, fetch() destroys a pooled socket that seems too old, and connects again when that has closed.
   patches.intercept('net.Socket.prototype.destroy', (real, self, args) => {
     const [socket, application] = [self as Socket, currentApplication()];
-    const isReal = application?.policy.ownsThread === false && socketIoStateOf(socket) !== null;
+    const isReal = application?.ownsThread === false && socketIoStateOf(socket) !== null;
     if (isReal && !application.belongsToNodes(socket)) emitInVirtualTime(socket, application);
     return real.apply(socket, args);
   });

@@ -9,6 +9,8 @@ const ORDERS = 256;
  * between two requests, and lose none of those that it loses on real servers.
  */
 const OPENING_US = 300;
+/** The last microsecond of a millisecond. */
+const LAST_US = 999;
 
 export class RoundTripDelay {
   roundTripMs = 0;
@@ -18,6 +20,8 @@ export class RoundTripDelay {
   #arrivedUs = 0;
   /** When the nodes last wrote to a client, and the extra delay of all that they wrote then. */
   #latestStep = { atUs: Number.NaN, delayUs: 0 };
+  /** When bytes last let the timers go first. */
+  #yieldedUs = Number.NaN;
 
   /** @param drawBelow draws a random whole number below the limit. */
   constructor(clock: ApplicationClock, drawBelow: (limit: number) => number) {
@@ -46,6 +50,7 @@ export class RoundTripDelay {
   restart(): void {
     this.#arrivedUs = 0;
     this.#latestStep.atUs = Number.NaN;
+    this.#yieldedUs = Number.NaN;
   }
 
   /**
@@ -79,7 +84,7 @@ export class RoundTripDelay {
     if (this.#arrivedUs >= this.nowUs) return delayUs;
     // No command has arrived in this millisecond, so a node's timer has fired, as for BLPOP. Redis notices a deadline only
     // once its millisecond is over. The reply arrives at the end of it, so that the client's next command comes after it.
-    return Math.max(delayUs, 999 - this.#arrivalUs(0));
+    return Math.max(delayUs, LAST_US - this.#arrivalUs(0));
   }
 
   /** Whole milliseconds until the arrival of what was sent at `sentUs`. */
@@ -88,8 +93,25 @@ export class RoundTripDelay {
     return Math.max(0, Math.floor(this.#arrivalUs(sentUs) / 1000) - this.#clock.monotonicMs);
   }
 
+  /**
+   * Whether bytes that are due have to wait one round, because they arrive at the very end of the millisecond, and so after
+   * its timers. The timeout of a blocking command therefore never beats a client's timer of the same length.
+   */
+  yieldsToTimers(sentUs: number): boolean {
+    const endUs = this.#clock.monotonicMs * 1000 + LAST_US;
+    if (this.roundTripMs === 0 || this.#arrivalUs(sentUs) !== endUs || this.#yieldedUs === endUs)
+      return false;
+    this.#yieldedUs = endUs;
+    return true;
+  }
+
   onArrival(sentUs: number): void {
     this.#arrivedUs = Math.max(this.nowUs, this.#arrivalUs(sentUs));
+  }
+
+  /** Passes the fraction of the present millisecond up to that time. */
+  reach(timeUs: number): void {
+    this.#arrivedUs = Math.max(this.nowUs, Math.min(timeUs, this.#clock.monotonicMs * 1000 + LAST_US));
   }
 
   #arrivalUs(sentUs: number): number {

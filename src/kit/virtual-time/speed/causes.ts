@@ -1,6 +1,7 @@
 /** The causes of a slow clock in virtual time, and what a warning tells the user to do about each kind. */
+
+import { HOW_TO_SKIP } from '../../other-clocks/waiting-out.js';
 import type { HoldCause, SocketHoldKind, WorkKind } from '../../waiting/cause.js';
-import { HOW_TO_SKIP } from '../../waiting/other-clocks/waiting-out.js';
 
 type LoopKind =
   | 'loop'
@@ -79,6 +80,8 @@ export function otherClockCause(name: string): SlowCause {
 }
 
 const FOR_IDLERS = 'For a process or a worker that idles, call its unref().';
+const FOR_DRILLS =
+  'To drill several processes, use the command redis-test-cluster drill, or connectServer() or connectCluster() under redis-test-cluster run.';
 const FOR_SERVICES = "Close idle connections, or set outsidePeers: 'replies-only'.";
 
 const ADVICE: Readonly<Record<SlowCauseKind, string | null>> = {
@@ -100,9 +103,9 @@ const ADVICE: Readonly<Record<SlowCauseKind, string | null>> = {
   loop: 'It can be even slower. Let the loop sleep with setTimeout().',
   'worker-reply':
     'Each postMessage() counts as a request. If the worker does not answer it, call unref() on the worker after postMessage().',
-  'remote-client': 'Close its connection, or use redis-test-cluster run.',
-  pipe: 'For a process or a worker that idles, call its unref(). Also unref() the pipes in child.stdio, and child.channel after fork().',
-  child: FOR_IDLERS,
+  'remote-client': `Close its connection, or use redis-test-cluster run. ${FOR_DRILLS}`,
+  pipe: `${FOR_IDLERS} Also unref() the pipes in child.stdio, and child.channel after fork(). ${FOR_DRILLS}`,
+  child: `${FOR_IDLERS} ${FOR_DRILLS}`,
   worker: FOR_IDLERS,
   'other-clock': `${HOW_TO_SKIP}.`,
   peer: FOR_SERVICES,

@@ -4,6 +4,7 @@
  */
 import { realMonotonicMs } from '../../../runtime/natives.js';
 import { CROWDED_TIMERS_CAUSE, type SlowCause } from './causes.js';
+import { SpeedWarnings } from './warnings.js';
 
 /**
  * The most real time that one iteration of a waiting loop adds to the slow-clock total. Anything longer is a
@@ -14,6 +15,7 @@ const MAX_PASS_MS = 250;
 const ENOUGH_SPEED = 2;
 
 export class SlowClockMeter {
+  readonly warnings = new SpeedWarnings();
   /** The real time of the waits since the clock was last fast. */
   slowMs = 0;
   /** The real time of the loops in this test that have waited by reading the clock. */

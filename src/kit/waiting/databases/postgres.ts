@@ -117,7 +117,9 @@ export class PostgresProtocol implements DatabaseProtocol {
   #onReply(type: string): void {
     const request = this.#sent[this.#ended];
     if (this.#awaitsSslAnswer) this.#awaitsSslAnswer = false;
-    else if (type === 'A' || request === undefined) throw new CannotFollow(UNSOLICITED_MESSAGE_TEXT);
+    // A notification answers no request. It shows that the connection listens, as after a LISTEN inside a function.
+    else if (type === 'A') this.#onStatement('LISTEN ');
+    else if (request === undefined) throw new CannotFollow(UNSOLICITED_MESSAGE_TEXT);
     else if (ENDS.get(request)?.includes(type)) this.#ended++;
     else if (type === 'E' && EXTENDED.includes(request)) {
       const sync = this.#sent.indexOf('S', this.#ended);

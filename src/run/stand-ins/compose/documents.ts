@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { Document, parseAllDocuments, YAMLSeq } from 'yaml';
 import { escapeControlCharacters, isPlainObject } from '../../../base/arguments.js';
-import { decodeUtf8, NOT_UTF8 } from '../../../base/text.js';
+import { decodeText } from '../../../base/text.js';
 import { strerror } from '../../../server/io/strerror.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { type Fields, takeMergeTags, type YamlPath } from './merge.js';
@@ -18,15 +18,12 @@ export interface ComposeDocument {
 
 /** @throws UnsupportedContainer */
 export function readTextFile(file: string): string {
-  const name = escapeControlCharacters(file);
-  let bytes: Buffer;
   try {
-    bytes = readFileSync(file);
+    return decodeText(readFileSync(file));
   } catch (cause) {
+    const name = escapeControlCharacters(file);
     throw new UnsupportedContainer(`${name} cannot be read: ${strerror(cause)}`, { cause });
   }
-  if (bytes.includes(0)) throw new UnsupportedContainer(`${name} ${NOT_UTF8}`);
-  return decodeUtf8(bytes);
 }
 
 /**

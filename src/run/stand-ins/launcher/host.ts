@@ -63,6 +63,15 @@ export class StandInServerHost {
     this.clockController = new ClockController(clock, 'flowing');
     this.clockController.creditRealTime(skippedMs, 0);
     this.network = new Network(clock);
+    this.clockController.onShift = (byMs) => this.network.shiftTime(byMs);
+  }
+
+  /** Keys and timers keep their remaining time. */
+  setDateBack(byMs: number): void {
+    for (const { process } of this.#servers.keys())
+      if (process.isRunning) for (const db of process.node.keyspace.databases) db.shiftExpiries(-byMs);
+    this.clockController.shift(-byMs);
+    this.clockController.creditRealTime(-byMs, 0);
   }
 
   get nowMs(): number {

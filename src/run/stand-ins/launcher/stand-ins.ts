@@ -114,7 +114,12 @@ export class StandIns implements StandInServers {
     await this.#answers?.host.close();
   }
 
-  // The following getters implement the interface StandInServers.
+  // The following members implement the interface StandInServers.
+
+  setDateBack(byMs: number): void {
+    this.skippedMs -= byMs;
+    this.#answers?.host.setDateBack(byMs);
+  }
 
   get clockController(): StandInServers['clockController'] {
     return this.#answers?.host.clockController;

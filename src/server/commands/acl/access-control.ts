@@ -1,6 +1,6 @@
 /** The users of a node: who may log in and do what, and what was refused (acl.c). https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/ */
 import type { Config, ConfigLine } from '../../config/config.js';
-import { ConfigError } from '../../config/config-error.js';
+import { byteOrderMarkHint, ConfigError } from '../../config/config-error.js';
 import { allOf, since, until } from '../../releases/since.js';
 import { asCString, type ByteString } from '../../resp/byte-string.js';
 import { aclFileErrors, badRule, unmatchedParenthesis } from '../../resp/errors/index.js';
@@ -248,7 +248,9 @@ export class AccessControl {
     for (const { args } of users) this.#loadConfiguredUser(args);
     if (aclfile === '') return;
     const errors = this.#loadFile();
-    if (errors !== null) this.#refuseStart(`Aborting Redis startup because of ACL errors: ${errors}`);
+    if (errors === null) return;
+    const hint = byteOrderMarkHint(this.#host.files.read(aclfile));
+    this.#refuseStart(`Aborting Redis startup because of ACL errors: ${errors}${hint}`);
   }
 
   /** Checks the syntax of `user` lines. Command names are checked later, since a module may add them. */

@@ -24,6 +24,12 @@ import { applyCommandAction, type CommandAction, type CommandActionHost } from '
 import type { DeferredClientReads } from './unread-clients.js';
 import type { WaitingClients } from './waiting-clients.js';
 
+/**
+ * Redis notices the deadline of a blocking command 1 to 100 ms late, so a client's timer of the same length fires first.
+ * This lag also covers the time that a process needs to wake after `run` has skipped time.
+ */
+const TIMEOUT_LAG_MS = 10;
+
 interface ClientsNode extends NodeContext {
   readonly saysValkey: boolean;
   readonly halted: boolean;
@@ -81,6 +87,12 @@ export class NodeClients implements SessionOwner {
 
   schedule(dueAtMs: number, run: () => void): Timer {
     return this.#host.clock.schedule(dueAtMs, run);
+  }
+
+  /** A test that moves the clock by the timeout, as with advance(), expects the reply at once. */
+  get timeoutLagMs(): number {
+    const { isFlowing, expiresOnTime } = this.#host.clock;
+    return isFlowing && !expiresOnTime ? TIMEOUT_LAG_MS : 0;
   }
 
   authRequired(session: ClientSession): boolean {

@@ -20,7 +20,7 @@ import { inValkey, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
-import { type ErrorReply, NO_REPLY, QUEUED, type Reply } from '../../resp/reply.js';
+import { ErrorReply, NO_REPLY, QUEUED, type Reply } from '../../resp/reply.js';
 import type { ClientLimits } from '../clients/client-limits.js';
 import type { ClientSession } from '../clients/client-session.js';
 import type { PauseState } from '../clients/pause.js';
@@ -304,6 +304,8 @@ export class CommandDispatcher {
   ): ErrorReply | null {
     const { context } = this.#host;
     const { config } = context;
+    const forbidden = context.refusalOf?.(command, argv);
+    if (forbidden) return new ErrorReply(`ERR ${forbidden}`);
     if (command.isProtected && session.kind === 'normal') {
       const directive = command.fullName.startsWith('debug')
         ? 'enable-debug-command'

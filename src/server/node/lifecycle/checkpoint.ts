@@ -56,6 +56,7 @@ type Unaffected =
       | 'replaying'
       | 'halted'
       | 'interceptor'
+      | 'refusalOf'
       | 'onKeyAdded'
       | 'isReplica'
       | 'isStarting'

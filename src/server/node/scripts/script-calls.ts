@@ -247,6 +247,8 @@ export class RunningScript implements ScriptRun {
     if (declarationOf(command).run === undefined || !command.acceptsArgumentCount(argv.length))
       return wrongArityInScript(version);
     if (command.flags.has('noscript') && !this.#rights.everyCommand) return forbiddenInScript(version);
+    const forbidden = this.#host.context.refusalOf?.(command, argv);
+    if (forbidden) return forbidden;
     if (asksClusterFirst(version)) {
       const refusal =
         this.#memoryRefusalOf(command) ??

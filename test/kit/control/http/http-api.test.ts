@@ -43,6 +43,13 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
     'clusterHazards',
     async ({ call }) => await expect(call('clusterHazards')).rejects.toThrow('hazards: true'),
   ],
+  [
+    'drill',
+    async ({ call }) =>
+      await expect(call('drill', { name: 'crash', request: 'http://localhost:1/' })).rejects.toThrow(
+        /409 .*the nodes' clock must flow/,
+      ),
+  ],
   ['now', async ({ call }) => expect(await call('now')).toBe(START_TIME)],
   [
     'nodes',

@@ -35,7 +35,7 @@ function ioredis(shared: RemoteCluster): IoRedis {
 }
 
 /** Only a cluster in this process has these members: streams, those that the library uses itself, and stop(). */
-type Local = 'connect' | 'Connector' | 'openControl' | 'drill' | 'inVirtualTime' | 'stop';
+type Local = 'connect' | 'Connector' | 'openControl' | 'inVirtualTime' | 'stop';
 type LocalOfNode =
   | 'createConnection'
   | 'forgetConnection'
@@ -44,6 +44,7 @@ type LocalOfNode =
   | 'resumeNow'
   | 'ports'
   | 'backendNode'
+  | 'commandSession'
   | 'process';
 
 describe('a remote cluster', () => {

@@ -101,10 +101,12 @@ describe("the parser of PostgreSQL's wire protocol", () => {
     ).toBeNull();
   });
 
-  it('stops tracking replies for good after a notification, also one inside a reply', () => {
-    expect(
-      following([...POSTGRES, send(postgresMessages('Q')), get(postgresMessages('CAZ'))]).whyActive,
-    ).toMatch(/not asked for/);
+  it('reports a notification as a LISTEN, and goes on tracking replies, also if it is inside one', () => {
+    const statements: string[] = [];
+    const steps = [...POSTGRES, get(postgresMessages('A')), send(postgresMessages('Q'))];
+    expect(following([...steps, get(postgresMessages('CA'))]).whyActive).toBe('owes a reply');
+    expect(following([...steps, get(postgresMessages('CAZ'))], statements).whyActive).toBeNull();
+    expect(statements.at(-1)).toBe('LISTEN ');
   });
 
   it('reports statements, and not their parameters', () => {
@@ -172,6 +174,18 @@ describe("the parser of MongoDB's wire protocol", () => {
       [...MONGODB, send(mongoDbMessage(2))],
       [send(mongoDbMessage()), get(mongoDbMessage(2)), get(mongoDbMessage())],
     );
+  });
+
+  it.for([
+    ['the handshake', mongoDbMessage(0, '', 2004), false],
+    ["the driver's hello", mongoDbMessage(0, '......hello\0'), false],
+    ["the application's hello", mongoDbMessage(0, '......hello\0lsid\0'), true],
+    ['a query', mongoDbMessage(0, '......find\0'), true],
+  ] as const)('hides the offer to stream heartbeats only from the driver: %s', ([, request, isKept]) => {
+    const reply = mongoDbMessage(0, '\x03topologyVersion\0');
+    const tracker = following([...MONGODB, send(request)]);
+    tracker.add('replies', reply);
+    expect([reply.includes('topologyVersion'), tracker.whyActive]).toEqual([isKept, null]);
   });
 
   it('names the option that ends streamed heartbeats, and stops tracking replies after compression', () => {

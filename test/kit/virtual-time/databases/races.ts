@@ -123,7 +123,6 @@ export const mysql2: Driver = (uri, hasTls) => {
 
 export const mongodb: Driver = async (url, hasTls) => {
   const options = {
-    serverMonitoringMode: 'poll',
     maxPoolSize: 2,
     ...(hasTls && { tls: true, tlsInsecure: true }),
   } as const;

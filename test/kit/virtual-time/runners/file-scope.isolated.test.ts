@@ -62,6 +62,14 @@ function realWork(): string[] {
 
 beforeAll(() => file.beginTests());
 beforeEach(({ task }) => file.beginTest(task.name));
+// The tests start programs and threads after they have skipped hours, which rightly gets a warning. No other is expected.
+beforeEach(() => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  return () => {
+    const expected = /ahead of the clock of (?:node|sleep|a worker thread)\b|^virtual time: time passes/;
+    expect(warn.mock.calls.filter(([text]) => !expected.test(String(text)))).toEqual([]);
+  };
+});
 afterAll(async () => {
   redis.disconnect();
   file.endTests();
@@ -646,6 +654,17 @@ describe('a whole file in virtual time', () => {
       expect(note).toMatch(/interval of 600000 ms\), set at .*file-scope\.isolated\.test\.ts/);
     });
   });
+});
+
+it('does not say how to repeat random values that the option seed has fixed', async () => {
+  const nodes = await startServer();
+  const seeded = await FileScope.open([nodes.kit], { seed: 7 });
+  seeded.beginTest('a');
+  Math.random();
+  const outcome = [seeded.application.random.hasDrawn, seeded.noteOnFailure()];
+  await seeded.close();
+  await nodes.stop();
+  expect(outcome).toEqual([true, '']);
 });
 
 describe("timeouts: 'both'", () => {

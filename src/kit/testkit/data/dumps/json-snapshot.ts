@@ -1,7 +1,7 @@
 /** Reads a snapshot that was saved as JSON. */
 
 import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
-import { decodeUtf8 } from '../../../../base/text.js';
+import { decodeText } from '../../../../base/text.js';
 import { RdbFormatError } from '../../../../server/rdb/rdb-format-error.js';
 import { RdbReader } from '../../../../server/rdb/rdb-reader.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
@@ -29,7 +29,7 @@ export async function readJsonSnapshot(
 function parse({ name, bytes }: InputFile): ClusterSnapshot {
   let saved: ClusterSnapshot;
   try {
-    saved = JSON.parse(decodeUtf8(bytes));
+    saved = JSON.parse(decodeText(bytes));
   } catch {
     // The parser's message quotes the file, which may hold passwords.
     return rejectReadSnapshot(`${name} is truncated, or is not valid JSON`);

@@ -5,7 +5,7 @@ import { createFunctionPayload } from '../../../../server/rdb/function-payload.j
 import { RDB_VERSION_70 } from '../../../../server/rdb/rdb-file.js';
 import { asBuffer, type ByteString, byteStringToBytes } from '../../../../server/resp/byte-string.js';
 import type { TestNode } from '../../nodes/test-node.js';
-import { type SavedKey, withFormatVersion } from './format.js';
+import { FORMAT, type SavedKey } from './format.js';
 import { type DataMasters, dataSlotsOf } from './masters.js';
 
 export interface DumpedKey {
@@ -48,12 +48,13 @@ export function assembleSnapshot(masters: DataMasters, all: readonly MasterDump[
   });
   const commands = dumps.flatMap(({ definitions = [] }) => definitions.map((argv) => argv.map(toBase64)));
   const definitions = [...new Map(commands.map((argv) => [String(argv), argv])).values()];
-  return withFormatVersion({
+  return {
+    format: FORMAT,
     keys: [...owned, ...imported.values()].map(toSavedKey),
     functions: common.length === 0 ? null : toSavedLibraries(common),
     ...(masterFunctions.length > 0 && { masterFunctions }),
     ...(definitions.length > 0 && { definitions }),
-  });
+  };
 }
 
 export function toBase64(bytes: ByteString): string {

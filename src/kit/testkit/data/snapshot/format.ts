@@ -6,16 +6,12 @@ import { SLOT_COUNT } from '../../../../server/cluster/constants.js';
 
 export type SavedKey = ClusterSnapshot['keys'][number];
 
-const FORMAT = 'redis-test-cluster snapshot 3';
+export const FORMAT = 'redis-test-cluster snapshot 3';
 const READABLE_FORMATS: readonly unknown[] = [
   'redis-test-cluster snapshot 1',
   'redis-test-cluster snapshot 2',
   FORMAT,
 ];
-
-export function withFormatVersion(content: Omit<ClusterSnapshot, 'format'>): ClusterSnapshot {
-  return { format: FORMAT, ...content };
-}
 
 /**
  * Throws INVALID_ARGUMENT for a restore() that has not changed anything yet.

@@ -9,10 +9,10 @@ import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import type { AnyWaitCondition } from '../../../testkit/time/conditions.js';
 import { replicaObstacles } from '../../replica-obstacles.js';
 import {
+  assertFailoverKeptWrites,
   isCutOffFromBus,
   isLaggingByFault,
   isLoadingData,
-  warnIfFailoverLostWrites,
 } from '../../replication.js';
 import type { ClusterKit } from '../cluster-topology.js';
 import { conditionWithEarlyHeartbeats } from '../early-heartbeats.js';
@@ -128,7 +128,7 @@ class Failover {
       if (mode === 'graceful' || oldMaster !== 'replica') waiting?.dispose();
       const promoted = await this.#untilPromoted();
       topology.resyncing.delete(promoted);
-      if (mode === 'graceful') warnIfFailoverLostWrites(this.#kit.links, master, promoted);
+      if (mode === 'graceful') assertFailoverKeptWrites(this.#kit.links, master, promoted);
       stream?.dispose();
       waiting?.dispose();
       if (mode === 'graceful' && oldMaster === 'dead') await master.kill();

@@ -1,0 +1,4 @@
+services:
+  redis:
+    image: redis:7-alpine
+    ports: ["6379:6379"]

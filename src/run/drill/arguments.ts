@@ -1,0 +1,128 @@
+/** The arguments of `redis-test-cluster drill`. */
+
+import { DRILL_NAMES } from '../../api/drill-names.js';
+import { duration, type FieldSchemas, flag, integer, list, oneOf, optional, text } from '../../api/schema.js';
+import { type Duration, toMilliseconds } from '../../base/duration.js';
+import { CommandLineError, UsageError } from '../../cli/command-line-error.js';
+import { splitFlags } from '../../cli/flags.js';
+import { flagValues } from '../../cli/start-arguments.js';
+import { assertValidHeaders } from '../../kit/drills/http-calls.js';
+import { parseRequest } from '../../kit/drills/request-text.js';
+import type { DrillOptions } from '../../kit/testkit/types.js';
+import { parseRunArguments, type RunArguments } from '../launcher/arguments.js';
+
+export const LATE_START = 'late-start';
+const OUTAGE_NAMES = [...DRILL_NAMES, LATE_START] as const;
+export type OutageName = (typeof OUTAGE_NAMES)[number];
+
+/** Stands for a free port in the requests and in the command. */
+export const PORT_PLACEHOLDER = '{port}';
+
+export interface DrillArguments {
+  /** The command, and the flags that `run` has too. */
+  readonly run: RunArguments;
+  readonly requests: readonly string[];
+  readonly options: Omit<DrillOptions, 'node'>;
+  /** Undefined for the default list. */
+  readonly outages: readonly OutageName[] | undefined;
+  readonly jobs: number;
+  readonly needsFreePort: boolean;
+  readonly isJson: boolean;
+}
+
+export function drillFlags(): FieldSchemas {
+  return {
+    url: optional(
+      text(),
+      "A request, as '[METHOD] http://localhost:PORT/PATH [BODY]'. Repeat it for several, which each call sends in order. {port} is a free port, which the command gets as PORT.",
+    ),
+    login: optional(
+      text(),
+      'A request that is sent first, and again after 401, 403 or a new redirect. Cookies are kept.',
+    ),
+    header: optional(text(), "A header for every request, as 'Name: value'. Repeat it for several."),
+    outage: optional(
+      list(oneOf(...OUTAGE_NAMES)),
+      `Only these outages, separated by commas: ${OUTAGE_NAMES.join(', ')}.`,
+    ),
+    every: optional(
+      duration(),
+      'The time between the starts of two calls. Default 1s, and up to 6s for empty-restart.',
+    ),
+    within: optional(duration(), 'How long the application may take to recover. Default 60s.'),
+    ignore: optional(text(), 'A use of Redis that need not come back. Repeat it for several.'),
+    jobs: optional(integer(1), 'How many outages run side by side. Needs {port} in --url. Default 1.'),
+    compose: optional(
+      text(),
+      'Start the Redis, Valkey and Sentinel services of this Compose file. Repeat it for overrides.',
+    ),
+    json: optional(flag(), 'Print the result as JSON instead of a table.'),
+    report: optional(
+      text(),
+      "Folder for the result, and for each outage's timeline and the application's output.",
+    ),
+    realTime: optional(flag(), 'Skip no time.'),
+    verbose: optional(flag(), 'List the Compose services, and where the real time went.'),
+  };
+}
+
+/**
+ * @param port takes the place of {port}.
+ * @throws CommandLineError, RedisTestClusterError INVALID_ARGUMENT
+ */
+export function parseDrillArguments(given: readonly string[], port = 0): DrillArguments {
+  const args = given.map((arg) => arg.replaceAll(PORT_PLACEHOLDER, String(port)));
+  const end = args.indexOf('--');
+  const usage = new UsageError(
+    'drill takes --url and its other options, then --, then the command that starts the application. Put a request with a method or a body in quotes, as in:\n  redis-test-cluster drill --url \'POST http://localhost:3000/cart {"item":7}\' -- npm start',
+  );
+  if (end < 0 || !args[end + 1]) throw usage;
+  const { words, flags } = splitFlags('drill', args.slice(0, end), drillFlags());
+  const requests = flags.get('url') ?? [];
+  if (words.length > 0 || requests.length === 0) throw usage;
+  const values = flagValues('drill', drillFlags(), flags);
+  const login = flags.get('login')?.at(-1);
+  for (const request of [...requests, ...(login === undefined ? [] : [login])])
+    parseRequest('drill', request);
+  const urls = splitFlags('drill', given.slice(0, end), drillFlags()).flags.get('url') ?? [];
+  const needsFreePort = urls.some((url) => url.includes(PORT_PLACEHOLDER));
+  const jobs = (values['jobs'] ?? 1) as number;
+  if (!needsFreePort && (jobs > 1 || given.some((arg) => arg.includes(PORT_PLACEHOLDER))))
+    throw new CommandLineError(
+      `${jobs > 1 ? '--jobs' : '{port}'} needs {port} in --url, as in http://localhost:{port}/cart. Each start of the command gets a free port in the variable PORT, and in place of {port} in its arguments.`,
+    );
+  const durations = ['every', 'within'].flatMap((name) =>
+    name in values ? [[name, toMilliseconds(values[name] as Duration, `--${name}`)]] : [],
+  );
+  return {
+    run: {
+      ...parseRunArguments(args.slice(end)),
+      realTime: values['realTime'] === true,
+      verbose: values['verbose'] === true,
+      report: flags.get('report')?.at(-1),
+      compose: flags.get('compose'),
+    },
+    requests,
+    options: {
+      ...Object.fromEntries(durations),
+      ...(login !== undefined && { login }),
+      headers: headersOf(flags.get('header') ?? []),
+      ignore: flags.get('ignore') ?? [],
+    },
+    outages: 'outage' in values ? [...new Set(values['outage'] as OutageName[])] : undefined,
+    jobs,
+    needsFreePort,
+    isJson: values['json'] === true,
+  };
+}
+
+function headersOf(lines: readonly string[]): Record<string, string> {
+  const entries = lines.map((line) => {
+    const [, name, value = ''] = /^([^:\s]+):(.*)$/s.exec(line) ?? [];
+    if (name === undefined) throw new CommandLineError("--header is written as 'Name: value', in quotes");
+    return [name, value.trim()] as const;
+  });
+  const headers = Object.fromEntries(entries);
+  assertValidHeaders('drill', headers);
+  return headers;
+}

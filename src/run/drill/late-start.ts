@@ -1,0 +1,44 @@
+/** The outage `late-start`, in which the application starts while Redis is away. */
+
+import { OUTAGES, type Outage } from '../../kit/drills/outages.js';
+import type { Application } from './application.js';
+
+/** How long a supervisor waits before it starts the application again. */
+const RESTART_MS = 1000;
+
+export const LATE_START_ADVICE =
+  'The application has started while Redis was away. Retry the first connection and what follows it, such as a subscription, or let the command exit so that a supervisor starts it again.';
+
+/**
+ * It replaces a healthy start, so the drill knows which uses the new one must have. The nodes go down first, or the old
+ * start could end a subscription, which then would not be expected back.
+ * @param bootMs how long the healthy start took. Redis stays away for that much longer, so that a slow start meets the outage too.
+ */
+export function lateStart(application: Application, bootMs: number): Outage {
+  return {
+    description: 'and all other data nodes were down while the application started',
+    reach: 'all',
+    happensOnce: true,
+    async cause(context) {
+      const onCrash = application.onExit;
+      let isAway = true;
+      /** Whether the running start has replaced one that exited. It may be about to exit too when Redis returns. */
+      let isRetry = false;
+      const restart = async (): Promise<void> => {
+        await context.sleep(RESTART_MS);
+        isRetry = isAway;
+        await application.start();
+      };
+      application.onExit = (how) => {
+        if (isAway || isRetry) restart().catch(() => onCrash(how));
+        else onCrash(how);
+      };
+      const sleep = async (downtimeMs: number): Promise<void> => {
+        await application.start();
+        await context.sleep(bootMs + downtimeMs);
+      };
+      await OUTAGES['restart-all'].cause({ ...context, sleep });
+      isAway = false;
+    },
+  };
+}

@@ -1,0 +1,80 @@
+/** Decides which outages hit which deployment, and which nodes each outage needs. */
+
+import { CLUSTER_ONLY, drills } from '../../api/drill-names.js';
+import { CommandLineError } from '../../cli/command-line-error.js';
+import { OUTAGES } from '../../kit/drills/outages.js';
+import { type RunOptions, resolveRunOptions } from '../launcher/options.js';
+import type { ComposeSetup } from '../stand-ins/compose/compose.js';
+import { type DrillArguments, LATE_START, type OutageName } from './arguments.js';
+
+/** One row of the table. */
+export interface PlannedOutage {
+  readonly name: OutageName;
+  /** The index of the deployment that it hits, in the order of their start. */
+  readonly deployment: number;
+  /** Names that deployment; null if there is only one. */
+  readonly target: string | null;
+}
+
+/** Reads the nodes from package.json or the Compose file, as `run` does. */
+export async function readSetup({
+  run,
+}: DrillArguments): Promise<{ options: RunOptions; composition: ComposeSetup | undefined }> {
+  const composition =
+    run.compose && (await (await import('../stand-ins/compose/compose.js')).readCompose(run.compose));
+  return { options: resolveRunOptions(run, composition), composition };
+}
+
+/** The options of each deployment, in the order of their start. */
+export function deploymentsOf({ server, servers, cluster, sentinel }: RunOptions) {
+  const standalone = [...(server ? [server] : []), ...(typeof servers === 'object' ? servers : [])];
+  return [
+    ...standalone.map((options) => ({ kind: 'server', options }) as const),
+    ...(cluster ? [{ kind: 'cluster', options: cluster } as const] : []),
+    ...(sentinel ? [{ kind: 'sentinel', options: sentinel } as const] : []),
+  ];
+}
+
+/** @throws CommandLineError if an outage fits no deployment. */
+export function planOutages(options: RunOptions, wanted: DrillArguments['outages']): PlannedOutage[] {
+  const all = deploymentsOf(options);
+  const plan = all.flatMap(({ kind, options: { addresses } }, deployment) => {
+    const seat = options.seats?.find((one) => one.deployment === deployment);
+    const address = (seat?.addresses ?? addresses)?.[0];
+    const target =
+      all.length === 1 ? null : (address ?? (kind === 'server' ? `server ${deployment + 1}` : kind));
+    const names: readonly OutageName[] = wanted ?? [...drills[kind], LATE_START];
+    return names
+      .filter((name) => kind === 'cluster' || !CLUSTER_ONLY.some((one) => one === name))
+      .map((name) => ({ name, deployment, target }));
+  });
+  const unfit = wanted?.find((name) => !plan.some((one) => one.name === name));
+  if (unfit !== undefined)
+    throw new CommandLineError(
+      `drill: the outage ${unfit} needs a cluster. Add "redisTestCluster": { "cluster": {} } to package.json, or give a Compose file that has one.`,
+    );
+  return plan;
+}
+
+/** Gives the deployment a replica if the outage replaces a master, as a managed service has one. */
+export function withReplicaFor({ name, deployment }: PlannedOutage, options: RunOptions): RunOptions {
+  const hit = deploymentsOf(options)[deployment];
+  if (hit === undefined || name === LATE_START || OUTAGES[name].replacesMaster === undefined) return options;
+  if ((hit.options.replicas ?? Number(hit.kind !== 'server')) > 0) return options;
+  const added = <One>(one: One): One => (one === hit.options ? { ...one, replicas: 1 } : one);
+  const { server, servers, cluster, sentinel, seats } = options;
+  return {
+    ...options,
+    ...(server && { server: added(server) }),
+    ...(typeof servers === 'object' && { servers: servers.map(added) }),
+    ...(cluster && { cluster: added(cluster) }),
+    ...(sentinel && { sentinel: added(sentinel) }),
+    // The new replica comes before the Sentinels.
+    seats:
+      seats?.map((seat) =>
+        hit.kind === 'sentinel' && seat.deployment === deployment && seat.member > 0
+          ? { ...seat, member: seat.member + 1 }
+          : seat,
+      ) ?? null,
+  };
+}
