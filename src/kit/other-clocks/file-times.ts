@@ -1,11 +1,11 @@
 /** Makes stat() show the date that a clock which skips time had when the file was written. The disk keeps the real one. */
 import type { PathLike, Stats } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { blockThread } from '../../runtime/block-thread.js';
 import type { FileCallListener, FileTarget, StampShifter } from '../../runtime/internals/file-calls.js';
 import { realExistsSync, realFstatSync, realLstatSync, realStatSync } from '../../runtime/real-files.js';
 import { type DateHistory, FILE_CLOCK_TICK_MS } from './date-history.js';
 import { EarlierFiles } from './earlier-files.js';
-import { blockThread } from './waiting-out.js';
 
 /** The times given to utimes() are forgotten, oldest first, beyond this many. */
 const MAX_GIVEN_TIMES = 10_000;

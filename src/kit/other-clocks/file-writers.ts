@@ -3,12 +3,13 @@
  * worker through shared memory, and nothing tells when that has written it. Holding the clock after each line
  * would end the skipping, so only a read waits.
  */
+
+import { blockThread } from '../../runtime/block-thread.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 import { isFileCallOfUser } from '../../runtime/real-files.js';
 import type { DateTie } from './date-tie.js';
 import type { SkippingClock } from './skipping-clock.js';
-import { blockThread } from './waiting-out.js';
 
 /** A thread gets as much real time as has passed for the test since it was woken, but no more than this. */
 const MAX_WORK_MS = 100;

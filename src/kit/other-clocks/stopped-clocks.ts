@@ -1,11 +1,11 @@
 /** Blocks the thread without any time passing for virtual time, or for the timeouts of the test runner. */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { waitedTime } from '../../runners/waited-time.js';
+import { blockThread } from '../../runtime/block-thread.js';
 import { postponeFiringTimer, timerClockMs } from '../../runtime/internals/timers.js';
 import { runUntilInterrupted } from '../../runtime/interrupts.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { SkippingClock } from './skipping-clock.js';
-import { blockThread } from './waiting-out.js';
 
 /** The waits so far. `startMs` is on the clock of the real timers. */
 const waits: { readonly startMs: number; readonly durationMs: number }[] = [];

@@ -3,9 +3,6 @@
  * only while no other clock is involved. What was skipped before is waited out, with the clocks stopped.
  */
 import { formatDuration } from '../../base/words.js';
-import { unpatchedOf } from '../../runtime/thread.js';
-
-const wait = unpatchedOf(Atomics.wait);
 
 /** More skipped time than this is not waited out under `run` and the setup entry, whose suites also run in real time. */
 export const MAX_WAIT_MS = 300_000;
@@ -16,10 +13,6 @@ export const NOTABLE_WAIT_MS = 30_000;
 
 export const HOW_TO_SKIP =
   "To skip sleeps anyway, set outsidePeers: 'databases' beside a database, or 'replies-only' beside any service";
-
-export function blockThread(durationMs: number): void {
-  if (durationMs > 0) wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
-}
 
 export function describeWait(name: string, durationMs: number): string {
   return `The process waits ${formatDuration(durationMs)} for the clock of ${name}, which has not skipped the earlier sleeps. ${HOW_TO_SKIP}.`;

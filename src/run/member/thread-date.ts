@@ -3,8 +3,9 @@
  * does not age the tokens and rows of the next. All processes share the date, so it stays while any other test runs.
  */
 import { dirname } from 'node:path';
-import { blockThread, MAX_WAIT_MS } from '../../kit/other-clocks/waiting-out.js';
+import { MAX_WAIT_MS } from '../../kit/other-clocks/waiting-out.js';
 import { isRunnerFrame, type TestActivity } from '../../runners/test-activity.js';
+import { blockThread } from '../../runtime/block-thread.js';
 import { captureCallSites, isUserlandFrame } from '../../runtime/call-sites.js';
 import type { Journal } from './journal.js';
 import { type DateBack, machineClockMs } from './protocol.js';
