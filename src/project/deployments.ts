@@ -5,11 +5,8 @@ import {
   addressKeyOf,
   DEFAULT_NODES,
   nodeOfTarget,
-  PASS_THROUGH,
-  REFUSED_ADDRESSES,
   type RedirectTarget,
   redirectReasonOf,
-  SENTINEL_NODES,
 } from '../kit/addresses/address-book.js';
 import { addressesInEnvironment, type Variables } from '../kit/addresses/environment.js';
 import type { RedirectNodes, SerializedDns, SerializedNodes } from '../kit/addresses/nodes.js';
@@ -25,37 +22,33 @@ import {
   needsLookup,
 } from '../kit/routing/hosts.js';
 import type { RedirectedTlsMode, RoutingRule } from '../kit/routing/rule.js';
-import { ADDRESS_BLOCK_OPTION } from '../kit/start/address-block.js';
 import type { RescheduleLog } from '../kit/testkit/names/reschedules.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
 import type { RedirectHooks } from '../server/virtual-network/redirect-hooks.js';
 import { BLACKHOLE_ADDRESS, CLOSED_PORT } from '../server/virtual-network/resolver.js';
+import {
+  CLUSTER_NODES,
+  listAddresses,
+  type Planned,
+  plan,
+  plannedServer,
+  replicasOf,
+  type Started,
+  startedServer,
+  withoutAddresses,
+} from './deployment-plan.js';
 import { ExploreNodeOverrides } from './exploration-nodes.js';
 import { EnvironmentLogins } from './logins.js';
 import type { SetupAddresses, SetupOptions } from './options.js';
 import { serializeDns } from './serialized-dns.js';
 
 const ANNOUNCED = 'announced';
-const CLUSTER_NODES = 'cluster';
 /** Begins the name of a list that assign() has made. */
 const ASSIGNED = 'node ';
 const MIGRATING_SCRIPT =
   'A Lua script on an engine may call MIGRATE. That call is not redirected, not even under "redis-test-cluster run", and reaches whatever really listens at its address. Send MIGRATE from a client, or use built-in nodes.';
-
-/** With the nodes of its list, and those for port 6379. */
-type Started = readonly [Deployment, listed: () => readonly TestNode[], usual?: () => readonly TestNode[]];
-
-/** A deployment that is yet to start. */
-interface Planned {
-  readonly options: SetupAddresses & { readonly tls?: unknown };
-  /** The list of its `addresses`. */
-  readonly list: string;
-  /** Its start options, if it is a standalone server. */
-  readonly server?: ServerOptions;
-  start(library: typeof import('../index.js'), index: number): Promise<Started>;
-}
 
 export class Deployments implements RedirectNodes {
   readonly runInThisThread = true;
@@ -518,66 +511,6 @@ export class Deployments implements RedirectNodes {
   }
 }
 
-/** Enters the addresses of the options in the book. */
-export function listAddresses(book: AddressBook, options: SetupOptions): void {
-  const { planned } = plan(options);
-  book.data.hasSentinels = options.sentinel !== undefined;
-  for (const { options: own, list } of planned) {
-    book.list(own.addresses, list);
-    book.list(own.replicaAddresses, replicasOf(list));
-  }
-  book.list(options.addresses, planned[0]?.list === SENTINEL_NODES ? SENTINEL_NODES : DEFAULT_NODES);
-  book.list(options.unreachable, REFUSED_ADDRESSES);
-  book.list(options.passThrough, PASS_THROUGH);
-  book.allowPrograms(options.allowPrograms);
-}
-
-/** @returns all deployments, and those that the addresses without a deployment of their own lead to. */
-function plan({
-  server,
-  servers = [],
-  cluster,
-  sentinel,
-}: SetupOptions): Record<'planned' | 'usual', Planned[]> {
-  const standalone: NonNullable<SetupOptions['server']>[] = [
-    ...(server === undefined ? [] : [server]),
-    ...(typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers),
-  ];
-  if (standalone.length === 0 && cluster === undefined && sentinel === undefined) standalone.push({});
-  const others: Planned[] = [];
-  if (cluster !== undefined)
-    others.push({
-      options: cluster,
-      list: CLUSTER_NODES,
-      start: ({ startCluster }, block) =>
-        startCluster(forStart(cluster, block)).then((handle) => [handle, () => handle.nodes]),
-    });
-  if (sentinel !== undefined)
-    others.push({
-      options: sentinel,
-      list: SENTINEL_NODES,
-      start: ({ startSentinel }, block) =>
-        startSentinel(forStart(sentinel, block)).then((handle) => [
-          handle,
-          () => handle.sentinels,
-          () => [handle.primary],
-        ]),
-    });
-  const ofServers = standalone.map((options, index) => plannedServer(options, `server ${index}`, index));
-  const planned = [...ofServers, ...others];
-  const unaddressed = ofServers.filter((one) => one.options.addresses === undefined);
-  return { planned, usual: unaddressed.length > 0 ? unaddressed : planned.slice(0, 1) };
-}
-
-function plannedServer(options: NonNullable<SetupOptions['server']>, list: string, index: number): Planned {
-  return {
-    options,
-    list,
-    server: forStart(options, index),
-    start: ({ startServer }, block) => startServer(forStart(options, block)).then(startedServer),
-  };
-}
-
 /** Roles are settled only when the step that has caused an event is over. */
 function oncePerTick(run: () => void): () => void {
   let isDue = false;
@@ -593,28 +526,4 @@ function oncePerTick(run: () => void): () => void {
 
 function isWorking({ state, isDark }: TestNode): boolean {
   return state === 'running' && !isDark;
-}
-
-function startedServer(handle: Server): Started {
-  return [handle, () => [handle.primary]];
-}
-
-function replicasOf(list: string): string {
-  return `replicas of ${list}`;
-}
-
-/** @param block keeps the made-up IP addresses of the deployments apart. */
-function forStart<Options extends SetupAddresses>(
-  options: Options,
-  block: number,
-): Omit<Options, keyof SetupAddresses> {
-  // Block 0 is that of the deployments which a test starts itself, whose hostnames share the file's DNS.
-  return { ...withoutAddresses(options), [ADDRESS_BLOCK_OPTION]: block + 1 };
-}
-
-function withoutAddresses<Options extends SetupAddresses>(
-  options: Options,
-): Omit<Options, keyof SetupAddresses> {
-  const { addresses: _, replicaAddresses: _replicas, ...rest } = options;
-  return rest;
 }

@@ -4,7 +4,7 @@
  */
 import type { Redirector, RunnerNodesSource } from '../kit/guard/redirector.js';
 import { Deployments } from '../project/deployments.js';
-import { readOptions, type SetupOptions } from '../project/options.js';
+import { readOptions, type SetupOptions, standaloneServersOf } from '../project/options.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import type { KnownCommand } from '../server/commands/known-command.js';
 
@@ -62,17 +62,17 @@ function refusalOf({ flags, fullName }: KnownCommand, [, key]: readonly string[]
   return text;
 }
 
-function builtIn({ server, servers = [], cluster, sentinel, ...rest }: SetupOptions): SetupOptions {
+function builtIn(given: SetupOptions): SetupOptions {
+  const { cluster, sentinel } = given;
+  const { server, servers } = standaloneServersOf(given);
   const adapt = (options: object): object => ({
     ...Object.fromEntries(Object.entries(options).filter(([name]) => !LEFT_OUT.has(name))),
     engine: 'built-in',
   });
-  const list = typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers;
-  const hasNone = list.length === 0 && cluster === undefined && sentinel === undefined;
   return {
-    ...rest,
-    servers: list.map(adapt),
-    ...((server !== undefined || hasNone) && { server: adapt(server ?? {}) }),
+    ...given,
+    servers: servers.map(adapt),
+    ...(server && { server: adapt(server) }),
     ...(cluster && { cluster: adapt(cluster) }),
     ...(sentinel && { sentinel: adapt(sentinel) }),
   };
