@@ -89,6 +89,16 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'A message does not overtake the date, or the Redis commands that were sent before it.',
   },
   {
+    object: 'The stdout and stderr of a child process, in virtual time',
+    properties: 'push',
+    purpose: "The test's date catches up with the child's before its output arrives.",
+  },
+  {
+    object: "Jest's runner class under the wrapper, and its Runtime class for one call",
+    properties: 'runTests requireModule',
+    purpose: 'Each test file gets the setup entry, which finds out whether there is a global setup.',
+  },
+  {
     object: 'The Date class of a test file in Jest 30',
     properties: "Symbol.for('$$jest-protect-from-deletion')",
     purpose: 'Jest does not delete the methods of Date after the file. The mark is never removed.',
@@ -100,7 +110,7 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
   },
   {
     object: "vitest's runner and its class",
-    properties: 'runTask onBeforeTryTask onAfterRunTask onAfterRunSuite',
+    properties: 'runTask onBeforeTryTask onBeforeRunSuite onAfterRunTask onAfterRunSuite',
     purpose: 'A call belongs to its test, and cleanups run even if vitest fails to format an error.',
   },
   {
