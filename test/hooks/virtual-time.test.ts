@@ -177,14 +177,14 @@ describe('concurrent tests of two fixtures', () => {
     await runTest();
   });
 
-  for (const [days, one] of [
+  for (const [minutes, one] of [
     [1, test],
     [2, serverTest({ virtualTime: true })],
   ] as const)
-    one.concurrent(`serve HTTP requests on their own clock for ${days} minutes`, async ({ server }) => {
+    one.concurrent(`serve HTTP requests on their own clock for ${minutes} minutes`, async ({ server }) => {
       const app = createServer((request, response) => {
         request.resume().on('end', async () => {
-          await sleep(days * 60_000);
+          await sleep(minutes * 60_000);
           response.setHeader('Connection', 'close').end(String(Date.now() - server.now()));
         });
       });
