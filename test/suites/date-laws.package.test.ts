@@ -97,6 +97,7 @@ it.for(ENTRIES)(
     for (const some of entry === 'run' ? files.map((file) => [file]) : [files])
       verdicts.push(...(await verdictsOf(entry, some)));
     expect(verdicts).toHaveLength(FILES * TESTS);
-    expect(verdicts.filter(([, error]) => error !== '')).toEqual([]);
+    const failures = verdicts.filter(([, error]) => error !== '');
+    expect(failures, failures.flat().join('\n')).toEqual([]);
   },
 );

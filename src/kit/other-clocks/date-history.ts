@@ -21,6 +21,8 @@ const MAX_ENTRIES = 50_000;
 export const FILE_CLOCK_TICK_MS = 20;
 /** Entries and timestamps can disagree about one moment by this much. */
 const ROUNDING_MS = 2;
+/** A thread that is too slow to read both clocks within one millisecond gives up after this many attempts. */
+const MAX_READINGS = 10;
 
 export class DateHistory {
   /** The date of the clock beneath, which stamps the files. */
@@ -77,15 +79,27 @@ export class DateHistory {
     return this.#offsets.at(-1)?.[1] ?? 0;
   }
 
-  addOffset(offsetMs: number): void {
-    this.#add([this.readRealMs(), offsetMs]);
+  /**
+   * Reads the real date and the offset within one real millisecond. The offset of a clock that stands still
+   * shrinks with each one, so readings from two of them do not add up to its date.
+   */
+  readPresent(readOffsetMs: () => number): Entry {
+    for (let readings = 1; ; readings++) {
+      const present = [this.readRealMs(), readOffsetMs()] as const;
+      if (Math.floor(this.readRealMs()) === Math.floor(present[0]) || readings === MAX_READINGS)
+        return present;
+    }
+  }
+
+  addOffset(offsetMs: number, realMs = this.readRealMs()): void {
+    this.#add([realMs, offsetMs]);
   }
 
   /** @param file a name that offsetOfFileAt() is going to get. */
-  addWrite(file: string, offsetMs: number): void {
-    const entry = [this.readRealMs(), offsetMs, file] as const;
+  addWrite(file: string, [realMs, offsetMs]: Entry): void {
+    const entry = [realMs, offsetMs, file] as const;
     const last = this.#writes.get(file);
-    if (last?.[1] === offsetMs && entry[0] - last[0] < FILE_CLOCK_TICK_MS / 2) return;
+    if (last?.[1] === offsetMs && realMs - last[0] < FILE_CLOCK_TICK_MS / 2) return;
     this.#apply(entry);
     this.#journal?.append(entry);
   }
@@ -99,7 +113,7 @@ export class DateHistory {
   /**
    * What the clock added to the real date when a file got a timestamp. The sum is never ahead of the present.
    * @param names the names under which a write to that file may have been added.
-   * @param present the real date and the offset now.
+   * @param present the result of readPresent().
    */
   offsetOfFileAt(stampMs: number, names: readonly string[], present: Entry): number {
     const { sinceMs } = this.origin;

@@ -28,7 +28,7 @@ export class FileTimes implements FileCallListener {
 
   onWrite(target: FileTarget): void {
     const inode = inodeOf(target);
-    if (inode !== null) this.#history.addWrite(inode, this.#readOffsetMs());
+    if (inode !== null) this.#history.addWrite(inode, this.#history.readPresent(this.#readOffsetMs));
   }
 
   onCreate(target: FileTarget): () => void {
@@ -39,8 +39,8 @@ export class FileTimes implements FileCallListener {
       path = dirname(path);
     } while (path !== dirname(path) && !realExistsSync(path));
     this.onWrite(path);
-    const offsetMs = this.#readOffsetMs();
-    for (const name of [...created, ...created.map(birthOf)]) this.#history.addWrite(name, offsetMs);
+    const present = this.#history.readPresent(this.#readOffsetMs);
+    for (const name of [...created, ...created.map(birthOf)]) this.#history.addWrite(name, present);
     return () => {
       for (const one of created) this.#nameByInode(one);
     };
@@ -77,8 +77,8 @@ export class FileTimes implements FileCallListener {
       if (ctime < history.origin.sinceMs - FILE_CLOCK_TICK_MS) return null;
       const writes = opened === undefined ? [inode] : [inode, pathOf(opened)];
       const births = writes.map(birthOf);
-      const realMs = history.readRealMs();
-      const present = [realMs, this.#readOffsetMs()] as const;
+      const present = history.readPresent(this.#readOffsetMs);
+      const [realMs] = present;
       const offsetAt = (stampMs: number, names: readonly string[]): number =>
         history.offsetOfFileAt(stampMs, names, present);
       const unlessGiven = (stampMs: number, names: readonly string[]): number => {

@@ -24,27 +24,34 @@ export class SharedDate implements StartListener {
   onPublish: (() => void) | undefined;
   readonly #tie: Lead;
   readonly #history = new DateHistory(realNowMs, realNowMs(), realNowMs() - realMonotonicMs());
+  readonly #readLeadMs = (): number => this.#tie.leadMs;
   #offsetMs = 0;
   /** The file through which children read the history, from the start of the first one. */
   #shared: { readonly path: string; readonly end: () => void } | null = null;
 
   constructor(tie: Lead) {
     this.#tie = tie;
-    this.files = new FileTimes(this.#history, () => tie.leadMs);
+    this.files = new FileTimes(this.#history, this.#readLeadMs);
   }
 
   /** Call it before and after the date moves. */
-  record(offsetMs = this.#tie.leadMs, minChangeMs = MIN_CHANGE_MS): void {
+  record(minChangeMs = MIN_CHANGE_MS, readOffsetMs = this.#readLeadMs): void {
+    const [realMs, offsetMs] = this.#history.readPresent(readOffsetMs);
     if (Math.abs(offsetMs - this.#offsetMs) < minChangeMs) return;
     this.#offsetMs = offsetMs;
-    this.#history.addOffset(offsetMs);
+    this.#history.addOffset(offsetMs, realMs);
+  }
+
+  /** Call it when the real date is shown again. */
+  recordEnd(): void {
+    this.record(MIN_CHANGE_MS, () => 0);
   }
 
   /** Gives the children and threads the exact date. Call it before one of them gets a message. */
   publish(): void {
     if (this.#shared === null) return;
     this.onPublish?.();
-    this.record(this.#tie.leadMs, 1);
+    this.record(1);
   }
 
   beforeSpawn(options: SpawnOptions): SpawnOptions {

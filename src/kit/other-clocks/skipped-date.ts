@@ -35,7 +35,7 @@ export class SkippedDate {
 
   moveTo(leadMs: number): void {
     this.#exactLeadMs = leadMs;
-    this.shared.record(this.leadMs, 1);
+    this.shared.record(1);
     this.#renew ??= this.#install();
     this.#renew();
   }

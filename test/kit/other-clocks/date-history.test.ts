@@ -1,0 +1,39 @@
+import { statSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { DateHistory } from '../../../src/kit/other-clocks/date-history.js';
+import { FileTimes } from '../../../src/kit/other-clocks/file-times.js';
+
+const START_MS = 1_800_000_000_000;
+const DATE_MS = START_MS + 60_000;
+const { dev, ino } = statSync(import.meta.filename);
+const inode = `${dev}:${ino}`;
+const READINGS = Array.from({ length: 24 }, (_, index) => index + 1);
+
+/** Writes a file while the date stands still. The thread is paused once, before a reading of the real clock. */
+function writeWithPause(pausedReading: number, pauseMs: number) {
+  const real = { ms: START_MS + 100, readings: 0 };
+  const readRealMs = () => {
+    if (++real.readings === pausedReading) real.ms += pauseMs;
+    return real.ms;
+  };
+  const files = new FileTimes(new DateHistory(readRealMs, START_MS), () => DATE_MS - readRealMs());
+  files.onWrite(import.meta.filename);
+  const stampMs = real.ms;
+  const stamps = { atime: stampMs, mtime: stampMs, ctime: stampMs, birthtime: stampMs };
+  const readTimeMs = () =>
+    stampMs + (files.onStat(import.meta.filename, () => true)(stamps, inode)?.mtime ?? 0);
+  return { real, readTimeMs };
+}
+
+it.for([1, 5])(
+  'a pause of %d ms between two readings of the clock does not change the time of a file',
+  (pauseMs) => {
+    for (const reading of READINGS) {
+      const { real, readTimeMs } = writeWithPause(reading, pauseMs);
+      for (let read = 0; read < 5; read++) {
+        real.ms += 50;
+        expect(readTimeMs(), `with a pause before reading ${reading}`).toBe(DATE_MS);
+      }
+    }
+  },
+);
