@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { stat } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../../src/index.js';
@@ -174,5 +175,16 @@ describe('other calls that move the clock, after maxHold', () => {
       const drill = () => nodes.drill('restart-all', () => redis.incr('visits'));
       expect(await measureMs(drill)).toBeGreaterThan(60_000);
     });
+  });
+});
+
+it('advance() moves the date by its whole duration after a busy loop and a file call', async () => {
+  const nodes = await server();
+  await nodes.inVirtualTime(async () => {
+    for (const endMs = Date.now() + 50; Date.now() < endMs; );
+    await stat(import.meta.filename);
+    const beforeMs = Date.now();
+    await nodes.advance(300);
+    expect(Date.now() - beforeMs).toBeGreaterThanOrEqual(300);
   });
 });
