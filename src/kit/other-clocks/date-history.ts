@@ -70,8 +70,14 @@ export class DateHistory {
   /** The real time for which the kernel may still give a new file a timestamp from before the latest jump. */
   get msUntilStampsFollow(): number {
     const [offsetMs, tickAgoMs] = [this.latestOffsetMs, this.readRealMs() - FILE_CLOCK_TICK_MS];
-    const earlierMs = this.#offsets.findLast(([realMs]) => realMs <= tickAgoMs)?.[1] ?? 0;
-    return offsetMs - earlierMs > FILE_CLOCK_TICK_MS ? (this.#offsets.at(-1)?.[0] ?? 0) - tickAgoMs : 0;
+    // The date may also have been set back within this tick, so each offset since then counts.
+    for (let index = this.#offsets.length - 1; index >= 0; index--) {
+      const [realMs] = this.#offsets[index] as Entry;
+      if (realMs <= tickAgoMs) break;
+      const earlierMs = this.#offsets[index - 1]?.[1] ?? 0;
+      if (offsetMs - earlierMs > FILE_CLOCK_TICK_MS / 2) return realMs - tickAgoMs;
+    }
+    return 0;
   }
 
   get latestOffsetMs(): number {

@@ -37,3 +37,18 @@ it.for([1, 5])(
     }
   },
 );
+
+it.for<[string, number, Record<number, number>]>([
+  ['no jump', 0, {}],
+  ['a jump', 15, { 5: 60_000 }],
+  ['a jump in an earlier tick', 0, { 25: 60_000 }],
+  ['a round trip', 0, { 5: 3 }],
+  ['a jump and a round trip', 5, { 15: 60_000, 5: 60_003 }],
+  ['a jump that repeats the one before a reset', 15, { 90: 60_000, 10: 0, 5: 60_000 }],
+  ['a reset', 0, { 90: 60_000, 5: 0 }],
+])('after %s, another program starts %d ms later, so that its files are new', ([, waitMs, offsetsByAge]) => {
+  const history = new DateHistory(() => START_MS, 0);
+  for (const [ageMs, offsetMs] of Object.entries(offsetsByAge).reverse())
+    history.addOffset(offsetMs, START_MS - Number(ageMs));
+  expect(history.msUntilStampsFollow).toBe(waitMs);
+});
