@@ -39,6 +39,13 @@ export class ChildReplies {
     if (reachedMs > clock.monotonicMs) clock.waitUntil(reachedMs);
   }
 
+  /** The date has caught up with the real one, so a reply must not add the same time again. */
+  onCaughtUp(byMs: number): void {
+    if (this.#request === null) return;
+    const offsetMs = Math.max(this.#request.offsetMs - byMs, this.#clock.monotonicMs - this.#realMs);
+    this.#request = { ...this.#request, offsetMs };
+  }
+
   /** Call it when a period of virtual time begins. */
   forget(): void {
     this.#request = null;

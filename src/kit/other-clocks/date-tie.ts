@@ -183,9 +183,12 @@ export class DateTie implements ContactListener {
   }
 
   #catchUp(): void {
-    const { leadMs } = this;
+    // In this order, a pause of the thread between the two readings cannot move the date past the real one.
+    const realMs = Math.floor(realNowMs());
+    this.#clock.syncWithRealTime();
+    const lagMs = realMs - this.#clock.dateMs;
     // After a file's imports, the date catches up anyway.
-    if (leadMs < 0 && !this.#clock.ignoresRealTime) this.#owner?.moveDate(-leadMs);
+    if (lagMs > 0 && !this.#clock.ignoresRealTime) this.#owner?.moveDate(lagMs);
   }
 
   #warnOfLead(name: string): void {

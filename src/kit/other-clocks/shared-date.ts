@@ -56,8 +56,14 @@ export class SharedDate implements StartListener {
 
   beforeSpawn(options: SpawnOptions): SpawnOptions {
     const program = programWithOwnClock(options);
-    if (program !== null) this.#tie.beforeProgram?.(program);
-    this.record();
+    const catchUp = (): void => {
+      if (program !== null) this.#tie.beforeProgram?.(program);
+      this.record();
+    };
+    catchUp();
+    // For the program's files, catching up is a jump. A date that stands still falls behind again in this wait.
+    this.files.beforeUnseenWrites();
+    catchUp();
     return withDateOfTest(options, this.#historyPath);
   }
 

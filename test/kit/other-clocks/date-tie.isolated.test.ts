@@ -216,6 +216,16 @@ describe('the start of another program', needs(posix()), () => {
       expectRealDate();
     }));
 
+  it('catches up only once with the time that has passed since a request to a child', () =>
+    inside(async (nodes) => {
+      await sleep(1);
+      applicationOf(nodes.kit).childReplies.onRequest();
+      for (const endMs = realNowMs() + 200; realNowMs() < endMs; );
+      const startMs = realNowMs();
+      execFileSync('/bin/date');
+      expectRealDate(startMs);
+    }));
+
   it('does not set back a date that is too far ahead for that, even if it was not read', () =>
     inside(async () => {
       const warnings = watchWarnings();

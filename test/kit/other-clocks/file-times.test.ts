@@ -167,6 +167,18 @@ it(
     }),
 );
 
+it('the file of a program is new after the date has caught up with real time for it', needs(posix()), () =>
+  withFile(async (path) => {
+    for (let round = 0; round < 5; round++) {
+      for (const endMs = realMonotonicMs() + 150; realMonotonicMs() < endMs; );
+      await sleep(1);
+      const beforeMs = Date.now();
+      execFileSync('sh', ['-c', `: > "$0"; date`, `${path}-${round}`]);
+      expect(fs.statSync(`${path}-${round}`).mtimeMs).toBeGreaterThan(beforeMs + 50);
+    }
+  }),
+);
+
 it('every form of stat() shows the date of a write to an open file', () =>
   withFile(async (path) => {
     await using file = await fs.promises.open(path, 'a');
