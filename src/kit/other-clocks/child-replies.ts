@@ -39,7 +39,10 @@ export class ChildReplies {
     if (reachedMs > clock.monotonicMs) clock.waitUntil(reachedMs);
   }
 
-  /** The date has caught up with the real one, so a reply must not add the same time again. */
+  /**
+   * The date has caught up with the real one, so a reply must not add the same time again. A lead that the
+   * child had at the request remains, because its reply may already carry that date.
+   */
   onCaughtUp(byMs: number): void {
     if (this.#request === null) return;
     const offsetMs = Math.max(this.#request.offsetMs - byMs, this.#clock.monotonicMs - this.#realMs);

@@ -31,8 +31,8 @@ export class DateHistory {
   #offsets: Entry[] = [];
   /** The latest write of each file. */
   #writes = new Map<string, Entry>();
-  /** The offsets of the timestamps that would have been ahead of the present. A file's time must not change later. */
-  #limited = new Map<string, number>();
+  /** The offsets that timestamps have got. A file's time must not change later, unless the date is set back. */
+  #shown = new Map<string, number>();
   #journal: JournalFile<Entry | HistoryOrigin> | null = null;
 
   constructor(readRealMs: () => number, sinceMs: number, runStartMs = sinceMs) {
@@ -70,7 +70,7 @@ export class DateHistory {
   /** The real time for which the kernel may still give a new file a timestamp from before the latest jump. */
   get msUntilStampsFollow(): number {
     const [offsetMs, tickAgoMs] = [this.latestOffsetMs, this.readRealMs() - FILE_CLOCK_TICK_MS];
-    // The date may also have been set back within this tick, so each offset since then counts.
+    // The date may also have been set back within this tick, so each offset of the tick counts.
     for (let index = this.#offsets.length - 1; index >= 0; index--) {
       const [realMs] = this.#offsets[index] as Entry;
       if (realMs <= tickAgoMs) break;
@@ -87,7 +87,7 @@ export class DateHistory {
 
   /**
    * Reads the real date and the offset within one real millisecond. The offset of a clock that stands still
-   * shrinks with each one, so readings from two of them do not add up to its date.
+   * shrinks with each real millisecond, so readings from different milliseconds do not add up to its date.
    */
   readPresent(readOffsetMs: () => number): Entry {
     for (let readings = 1; ; readings++) {
@@ -99,6 +99,12 @@ export class DateHistory {
 
   addOffset(offsetMs: number, realMs = this.readRealMs()): void {
     this.#add([realMs, offsetMs]);
+  }
+
+  /** Lets the latest offset apply from a tick ago, so that a program need not wait for the stamps to follow it. */
+  backdateCatchUp(): void {
+    if (this.msUntilStampsFollow > 0)
+      this.addOffset(this.latestOffsetMs, this.readRealMs() - FILE_CLOCK_TICK_MS);
   }
 
   /** @param file a name that offsetOfFileAt() is going to get. */
@@ -118,28 +124,29 @@ export class DateHistory {
 
   /**
    * What the clock added to the real date when a file got a timestamp. The sum is never ahead of the present.
-   * @param names the names under which a write to that file may have been added.
+   * @param names the names under which a write to that file may have been added. The first one identifies it.
    * @param present the result of readPresent().
    */
   offsetOfFileAt(stampMs: number, names: readonly string[], present: Entry): number {
     const { sinceMs } = this.origin;
     if (stampMs < sinceMs - FILE_CLOCK_TICK_MS) return 0;
-    const own = this.#entryAt(stampMs, names) ?? [sinceMs, 0];
+    const own: Entry = this.#entryAt(stampMs, names) ?? [sinceMs, 0];
     const mostAt = ([realMs, offsetMs]: Entry): number => Math.floor(Math.floor(realMs) + offsetMs - stampMs);
     const isSetBackAt = ([realMs, offsetMs]: Entry): boolean =>
       realMs + offsetMs < own[0] + own[1] - ROUNDING_MS;
     // The clock may have stood still until the next entry, while real time went on.
     const afterMs = Math.max(stampMs - ROUNDING_MS, own[0]);
     const next = this.#offsets[this.#offsets.findLastIndex(([realMs]) => realMs <= afterMs) + 1];
-    const key = `${stampMs} ${own[1]}`;
-    const offsetMs =
-      this.#limited.get(key) ??
+    // A further write within the same tick has the same timestamp, but its own offset.
+    const key = `${names[0]} ${stampMs} ${own[2] === undefined ? '' : own[1]}`;
+    let offsetMs =
+      this.#shown.get(key) ??
       (next === undefined || isSetBackAt(next) ? own[1] : Math.min(own[1], mostAt(next)));
-    if (offsetMs <= mostAt(present)) return offsetMs;
     // After the date was set back, the files keep their order if they all get its offset.
-    const limitedMs = isSetBackAt(present) ? Math.min(present[1], mostAt(present)) : mostAt(present);
-    this.#limited = withoutOlderHalf(this.#limited.set(key, limitedMs));
-    return limitedMs;
+    if (offsetMs > mostAt(present))
+      offsetMs = isSetBackAt(present) ? Math.min(present[1], mostAt(present)) : mostAt(present);
+    this.#shown = withoutOlderHalf(this.#shown.set(key, offsetMs));
+    return offsetMs;
   }
 
   #entryAt(stampMs: number, names: readonly string[]): Entry | undefined {

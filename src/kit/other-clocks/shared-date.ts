@@ -56,14 +56,10 @@ export class SharedDate implements StartListener {
 
   beforeSpawn(options: SpawnOptions): SpawnOptions {
     const program = programWithOwnClock(options);
-    const catchUp = (): void => {
-      if (program !== null) this.#tie.beforeProgram?.(program);
-      this.record();
-    };
-    catchUp();
-    // For the program's files, catching up is a jump. A date that stands still falls behind again in this wait.
-    this.files.beforeUnseenWrites();
-    catchUp();
+    if (program !== null) this.#tie.beforeProgram?.(program);
+    this.record();
+    // FileTimes has just waited for the stamps to follow each jump, so the date can only have caught up since.
+    this.#history.backdateCatchUp();
     return withDateOfTest(options, this.#historyPath);
   }
 

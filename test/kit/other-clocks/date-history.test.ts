@@ -52,3 +52,15 @@ it.for<[string, number, Record<number, number>]>([
     history.addOffset(offsetMs, START_MS - Number(ageMs));
   expect(history.msUntilStampsFollow).toBe(waitMs);
 });
+
+it('after the date has caught up, a program starts at once, its file is new, and an earlier file keeps its time', () => {
+  const history = new DateHistory(() => START_MS, 0);
+  const stampMs = START_MS - 5;
+  history.addOffset(-200, START_MS - 50);
+  expect(history.offsetOfFileAt(stampMs, ['earlier'], [START_MS, -200])).toBe(-200);
+  history.addOffset(0);
+  history.backdateCatchUp();
+  expect(history.msUntilStampsFollow).toBe(0);
+  expect(history.offsetOfFileAt(stampMs, ['new'], [START_MS, 0])).toBe(0);
+  expect(history.offsetOfFileAt(stampMs, ['earlier'], [START_MS, 0])).toBe(-200);
+});

@@ -167,6 +167,17 @@ it(
     }),
 );
 
+it('the file of a program ages across a short sleep before the next program', needs(posix()), () =>
+  withFile(async (path) => {
+    for (let round = 0; round < 5; round++) {
+      execFileSync('cp', [import.meta.filename, `${path}-${round}`]);
+      await sleep(500);
+      execFileSync('cp', [import.meta.filename, path]);
+      expect(Date.now() - fs.statSync(`${path}-${round}`).mtimeMs).toBeGreaterThan(450);
+    }
+  }),
+);
+
 it('the file of a program is new after the date has caught up with real time for it', needs(posix()), () =>
   withFile(async (path) => {
     for (let round = 0; round < 5; round++) {
