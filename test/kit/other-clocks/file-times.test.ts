@@ -184,7 +184,7 @@ it('the file of a program is new after the date has caught up with real time for
       for (const endMs = realMonotonicMs() + 150; realMonotonicMs() < endMs; );
       await sleep(1);
       const beforeMs = Date.now();
-      execFileSync('sh', ['-c', `: > "$0"; date`, `${path}-${round}`]);
+      execFileSync('sh', ['-c', `: > "$0"; /bin/date`, `${path}-${round}`]);
       expect(fs.statSync(`${path}-${round}`).mtimeMs).toBeGreaterThan(beforeMs + 50);
     }
   }),
