@@ -19,6 +19,8 @@ export interface HistoryOrigin {
 const MAX_ENTRIES = 50_000;
 /** Kernels stamp files with a clock that ticks this rarely, so a file can look older than the jump before it. */
 export const FILE_CLOCK_TICK_MS = 20;
+/** No program waits after a jump this small. Its files can look older by that much, as after a kernel's tick. */
+const HARMLESS_JUMP_MS = 10;
 /** Entries and timestamps can disagree about one moment by this much. */
 const ROUNDING_MS = 2;
 /** A thread that is too slow to read both clocks within one millisecond gives up after this many attempts. */
@@ -75,7 +77,7 @@ export class DateHistory {
       const [realMs] = this.#offsets[index] as Entry;
       if (realMs <= tickAgoMs) break;
       const earlierMs = this.#offsets[index - 1]?.[1] ?? 0;
-      if (offsetMs - earlierMs > FILE_CLOCK_TICK_MS / 2) return realMs - tickAgoMs;
+      if (offsetMs - earlierMs > HARMLESS_JUMP_MS) return realMs - tickAgoMs;
     }
     return 0;
   }

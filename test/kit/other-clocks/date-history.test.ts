@@ -43,6 +43,7 @@ it.for<[string, number, Record<number, number>]>([
   ['a jump', 15, { 5: 60_000 }],
   ['a jump in an earlier tick', 0, { 25: 60_000 }],
   ['a round trip', 0, { 5: 3 }],
+  ['a sleep of 12 ms', 15, { 5: 12 }],
   ['a jump and a round trip', 5, { 15: 60_000, 5: 60_003 }],
   ['a jump that repeats the one before a reset', 15, { 90: 60_000, 10: 0, 5: 60_000 }],
   ['a reset', 0, { 90: 60_000, 5: 0 }],
