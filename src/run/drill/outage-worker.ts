@@ -26,7 +26,7 @@ export class OutageWorker {
     });
     const failed = this.#closed.then(([code, signal]): OutageEnd => {
       const text = `drill: the process of the outage ${order.name} has ended with ${signal ?? code} before it had a verdict.`;
-      return { kind: 'refusal', text, isUnused: false };
+      return { kind: 'refusal', text, scope: 'start' };
     });
     this.#child.send(order, () => undefined);
     return Promise.race([ended, failed]);

@@ -1,0 +1,205 @@
+/** The run of one outage. It is a launcher like that of `run`, and drills the command that it has started. */
+
+import { renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { RedisTestClusterError } from '../../base/error.js';
+import { configWithPassword } from '../../base/password-option.js';
+import { CommandLineError } from '../../cli/command-line-error.js';
+import type { DrillCalls } from '../../kit/drills/calls.js';
+import { type DrillObserver, drill } from '../../kit/drills/drill.js';
+import { HttpCalls } from '../../kit/drills/http-calls.js';
+import { findingOf } from '../../kit/drills/not-recovered.js';
+import { onApplicationClock } from '../../kit/drills/other-process.js';
+import { DRILL_CALL } from '../../kit/drills/preconditions.js';
+import { parseRequest } from '../../kit/drills/request-text.js';
+import type { Use } from '../../kit/drills/use.js';
+import { Secrets } from '../../kit/explore/secrets.js';
+import { writeFailureReport } from '../../kit/report/write-report.js';
+import type { Deployment } from '../../kit/topologies/deployment.js';
+import { LauncherRun } from '../launcher/launcher-run.js';
+import type { RunOptions } from '../launcher/options.js';
+import { Application } from './application.js';
+import { type DrillArguments, LATE_START } from './arguments.js';
+import { lateStart } from './late-start.js';
+import { type OutageEnd, type OutageOrder, type OutageRow, tell } from './messages.js';
+import { ApplicationOutput, type ErrorLineKind } from './output.js';
+import { deploymentsOf } from './plan.js';
+import { startListening, untilReady } from './readiness.js';
+import { StartWatcher } from './start-watcher.js';
+import { titleOf } from './table.js';
+import { crashedVerdict, notRecoveredVerdict, refusalOf, type Verdict } from './wording.js';
+
+/** A regular use is seen at every start if its gaps are shorter than this many calls. */
+const CERTAIN_CALLS = 9;
+
+export class OutageRun {
+  readonly #order: OutageOrder;
+  readonly #given: DrillArguments;
+  readonly #maySkip: boolean;
+  readonly #secrets: Secrets;
+  readonly #output = new ApplicationOutput((text) => this.#secrets.redact(text));
+  readonly #watcher: StartWatcher;
+  readonly #tree: LauncherRun;
+  readonly #application: Application;
+  /** Null before the outage. */
+  #outage: { readonly outputAt: number; areNodesOk: boolean } | null = null;
+  #calls: DrillCalls | undefined;
+
+  constructor(order: OutageOrder, given: DrillArguments, options: RunOptions) {
+    this.#order = order;
+    this.#given = given;
+    this.#maySkip =
+      !given.run.realTime && options.virtualTime !== false && options.outsidePeers !== 'always-real-time';
+    this.#secrets = new Secrets(...deploymentsOf(options).map((one) => configWithPassword(one.options)));
+    for (const [name, value = ''] of Object.entries(process.env))
+      if (/passw|_pass$/i.test(name)) this.#secrets.add(value);
+    if (given.needsFreePort) process.env['PORT'] = String(order.port);
+    this.#watcher = new StartWatcher((text) => tell({ kind: 'notice', text }));
+    this.#tree = new LauncherRun({ ...options, service: { hasFixedPorts: given.jobs === 1 } }, this.#watcher);
+    this.#application = new Application(this.#tree, given.run.command, this.#output);
+  }
+
+  /** @returns null if it was stopped. Nothing of the application is left running in either case. */
+  async run(stopped: Promise<null>): Promise<OutageEnd | null> {
+    const startMs = performance.now();
+    const { report, verbose } = this.#given.run;
+    const file = report && join(report, titleOf(this.#names).replace(/[^\w.-]+/g, '-'));
+    try {
+      await this.#tree.start(this.#maySkip);
+      const row = await this.#tree.onCommonClock(() => Promise.race([this.#drill(), stopped]));
+      if (verbose) this.#watcher.print(performance.now() - startMs, false, true);
+      if (row === null) return null;
+      const files = file ? [...(await this.#writeTimeline(row, `${file}.html`)), `${file}.log`] : [];
+      return { kind: 'row', row: { ...row, files } };
+    } catch (error) {
+      if (!(error instanceof RedisTestClusterError || error instanceof CommandLineError)) throw error;
+      return refusalOf(error, this.#errors('any'), (text) => this.#secrets.redact(text));
+    } finally {
+      await this.#application.close();
+      await this.#tree.close();
+      if (file) writeFileSync(`${file}.log`, this.#output.since(0));
+    }
+  }
+
+  get #names(): Pick<OutageRow, 'outage' | 'deployment'> {
+    return { outage: this.#order.name, deployment: this.#order.target };
+  }
+
+  get #handle(): Deployment {
+    return this.#tree.nodes.handles[this.#order.deployment] as Deployment;
+  }
+
+  async #drill(): Promise<Omit<OutageRow, 'files'>> {
+    const { kit } = this.#handle;
+    const { requests, options } = this.#given;
+    this.#watcher.now = () => kit.time.now();
+    const calls = new HttpCalls(kit, requests, options, this.#secrets);
+    const crash = new Promise<Verdict>((resolve, reject) => {
+      this.#application.onExit = (how) => {
+        if (this.#outage === null)
+          reject(new CommandLineError(`drill: before any outage, the command ${how}.`));
+        else
+          resolve(
+            crashedVerdict(
+              `The command ${how} ${this.#outage.areNodesOk ? 'after' : 'during'} the outage.`,
+              this.#errors('any'),
+            ),
+          );
+      };
+    });
+    const verdict = await Promise.race([crash, onApplicationClock(kit, () => this.#startAndDrill(calls))]);
+    const { errors, ...counts } = (this.#calls as DrillCalls).summary;
+    const redact = (text: string): string => this.#secrets.redact(text);
+    return {
+      ...this.#names,
+      ...verdict,
+      ...counts,
+      errors: errors.map(redact),
+      details: verdict.details.map(redact),
+    };
+  }
+
+  async #startAndDrill(calls: HttpCalls): Promise<Verdict> {
+    const { kit } = this.#handle;
+    const { name } = this.#order;
+    const urls = this.#given.requests.map((text) => parseRequest('drill', text).url);
+    const bootMs = await this.#tree.inRealTime(() => startListening(kit, this.#application, urls));
+    const outage = name === LATE_START ? lateStart(this.#application, bootMs) : name;
+    tell({ kind: 'phase', text: 'making healthy calls' });
+    try {
+      const { recoveryMs, uses } = await kit.calls.run(DRILL_CALL, {}, async () => {
+        await untilReady(kit, calls.call);
+        return await drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls));
+      });
+      // A process whose uses are rare, or equal to those of another, can die without breaking any. One that has
+      // only finished its work prints no error.
+      if (this.#watcher.ended.length > 0 && this.#errors('named').length > 0) return this.#processEnded([]);
+      const backMs = Math.max(recoveryMs, ...uses.map((use) => use.recoveryMs ?? 0));
+      return { verdict: 'recovered', recoveryMs: backMs, details: [] };
+    } catch (error) {
+      const finding = findingOf(error);
+      if (finding === undefined) throw error;
+      if (this.#watcher.ended.length > 0) return this.#processEnded(finding.lines);
+      return notRecoveredVerdict(name, finding, this.#errors('mentioned'));
+    }
+  }
+
+  #observerOf(http: HttpCalls): DrillObserver {
+    const everyMs = Number(this.#given.options.every ?? 1000);
+    const isCertain = ({ traits: { gapMs, randomGapMs } }: Use): boolean =>
+      gapMs < (randomGapMs === 0 ? CERTAIN_CALLS : 2) * everyMs;
+    const redact = (text: string): string => this.#secrets.redact(text);
+    return {
+      onUses: (all, calls) => {
+        // A worker that dies at every start leaves no difference between the starts.
+        if (this.#output.hasUncaughtError)
+          throw new CommandLineError('drill: before any outage, a process of the application has crashed.');
+        this.#calls = calls;
+        this.#watcher.noteLastingProcesses();
+        const uses = all.map((use) => ({
+          name: redact(use.name),
+          verb: use.traits.verb,
+          isCertain: isCertain(use),
+        }));
+        tell({ kind: 'uses', uses, answers: http.answers.map(redact) });
+        const errors = this.#errors('named');
+        if (errors.length > 0)
+          this.#watcher.notice(
+            `The application has printed errors before any outage. Check that the uses of each worker are listed.\n  ${errors.join('\n  ')}`,
+          );
+      },
+      onOutage: () => {
+        http.isBeforeOutage = false;
+        this.#outage = { outputAt: this.#outage?.outputAt ?? this.#output.end, areNodesOk: false };
+        tell({ kind: 'phase', text: 'in the outage' });
+      },
+      onNodesOk: () => {
+        if (this.#outage !== null) this.#outage.areNodesOk = true;
+        tell({ kind: 'phase', text: 'watching the recovery' });
+      },
+    };
+  }
+
+  /** The application's errors since the outage began, or since its start if there has been none. */
+  #errors(atLeast: ErrorLineKind): string[] {
+    return this.#output.errorsSince(this.#outage?.outputAt ?? 0, atLeast);
+  }
+
+  #processEnded(consequences: readonly string[]): Verdict {
+    return crashedVerdict(`The process ${this.#watcher.ended.join(' and ')} has ended.`, [
+      ...this.#errors('any'),
+      ...consequences,
+    ]);
+  }
+
+  async #writeTimeline({ verdict, details }: Verdict, path: string): Promise<string[]> {
+    const text = [`${titleOf(this.#names)}: ${verdict}`, ...details].join('\n');
+    const redact = (value: string): string => this.#secrets.redact(value);
+    const written = await writeFailureReport(this.#given.run.report as string, this.#handle, text, {
+      redact,
+    });
+    if (written === null) return [];
+    renameSync(written, path);
+    return [path];
+  }
+}
