@@ -32,7 +32,6 @@ export const LAZY_PARTS = {
   'option-checks': ['project/option-checks', 'api/file-time-options'],
   variables: within('kit/addresses', 'environment own-servers'),
   'with-nodes': within('kit/virtual-time', 'sockets/destinations driver/unsent-commands'),
-  'skipped-date': ['kit/other-clocks/skipped-date'],
   'database-protocols': within('kit/waiting/databases', 'connection-tracker statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
   connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector memory-socket'),

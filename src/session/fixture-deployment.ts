@@ -11,7 +11,6 @@ import { fileApplications, runInApplication } from '../kit/virtual-time/context.
 import type { RunningTest } from '../runners/running-test.js';
 import { clientWaitMs } from './client-wait.js';
 import { type FileTimeOptions, FileVirtualTime } from './file-time.js';
-import { FollowingDate } from './following-date.js';
 import { UndoneSetUpWarning } from './lost-set-up.js';
 import { Rollback } from './rollback.js';
 import { SuiteLifecycle } from './suite-lifecycle.js';
@@ -53,7 +52,6 @@ export class FixtureDeployment {
   readonly handle: Deployment;
   readonly #rollsBack: boolean;
   readonly #time: FileVirtualTime | null;
-  readonly #date: FollowingDate | null;
   readonly #lifecycle: SuiteLifecycle;
   /** The number of suites and tests that keep virtual time open. */
   #timeUsers = 0;
@@ -65,7 +63,6 @@ export class FixtureDeployment {
     this.handle = handle;
     this.#rollsBack = betweenTests === 'rollback';
     this.#time = FileVirtualTime.of(FIXTURE_NAME, virtualTime);
-    this.#date = virtualTime === undefined ? FollowingDate.follow(handle) : null;
     this.#lifecycle = new SuiteLifecycle([handle], {
       call: FIXTURE_NAME,
       time: this.#time,
@@ -88,7 +85,6 @@ export class FixtureDeployment {
 
   /** Call it after prepare(). */
   beginTest(test: RunningTest): Promise<void> {
-    this.#date?.followDuring(test);
     return this.#lifecycle.beginTest(test);
   }
 

@@ -45,16 +45,6 @@ export class SuiteLifecycle {
     this.resetGuard = ResetGuard.of(handles[0] ?? this);
   }
 
-  /** Whether the running tests include a concurrent one. node:test shows that only by an overlap. */
-  get hasConcurrentTests(): boolean {
-    const tests = [...this.#unfinished].filter(({ isAbandoned }) => !isAbandoned);
-    return tests.some(
-      (test, at) =>
-        test.isConcurrent ||
-        tests.slice(0, at).some((one) => one.identity !== test.identity && !test.isWithin(one)),
-    );
-  }
-
   /** Adds a deployment that has started on first use, in a suite that had none. */
   join(handle: Handle): void {
     this.#handles.push(handle);

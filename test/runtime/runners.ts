@@ -106,7 +106,7 @@ export const catalogueComparisons: readonly RunnerProject[] = [
     const server = useServer(test);
     test('during', async () => {
       await server.advance('1m');
-      assertReplaced('hooks', 'following date');
+      assertReplaced('hooks');
     });
     process.on('exit', () => assertReplaced());`,
     2,

@@ -30,10 +30,6 @@ const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
     'In a file with a hook or fixture',
     'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends.',
   ],
-  'following date': [
-    'While the date follows a hook or fixture',
-    'Without the option `virtualTime`, these parts are replaced until the nodes stop. See [the date](time.md#the-date).',
-  ],
   'changed topology': [
     'After an outage or a change of the topology',
     'These functions are replaced when a cluster gets a fault, closes a connection, or changes its nodes, roles or slots. They stay replaced until a reset has waited for the clients, or the cluster stops.',

@@ -16,8 +16,7 @@ import { FileTimes } from './file-times.js';
 /** A smaller change of the date's offset is not recorded, because each round trip makes one. */
 const MIN_CHANGE_MS = 3;
 
-/** What a SharedDate needs to know of the date. Only one that skips sleeps has to prepare for a program. */
-type Lead = Pick<DateTie, 'leadMs'> & Partial<Pick<DateTie, 'beforeProgram'>>;
+type Lead = Pick<DateTie, 'leadMs' | 'beforeProgram'>;
 
 export class SharedDate implements StartListener {
   readonly files: FileTimes;
@@ -56,7 +55,7 @@ export class SharedDate implements StartListener {
 
   beforeSpawn(options: SpawnOptions): SpawnOptions {
     const program = programWithOwnClock(options);
-    if (program !== null) this.#tie.beforeProgram?.(program);
+    if (program !== null) this.#tie.beforeProgram(program);
     this.record();
     // FileTimes has just waited for the stamps to follow each jump, so the date can only have caught up since.
     this.#history.backdateCatchUp();
@@ -65,7 +64,7 @@ export class SharedDate implements StartListener {
 
   startWorker(start: WorkerStartMessage, send: (start: WorkerStartMessage) => void): void {
     if (startWithDateOfTest(start, this.#historyPath, send)) return;
-    this.#tie.beforeProgram?.('a worker thread');
+    this.#tie.beforeProgram('a worker thread');
     send(start);
   }
 

@@ -3,7 +3,13 @@
 import type { PatchTarget } from '../catalogue.js';
 import { addDateHeader } from '../internals/http.js';
 import { realMonotonicMs } from '../natives.js';
-import { isSpy, Patches, type ReplacementLookup, type Substitute, substitutingHandler } from '../patches.js';
+import {
+  isSpy,
+  type Patches,
+  type ReplacementLookup,
+  type Substitute,
+  substitutingHandler,
+} from '../patches.js';
 import { type PatchHandler, reinstallWrapper } from '../registry.js';
 import type { DateClock, PatchedClock } from './clock.js';
 import { nativeDateOf, patchDate } from './date.js';
@@ -13,13 +19,6 @@ import { hasBrowserPerformance, patchOutsideSandbox, performanceOfNode } from '.
 const FIXED_HRTIME_ORIGIN_MS = 1e12;
 
 const NATIVE_NOW = 'function now() { [native code] }';
-
-type HeaderClock = Pick<PatchedClock, 'dateMs'>;
-
-/** Virtual time and the date of a hook can be in use together. They share one replacement of Date, and never answer both. */
-const dateClocks = new Set<ReplacementLookup<DateClock>>();
-const datePatches = new Patches();
-let renewDate: () => void;
 
 const mark: Substitute<PatchedClock> = (clock, args, real) => {
   const [name, options = null] = args;
@@ -33,7 +32,15 @@ const measure: Substitute<PatchedClock> = (clock, args, real) =>
 export function patchClocks(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): () => void {
   const wrap = (target: PatchTarget, substitute: Substitute<PatchedClock>): void =>
     patches.interceptUnlessSpied(target, substitutingHandler(clockOf, substitute));
-  const renew = patchDateAndNow(patches, clockOf);
+  const EngineDate = nativeDateOf(Date);
+  const realDateMs = (): number => new EngineDate().getTime();
+  for (const owner of new Set([EngineDate, Date]))
+    patches.intercept(
+      'Date.now',
+      nowOf(owner, realDateMs, clockOf, (clock) => clock.readDateMs()),
+      owner,
+    );
+  const renewClass = patchDate(patches, clockOf);
   patchOutsideSandbox(patches, clockOf);
 
   const ofNode = performanceOfNode();
@@ -67,38 +74,6 @@ export function patchClocks(patches: Patches, clockOf: ReplacementLookup<Patched
   });
   patchTimeStamps(patches, clockOf);
   patchDateHeader(patches, clockOf);
-  return renew;
-}
-
-/** @returns a function that replaces Date and Date.now again if other code has put the originals back. */
-export function patchDateAndNow(patches: Patches, clockOf: ReplacementLookup<DateClock>): () => void {
-  if (dateClocks.size === 0) renewDate = installDate();
-  dateClocks.add(clockOf);
-  patches.onUndo(() => {
-    dateClocks.delete(clockOf);
-    if (dateClocks.size === 0) datePatches.undo();
-  });
-  return renewDate;
-}
-
-function currentDateClock(): DateClock | undefined {
-  for (const clockOf of dateClocks) {
-    const clock = clockOf();
-    if (clock !== undefined) return clock;
-  }
-  return undefined;
-}
-
-function installDate(): () => void {
-  const EngineDate = nativeDateOf(Date);
-  const realDateMs = (): number => new EngineDate().getTime();
-  for (const owner of new Set([EngineDate, Date]))
-    datePatches.intercept(
-      'Date.now',
-      nowOf(owner, realDateMs, currentDateClock, (clock) => clock.readDateMs()),
-      owner,
-    );
-  const renewClass = patchDate(datePatches, currentDateClock);
   return () => {
     renewClass();
     reinstallWrapper(EngineDate, 'now', (now) => Function.prototype.toString.call(now) === NATIVE_NOW);
@@ -125,11 +100,11 @@ export function patchIntlAndTemporal(
 }
 
 /** A spy from before the call answers inside too. One that only watches answers with the real time, which is replaced. */
-function nowOf<Clock>(
+function nowOf(
   owner: { now(): number },
   realMs: () => number,
-  clockOf: ReplacementLookup<Clock>,
-  virtualMs: (clock: Clock) => number,
+  clockOf: ReplacementLookup<PatchedClock>,
+  virtualMs: (clock: PatchedClock) => number,
 ): PatchHandler {
   const hasSpy = isSpy(owner.now);
   return (real, self, args) => {
@@ -208,7 +183,7 @@ function patchTemporal(
 }
 
 /** Caches and cookies count from the Date header of a response. */
-export function patchDateHeader(patches: Patches, clockOf: ReplacementLookup<HeaderClock>): void {
+export function patchDateHeader(patches: Patches, clockOf: ReplacementLookup<PatchedClock>): void {
   patches.intercept('http.ServerResponse.prototype._storeHeader', (real, self, args) => {
     const store = (): unknown => real.apply(self, args);
     const clock = clockOf();
@@ -228,7 +203,7 @@ export function patchDateHeader(patches: Patches, clockOf: ReplacementLookup<Hea
   });
 }
 
-function respondWithDate(...[clock, args, respond]: Parameters<Substitute<HeaderClock>>): unknown {
+function respondWithDate(...[clock, args, respond]: Parameters<Substitute<PatchedClock>>): unknown {
   const [headers = {}, options] = args as [object?, { sendDate?: boolean }?];
   const hasDate = Object.keys(headers).some((name) => name.toLowerCase() === 'date');
   if (hasDate || options?.sendDate === false || Array.isArray(headers)) return respond(...args);

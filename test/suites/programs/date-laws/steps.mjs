@@ -51,12 +51,14 @@ const ENTRIES = {
 
 class Walk {
   #server;
+  #isVirtual;
   #folder = mkdtempSync('files-');
   #files = new Map();
   #seenMs = 0;
   #worker;
 
-  constructor(server) {
+  constructor(server, isVirtual) {
+    this.#isVirtual = isVirtual;
     this.#server = server;
   }
 
@@ -72,7 +74,7 @@ class Walk {
   async advance(durationMs) {
     const beforeMs = this.#seenMs;
     await this.#server.advance(durationMs);
-    if (beforeMs > 0) this.#seenMs = beforeMs + durationMs - ROUNDING_MS;
+    if (this.#isVirtual && beforeMs > 0) this.#seenMs = beforeMs + durationMs - ROUNDING_MS;
   }
 
   compute() {
@@ -153,7 +155,7 @@ export async function declareTests(entry, tests) {
   const declare = await ENTRIES[entry]();
   for (const steps of tests)
     declare(`${entry}: ${steps.map((step) => step.join(' ')).join(', ')}`, async (server) => {
-      const walk = new Walk(server);
+      const walk = new Walk(server, entry !== 'hook' && entry !== 'fixture');
       try {
         for (const [name, argument] of steps) await walk[name](argument);
         walk.read();
