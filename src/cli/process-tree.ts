@@ -51,12 +51,14 @@ export function signalTree(root: number, signal: NodeJS.Signals): void {
 /**
  * The running processes of a command that leads a process group, also those whose parent has exited. On Linux, that
  * includes daemons that have left the group.
- * @param mark a text in the environment of the command.
+ * @param mark a text in the environment of the command; null to leave out those daemons.
  */
-export function processesOfService(leader: number, mark: string): number[] {
+export function processesOfService(leader: number, mark: string | null): number[] {
   const table = parentTable();
   const roots = table.flatMap(([pid = 0, , group]) =>
-    group === leader || (pid !== process.pid && readProcFile(pid, 'environ').includes(mark)) ? pid : [],
+    group === leader || (mark !== null && pid !== process.pid && readProcFile(pid, 'environ').includes(mark))
+      ? pid
+      : [],
   );
   return withDescendants([leader, ...roots], table).filter(isRunning);
 }

@@ -76,6 +76,8 @@ export interface LauncherLink {
    * redirected. If that program starts Node.js, they are removed there.
    */
   readonly variables: Variables;
+  /** The journal to which the child, if it is a shell, reports the jobs that it starts with `&`. */
+  readonly jobJournal?: string | undefined;
 }
 
 /**

@@ -1,83 +1,188 @@
-/** The user's command as a service, which can be started, stopped with all its processes, and started again. */
+/** The user's processes as a service, which can be started, stopped with all their descendants, and started again. */
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isRunning, processesOfService, signalProcess, signalTree } from '../../cli/process-tree.js';
-import type { RunArguments } from '../launcher/arguments.js';
+import { formatDuration } from '../../base/words.js';
+import { CommandLineError } from '../../cli/command-line-error.js';
+import type { JobReport } from '../../kit/processes/background-jobs.js';
 import type { LauncherRun } from '../launcher/launcher-run.js';
 import type { ApplicationOutput } from './output.js';
+import { describeEnd, type ProcessEnd, ProcessLedger } from './process-ledger.js';
+import { type ApplicationProcess, RELEASE, WEB } from './procfile.js';
+import { captureOutput, stopService, whenEnded } from './service.js';
 
-/** Real time that the processes get after each signal. */
-const GRACE_MS = 2000;
-const POLL_MS = 10;
-/** How long to wait for the last output after the command exits. A process in the background can keep it open. */
-const OUTPUT_GRACE_MS = 200;
+/** How long a supervisor waits before it starts a process again. */
+const RESTART_MS = 1000;
+/** A process that fails this often before the outage is not started again. */
+const MOST_EARLY_FAILURES = 3;
+/** Real time in which `release` must end. */
+const RELEASE_LIMIT_MS = 300_000;
+
+export interface ApplicationSettings {
+  readonly processes: readonly ApplicationProcess[];
+  /** Whether a process that has ended is started again. */
+  readonly restarts: boolean;
+  /** The variable PORT of a Procfile's `web`. */
+  readonly port: number;
+}
+
+/** The application's clock. */
+interface Clock {
+  now(): number;
+  sleep(durationMs: number): Promise<void>;
+}
 
 export class Application {
-  /** Called when the command ends by itself, with words such as "exited with 1". */
-  onExit: (how: string) => void = () => undefined;
+  /** Called when a process has ended that the application needs, and that is not started again. */
+  onCrash: (end: ProcessEnd) => void = () => undefined;
+  /** While Redis is away at the start, each process that ends is started again. */
+  isWaitingForRedis = false;
+  /** How often processes have been started again: in all before the outage, and then since its beginning. */
+  restartCount = 0;
+  /** The pids of the run's processes that are no part of the application. */
+  readonly spared = new Set<number>();
   readonly #tree: LauncherRun;
-  readonly #command: RunArguments['command'];
+  readonly #settings: ApplicationSettings;
   readonly #output: ApplicationOutput;
-  #child: ChildProcess | null = null;
+  readonly #clock: Clock;
+  readonly #ledger: ProcessLedger;
+  /** The latest start of each process, until the drill stops it. */
+  readonly #children = new Map<ApplicationProcess, ChildProcess>();
+  /** How often each process has failed. Null once the outage has begun. */
+  #earlyFailures: Map<ApplicationProcess, number> | null = new Map();
+  /** The names of the processes that have exited with 0 before the outage. */
+  readonly #finished = new Set<ProcessEnd['name']>();
   #isClosed = false;
   /** The latest start or stop. They follow each other. */
   #change: Promise<unknown> = Promise.resolve();
 
-  constructor(tree: LauncherRun, command: RunArguments['command'], output: ApplicationOutput) {
+  constructor(tree: LauncherRun, settings: ApplicationSettings, output: ApplicationOutput, clock: Clock) {
     this.#tree = tree;
-    this.#command = command;
+    this.#settings = settings;
     this.#output = output;
+    this.#clock = clock;
+    this.#ledger = new ProcessLedger(() => clock.now());
+    tree.journal.onEntry((entry) => entry.kind === 'job' && this.#onJob(entry));
   }
 
-  /** Ends what is left of the last start, and starts the command. */
+  /** The processes that have ended and not been replaced: since their start, and then since the outage began. */
+  get ended(): ProcessEnd[] {
+    this.#tree.journal.catchUp();
+    return this.#ledger.ended;
+  }
+
+  /** Runs the `release` of a Procfile to its end. @throws CommandLineError if it fails. */
+  async release(): Promise<void> {
+    const one = this.#settings.processes.find(({ name }) => name === RELEASE);
+    if (one === undefined) return;
+    const child = await this.#inTurn(async () => (this.#isClosed ? null : await this.#spawn(one)));
+    if (child === null) return;
+    const overdue = { name: RELEASE, how: `has not ended after ${formatDuration(RELEASE_LIMIT_MS)}` };
+    const end = await this.#tree.inRealTime(() =>
+      Promise.race([
+        whenEnded(child, RELEASE),
+        sleep(RELEASE_LIMIT_MS, { ...overdue, isClean: false }, { ref: false }),
+      ]),
+    );
+    if (!end.isClean) throw new CommandLineError(`drill: before any outage, the ${describeEnd(end)}.`);
+  }
+
+  /** Starts all processes. Call stop() before a second start. */
   start(): Promise<void> {
     return this.#inTurn(async () => {
-      await this.#stop();
-      if (this.#isClosed) return;
-      const child = await this.#tree.startService(this.#command);
-      this.#child = child;
-      for (const stream of [child.stdout, child.stderr])
-        stream?.setEncoding('utf8').on('data', (text: string) => this.#output.add(text));
-      child.once('exit', (code, signal) => {
-        if (this.#child !== child) return;
-        void this.#tree.inRealTime(async () => {
-          await Promise.race([once(child, 'close'), sleep(OUTPUT_GRACE_MS)]);
-          if (this.#child === child)
-            this.onExit(signal === null ? `exited with ${code}` : `was ended by ${signal}`);
-        });
-      });
+      for (const one of this.#settings.processes) if (one.name !== RELEASE) await this.#supervise(one, false);
+    });
+  }
+
+  stop(): Promise<void> {
+    return this.#inTurn(async () => {
+      const children = [...this.#children.values()];
+      this.#children.clear();
+      await stopService(this.#tree, children, { mark: basename(this.#tree.folder), spared: this.spared });
+      this.#tree.journal.catchUp();
+      this.#ledger.onStop();
     });
   }
 
   /** Stops the application for good. */
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#inTurn(() => this.#stop());
+    return this.stop();
   }
 
-  #inTurn(change: () => Promise<void>): Promise<void> {
+  /** Call it before the first outage. */
+  onSteady(): void {
+    this.#earlyFailures = null;
+    this.restartCount = 0;
+    this.#ledger.onSteady();
+  }
+
+  #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
     const done = this.#tree.inRealTime(() => this.#change.then(change));
     this.#change = done.catch(() => undefined);
     return done;
   }
 
-  async #stop(): Promise<void> {
-    const pid = this.#child?.pid;
-    this.#child = null;
-    if (pid === undefined) return;
-    if (process.platform === 'win32') signalTree(pid, 'SIGKILL');
-    let pids: number[] = [];
-    for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-      // Look again, because a supervisor may have replaced a process meanwhile.
-      pids = [...new Set([...pids, ...processesOfService(pid, basename(this.#tree.folder))])].filter(
-        isRunning,
-      );
-      for (const one of pids) signalProcess(one, signal);
-      const untilMs = performance.now() + GRACE_MS;
-      while (pids.some(isRunning) && performance.now() < untilMs) await sleep(POLL_MS);
-    }
+  async #spawn(one: ApplicationProcess): Promise<ChildProcess> {
+    const { name, command } = one;
+    const variables = name === null ? {} : { PORT: name === WEB ? String(this.#settings.port) : undefined };
+    const child = await this.#tree.startService(command, variables);
+    this.#children.set(one, child);
+    captureOutput(child, name, this.#output);
+    return child;
+  }
+
+  /** @param isRetry whether it replaces a process that ended without Redis. It may be about to end too when Redis returns. */
+  async #supervise(one: ApplicationProcess, isRetry: boolean): Promise<void> {
+    if (this.#isClosed) return;
+    const child = await this.#spawn(one);
+    this.#ledger.onStart(one.name);
+    const ending = whenEnded(child, one.name);
+    void once(child, 'exit').then(async () => {
+      const end = await this.#tree.inRealTime(() => ending);
+      if (this.#children.get(one) !== child) return;
+      this.#ledger.onEnd(end);
+      const isRestarted = this.#mayRestart(one, end);
+      if (!isRestarted && this.#hasOnlyFinished(end)) return;
+      if (isRestarted || this.isWaitingForRedis || isRetry)
+        await this.#restart(one, child).catch(() => this.onCrash(end));
+      else this.onCrash(end);
+    });
+  }
+
+  #mayRestart(one: ApplicationProcess, { isClean }: ProcessEnd): boolean {
+    const failures = (this.#earlyFailures?.get(one) ?? 0) + Number(!isClean);
+    this.#earlyFailures?.set(one, failures);
+    return this.#settings.restarts && failures < MOST_EARLY_FAILURES;
+  }
+
+  /** Whether a process beside others has done its work before the outage, as it does again at a late start. */
+  #hasOnlyFinished({ name, isClean }: ProcessEnd): boolean {
+    const isAnyRunning = [...this.#children.values()].some(
+      ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
+    );
+    if (this.#earlyFailures !== null && isClean && name !== WEB && isAnyRunning) this.#finished.add(name);
+    return isClean && this.#finished.has(name);
+  }
+
+  async #restart(one: ApplicationProcess, ended: ChildProcess): Promise<void> {
+    await this.#clock.sleep(RESTART_MS);
+    const isRetry = this.isWaitingForRedis;
+    await this.#inTurn(async () => {
+      if (this.#children.get(one) !== ended) return;
+      // Daemons that have left the process group belong to this process only if there is no other.
+      const mark = this.#settings.processes.length === 1 ? basename(this.#tree.folder) : null;
+      await stopService(this.#tree, [ended], { mark, spared: this.spared });
+      this.restartCount++;
+      await this.#supervise(one, isRetry);
+    });
+  }
+
+  #onJob({ name, code, isPipeline }: JobReport): void {
+    if (code === null) this.#ledger.onStart(name);
+    else if (code === 0 && isPipeline) this.#ledger.onEnd({ name, how: 'has ended', isClean: false });
+    else this.#ledger.onEnd({ name, how: `exited with ${code}`, isClean: code === 0 });
   }
 }

@@ -10,6 +10,8 @@ import { assertValidHeaders } from '../../kit/drills/http-calls.js';
 import { parseRequest } from '../../kit/drills/request-text.js';
 import type { DrillOptions } from '../../kit/testkit/types.js';
 import { parseRunArguments, type RunArguments } from '../launcher/arguments.js';
+import type { ApplicationSettings } from './application.js';
+import { type ApplicationProcess, readProcfile } from './procfile.js';
 
 export const LATE_START = 'late-start';
 const OUTAGE_NAMES = [...DRILL_NAMES, LATE_START] as const;
@@ -19,8 +21,9 @@ export type OutageName = (typeof OUTAGE_NAMES)[number];
 export const PORT_PLACEHOLDER = '{port}';
 
 export interface DrillArguments {
-  /** The command, and the flags that `run` has too. */
+  /** The flags that `run` has too. */
   readonly run: RunArguments;
+  readonly application: ApplicationSettings;
   readonly requests: readonly string[];
   readonly options: Omit<DrillOptions, 'node'>;
   /** Undefined for the default list. */
@@ -41,6 +44,8 @@ export function drillFlags(): FieldSchemas {
       'A request that is sent first, and again after 401, 403 or a new redirect. Cookies are kept.',
     ),
     header: optional(text(), "A header for every request, as 'Name: value'. Repeat it for several."),
+    procfile: optional(text(), 'Start the processes of this Procfile, in place of a command. web gets PORT.'),
+    restart: optional(flag(), 'Start a process that has ended again after a second, as production does.'),
     outage: optional(
       list(oneOf(...OUTAGE_NAMES)),
       `Only these outages, separated by commas: ${OUTAGE_NAMES.join(', ')}.`,
@@ -50,7 +55,10 @@ export function drillFlags(): FieldSchemas {
       'The time between the starts of two calls. Default 1s, and up to 6s for empty-restart.',
     ),
     within: optional(duration(), 'How long the application may take to recover. Default 60s.'),
-    ignore: optional(text(), 'A use of Redis that need not come back. Repeat it for several.'),
+    ignore: optional(
+      text(),
+      'A use of Redis that need not come back, or a process that may end. Repeat it for several.',
+    ),
     jobs: optional(integer(1), 'How many outages run side by side. Needs {port} in --url. Default 1.'),
     compose: optional(
       text(),
@@ -71,15 +79,15 @@ export function drillFlags(): FieldSchemas {
  * @throws CommandLineError, RedisTestClusterError INVALID_ARGUMENT
  */
 export function parseDrillArguments(given: readonly string[], port = 0): DrillArguments {
-  const args = given.map((arg) => arg.replaceAll(PORT_PLACEHOLDER, String(port)));
-  const end = args.indexOf('--');
+  const withPort = (text: string): string => text.replaceAll(PORT_PLACEHOLDER, String(port));
+  const args = given.map(withPort);
+  const end = args.includes('--') ? args.indexOf('--') : args.length;
   const usage = new UsageError(
     'drill takes --url and its other options, then --, then the command that starts the application. Put a request with a method or a body in quotes, as in:\n  redis-test-cluster drill --url \'POST http://localhost:3000/cart {"item":7}\' -- npm start',
   );
-  if (end < 0 || !args[end + 1]) throw usage;
   const { words, flags } = splitFlags('drill', args.slice(0, end), drillFlags());
   const requests = flags.get('url') ?? [];
-  if (words.length > 0 || requests.length === 0) throw usage;
+  if (words.length > 0 || requests.length === 0 || !(args[end + 1] || flags.has('procfile'))) throw usage;
   const values = flagValues('drill', drillFlags(), flags);
   const login = flags.get('login')?.at(-1);
   for (const request of [...requests, ...(login === undefined ? [] : [login])])
@@ -94,9 +102,15 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
   const durations = ['every', 'within'].flatMap((name) =>
     name in values ? [[name, toMilliseconds(values[name] as Duration, `--${name}`)]] : [],
   );
+  const processes = processesOf(flags.get('procfile') ?? [], args.slice(end + 1), withPort);
   return {
+    application: {
+      processes,
+      restarts: values['restart'] === true,
+      port: needsFreePort ? port : Number(parseRequest('drill', requests[0] as string).url.port || 80),
+    },
     run: {
-      ...parseRunArguments(args.slice(end)),
+      ...parseRunArguments(['--', ...(processes[0] as ApplicationProcess).command]),
       realTime: values['realTime'] === true,
       verbose: values['verbose'] === true,
       report: flags.get('report')?.at(-1),
@@ -114,6 +128,19 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
     needsFreePort,
     isJson: values['json'] === true,
   };
+}
+
+function processesOf(
+  [procfile, second]: readonly string[],
+  [program, ...args]: readonly string[],
+  withPort: (text: string) => string,
+): ApplicationProcess[] {
+  if (procfile === undefined) return [{ name: null, command: [program as string, ...args] }];
+  if (program !== undefined || second !== undefined)
+    throw new CommandLineError(
+      `--procfile starts the whole application, so it takes no ${second === undefined ? 'command after --' : 'second Procfile'}. Add each process to one Procfile.`,
+    );
+  return readProcfile(procfile, withPort);
 }
 
 function headersOf(lines: readonly string[]): Record<string, string> {

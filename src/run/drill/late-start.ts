@@ -3,9 +3,6 @@
 import { OUTAGES, type Outage } from '../../kit/drills/outages.js';
 import type { Application } from './application.js';
 
-/** How long a supervisor waits before it starts the application again. */
-const RESTART_MS = 1000;
-
 export const LATE_START_ADVICE =
   'The application has started while Redis was away. Retry the first connection and what follows it, such as a subscription, or let the command exit so that a supervisor starts it again.';
 
@@ -20,25 +17,14 @@ export function lateStart(application: Application, bootMs: number): Outage {
     reach: 'all',
     happensOnce: true,
     async cause(context) {
-      const onCrash = application.onExit;
-      let isAway = true;
-      /** Whether the running start has replaced one that exited. It may be about to exit too when Redis returns. */
-      let isRetry = false;
-      const restart = async (): Promise<void> => {
-        await context.sleep(RESTART_MS);
-        isRetry = isAway;
-        await application.start();
-      };
-      application.onExit = (how) => {
-        if (isAway || isRetry) restart().catch(() => onCrash(how));
-        else onCrash(how);
-      };
       const sleep = async (downtimeMs: number): Promise<void> => {
+        await application.stop();
+        application.isWaitingForRedis = true;
         await application.start();
         await context.sleep(bootMs + downtimeMs);
       };
       await OUTAGES['restart-all'].cause({ ...context, sleep });
-      isAway = false;
+      application.isWaitingForRedis = false;
     },
   };
 }

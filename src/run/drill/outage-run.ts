@@ -24,10 +24,11 @@ import { lateStart } from './late-start.js';
 import { type OutageEnd, type OutageOrder, type OutageRow, tell } from './messages.js';
 import { ApplicationOutput, type ErrorLineKind } from './output.js';
 import { deploymentsOf } from './plan.js';
-import { startListening, untilReady } from './readiness.js';
+import { describeEnd, type ProcessEnd } from './process-ledger.js';
+import { pause, startListening, untilReady } from './readiness.js';
 import { StartWatcher } from './start-watcher.js';
 import { titleOf } from './table.js';
-import { crashedVerdict, notRecoveredVerdict, refusalOf, type Verdict } from './wording.js';
+import { crashedVerdict, deadProcesses, notRecoveredVerdict, refusalOf, type Verdict } from './wording.js';
 
 /** A regular use is seen at every start if its gaps are shorter than this many calls. */
 const CERTAIN_CALLS = 9;
@@ -56,7 +57,10 @@ export class OutageRun {
     if (given.needsFreePort) process.env['PORT'] = String(order.port);
     this.#watcher = new StartWatcher((text) => tell({ kind: 'notice', text }));
     this.#tree = new LauncherRun({ ...options, service: { hasFixedPorts: given.jobs === 1 } }, this.#watcher);
-    this.#application = new Application(this.#tree, given.run.command, this.#output);
+    this.#application = new Application(this.#tree, given.application, this.#output, {
+      now: () => this.#watcher.now(),
+      sleep: (durationMs) => pause(this.#handle.kit, durationMs),
+    });
   }
 
   /** @returns null if it was stopped. Nothing of the application is left running in either case. */
@@ -95,14 +99,15 @@ export class OutageRun {
     this.#watcher.now = () => kit.time.now();
     const calls = new HttpCalls(kit, requests, options, this.#secrets);
     const crash = new Promise<Verdict>((resolve, reject) => {
-      this.#application.onExit = (how) => {
+      this.#application.onCrash = (end) => {
+        if (this.#mayEnd(end)) return;
         if (this.#outage === null)
-          reject(new CommandLineError(`drill: before any outage, the command ${how}.`));
+          reject(new CommandLineError(`drill: before any outage, the ${describeEnd(end)}.`));
         else
           resolve(
-            crashedVerdict(
-              `The command ${how} ${this.#outage.areNodesOk ? 'after' : 'during'} the outage.`,
-              this.#errors('any'),
+            this.#crashed(
+              `${describeEnd(end)} ${this.#outage.areNodesOk ? 'after' : 'during'} the outage`,
+              [],
             ),
           );
       };
@@ -114,6 +119,7 @@ export class OutageRun {
       ...this.#names,
       ...verdict,
       ...counts,
+      ...(this.#given.application.restarts && { restarts: this.#application.restartCount }),
       errors: errors.map(redact),
       details: verdict.details.map(redact),
     };
@@ -123,6 +129,7 @@ export class OutageRun {
     const { kit } = this.#handle;
     const { name } = this.#order;
     const urls = this.#given.requests.map((text) => parseRequest('drill', text).url);
+    await this.#application.release();
     const bootMs = await this.#tree.inRealTime(() => startListening(kit, this.#application, urls));
     const outage = name === LATE_START ? lateStart(this.#application, bootMs) : name;
     tell({ kind: 'phase', text: 'making healthy calls' });
@@ -131,15 +138,20 @@ export class OutageRun {
         await untilReady(kit, calls.call);
         return await drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls));
       });
-      // A process whose uses are rare, or equal to those of another, can die without breaking any. One that has
-      // only finished its work prints no error.
-      if (this.#watcher.ended.length > 0 && this.#errors('named').length > 0) return this.#processEnded([]);
+      // A process whose uses are rare, or equal to those of another, can die without breaking any.
+      const dead = this.#endedProcesses(false);
+      if (dead !== null) return this.#crashed(dead, []);
       const backMs = Math.max(recoveryMs, ...uses.map((use) => use.recoveryMs ?? 0));
       return { verdict: 'recovered', recoveryMs: backMs, details: [] };
     } catch (error) {
       const finding = findingOf(error);
-      if (finding === undefined) throw error;
-      if (this.#watcher.ended.length > 0) return this.#processEnded(finding.lines);
+      if (finding === undefined) {
+        // A dead worker also explains calls that hang, or that use no Redis.
+        if (this.#outage === null) this.#assertProcessesRun();
+        throw error;
+      }
+      const ended = this.#endedProcesses(true);
+      if (ended !== null) return this.#crashed(ended, finding.lines);
       return notRecoveredVerdict(name, finding, this.#errors('mentioned'));
     }
   }
@@ -152,9 +164,17 @@ export class OutageRun {
     return {
       onUses: (all, calls) => {
         // A worker that dies at every start leaves no difference between the starts.
-        if (this.#output.hasUncaughtError)
+        this.#assertProcessesRun();
+        if (
+          this.#output.hasUncaughtError &&
+          this.#application.restartCount === 0 &&
+          !this.#application.ended.some((end) => this.#mayEnd(end))
+        )
           throw new CommandLineError('drill: before any outage, a process of the application has crashed.');
         this.#calls = calls;
+        for (const end of this.#ended)
+          this.#watcher.notice(redact(`Before any outage, the ${describeEnd(end)}.`));
+        this.#application.onSteady();
         this.#watcher.noteLastingProcesses();
         const uses = all.map((use) => ({
           name: redact(use.name),
@@ -185,11 +205,37 @@ export class OutageRun {
     return this.#output.errorsSince(this.#outage?.outputAt ?? 0, atLeast);
   }
 
-  #processEnded(consequences: readonly string[]): Verdict {
-    return crashedVerdict(`The process ${this.#watcher.ended.join(' and ')} has ended.`, [
-      ...this.#errors('any'),
-      ...consequences,
-    ]);
+  #mayEnd({ name }: ProcessEnd): boolean {
+    const { ignore = [] } = this.#given.options;
+    return name !== null && (ignore.includes(name) || ignore.includes(this.#secrets.redact(name)));
+  }
+
+  get #ended(): ProcessEnd[] {
+    return this.#application.ended.filter((end) => !this.#mayEnd(end));
+  }
+
+  #assertProcessesRun(): void {
+    const dead = this.#ended.filter(({ isClean }) => !isClean);
+    if (dead.length > 0) throw deadProcesses(dead);
+  }
+
+  /**
+   * Words for the processes that have ended since the outage began; null if there are none.
+   * @param isBroken whether the application has not recovered. If it has, a process may have only finished its work.
+   */
+  #endedProcesses(isBroken: boolean): string | null {
+    const ends = this.#ended.filter(({ isClean }) => isBroken || !isClean);
+    if (ends.length > 0) return ends.map(describeEnd).join(', and the ');
+    // The exit code of a process that another has started is unknown, but a finished one prints no error.
+    const { ended } = this.#watcher;
+    const isExplained = this.#application.ended.length > 0;
+    if (ended.length === 0 || isExplained || !(isBroken || this.#errors('named').length > 0)) return null;
+    return `process ${ended.join(' and ')} has ended`;
+  }
+
+  #crashed(what: string, consequences: readonly string[]): Verdict {
+    const lines = [...this.#errors('any'), ...consequences];
+    return crashedVerdict(`The ${what}.`, lines, this.#given.application.restarts);
   }
 
   async #writeTimeline({ verdict, details }: Verdict, path: string): Promise<string[]> {

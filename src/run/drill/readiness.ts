@@ -60,8 +60,11 @@ export async function untilReady(kit: Kit, call: () => Promise<unknown>): Promis
     );
     await kit.time.runUntil(() => isReady !== undefined, { timeout: '60s' });
     if (isReady !== false) return;
-    await (kit.backend.capabilities.has('virtual-time')
-      ? kit.time.advance(READY_PAUSE_MS)
-      : sleep(READY_PAUSE_MS));
+    await pause(kit, READY_PAUSE_MS);
   }
+}
+
+/** Waits on the application's clock. */
+export function pause(kit: Kit, durationMs: number): Promise<void> {
+  return kit.backend.capabilities.has('virtual-time') ? kit.time.advance(durationMs) : sleep(durationMs);
 }

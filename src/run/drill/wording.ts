@@ -7,6 +7,7 @@ import { quoteForTerminal } from '../launcher/arguments.js';
 import { LATE_START, type OutageName } from './arguments.js';
 import { LATE_START_ADVICE } from './late-start.js';
 import type { OutageRow, Refusal } from './messages.js';
+import { describeEnd, type ProcessEnd } from './process-ledger.js';
 
 export type Verdict = Pick<OutageRow, 'verdict' | 'recoveryMs' | 'details'>;
 
@@ -32,10 +33,21 @@ export function notRecoveredVerdict(
 /**
  * @param what says in a sentence which process has ended.
  * @param lines the application's errors, and what has followed.
+ * @param restarts whether --restart is given.
  */
-export function crashedVerdict(what: string, lines: readonly string[]): Verdict {
-  const details = [`${what} If production restarts it, do so in the command too.`, ...lines];
+export function crashedVerdict(what: string, lines: readonly string[], restarts: boolean): Verdict {
+  const remedy = restarts
+    ? '--restart has not brought it back. It starts only the command, or each process of a Procfile.'
+    : 'If production restarts it, add --restart, with --procfile if there are several processes.';
+  const details = [`${what} ${remedy}`, ...lines];
   return { verdict: 'CRASHED', recoveryMs: null, details };
+}
+
+/** Refuses a start in which these processes have failed. */
+export function deadProcesses(ends: readonly ProcessEnd[]): CommandLineError {
+  return new CommandLineError(
+    `drill: before any outage, the ${ends.map(describeEnd).join(', and the ')}. A verdict without it would prove nothing.\nIf it may end, name it with --ignore.`,
+  );
 }
 
 /** Words the refusal of a drill or of the launcher for this command, and adds the application's errors. */
