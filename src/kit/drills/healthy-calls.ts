@@ -17,13 +17,30 @@ const MUST_SUCCEED =
   'The request must succeed each time on healthy nodes. Connect the client first, and write the data that it needs.';
 const MUST_BE_ANSWERED =
   'Check that the client is connected, and that something answers each call, such as a worker.';
-export const MUST_USE_REDIS =
-  'Check that the client uses their address, and that each call reads or writes a key instead of a cache in memory.';
+export const MUST_USE_REDIS: Remedy = {
+  text: 'Check that the client uses their address, and that each call reads or writes a key instead of a cache in memory.',
+  areNodesUnused: true,
+};
 const STILL_BROKEN =
   'The last drill on these nodes ended with NOT_RECOVERED. If the tests share a client or an application, it may still be broken, so correct that failure first.';
 
 /** The deployments on which no request has worked since a drill ended with NOT_RECOVERED. */
 export const afterFailedDrill = new WeakSet<Kit>();
+
+/** What to do about a refusal. */
+interface Remedy {
+  readonly text: string;
+  /** Takes the place of the text in the drill command. */
+  readonly withFlags?: string;
+  readonly areNodesUnused?: true;
+}
+
+const refusals = new WeakMap<object, { readonly problem: string; readonly remedy: Remedy }>();
+
+/** The parts of an error from refusal(); undefined for any other error. */
+export function partsOfRefusal(error: Error): ReturnType<typeof refusals.get> {
+  return refusals.get(error);
+}
 
 interface Context {
   readonly kit: Kit;
@@ -83,13 +100,22 @@ function assertNoPileUp({ calls, pace: { everyMs } }: Context): void {
   const isGrowing = lateMs > Math.max(everyMs, earlyMs + everyMs / 10);
   const hasTimedOut = failed !== undefined && calls.durationOf(failed) > aloneMs + everyMs / 10;
   if (!isGrowing && !(hasTimedOut && aloneMs > everyMs)) return;
+  const every = `${Math.ceil((2 * Math.max(aloneMs, everyMs)) / 1000)}s`;
   throw refusal(
     `the calls pile up. One starts every ${formatDuration(everyMs)} and took ${formatDuration(aloneMs)} alone, but later ones took up to ${formatDuration(Math.max(...durations))}.`,
-    `Leave more time between them with the option every, as in { every: '${Math.ceil((2 * Math.max(aloneMs, everyMs)) / 1000)}s' }.`,
+    {
+      text: `Leave more time between them with the option every, as in { every: '${every}' }.`,
+      withFlags: `Leave more time between them with --every ${every}.`,
+    },
   );
 }
 
-function refusalOfCall({ kit, calls }: Context, call: DrillCall, problem: string, remedy: string): Error {
+function refusalOfCall(
+  { kit, calls }: Context,
+  call: DrillCall,
+  problem: string,
+  remedy: string | Remedy,
+): Error {
   return refusal(
     `call ${calls.all.indexOf(call) + 1} of the request ${problem}`,
     afterFailedDrill.has(kit) ? STILL_BROKEN : remedy,
@@ -97,10 +123,14 @@ function refusalOfCall({ kit, calls }: Context, call: DrillCall, problem: string
   );
 }
 
-export function refusal(problem: string, remedy: string, cause?: unknown): Error {
-  return new RedisTestClusterError(
+export function refusal(what: string, advice: string | Remedy, cause?: unknown): Error {
+  const problem = `before any outage, ${what}`;
+  const remedy = typeof advice === 'string' ? { text: advice } : advice;
+  const error = new RedisTestClusterError(
     'INVALID_ARGUMENT',
-    `${DRILL_CALL}: before any outage, ${problem}\n${remedy}`,
+    `${DRILL_CALL}: ${problem}\n${remedy.text}`,
     cause === undefined ? {} : { cause },
   );
+  refusals.set(error, { problem, remedy });
+  return error;
 }

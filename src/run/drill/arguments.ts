@@ -1,12 +1,14 @@
 /** The arguments of `redis-test-cluster drill`. */
 
 import { DRILL_NAMES } from '../../api/drill-names.js';
+import { failedCallsLimit } from '../../api/methods/drills.js';
 import { duration, type FieldSchemas, flag, integer, list, oneOf, optional, text } from '../../api/schema.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { CommandLineError, UsageError } from '../../cli/command-line-error.js';
 import { splitFlags } from '../../cli/flags.js';
 import { flagValues } from '../../cli/start-arguments.js';
 import { assertValidHeaders } from '../../kit/drills/http-calls.js';
+import type { DrillLimits } from '../../kit/drills/limits.js';
 import { parseRequest } from '../../kit/drills/request-text.js';
 import type { DrillOptions } from '../../kit/testkit/types.js';
 import { parseRunArguments, type RunArguments } from '../launcher/arguments.js';
@@ -26,6 +28,7 @@ export interface DrillArguments {
   readonly application: ApplicationSettings;
   readonly requests: readonly string[];
   readonly options: Omit<DrillOptions, 'node'>;
+  readonly limits: DrillLimits;
   /** Undefined for the default list. */
   readonly outages: readonly OutageName[] | undefined;
   readonly jobs: number;
@@ -59,6 +62,8 @@ export function drillFlags(): FieldSchemas {
       text(),
       'A use of Redis that need not come back, or a process that may end. Repeat it for several.',
     ),
+    maxFailed: optional(failedCallsLimit(), 'How many calls may fail in each outage, such as 3 or 5%.'),
+    maxLatency: optional(duration(), 'How long the slowest call may take.'),
     jobs: optional(integer(1), 'How many outages run side by side. Needs {port} in --url. Default 1.'),
     compose: optional(
       text(),
@@ -123,6 +128,7 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
       headers: headersOf(flags.get('header') ?? []),
       ignore: flags.get('ignore') ?? [],
     },
+    limits: { maxFailed: values['maxFailed'], maxLatency: values['maxLatency'] } as DrillLimits,
     outages: 'outage' in values ? [...new Set(values['outage'] as OutageName[])] : undefined,
     jobs,
     needsFreePort,

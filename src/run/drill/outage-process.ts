@@ -4,9 +4,10 @@ import { once } from 'node:events';
 import { ExitWatcher } from '../../cli/exit-watcher.js';
 import { restartDefaultSeeds } from '../../kit/testkit/repeat/default-seed.js';
 import { parseDrillArguments } from './arguments.js';
-import { type OutageOrder, tell } from './messages.js';
+import { type OutageEnd, type OutageOrder, tell } from './messages.js';
 import { OutageRun } from './outage-run.js';
 import { readSetup, withReplicaFor } from './plan.js';
+import { describeError } from './wording.js';
 
 /** Runs the outages that the parent process sends, until it is stopped. */
 export async function serveOutages(): Promise<never> {
@@ -15,20 +16,34 @@ export async function serveOutages(): Promise<never> {
     exitWatcher.onEnding(() => resolve(null));
     process.on('message', (message) => message === 'stop' && resolve(null));
     process.once('disconnect', () => resolve(null));
+    process.on('uncaughtException', (error) => {
+      endSeries(error);
+      resolve(null);
+    });
   });
   const nextOrder = async (): Promise<OutageOrder | null> => {
     const [message] = (await Promise.race([stopped, once(process, 'message')])) ?? ['stop'];
     return message === 'stop' ? null : message;
   };
   for (let order = await nextOrder(); order !== null; ) {
-    // An outage gets the same seeds whether it runs alone or after others.
-    restartDefaultSeeds();
-    const given = parseDrillArguments(order.args, order.port);
-    const { options } = await readSetup(given);
-    const end = await new OutageRun(order, given, withReplicaFor(order, options)).run(stopped);
+    const end = await runOutage(order, stopped).catch(endSeries);
     if (end === null) break;
     tell(end);
     order = await nextOrder();
   }
   process.exit(0);
+}
+
+async function runOutage(order: OutageOrder, stopped: Promise<null>): Promise<OutageEnd | null> {
+  // An outage gets the same seeds whether it runs alone or after others.
+  restartDefaultSeeds();
+  const given = parseDrillArguments(order.args, order.port);
+  const { options } = await readSetup(given);
+  return await new OutageRun(order, given, withReplicaFor(order, options)).run(stopped);
+}
+
+/** After an unexpected error, no further verdict could be trusted. */
+function endSeries(error: unknown): null {
+  tell({ kind: 'refusal', text: describeError(error), scope: 'series' });
+  return null;
 }

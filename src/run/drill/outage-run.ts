@@ -1,8 +1,6 @@
 /** The run of one outage. It is a launcher like that of `run`, and drills the command that it has started. */
 
-import { renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { RedisTestClusterError } from '../../base/error.js';
+import { readFileSync } from 'node:fs';
 import { configWithPassword } from '../../base/password-option.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
 import type { DrillCalls } from '../../kit/drills/calls.js';
@@ -26,9 +24,19 @@ import { ApplicationOutput, type ErrorLineKind } from './output.js';
 import { deploymentsOf } from './plan.js';
 import { describeEnd, type ProcessEnd } from './process-ledger.js';
 import { pause, startListening, untilReady } from './readiness.js';
+import { writeStartFiles } from './report-folder.js';
 import { StartWatcher } from './start-watcher.js';
-import { titleOf } from './table.js';
-import { crashedVerdict, deadProcesses, notRecoveredVerdict, refusalOf, type Verdict } from './wording.js';
+import { type OutageNames, titleOf } from './table.js';
+import {
+  crashedVerdict,
+  deadProcesses,
+  describeError,
+  isExpected,
+  notRecoveredVerdict,
+  refusalOf,
+  type Verdict,
+  withLimits,
+} from './wording.js';
 
 /** A regular use is seen at every start if its gaps are shorter than this many calls. */
 const CERTAIN_CALLS = 9;
@@ -45,6 +53,8 @@ export class OutageRun {
   /** Null before the outage. */
   #outage: { readonly outputAt: number; areNodesOk: boolean } | null = null;
   #calls: DrillCalls | undefined;
+  /** The page for the report. */
+  #timeline: string | null = null;
 
   constructor(order: OutageOrder, given: DrillArguments, options: RunOptions) {
     this.#order = order;
@@ -65,27 +75,39 @@ export class OutageRun {
 
   /** @returns null if it was stopped. Nothing of the application is left running in either case. */
   async run(stopped: Promise<null>): Promise<OutageEnd | null> {
-    const startMs = performance.now();
-    const { report, verbose } = this.#given.run;
-    const file = report && join(report, titleOf(this.#names).replace(/[^\w.-]+/g, '-'));
+    const end = await this.#runAndClose(stopped);
+    const { report } = this.#given.run;
+    if (report === undefined) return end;
     try {
-      await this.#tree.start(this.#maySkip);
-      const row = await this.#tree.onCommonClock(() => Promise.race([this.#drill(), stopped]));
-      if (verbose) this.#watcher.print(performance.now() - startMs, false, true);
-      if (row === null) return null;
-      const files = file ? [...(await this.#writeTimeline(row, `${file}.html`)), `${file}.log`] : [];
-      return { kind: 'row', row: { ...row, files } };
+      const files = writeStartFiles(report, titleOf(this.#names), this.#output.since(0), this.#timeline);
+      return end?.kind === 'row' ? { ...end, row: { ...end.row, files } } : end && { ...end, files };
     } catch (error) {
-      if (!(error instanceof RedisTestClusterError || error instanceof CommandLineError)) throw error;
-      return refusalOf(error, this.#errors('any'), (text) => this.#secrets.redact(text));
-    } finally {
-      await this.#application.close();
-      await this.#tree.close();
-      if (file) writeFileSync(`${file}.log`, this.#output.since(0));
+      const causes = [...(end?.kind === 'refusal' ? [end.text] : []), describeError(error)];
+      return { kind: 'refusal', text: causes.join('\n'), scope: 'series' };
     }
   }
 
-  get #names(): Pick<OutageRow, 'outage' | 'deployment'> {
+  async #runAndClose(stopped: Promise<null>): Promise<OutageEnd | null> {
+    const startMs = performance.now();
+    const { report, verbose } = this.#given.run;
+    try {
+      await this.#tree.start(this.#maySkip);
+      const found = await this.#tree.onCommonClock(() => Promise.race([this.#drill(), stopped]));
+      if (verbose) this.#watcher.print(performance.now() - startMs, false, true);
+      if (found === null) return null;
+      const row = withLimits(found, this.#given.limits);
+      if (report !== undefined) this.#timeline = await this.#timelineOf(row);
+      return { kind: 'row', row: { ...row, files: [] } };
+    } catch (error) {
+      if (!isExpected(error)) throw error;
+      const stage = this.#outage === null ? 'start' : 'outage';
+      return refusalOf(error, stage, this.#errors('any'), (text) => this.#secrets.redact(text));
+    } finally {
+      await this.#application.close().finally(() => this.#tree.close());
+    }
+  }
+
+  get #names(): OutageNames {
     return { outage: this.#order.name, deployment: this.#order.target };
   }
 
@@ -238,14 +260,10 @@ export class OutageRun {
     return crashedVerdict(`The ${what}.`, lines, this.#given.application.restarts);
   }
 
-  async #writeTimeline({ verdict, details }: Verdict, path: string): Promise<string[]> {
+  async #timelineOf({ verdict, details }: Verdict): Promise<string | null> {
     const text = [`${titleOf(this.#names)}: ${verdict}`, ...details].join('\n');
     const redact = (value: string): string => this.#secrets.redact(value);
-    const written = await writeFailureReport(this.#given.run.report as string, this.#handle, text, {
-      redact,
-    });
-    if (written === null) return [];
-    renameSync(written, path);
-    return [path];
+    const path = await writeFailureReport(this.#tree.folder, this.#handle, text, { redact });
+    return path && readFileSync(path, 'utf8');
   }
 }

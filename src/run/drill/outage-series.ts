@@ -1,16 +1,32 @@
-/** Runs the planned outages, and prints their progress. */
+/** Runs the planned outages, repeats a start that has failed, and gives each outage its row. */
 
+import { rmSync } from 'node:fs';
 import getPort from 'get-port';
 import { countWithNoun, formatDuration } from '../../base/words.js';
 import type { DrillArguments } from './arguments.js';
 import { usesMissingFrom } from './compare-starts.js';
-import type { OutageRow, StartUse } from './messages.js';
+import { formatTimeLeft } from './forecast.js';
+import type { OutageEnd, OutageRow, Refusal, StartUse } from './messages.js';
 import { OutageWorker } from './outage-worker.js';
 import type { PlannedOutage } from './plan.js';
-import { titleOf } from './table.js';
+import type { SeriesOutput } from './series-output.js';
+import { formatFinding, hasRecovered, type OutageNames, type SeriesResult, titleOf } from './table.js';
+import { describeError, describeMissingUses, rowWithoutVerdict } from './wording.js';
 
 /** How often an outage that takes long says what it is doing. */
 const PROGRESS_MS = 20_000;
+
+/** One start of the application. */
+interface Start {
+  readonly outage: PlannedOutage;
+  readonly isRepeated: boolean;
+  /** Null once it has ended. */
+  worker: OutageWorker | null;
+  /** Null until its healthy calls have ended. */
+  uses: readonly StartUse[] | null;
+  /** Set when another start has shown uses that this one lacks. */
+  lack: string | null;
+}
 
 export class OutageSeries {
   /** Why the series has ended early. */
@@ -18,120 +34,184 @@ export class OutageSeries {
   readonly #args: readonly string[];
   readonly #given: DrillArguments;
   readonly #plan: readonly PlannedOutage[];
+  readonly #output: SeriesOutput;
+  readonly #starts: Start[] = [];
+  /** The outages that are running or have their row. */
+  readonly #taken = new Set<PlannedOutage>();
   readonly #rows = new Map<PlannedOutage, OutageRow>();
-  /** For each deployment, the first start that has shown its uses. */
-  readonly #firstStarts = new Map<number, { readonly title: string; readonly uses: readonly StartUse[] }>();
+  readonly #tookMs = new Map<PlannedOutage, number>();
+  /** For each deployment, the uses of the first start that has shown them. */
+  readonly #firstUses = new Map<number, readonly StartUse[]>();
   /** The refusal for each deployment that the requests do not use. */
   readonly #unused = new Map<number, string>();
-  readonly #workers: OutageWorker[] = [];
-  readonly #notices = new Set<string>();
 
-  constructor(args: readonly string[], given: DrillArguments, plan: readonly PlannedOutage[]) {
+  constructor(
+    args: readonly string[],
+    given: DrillArguments,
+    plan: readonly PlannedOutage[],
+    output: SeriesOutput,
+  ) {
     this.#args = args;
     this.#given = given;
     this.#plan = plan;
+    this.#output = output;
   }
 
-  /** In the order of the plan. */
-  get rows(): OutageRow[] {
-    return this.#plan.flatMap((outage) => this.#rows.get(outage) ?? []);
-  }
-
-  get useNames(): string[] {
-    return [...this.#firstStarts.values()].flatMap(({ uses }) => uses.map(({ name }) => name));
-  }
-
-  async run(): Promise<void> {
-    const open = this.#plan.values();
-    const work = async (): Promise<void> => {
-      const worker = new OutageWorker();
-      this.#workers.push(worker);
-      for (const outage of open)
-        if (this.ending === null && !this.#unused.has(outage.deployment)) await this.#runOne(outage, worker);
-      await worker.stop();
+  /** What is known so far, in the order of the plan. */
+  get result(): SeriesResult {
+    const outages = this.#plan.flatMap((outage) => this.#rows.get(outage) ?? []);
+    const unfinished = this.#unfinished.map(namesOf);
+    return {
+      passed:
+        this.ending === null && unfinished.length === 0 && outages.length > 0 && outages.every(hasRecovered),
+      uses: [...this.#firstUses.values()].flat().map(({ name }) => name),
+      outages,
+      unfinished,
     };
-    process.stderr.write(
-      `Drilling ${countWithNoun(this.#plan.length, 'outage')}, each on a new start of the application.\n`,
+  }
+
+  /** Resolves when nothing is left running. */
+  async run(): Promise<void> {
+    await Promise.all(
+      Array.from({ length: Math.min(this.#given.jobs, this.#plan.length) }, () => this.#work()),
     );
-    await Promise.all(Array.from({ length: Math.min(this.#given.jobs, this.#plan.length) }, work));
     const [refusal] = this.#unused.values();
     if (this.#rows.size === 0 && refusal !== undefined) this.abort({ refusal });
   }
 
   /** Each process stops its application before it exits. */
-  abort(ending: OutageSeries['ending']): void {
-    this.ending ??= ending;
-    for (const worker of this.#workers) void worker.stop();
+  abort(ending: NonNullable<OutageSeries['ending']>): void {
+    // Ctrl-C also ends the processes of the outages, and their exit may be noticed first.
+    if (this.ending === null || 'signal' in ending) this.ending = ending;
+    for (const { worker } of this.#starts) void worker?.stop();
+  }
+
+  get #drilled(): PlannedOutage[] {
+    return this.#plan.filter(({ deployment }) => !this.#unused.has(deployment));
+  }
+
+  get #unfinished(): PlannedOutage[] {
+    return this.#drilled.filter((outage) => !this.#rows.has(outage));
+  }
+
+  async #work(): Promise<void> {
+    let worker: OutageWorker | undefined;
+    try {
+      while (this.ending === null) {
+        const outage = this.#drilled.find((one) => !this.#taken.has(one));
+        if (outage === undefined) break;
+        this.#taken.add(outage);
+        if (worker === undefined || worker.isStopped) worker = new OutageWorker();
+        await this.#runOne(outage, worker);
+      }
+    } catch (error) {
+      this.abort({ refusal: describeError(error) });
+    }
+    await worker?.stop();
   }
 
   async #runOne(outage: PlannedOutage, worker: OutageWorker): Promise<void> {
+    const isRepeated = this.#starts.some((one) => one.outage === outage);
+    const start: Start = { outage, isRepeated, worker, uses: null, lack: null };
+    this.#starts.push(start);
     const port = this.#given.needsFreePort ? await getPort() : 0;
-    if (this.ending !== null) return;
-    const title = titleOf({ outage: outage.name, deployment: outage.target });
     const startMs = performance.now();
-    const progress = (text: string): unknown =>
-      process.stderr.write(
-        `[${this.#plan.indexOf(outage) + 1}/${this.#plan.length}] ${title}: ${text} (${formatDuration(performance.now() - startMs)})\n`,
-      );
+    const took = (): string => formatDuration(performance.now() - startMs);
     let phase = 'starting the application';
-    const timer = setInterval(() => progress(phase), PROGRESS_MS);
-    const end = await worker
+    const timer = setInterval(() => this.#progress(outage, `${phase} (${took()})`), PROGRESS_MS);
+    const end: OutageEnd = await worker
       .run({ ...outage, args: this.#args, port }, (message) => {
         if (message.kind === 'phase') phase = message.text;
-        else if (message.kind === 'notice') this.#notice(message.text);
-        else this.#onUses(outage, title, message.uses, message.answers);
+        else if (message.kind === 'notice') this.#output.notice(message.text);
+        else this.#onUses(start, message.uses, message.answers);
       })
       .finally(() => clearInterval(timer));
+    start.worker = null;
     if (this.ending !== null) return;
-    if (end.kind === 'row') {
-      this.#rows.set(outage, end.row);
-      progress(end.row.verdict);
-    } else if (
-      end.scope === 'deployment' &&
-      outage.target !== null &&
-      !this.#firstStarts.has(outage.deployment)
-    ) {
-      this.#unused.set(outage.deployment, end.text);
-      this.#notice(`redis-test-cluster: The requests do not use ${outage.target}, so it is not drilled.\n`);
-    } else this.abort({ refusal: end.text });
-  }
-
-  #onUses(
-    { deployment, target }: PlannedOutage,
-    title: string,
-    uses: readonly StartUse[],
-    answers: readonly string[],
-  ): void {
-    const first = this.#firstStarts.get(deployment);
-    if (first === undefined) {
-      this.#firstStarts.set(deployment, { title, uses });
-      const names = uses.map(({ name }) => name).join(', ');
-      (this.#given.isJson ? process.stderr : process.stdout).write(
-        `Healthy answers: ${answers.join(', ')}\n${countWithNoun(uses.length, 'use')} of ${target ?? 'Redis'}: ${names}\n`,
-      );
-      return;
+    if (end.kind === 'refusal' && end.scope === 'series') this.abort({ refusal: end.text });
+    else if (start.lack !== null) this.#onFailedStart(start, start.lack, []);
+    else if (end.kind === 'refusal') this.#onRefusal(start, end);
+    else {
+      this.#tookMs.set(outage, performance.now() - startMs);
+      this.#addRow(outage, end.row, took());
     }
-    const { ignore = [] } = this.#given.options;
-    const differences = [
-      ...usesMissingFrom(uses, first.uses, ignore).map(
-        (name) => `  ${name}: only in the start for ${first.title}`,
-      ),
-      ...usesMissingFrom(first.uses, uses, ignore).map((name) => `  ${name}: only in the start for ${title}`),
-    ];
-    if (differences.length === 0) return;
-    const lines = [
-      'drill: before any outage, two starts of the application differ in their uses of Redis, so a verdict would prove nothing.',
-      ...differences,
-      'Check that each worker runs after every start; --report keeps their output. If a use may be absent, name it with --ignore.',
-    ];
-    this.abort({ refusal: lines.join('\n') });
+    this.#output.save(this.result);
   }
 
-  /** Prints a notice once for all starts. */
-  #notice(text: string): void {
-    // Further lines quote the application, and may differ from start to start.
-    const [topic = ''] = text.split('\n', 1);
-    if (!this.#notices.has(topic)) process.stderr.write(text);
-    this.#notices.add(topic);
+  #onRefusal(start: Start, { text, scope, files = [] }: Refusal): void {
+    const { outage } = start;
+    if (scope === 'deployment' && outage.target !== null && !this.#firstUses.has(outage.deployment)) {
+      this.#unused.set(outage.deployment, text);
+      this.#output.notice(
+        `redis-test-cluster: The requests do not use ${outage.target}, so it is not drilled.\n`,
+      );
+    } else if (scope === 'outage') this.#addRow(outage, rowWithoutVerdict(namesOf(outage), text, files));
+    else if (outage === this.#drilled[0] && this.#firstUses.size === 0) this.abort({ refusal: text });
+    else this.#onFailedStart(start, text, files);
   }
+
+  #onFailedStart({ outage, isRepeated }: Start, cause: string, files: readonly string[]): void {
+    if (isRepeated) this.#addRow(outage, rowWithoutVerdict(namesOf(outage), cause, files));
+    else {
+      this.#progress(outage, `the start has failed, and is repeated.\n${cause}`);
+      this.#taken.delete(outage);
+    }
+  }
+
+  /** A finding stands without the missing use, but a success does not. */
+  #withdrawSuccess(start: Start, lack: string): void {
+    const { outage } = start;
+    const row = this.#rows.get(outage);
+    const isLatest = this.#starts.findLast((one) => one.outage === outage) === start;
+    if (!isLatest || row === undefined || !hasRecovered(row)) return;
+    this.#rows.delete(outage);
+    const logs = row.files.filter((file) => file.endsWith('.log'));
+    for (const timeline of row.files) if (!logs.includes(timeline)) rmSync(timeline, { force: true });
+    this.#onFailedStart(start, lack, logs);
+  }
+
+  #addRow(outage: PlannedOutage, row: OutageRow, took?: string): void {
+    this.#rows.set(outage, row);
+    const open = this.#unfinished;
+    const left =
+      open.length > 0 && this.#tookMs.size > 0 ? `, ${formatTimeLeft(open, this.#tookMs, this.#given)}` : '';
+    this.#progress(outage, `${row.verdict}${took === undefined ? '' : ` (${took})`}${left}`);
+    if (!hasRecovered(row)) this.#output.print(`\n${formatFinding(row)}${open.length > 0 ? '\n' : ''}`);
+  }
+
+  #onUses(start: Start, uses: readonly StartUse[], answers: readonly string[]): void {
+    const { deployment, target } = start.outage;
+    start.uses = uses;
+    if (!this.#firstUses.has(deployment)) {
+      this.#firstUses.set(deployment, uses);
+      const names = uses.map(({ name }) => name).join(', ');
+      this.#output.print(
+        `Healthy answers: ${answers.join(', ')}\n${countWithNoun(uses.length, 'use')} of ${target ?? 'Redis'}: ${names}`,
+      );
+    }
+    for (const other of this.#starts.filter(({ outage }) => outage.deployment === deployment)) {
+      this.#compare(start, other);
+      this.#compare(other, start);
+    }
+  }
+
+  /** Gives up a start that lacks a use of the other, because a worker that is dead before the outage cannot fail. */
+  #compare(start: Start, other: Start): void {
+    if (start.uses === null || other.uses === null || start.lack !== null) return;
+    const missing = usesMissingFrom(start.uses, other.uses, this.#given.options.ignore ?? []);
+    if (missing.length === 0) return;
+    start.lack = describeMissingUses(missing, titleOf(namesOf(other.outage)));
+    if (start.worker === null) this.#withdrawSuccess(start, start.lack);
+    else void start.worker.stop();
+  }
+
+  #progress(outage: PlannedOutage, text: string): void {
+    this.#output.progress(
+      `[${this.#plan.indexOf(outage) + 1}/${this.#plan.length}] ${titleOf(namesOf(outage))}: ${text}`,
+    );
+  }
+}
+
+function namesOf({ name, target }: PlannedOutage): OutageNames {
+  return { outage: name, deployment: target };
 }

@@ -1,13 +1,18 @@
 /** The wording of an outage's verdict, and of the reasons for which it has none. */
 
+import { inspect } from 'node:util';
+import { RedisTestClusterError } from '../../base/error.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
-import { MUST_USE_REDIS } from '../../kit/drills/healthy-calls.js';
+import { flagOf } from '../../cli/flags.js';
+import { partsOfRefusal } from '../../kit/drills/healthy-calls.js';
+import { type DrillLimits, exceededLimits } from '../../kit/drills/limits.js';
 import type { Finding } from '../../kit/drills/not-recovered.js';
 import { quoteForTerminal } from '../launcher/arguments.js';
 import { LATE_START, type OutageName } from './arguments.js';
 import { LATE_START_ADVICE } from './late-start.js';
 import type { OutageRow, Refusal } from './messages.js';
 import { describeEnd, type ProcessEnd } from './process-ledger.js';
+import type { OutageNames } from './table.js';
 
 export type Verdict = Pick<OutageRow, 'verdict' | 'recoveryMs' | 'details'>;
 
@@ -50,25 +55,52 @@ export function deadProcesses(ends: readonly ProcessEnd[]): CommandLineError {
   );
 }
 
-/** Words the refusal of a drill or of the launcher for this command, and adds the application's errors. */
+/** Gives an outage from which the application has recovered another verdict if its calls are over a limit. */
+export function withLimits<Row extends Omit<OutageRow, 'files'>>(row: Row, limits: DrillLimits): Row {
+  const details = row.verdict === 'recovered' ? exceededLimits(row, limits, flagOf) : [];
+  return details.length === 0 ? row : { ...row, verdict: 'OVER LIMIT', details };
+}
+
+export function rowWithoutVerdict(names: OutageNames, cause: string, files: readonly string[]): OutageRow {
+  const counts = { calls: 0, failed: 0, errors: [], slowestMs: 0 };
+  return { ...names, verdict: 'NO VERDICT', recoveryMs: null, details: cause.split('\n'), ...counts, files };
+}
+
+/** @param otherTitle the outage whose start has those uses. */
+export function describeMissingUses(names: readonly string[], otherTitle: string): string {
+  return [
+    'drill: before any outage, two starts of the application differ in their uses of Redis, so a verdict would prove nothing.',
+    ...names.map((name) => `  ${name}: only in the start for ${otherTitle}`),
+    'Check that each worker runs after every start; --report keeps their output. If a use may be absent, name it with --ignore.',
+  ].join('\n');
+}
+
+/** Whether its message tells the user all that is known. */
+export function isExpected(error: unknown): error is Error {
+  return error instanceof RedisTestClusterError || error instanceof CommandLineError;
+}
+
+export function describeError(error: unknown): string {
+  return isExpected(error)
+    ? error.message
+    : `drill: an unexpected error has ended the drill.\n${inspect(error)}`;
+}
+
+/**
+ * Words the refusal of a drill or of the launcher for this command, and adds the application's errors.
+ * @param stage what has failed, unless the error rules out more.
+ */
 export function refusalOf(
   error: Error,
+  stage: 'start' | 'outage',
   errors: readonly string[],
   redact: (text: string) => string,
 ): Refusal {
-  const text = error.message
-    .replace(/^(?:drill\(\)|run):/, 'drill:')
-    .replace(/the option every, as in \{ every: '(\w+)' \}/, '--every $1')
-    .replace('run --real-time', '--real-time');
-
-  return {
-    kind: 'refusal',
-    text: [redact(text), ...errors].join('\n  '),
-    scope: scopeOf(error),
-  };
-}
-
-function scopeOf(error: Error): Refusal['scope'] {
-  if (error instanceof SeriesError) return 'series';
-  return error.message.includes(MUST_USE_REDIS) ? 'deployment' : 'start';
+  const parts = partsOfRefusal(error);
+  const text =
+    parts === undefined
+      ? error.message.replace(/^(?:drill\(\)|run):/, 'drill:').replace('run --real-time', '--real-time')
+      : `drill: ${parts.problem}\n${parts.remedy.withFlags ?? parts.remedy.text}`;
+  const scope = error instanceof SeriesError ? 'series' : parts?.remedy.areNodesUnused ? 'deployment' : stage;
+  return { kind: 'refusal', text: [redact(text), ...errors].join('\n  '), scope };
 }
