@@ -206,7 +206,12 @@ async function begin(entry: JestTest): Promise<void> {
   tests.set(entry, { test, fn });
   // A Proxy keeps the function's length and kind, which Jest inspects.
   entry.fn = new Proxy(fn, {
-    apply: (target, self, args) => test.run(() => Reflect.apply(target, self, args)),
+    apply(target, self, args) {
+      const result = test.run(() => Reflect.apply(target, self, args));
+      // The only argument is the callback `done`.
+      if (result === undefined && args.length === 0) test.onFunctionEnd();
+      return result;
+    },
   });
   test.isConcurrent = entry.concurrent;
   if (entry.concurrent) for (const listener of onConcurrentJestTest) await listener(test);

@@ -119,6 +119,7 @@ function mochaTestOf(context: MochaContext): RunningTest | undefined {
     runnable.run = run;
     test.run(() =>
       run.call(runnable, (error) => {
+        test.onFunctionEnd();
         // Mocha calls its next hooks from `done`, and they must not run in this test's async context.
         runAs(undefined, () => (error ? void fail(test, error, done) : done(error)));
       }),

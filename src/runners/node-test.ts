@@ -179,6 +179,7 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
     if (Number.isFinite(own.timeout)) test.onTimeoutStarted?.(() => Boolean(own.passed || own.error));
     let isOver = false;
     const onOver = (): void => {
+      test.onFunctionEnd();
       if (!isOver) endAfterHooks();
       isOver = true;
     };

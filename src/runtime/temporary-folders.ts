@@ -1,7 +1,7 @@
 /** The package's folders in the temporary folder. Each names its process, so that a later run can remove what Ctrl-C has left. */
-import { closeSync, mkdtempSync, openSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readdirSync, readlinkSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { isAbsolute, join, relative, sep } from 'node:path';
 import { RedisTestClusterError } from '../base/error.js';
 import { realWriteSync, withRealFiles } from './real-files.js';
 
@@ -66,6 +66,25 @@ export function removeLeftFolders(): void {
     if (namespace === own && hasEnded(Number(pid)))
       orUndefined(() => rmSync(join(tmpdir(), name), { recursive: true, force: true }));
   }
+}
+
+/** Whether a path is in node_modules or in the temporary folder. A project may itself be in either, and is not disposable. */
+export function isDisposable(path: string): boolean {
+  const project = orUndefined(() => process.cwd()) ?? sep;
+  if (relative(project, path).split(sep).includes('node_modules')) return true;
+  // On macOS, the temporary folder is behind a link.
+  const folders = [tmpdir(), orUndefined(() => realpathSync(tmpdir())) ?? tmpdir()];
+  const [ofPath, ofProject] = [path, project].map((one) =>
+    folders.map((folder) => firstStep(folder, one)).find((name) => name !== null),
+  );
+  return ofPath !== undefined && ofPath !== ofProject && ofProject !== '';
+}
+
+/** The entry of `folder` that has `path` in it; '' for the folder itself, and null for a path outside it. */
+function firstStep(folder: string, path: string): string | null {
+  const steps = relative(folder, path);
+  const [first = ''] = steps.split(sep);
+  return first === '..' || isAbsolute(steps) ? null : first;
 }
 
 /** Containers can share a temporary folder, and do not see each other's processes. It is '' except on Linux. */

@@ -112,8 +112,6 @@ export class DateHistory {
   /** @param file a name that offsetOfFileAt() is going to get. */
   addWrite(file: string, [realMs, offsetMs]: Entry): void {
     const entry = [realMs, offsetMs, file] as const;
-    const last = this.#writes.get(file);
-    if (last?.[1] === offsetMs && realMs - last[0] < FILE_CLOCK_TICK_MS / 2) return;
     this.#apply(entry);
     this.#journal?.append(entry);
   }

@@ -121,6 +121,7 @@ export class DateTie implements ContactListener {
   betweenTests(): void {
     this.contact ??= findOpenConnection() ?? loadedDatabaseAddon();
     this.#askedMs = 0;
+    this.#isAsked = false;
     this.#clock.wasDateRead = false;
     if (this.contact !== null && this.#followsRealDate) this.#dropLead(this.leadMs);
     this.#apply();

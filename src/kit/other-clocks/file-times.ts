@@ -1,29 +1,49 @@
 /** Makes stat() show the date that a clock which skips time had when the file was written. The disk keeps the real one. */
 import type { PathLike, Stats } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { isRunnerFrame } from '../../runners/test-activity.js';
+import type { TestPhase } from '../../runners/test-phase.js';
 import { blockThread } from '../../runtime/block-thread.js';
-import type { FileCallListener, FileTarget, StampShifter } from '../../runtime/internals/file-calls.js';
+import type {
+  FileCall,
+  FileCallListener,
+  FileTarget,
+  StampShifter,
+} from '../../runtime/internals/file-calls.js';
 import { realExistsSync, realFstatSync, realLstatSync, realStatSync } from '../../runtime/real-files.js';
 import { type DateHistory, FILE_CLOCK_TICK_MS } from './date-history.js';
 import { EarlierFiles } from './earlier-files.js';
 
 /** The times given to utimes() are forgotten, oldest first, beyond this many. */
 const MAX_GIVEN_TIMES = 10_000;
+/** The date is never set back by less than this within a test. */
+const NOTABLE_LEAD_MS = 1000;
+
+/** The tests of this thread. */
+export interface FileUsers {
+  readPhase(): TestPhase;
+  /** Called when a file's time has shown them the date. */
+  onDateRead(): void;
+}
+
+const NO_TESTS: FileUsers = { readPhase: () => ({ isInHook: false, file: undefined }), onDateRead() {} };
 
 export class FileTimes implements FileCallListener {
   readonly #history: DateHistory;
   readonly #readOffsetMs: () => number;
   readonly #earlier: EarlierFiles;
+  readonly #users: FileUsers;
   /** The times that code has given to utimes(). They come from its own clock, so they are shown as they are. */
   readonly #given = new Set<number>();
   /** By descriptor, the path with which it was last opened. */
   readonly #opened = new Map<number, FileTarget>();
 
   /** @param readOffsetMs how far the clock is ahead of the real one now, in whole milliseconds. */
-  constructor(history: DateHistory, readOffsetMs: () => number) {
+  constructor(history: DateHistory, readOffsetMs: () => number, users = NO_TESTS) {
     this.#history = history;
     this.#readOffsetMs = readOffsetMs;
-    this.#earlier = new EarlierFiles(() => history.origin.runStartMs, readOffsetMs);
+    this.#users = users;
+    this.#earlier = new EarlierFiles(() => history.origin.runStartMs, users.readPhase);
   }
 
   onWrite(target: FileTarget): void {
@@ -63,18 +83,21 @@ export class FileTimes implements FileCallListener {
     if (given.size > MAX_GIVEN_TIMES) given.delete(given.values().next().value as number);
   }
 
-  keeps(target: FileTarget): boolean {
-    return this.#earlier.keeps(pathOf(target));
+  keeps(target: FileTarget, readCall: () => FileCall): boolean {
+    return this.#earlier.keeps(pathOf(target), this.#readOffsetMs(), readCall);
   }
 
-  onStat(target: FileTarget, isAskedByUser: () => boolean): StampShifter {
+  onStat(target: FileTarget, readCall: () => FileCall): StampShifter {
     const opened = typeof target === 'number' ? this.#opened.get(target) : target;
-    const isWatched = this.#earlier.isAtRisk && isAskedByUser();
+    const leadMs = this.#readOffsetMs();
+    const call = leadMs < NOTABLE_LEAD_MS ? null : readCall();
+    if (call !== null && opened !== undefined) this.#earlier.onStat(pathOf(opened), leadMs, call);
+    const isOfUser = call?.kind === 'stat' && !call.callers.every(isRunnerFrame);
     return (stamps, inode) => {
       const { atime, mtime, ctime, birthtime } = stamps;
       const history = this.#history;
-      if (isWatched && opened !== undefined) this.#earlier.onTimeRead(pathOf(opened), stamps);
       if (ctime < history.origin.sinceMs - FILE_CLOCK_TICK_MS) return null;
+      if (isOfUser) this.#users.onDateRead();
       const writes = opened === undefined ? [inode] : [inode, pathOf(opened)];
       const births = writes.map(birthOf);
       const present = history.readPresent(this.#readOffsetMs);

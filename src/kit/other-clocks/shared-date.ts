@@ -11,7 +11,7 @@ import type { StartListener } from '../processes/starts.js';
 import { programWithOwnClock, startWithDateOfTest, withDateOfTest } from './child-dates.js';
 import { DateHistory } from './date-history.js';
 import type { DateTie } from './date-tie.js';
-import { FileTimes } from './file-times.js';
+import { FileTimes, type FileUsers } from './file-times.js';
 
 /** A smaller change of the date's offset is not recorded, because each round trip makes one. */
 const MIN_CHANGE_MS = 3;
@@ -28,9 +28,9 @@ export class SharedDate implements StartListener {
   /** The file through which children read the history, from the start of the first one. */
   #shared: { readonly path: string; readonly end: () => void } | null = null;
 
-  constructor(tie: Lead) {
+  constructor(tie: Lead, users: FileUsers) {
     this.#tie = tie;
-    this.files = new FileTimes(this.#history, this.#readLeadMs);
+    this.files = new FileTimes(this.#history, this.#readLeadMs, users);
   }
 
   /** Call it before and after the date moves. */

@@ -49,6 +49,11 @@ export class ThreadDate {
     return journal.dateBackMs;
   }
 
+  /** Called when the test gets the date in another way than from `Date`. */
+  onRead(): void {
+    this.#isInUse = true;
+  }
+
   /** Notices the beginning and the end of a test. Call it before the test can read the date or skip time. */
   followTests(): void {
     const { id, journal, tests } = this.#parts;
@@ -60,6 +65,8 @@ export class ThreadDate {
     this.#inherited = this.#leadToLose;
     this.#isInUse = beginning === 'beside another';
     if (this.#inherited === null) return;
+    // What the nodes have shown to the last test no longer counts.
+    journal.append({ kind: 'testing', id, isTesting });
     journal.catchUp();
     if (journal.contact !== null) this.dropInheritedLead();
   }

@@ -21,7 +21,8 @@ function writeWithPause(pausedReading: number, pauseMs: number) {
   const stampMs = real.ms;
   const stamps = { atime: stampMs, mtime: stampMs, ctime: stampMs, birthtime: stampMs };
   const readTimeMs = () =>
-    stampMs + (files.onStat(import.meta.filename, () => true)(stamps, inode)?.mtime ?? 0);
+    stampMs +
+    (files.onStat(import.meta.filename, () => ({ kind: 'stat', callers: [] }))(stamps, inode)?.mtime ?? 0);
   return { real, readTimeMs };
 }
 
@@ -52,6 +53,15 @@ it.for<[string, number, Record<number, number>]>([
   for (const [ageMs, offsetMs] of Object.entries(offsetsByAge).reverse())
     history.addOffset(offsetMs, START_MS - Number(ageMs));
   expect(history.msUntilStampsFollow).toBe(waitMs);
+});
+
+it('a file that is rewritten right after a reset and the same jump is new', () => {
+  const history = new DateHistory(() => START_MS + 5, 0);
+  history.addWrite('rates', [START_MS, 60_000]);
+  history.addOffset(0, START_MS + 1);
+  history.addOffset(60_000, START_MS + 4);
+  history.addWrite('rates', [START_MS + 5, 60_000]);
+  expect(history.offsetOfFileAt(START_MS + 4, ['rates'], [START_MS + 5, 60_000])).toBe(60_000);
 });
 
 it('after the date has caught up, a program starts at once, its file is new, and an earlier file keeps its time', () => {

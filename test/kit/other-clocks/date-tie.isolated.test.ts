@@ -1,5 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { statSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer, type Socket } from 'node:net';
 import { Queue, Worker } from 'bullmq';
@@ -151,6 +152,36 @@ describe('the first contact with another program', () => {
       if (!staysAhead) expectRealDate();
     });
   });
+
+  it.for<[string, (nodes: Server) => unknown, boolean]>([
+    ['TIME', ({ primary }) => primary.command('TIME'), true],
+    ['TIME in a script', (nodes) => client(nodes).eval("return redis.call('time')", 0), true],
+    ['the ID of a stream entry', (nodes) => client(nodes).xadd('events', '*', 'a', 1), true],
+    ['PEXPIRETIME', ({ primary }) => primary.command('PEXPIRETIME', 'session'), true],
+    ['now()', (nodes) => nodes.now(), true],
+    [
+      "a new file's time",
+      () => {
+        writeFileSync(`${database.path}.log`, '');
+        return statSync(`${database.path}.log`);
+      },
+      true,
+    ],
+    ['an ID that it has chosen', (nodes) => client(nodes).xadd('events', '1-1', 'a', 1), false],
+    ["an older file's time", () => statSync(import.meta.filename), false],
+  ])(
+    'after a test has read %s, keeps an earlier lead only if that has shown the date',
+    async ([, read, staysAhead]) => {
+      const nodes = await server();
+      watchWarnings();
+      await nodes.inVirtualTime(() => nodes.advance(HOUR));
+      await nodes.inVirtualTime(async () => {
+        await read(nodes);
+        await openDatabaseSession(database.port);
+        expect(nodes.now() - realNowMs() > HOUR / 2).toBe(staysAhead);
+      });
+    },
+  );
 
   it('lets a date that has stood still catch up', () =>
     inside(async () => {
@@ -343,6 +374,15 @@ describe.for(['reset', 'flush', 'nothing'] as const)(
     });
   },
 );
+
+it('beside a database, the date runs on while code computes between an advance() and the next test', () =>
+  inside(async (nodes) => {
+    await openDatabaseSession(database.port);
+    await nodes.advance('10s');
+    applicationOf(nodes.kit).tie.betweenTests();
+    for (const endMs = realNowMs() + 10; realNowMs() < endMs; );
+    expectRealDate(realNowMs());
+  }));
 
 describe.for(['beforeAll', 'beforeEach'])(
   'with a fixture, and a connection to a database from %s',

@@ -40,6 +40,7 @@ import type { Counters } from '../clients/counters.js';
 import { MemorySocket } from '../clients/memory-socket.js';
 import type { Fault } from '../faults/fault.js';
 import type { HealableFault, HoldingFault } from '../faults/fault-handles.js';
+import { reportIfCommandMayReadDate } from '../time/date-readings.js';
 import { CommandClient } from './command-client.js';
 import { NodePause } from './node-pause.js';
 import { PollingDetector } from './polls.js';
@@ -229,6 +230,7 @@ export class TestNode extends ShownNode {
    * await node.command('CLUSTER', 'INFO');
    */
   async command(...args: readonly CommandArgument[]): Promise<CommandReply> {
+    reportIfCommandMayReadDate(args);
     const reply = await unlessCancelled(this.#client.run(args), () => this.forgetConnection());
     if (this.#polls.onReply(args, reply)) await nextLoopTurn();
     return reply;
@@ -241,6 +243,7 @@ export class TestNode extends ShownNode {
    * await node.command('RESTORE', 'copy', 0, dump);
    */
   async commandBuffer(...args: readonly CommandArgument[]): Promise<BufferReply> {
+    reportIfCommandMayReadDate(args);
     const [reply] = await unlessCancelled(this.#client.runAllForBytes([args]), () => this.forgetConnection());
     if (this.#polls.onReply(args, reply)) await nextLoopTurn();
     return reply as BufferReply;

@@ -25,7 +25,7 @@ import { Network } from '../../../server/virtual-network/network.js';
 import type { Image } from '../images/image.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { moduleDirectivesOf } from '../images/module-arguments.js';
-import { recordHazards } from './hazards.js';
+import { watchCommands } from './command-watcher.js';
 
 export interface StandInServerOptions
   extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
@@ -152,8 +152,8 @@ export class StandInServerHost {
         network,
         onExit,
       });
-      if (this.#hazards !== null && sentinel === undefined && !values['cluster-enabled'])
-        recordHazards(server.process, this.#hazards);
+      if (sentinel === undefined)
+        watchCommands(server.process, values['cluster-enabled'] ? null : this.#hazards);
     } catch (error) {
       if (reportBadConfig(error, version, log)) return 1;
       throw error;

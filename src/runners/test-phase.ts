@@ -1,0 +1,40 @@
+/** Tells the code of the tests from that of the application, by the time of a call and by its stack. */
+import { fileURLToPath } from 'node:url';
+import { currentCaller } from '../api/calls/caller.js';
+import type { CallSites } from '../runtime/call-sites.js';
+import { jestTestPath } from './jest-state.js';
+import { mainFile } from './main-file.js';
+import { testsInFunction } from './running-test.js';
+import { isRunnerFrame } from './test-activity.js';
+import { vitestWorker } from './vitest-worker.js';
+
+/** Mocha names its file only to hooks, so the usual names of test files count too. */
+const TEST_FILE_NAME = /\.(test|spec)\.[cm]?[jt]sx?$/;
+
+export interface TestPhase {
+  /** Whether a hook such as `afterEach` is running. */
+  readonly isInHook: boolean;
+  /** The running test file; '' for the main file of the process, and undefined where no test runs. */
+  readonly file: string | undefined;
+}
+
+/** The phase as our own hooks see it. @param areTestsRunning whether a file's hooks and tests have begun. */
+export function phaseInHooks(areTestsRunning: boolean): TestPhase {
+  const [test] = testsInFunction;
+  return {
+    // Work that a test has begun may end during the next hook.
+    isInHook: areTestsRunning && test === undefined && currentCaller()?.kind !== 'test',
+    file: vitestWorker()?.filepath ?? jestTestPath() ?? test?.sharedFile ?? '',
+  };
+}
+
+/**
+ * Whether a call is written in the test file, or is the runner's own. A spy of the runner may stand between.
+ * @param callers the frames outside Node.js, the innermost first.
+ */
+export function isWrittenInTest(callers: CallSites, { file }: TestPhase): boolean {
+  const name = callers.find((site) => !isRunnerFrame(site))?.getFileName();
+  if (!name) return callers.length > 0;
+  const path = name.startsWith('file:') ? fileURLToPath(name) : name;
+  return TEST_FILE_NAME.test(path) || path === (file === '' ? mainFile() : file);
+}
