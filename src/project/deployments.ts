@@ -59,6 +59,8 @@ export class Deployments implements RedirectNodes {
   onRedirect: ((address: Address, target: RedirectTarget) => void) | undefined;
   /** Called for each deployment that has started. */
   onAdded: ((handle: Deployment) => void) | undefined;
+  /** Called when the nodes, their roles or their states may have changed. */
+  onChanged: (() => void) | undefined;
   /** Set while the server waits for its first use. Called before a connection or a child needs the nodes. */
   onFirstUse: (() => void) | null = null;
   /** False if the nodes have only the users and passwords of their own configuration, as Compose services do. */
@@ -92,7 +94,10 @@ export class Deployments implements RedirectNodes {
     this.#catchUp = () => redirector.catchUp();
     this.#onNamesChanged = () => redirector.announceNames();
     this.#socketAt = (clientPort, nodePort) => redirector.socketNotes?.find(clientPort, nodePort);
-    this.#onEvent = oncePerTick(() => redirector.announceNodes());
+    this.#onEvent = oncePerTick(() => {
+      redirector.announceNodes();
+      this.onChanged?.();
+    });
     this.#planned = planned;
     this.#usual = usual;
     // The book of a runner has them from its main process.
@@ -178,7 +183,11 @@ export class Deployments implements RedirectNodes {
     this.handles.push(handle);
     const tables = this.handles.map(({ kit }) => kit.hostnames);
     for (const table of tables) table.shared = tables;
-    handle.kit.hostnames.onChange = this.#onNamesChanged;
+    handle.kit.hostnames.onChange = () => {
+      this.#onNamesChanged();
+      // No event follows the removal of a node.
+      this.#onEvent();
+    };
     handle.kit.log.onEvent(this.#onEvent);
     handle.kit.network.redirectHooks = {
       redirect: (host, port) =>
@@ -219,7 +228,7 @@ export class Deployments implements RedirectNodes {
     });
     // While all nodes are down, any of them can be the first to return.
     const watchNodes = (): void => {
-      for (const { ports } of handle.kit.nodes.nodes) ports.onAdmissionChanged = endpoint.follow;
+      for (const { ports } of handle.kit.nodes.nodes) ports.admissionListeners.add(endpoint.follow);
     };
     watchNodes();
     handle.kit.log.onEvent(oncePerTick(watchNodes));
@@ -280,9 +289,14 @@ export class Deployments implements RedirectNodes {
     return this.#lists.get(DEFAULT_NODES)?.()[0] as TestNode;
   }
 
+  nodeAt(address: Address): TestNode | undefined {
+    const route = this.#find(address)?.route;
+    return route === 'refused' ? undefined : route;
+  }
+
   handleAt(address: Address): Deployment | undefined {
-    const route = this.#find(address)?.route ?? 'refused';
-    return route === 'refused' ? undefined : this.#handleOf(route);
+    const node = this.nodeAt(address);
+    return node && this.#handleOf(node);
   }
 
   /** Leads all these addresses to a standalone server's primary, whichever node that is. */
@@ -290,10 +304,10 @@ export class Deployments implements RedirectNodes {
     this.#book.list(addresses, (this.#planned[deployment] as Planned).list);
   }
 
-  /** Leads all these addresses to one node. */
-  assign(addresses: readonly string[], node: TestNode): void {
+  /** Leads all these addresses to one node. They refuse connections while there is none. */
+  assign(addresses: readonly string[], nodeOf: () => TestNode | undefined): void {
     const list = `${ASSIGNED}${this.#lists.size}`;
-    this.#lists.set(list, () => [node]);
+    this.#lists.set(list, () => [nodeOf() ?? []].flat());
     this.#book.list(addresses, list);
   }
 

@@ -2,10 +2,12 @@
 
 import { CLUSTER_ONLY, drills } from '../../api/drill-names.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
+import { DEFAULT_NODES } from '../../kit/addresses/address-book.js';
 import { OUTAGES } from '../../kit/drills/outages.js';
 import { type RunOptions, resolveRunOptions } from '../launcher/options.js';
 import type { ComposeSetup } from '../stand-ins/compose/compose.js';
 import { type DrillArguments, LATE_START, type OutageName } from './arguments.js';
+import { replicaLoginFor } from './replica-login.js';
 
 /** One row of the table. */
 export interface PlannedOutage {
@@ -25,22 +27,28 @@ export async function readSetup({
   return { options: resolveRunOptions(run, composition), composition };
 }
 
-/** The options of each deployment, in the order of their start. */
-export function deploymentsOf({ server, servers, cluster, sentinel }: RunOptions) {
+/** The options of each deployment, in the order of their start, and an address that the environment has for it. */
+export function deploymentsOf({ server, servers, cluster, sentinel, separateServers = [] }: RunOptions) {
   const standalone = [...(server ? [server] : []), ...(typeof servers === 'object' ? servers : [])];
+  const usual = separateServers.find(({ list }) => list === DEFAULT_NODES);
+  // Ports are separate only beside a single server, whose options the further ones share.
+  const further = separateServers
+    .filter((one) => one !== usual)
+    .map(({ address }) => ({ kind: 'server', options: standalone[0] ?? {}, address }) as const);
   return [
-    ...standalone.map((options) => ({ kind: 'server', options }) as const),
-    ...(cluster ? [{ kind: 'cluster', options: cluster } as const] : []),
-    ...(sentinel ? [{ kind: 'sentinel', options: sentinel } as const] : []),
+    ...standalone.map((options) => ({ kind: 'server', options, address: usual?.address }) as const),
+    ...(cluster ? [{ kind: 'cluster', options: cluster, address: undefined } as const] : []),
+    ...(sentinel ? [{ kind: 'sentinel', options: sentinel, address: undefined } as const] : []),
+    ...further,
   ];
 }
 
 /** @throws CommandLineError if an outage fits no deployment. */
 export function planOutages(options: RunOptions, wanted: DrillArguments['outages']): PlannedOutage[] {
   const all = deploymentsOf(options);
-  const plan = all.flatMap(({ kind, options: { addresses } }, deployment) => {
+  const plan = all.flatMap(({ kind, options: { addresses }, address: found }, deployment) => {
     const seat = options.seats?.find((one) => one.deployment === deployment);
-    const address = (seat?.addresses ?? addresses)?.[0];
+    const address = found ?? (seat?.addresses ?? addresses)?.[0];
     const target =
       all.length === 1 ? null : (address ?? (kind === 'server' ? `server ${deployment + 1}` : kind));
     const names: readonly OutageName[] = wanted ?? [...drills[kind], LATE_START];
@@ -61,7 +69,8 @@ export function withReplicaFor({ name, deployment }: PlannedOutage, options: Run
   const hit = deploymentsOf(options)[deployment];
   if (hit === undefined || name === LATE_START || OUTAGES[name].replacesMaster === undefined) return options;
   if ((hit.options.replicas ?? Number(hit.kind !== 'server')) > 0) return options;
-  const added = <One>(one: One): One => (one === hit.options ? { ...one, replicas: 1 } : one);
+  const added = <One>(one: One): One =>
+    one === hit.options ? { ...one, ...replicaLoginFor(hit.options), replicas: 1 } : one;
   const { server, servers, cluster, sentinel, seats } = options;
   return {
     ...options,

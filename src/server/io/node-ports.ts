@@ -34,7 +34,7 @@ export class NodePorts {
   /** The node's Unix socket, which opens and closes with the client port. */
   unixSocket: UnixSocket | null = null;
   /** Called when `admitsClients` may have changed. */
-  onAdmissionChanged: (() => Promise<void>) | null = null;
+  readonly admissionListeners = new Set<() => Promise<void>>();
   readonly #client: ClientListener;
   readonly #bus: BusPorts | null;
   readonly #tls: TlsSettings | null;
@@ -153,7 +153,7 @@ export class NodePorts {
     this.#refusals++;
     this.#client.refuse();
     this.unixSocket?.refuse();
-    void this.onAdmissionChanged?.();
+    void this.#onAdmissionChanged();
   }
 
   get admitsClients(): boolean {
@@ -172,7 +172,7 @@ export class NodePorts {
     const first = Promise.allSettled([
       listens() && this.#listenForClients(),
       this.admitsClients && this.unixSocket?.admit(this.#client.process),
-      this.onAdmissionChanged?.(),
+      this.#onAdmissionChanged(),
     ]);
     const opening = this.#work.add(async () => {
       await first;
@@ -194,6 +194,10 @@ export class NodePorts {
     for (; former.#refusals > 0; former.#refusals--) this.refuseClients();
   }
 
+  #onAdmissionChanged(): Promise<unknown> {
+    return Promise.all([...this.admissionListeners].map((listener) => listener()));
+  }
+
   async #listenForClients(): Promise<void> {
     if (this.#refusals > 0 || this.#client.isOpen) return;
     await this.#client.listen(this.host, this.port, this.#tls);
@@ -213,7 +217,7 @@ export class NodePorts {
       if (!this.#isOpen) return;
       this.#isOpen = false;
       await Promise.all([
-        this.onAdmissionChanged?.(),
+        this.#onAdmissionChanged(),
         this.#client.close(),
         this.unixSocket?.close(this.#client.process),
         this.#bus?.closeBus(this.host, this.busPort),
@@ -245,7 +249,7 @@ export class NodePorts {
           await realDelay(REOPEN_DELAY_MS);
         }
       }
-      if (this.onAdmissionChanged !== null) await this.onAdmissionChanged();
+      if (this.admissionListeners.size > 0) await this.#onAdmissionChanged();
       if (this.unixSocket !== null) await this.#openUnixSocket();
     });
   }

@@ -10,7 +10,10 @@ import { type BackendOptions, configuredDirective } from '../backend.js';
  * Returns the option `files`, with the file that `aclfile` names by an absolute path, unless an entry has that path.
  * @throws RedisTestClusterError INVALID_ARGUMENT if the file exists, but cannot be read.
  */
-export function filesWithAclFile({ config, files }: BackendOptions): BackendOptions['files'] {
+export function filesWithAclFile({
+  config,
+  files,
+}: Pick<BackendOptions, 'config' | 'files'>): BackendOptions['files'] {
   const path = configuredDirective(config, 'aclfile');
   // The playground runs this in a browser, which has no node:path.
   if (path === '') return files;

@@ -39,7 +39,7 @@ export class PrimaryEndpoint {
   readonly follow = async (): Promise<void> => {
     while (this.#opening !== null) await this.#opening;
     const ports = this.#primary();
-    ports.onAdmissionChanged = this.follow;
+    ports.admissionListeners.add(this.follow);
     const isWanted = !this.#isClosed && (ports.admitsClients || !ports.hasSockets);
     if (isWanted === this.#server.listening) return;
     if (isWanted) await this.#listen();
