@@ -57,7 +57,7 @@ describe('the drill command', { timeout: 180_000 }, () => {
     expect(code, stdout + stderr).toBe(0);
     expect(stdout).toMatch(/^Healthy answers: GET \/cart 200\n3 uses of Redis: .*LPOP jobs/);
     expect(stdout).toMatch(
-      /\noutage +verdict +failed calls +slowest call +back after\nfailover +recovered +0 of \d+ .*\nlate-start +recovered .*\n\n2 of 2 outages survived\.\n$/,
+      /\noutage +verdict +failed calls +slowest call +back after\nfailover +recovered +0 of \d+ .*\nlate-start +recovered .*\n\n2 of 2 outages survived\. At worst, .*\n$/,
     );
     expect(stderr).toContain('[2/2] late-start: recovered');
     expect(pidsIn(cwd).map(isRunning)).toEqual(Array(6).fill(false));
@@ -163,12 +163,24 @@ describe('the drill command', { timeout: 180_000 }, () => {
       /no command/,
     ],
     ['a worker that never starts', { bug: 'worker never starts' }, /has crashed\.\n.*Error: no QUEUE/],
-    ['starts that differ in their uses', { bug: 'worker starts once' }, /LPOP jobs: only in the start for/],
   ])('refuses %s', async (_, settings, message) => {
     const { code, stdout, stderr } = await drill('short-freeze,disconnect,freeze', settings);
     expect([code, stderr]).toEqual([1, expect.stringMatching(message)]);
     expect(stderr).toContain('before any outage');
     expect(stdout).not.toContain('recovered');
+  });
+
+  it('gives no verdict to the starts that lack a use of another', async () => {
+    const { code, stdout } = await drill('short-freeze,restart-all', {
+      bug: 'worker starts once',
+      flags: ['--jobs', '1'],
+    });
+    expect([code, stdout]).toEqual([
+      1,
+      expect.stringMatching(
+        /LPOP jobs: only in the start for.*\nshort-freeze +recovered .*\nrestart-all +NO VERDICT /s,
+      ),
+    ]);
   });
 
   it('sends no request to a program that already listens at the port', async () => {
