@@ -29,6 +29,8 @@ describe('the arguments of drill', () => {
     [['--jobs', '2'], '--jobs needs {port}'],
     [['--header', 'token'], "'Name: value'"],
     [['--outage', 'crahs'], 'late-start'],
+    [['--login', 'http://localhost/a', '--login', 'http://localhost/b'], 'is given twice'],
+    [['--url', 'http://localhost/ @no-such.json'], 'cannot be read'],
     [['--login', 'http://shop.invalid/'], 'only to this machine'],
   ])('%j are refused', (flags, words) => {
     expect(() => parseDrillArguments([...URL, ...flags, '--', 'npm'])).toThrow(words);

@@ -1,30 +1,43 @@
 /** Reads an HTTP request that is given as text: `[METHOD] URL [BODY]`. */
 
-import { unescape as decodePercents } from 'node:querystring';
-import { URL, URLSearchParams } from 'node:url';
+import { URL } from 'node:url';
+import { type RequestParts, splitRequest } from '../../api/request-parts.js';
 import { throwInvalidArgument } from '../../base/arguments.js';
-import { isSecretName } from '../../base/secrets.js';
 import { canonicalHost } from '../routing/hosts.js';
+import { fill, type Syntax } from './request-values.js';
 
 export interface HttpRequest {
   readonly method: string;
+  /** The URL as it is written, with its placeholders. */
+  readonly address: string;
+  /** The URL without its placeholders. */
   readonly url: URL;
   readonly body: string | undefined;
+  /** Names the request without its query and body, which may have secrets. */
+  readonly label: string;
 }
 
 const FORM = `[METHOD] http://localhost:PORT/PATH [BODY], as in 'POST http://localhost:3000/cart {"item":7}'`;
-const JSON_FIELD = /"([^"\\]*)"\s*:\s*("(?:[^"\\]|\\.)*"|[\d.]+)/g;
 
 /**
  * Its errors do not quote the text, which may have a password.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function parseRequest(call: string, text: string): HttpRequest {
-  const [, method = 'GET', address = '', body] =
-    /^(?:([a-z]+)\s+)?(\S+)(?:\s+(.*))?$/is.exec(text.trim()) ?? [];
-  const url = URL.canParse(address) ? new URL(address) : null;
+  const parts = splitRequest(text);
+  const { method, address, body } = parts;
+  const urlWith = (value: (name: string) => string): URL | null => {
+    const filled = fill(address, 'text', value);
+    return URL.canParse(filled) ? new URL(filled) : null;
+  };
+  const url = urlWith(() => '');
   if (url === null || !/^https?:$/.test(url.protocol))
     return throwInvalidArgument(call, `a request is written as ${FORM}`);
+  if (urlWith(() => '1')?.host !== url.host)
+    throwInvalidArgument(
+      call,
+      'a {{name}} can stand in the path and the query of a URL, but not in its host or port.',
+    );
   if (canonicalHost(url.hostname) !== 'localhost')
     throwInvalidArgument(
       call,
@@ -32,31 +45,31 @@ export function parseRequest(call: string, text: string): HttpRequest {
     );
   if (url.protocol !== 'http:')
     throwInvalidArgument(call, 'requests are sent without TLS. Give an http:// address of the application.');
-  return { method: method.toUpperCase(), url, body };
+  assertIsBody(call, parts);
+  const path = urlWith((name) => `{{${name}}}`)?.pathname ?? url.pathname;
+  return { method, address, url, body, label: `${method} ${path.replace(/%7[BD]/g, decodeURIComponent)}` };
 }
 
-/** Names a request without its query and body, which may have secrets. */
-export function labelOf({ method, url }: HttpRequest): string {
-  return `${method} ${url.pathname}`;
+/** Refuses a text after the URL that is not meant as its body. */
+function assertIsBody(call: string, { method, hasMethod, body, isBodyLiteral }: RequestParts): void {
+  if (body === undefined || isBodyLiteral) return;
+  if (/^--?[a-z][\w-]*\s/i.test(body))
+    throwInvalidArgument(call, `a request has none of curl's options. It is written as ${FORM}`);
+  const looksLikeBody = /^(?:[{[<"]|[^\s=&?/]+=)/.test(body);
+  const expectsBody = hasMethod && !/^(?:GET|HEAD|DELETE)$/.test(method);
+  if (!looksLikeBody && (!expectsBody || /^\S+\s+\{\s*"/.test(body)))
+    throwInvalidArgument(
+      call,
+      'a URL ends at its first space, and what follows is neither JSON nor a form. Write a space in a URL as %20. For a body of another kind, begin the request with POST.',
+    );
 }
 
 export function contentTypeOf(body: string): string {
   return /^[{[]/.test(body) ? 'application/json' : 'application/x-www-form-urlencoded';
 }
 
-/** The password in the URL, and the values of the fields whose names suggest a secret, both as written and decoded. */
-export function secretsIn({ url, body = '' }: HttpRequest): string[] {
-  const fields = [
-    ...[...body.matchAll(JSON_FIELD)].map(([, name = '', value = '']) => [name, value.replace(/^"|"$/g, '')]),
-    ...[url.search, body].flatMap((form) => [...new URLSearchParams(form.replaceAll('%', '%25'))]),
-  ];
-  const values = fields.flatMap(([name = '', value = '']) =>
-    isSecretName(name) || /key$|^(?:pin|otp)$/i.test(name) ? value : [],
-  );
-  return [url.password, ...values].flatMap((value) => [
-    value,
-    decodePercents(value),
-    value.replaceAll(' ', '+'),
-    value.replace(/\\(.)/g, '$1'),
-  ]);
+export function syntaxOf(contentType: string): Syntax {
+  if (/urlencoded/i.test(contentType)) return 'url';
+  if (/json|graphql/i.test(contentType)) return 'json';
+  return /xml/i.test(contentType) ? 'xml' : 'text';
 }

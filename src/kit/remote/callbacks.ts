@@ -49,11 +49,11 @@ export class RemoteCallbacks {
 }
 
 /** Reduces the result of a drill's call to what the cluster's process needs to judge it. */
-export async function sendableResponseOf(result: unknown): Promise<CallResponse | null> {
-  const response = responseOf(result);
+export async function sendableResponseOf(result: unknown): Promise<{ callResponse: CallResponse } | null> {
+  const response = await responseOf(result);
   if (response === null) return null;
   const { status, text } = response;
   // The body of a success is not needed, and may never end.
-  const body = status < 300 ? '' : typeof text === 'string' ? text : await text();
-  return { status, text: body.slice(0, SENT_CHARACTERS) };
+  const body = typeof text === 'string' ? text : status < 300 ? '' : await text();
+  return { callResponse: { ...response, text: body.slice(0, SENT_CHARACTERS) } };
 }

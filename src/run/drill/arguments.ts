@@ -2,6 +2,7 @@
 
 import { DRILL_NAMES } from '../../api/drill-names.js';
 import { failedCallsLimit } from '../../api/methods/drills.js';
+import { withFileBody } from '../../api/request-file.js';
 import { duration, type FieldSchemas, flag, integer, list, oneOf, optional, text } from '../../api/schema.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { CommandLineError, UsageError } from '../../cli/command-line-error.js';
@@ -40,11 +41,11 @@ export function drillFlags(): FieldSchemas {
   return {
     url: optional(
       text(),
-      "A request, as '[METHOD] http://localhost:PORT/PATH [BODY]'. Repeat it for several, which each call sends in order. {port} is a free port, which the command gets as PORT.",
+      "A request, as '[METHOD] http://localhost:PORT/PATH [BODY]'. Repeat it for several, which each call sends in order. A body can be @file. {{name}} is a field of an earlier JSON answer, and {{n}} differs in each call. {port} is a free port, which the command gets as PORT.",
     ),
     login: optional(
       text(),
-      'A request that is sent first, and again after 401, 403 or a new redirect. Cookies are kept.',
+      'A request that is sent first, and again after 401, 403, a new redirect or GraphQL errors. Its cookies and fields are kept.',
     ),
     header: optional(text(), "A header for every request, as 'Name: value'. Repeat it for several."),
     procfile: optional(text(), 'Start the processes of this Procfile, in place of a command. web gets PORT.'),
@@ -91,10 +92,14 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
     'drill takes --url and its other options, then --, then the command that starts the application. Put a request with a method or a body in quotes, as in:\n  redis-test-cluster drill --url \'POST http://localhost:3000/cart {"item":7}\' -- npm start',
   );
   const { words, flags } = splitFlags('drill', args.slice(0, end), drillFlags());
-  const requests = flags.get('url') ?? [];
+  const requests = (flags.get('url') ?? []).map((request) => withFileBody('drill', request));
   if (words.length > 0 || requests.length === 0 || !(args[end + 1] || flags.has('procfile'))) throw usage;
   const values = flagValues('drill', drillFlags(), flags);
-  const login = flags.get('login')?.at(-1);
+  const [login, secondLogin] = (flags.get('login') ?? []).map((request) => withFileBody('drill', request));
+  if (secondLogin !== undefined)
+    throw new CommandLineError(
+      '--login takes one request, and is given twice. For a login of several steps, use setup() in a --script.',
+    );
   for (const request of [...requests, ...(login === undefined ? [] : [login])])
     parseRequest('drill', request);
   const urls = splitFlags('drill', given.slice(0, end), drillFlags()).flags.get('url') ?? [];

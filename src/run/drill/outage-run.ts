@@ -25,6 +25,7 @@ import { deploymentsOf } from './plan.js';
 import { describeEnd, type ProcessEnd } from './process-ledger.js';
 import { pause, startListening, untilReady } from './readiness.js';
 import { writeStartFiles } from './report-folder.js';
+import { secretVariables } from './secret-variables.js';
 import { StartWatcher } from './start-watcher.js';
 import { type OutageNames, titleOf } from './table.js';
 import {
@@ -62,8 +63,8 @@ export class OutageRun {
     this.#maySkip =
       !given.run.realTime && options.virtualTime !== false && options.outsidePeers !== 'always-real-time';
     this.#secrets = new Secrets(...deploymentsOf(options).map((one) => configWithPassword(one.options)));
-    for (const [name, value = ''] of Object.entries(process.env))
-      if (/passw|_pass$/i.test(name)) this.#secrets.add(value);
+    const words = given.application.processes.flatMap(({ command }) => command);
+    for (const value of secretVariables(words)) this.#secrets.add(value);
     if (given.needsFreePort) process.env['PORT'] = String(order.port);
     this.#watcher = new StartWatcher((text) => tell({ kind: 'notice', text }));
     this.#tree = new LauncherRun({ ...options, service: { hasFixedPorts: given.jobs === 1 } }, this.#watcher);

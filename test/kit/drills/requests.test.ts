@@ -103,6 +103,12 @@ describe('a drill with requests', () => {
     ['http://localhost:1/', { login: 'http://localhost.invalid/' }, 'only to this machine'],
     ['https://localhost:1/', {}, 'without TLS'],
     ['http://localhost:1/', { headers: { key: 'hunter22\n' } }, "the header 'key'"],
+    ['http://localhost:{{port}}/', {}, 'not in its host or port'],
+    ['http://localhost{{rest}}', {}, 'not in its host or port'],
+    ['http://localhost:1/search?key=hunter22 shoes', {}, 'Write a space in a URL as %20'],
+    ['GET http://localhost:1/search?q=red shoes&page=2', {}, 'Write a space in a URL as %20'],
+    ['POST http://localhost:1/my cart {"item":7}', {}, 'Write a space in a URL as %20'],
+    ['POST http://localhost:1/ -d pw=hunter22', {}, "none of curl's options"],
     [() => 1, { login: 'http://localhost:1/' }, 'only to requests that are given as text'],
   ])('refuses %s with %j, and quotes no secret', async (request, options, words) => {
     const { code, message } = await (await start())
