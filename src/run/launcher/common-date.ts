@@ -4,6 +4,7 @@
  */
 import { refuseDrills, whyDrillNeedsRealTime } from '../../kit/other-clocks/real-time-drills.js';
 import { MAX_WAIT_MS } from '../../kit/other-clocks/waiting-out.js';
+import { dateReadingListeners } from '../../kit/testkit/time/date-readings.js';
 import { nextLoopTurn } from '../../runtime/natives.js';
 import { type Journal, STOP_SLICE_MS } from '../member/journal.js';
 import type { SkippedTimeFile } from '../member/offset-file.js';
@@ -42,6 +43,7 @@ export class CommonDate implements ThreadListener {
       else if (entry.kind === 'date-back') this.#setBack();
       else if (entry.kind === 'database-clock') this.noteClockUse(entry.name);
     });
+    dateReadingListeners.add(() => this.#onDateRead());
   }
 
   /** Makes drills run in real time. @param statement completes "the application has sent". */
@@ -134,6 +136,14 @@ export class CommonDate implements ThreadListener {
     }
     this.#record();
     this.isWaiting = false;
+  }
+
+  /** Keeps the running tests from setting the date back. After a contact, a test does that only when it begins. */
+  #onDateRead(): void {
+    const { journal } = this.#parts;
+    if (journal.contact !== null || this.offsetMs === 0) return;
+    journal.catchUp();
+    if (journal.dateReaders.size < journal.testingThreads.size) journal.append({ kind: 'date-read' });
   }
 
   #setBack(): void {
