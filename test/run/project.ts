@@ -19,6 +19,7 @@ import { writePart } from '../../scripts/build/parts.js';
 import { SEED_ENV } from '../support/seed.js';
 
 const root = resolve(import.meta.dirname, '../..');
+const UNSHARE = ['unshare', '--map-root-user', '--net', '--mount'];
 
 /** The imitation is a copy of the package that takes Linux for macOS and finds no /proc, so it reads the process table with ps. */
 export type System = 'this system' | 'imitated macOS';
@@ -45,6 +46,8 @@ export interface RunSettings {
   readonly hasTerminal?: boolean;
   /** False: the launcher gets only `env`, and an empty home folder. */
   readonly inheritsEnv?: boolean;
+  /** Runs the launcher in a network namespace without a way out. programs/closed-network.cjs describes it. */
+  readonly network?: 'closed' | 'with another machine';
   /** Linked as node_modules into the folder of the run. */
   readonly modules?: string;
   /** The beginning of the name of the run's folder. */
@@ -88,6 +91,7 @@ export class Project {
       system,
       hasTerminal,
       inheritsEnv = true,
+      network,
       modules,
       folder = 'c',
     }: RunSettings = {},
@@ -100,6 +104,7 @@ export class Project {
     if (modules !== undefined) symlinkSync(modules, join(cwd, 'node_modules'), 'dir');
     const cli = system === 'imitated macOS' ? this.#cliForMacOs() : this.cli;
     const words = [process.execPath, cli, subcommand, ...flags, '--', ...command];
+    if (network !== undefined) words.unshift(...UNSHARE, process.execPath, this.path('closed-network.cjs'));
     const [file = '', ...args] = hasTerminal ? inTerminal(words) : words;
     const launcher = spawn(file, args, {
       cwd,
@@ -108,6 +113,7 @@ export class Project {
         ...SEED_ENV,
         NO_COLOR: '1',
         TMPDIR: temporary,
+        ...(network === 'with another machine' && { OTHER_MACHINE: '1' }),
         ...env,
       },
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -91,8 +91,13 @@ export function lookupOptionsOf(options: ConnectOptions): LookupOptions {
 /** Returns the option `localAddress` if no network interface of this machine has that address. */
 export function unassignedLocalAddress({ localAddress }: ConnectOptions): string | undefined {
   if (typeof localAddress !== 'string' || isIP(localAddress) === 0) return undefined;
-  const wanted = canonicalHost(localAddress);
-  if (wanted === 'localhost' || wanted.startsWith('127.')) return undefined;
+  return isOfThisMachine(localAddress) ? undefined : localAddress;
+}
+
+/** Whether an IP address is a loopback address, or that of a network interface of this machine. */
+export function isOfThisMachine(ip: string): boolean {
+  const wanted = canonicalHost(ip);
+  if (wanted === 'localhost' || wanted.startsWith('127.')) return true;
   const assigned = Object.values(networkInterfaces()).flatMap((list = []) => list);
-  return assigned.some(({ address }) => canonicalHost(address) === wanted) ? undefined : localAddress;
+  return assigned.some(({ address }) => canonicalHost(address) === wanted);
 }

@@ -80,6 +80,12 @@ export class ProcTable implements ProcessTable {
     return this.#update() && found === this.#found ? entries : 'changing';
   }
 
+  /** The command's processes, without their states, which take longer to read. */
+  pids(): Iterable<number> {
+    this.#update();
+    return this.#ours;
+  }
+
   /** Scans /proc until a scan is complete. Returns false if processes keep starting and ending. */
   #update(): boolean {
     for (let searches = 0; searches < MAX_SEARCHES; searches++) if (this.#search()) return true;

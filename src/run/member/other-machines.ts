@@ -1,0 +1,71 @@
+/** The rules by which the application of a drill stays on this machine. The launcher and each Node.js thread apply them. */
+
+import { BlockList, isIP } from 'node:net';
+import { canonicalHost, mappedIpv4Of } from '../../kit/routing/hosts.js';
+import { isOfThisMachine } from '../../kit/routing/socket-options.js';
+
+/** Each entry is a canonical host name, an IP address, or a subnet such as 10.0.0.0/8. */
+export interface MachineRules {
+  readonly allowed: readonly string[];
+  readonly blocked: readonly string[];
+}
+
+/** A connection of the application to another machine. */
+export interface MachineContact {
+  /** The name that the application has used, or else the IP address. */
+  readonly host: string;
+  readonly ip: string;
+  readonly port: number;
+  readonly pid: number;
+  readonly program: string;
+}
+
+const DNS_PORTS = [53, 853];
+/**
+ * Matches the start of a package manager's command line. Those that can run the application in their own process count
+ * only with a subcommand that does not.
+ */
+const PACKAGE_MANAGER =
+  /^(?:npm|npx|pnpm|pnpx|yarn|yarnpkg|corepack|pip[\d.]*|pipx|pipenv|poetry|pdm|uvx?|conda|mamba|micromamba|gem|composer|go|cargo|rustup|git-remote-https?|(?:bundler?|bun|deno) (?:install|add|update)|dotnet (?:restore|build|run)|mix deps\.get)(?: |$)/;
+const INTERPRETER = /^(?:node|python|ruby|php)[\d.]*$/;
+
+/** One spelling for each IP address. An IPv4 address is not in its IPv6 form, and an IPv6 address has no zone. */
+export function plainIpOf(ip: string): string {
+  const host = canonicalHost(ip.replace(/%.*/, ''));
+  return mappedIpv4Of(host) ?? host;
+}
+
+/** Whether the rules apply to a connection to this address. They do not to a DNS lookup. */
+export function isOtherMachine(ip: string, port: number): boolean {
+  return !DNS_PORTS.includes(port) && !isOfThisMachine(ip);
+}
+
+export function isListed(
+  list: readonly string[],
+  { host, ip }: Pick<MachineContact, 'host' | 'ip'>,
+): boolean {
+  return list.some((entry) => {
+    const [network = '', prefix] = entry.split('/');
+    if (prefix === undefined) return entry === host || entry === ip;
+    const subnet = new BlockList();
+    subnet.addSubnet(network, Number(prefix), familyOf(network));
+    return subnet.check(ip, familyOf(ip));
+  });
+}
+
+/** @param words the command line of a process, or only the name of its program. */
+export function isPackageManager(words: readonly string[]): boolean {
+  const names = words
+    .flatMap((word, index) => (word.startsWith('-') ? [] : index === 0 ? titleWordsOf(word) : word))
+    .map((word) => word.replace(/.*[\\/]/, '').replace(/(?:-cli|-[\d.]+)?\.(?:[cm]?js|phar)$/, ''));
+  return PACKAGE_MANAGER.test(names.slice(Number(INTERPRETER.test(names[0] ?? ''))).join(' '));
+}
+
+/** A process can replace its command line with a title, such as "npm install". A path can have spaces too. */
+function titleWordsOf(word: string): string[] {
+  return word.startsWith('/') ? [word] : word.split(' ');
+}
+
+function familyOf(ip: string): 'ipv4' | 'ipv6' {
+  return isIP(ip) === 6 ? 'ipv6' : 'ipv4';
+}
