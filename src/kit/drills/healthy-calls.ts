@@ -11,6 +11,8 @@ import { formatFailure } from './recovery.js';
 
 /** These calls follow each other, so that each can be checked by itself. */
 const FIRST_CALLS = 3;
+/** The intervals within which a worker must poll, or it would be no use. */
+const POLL_CALLS = 10;
 /** How many calls at the start are compared with as many at the end, to find a growing queue. */
 const COMPARED_CALLS = 5;
 const MUST_SUCCEED =
@@ -67,13 +69,16 @@ export async function makeHealthyCalls(context: Context): Promise<number> {
 }
 
 async function makeFirstCall(context: Context): Promise<void> {
-  const { kit, calls, learning, patienceMs } = context;
-  const before = learning.count;
+  const { kit, calls, pace, learning, patienceMs } = context;
+  const [before, hiddenBefore] = [learning.count, kit.clients.hiddenCommandCount];
   const call = calls.start();
   await calls.untilEnded(kit.time, patienceMs);
   assertSucceeded(context, call);
   // A request may resolve before its command has arrived.
   if (learning.count === before) await kit.time.settle();
+  // A script may have left a job, which a worker finds at its next poll.
+  if (learning.count === before && kit.clients.hiddenCommandCount > hiddenBefore)
+    await kit.time.runUntil(() => learning.count > before, { timeout: POLL_CALLS * pace.everyMs });
   if (learning.count > before) return;
   const problem =
     'sent these nodes no command that succeeded, apart from handshakes, pings and topology queries.';

@@ -39,7 +39,7 @@ export class Application {
   onCrash: (end: ProcessEnd) => void = () => undefined;
   /** While Redis is away at the start, each process that ends is started again. */
   isWaitingForRedis = false;
-  /** How often processes have been started again: in all before the outage, and then since its beginning. */
+  /** How often processes have been started again since the outage began. */
   restartCount = 0;
   /** The pids of the run's processes that are no part of the application. */
   readonly spared = new Set<number>();
@@ -71,6 +71,10 @@ export class Application {
   get ended(): ProcessEnd[] {
     this.#tree.journal.catchUp();
     return this.#ledger.ended;
+  }
+
+  get hasHadFailure(): boolean {
+    return this.#ledger.hasHadFailure;
   }
 
   /** Runs the `release` of a Procfile to its end. @throws CommandLineError if it fails. */

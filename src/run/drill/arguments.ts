@@ -1,5 +1,6 @@
 /** The arguments of `redis-test-cluster drill`. */
 
+import { existsSync, statSync } from 'node:fs';
 import { DRILL_NAMES } from '../../api/drill-names.js';
 import { failedCallsLimit } from '../../api/methods/drills.js';
 import { withFileBody } from '../../api/request-file.js';
@@ -17,8 +18,11 @@ import type { ApplicationSettings } from './application.js';
 import { type ApplicationProcess, readProcfile } from './procfile.js';
 
 export const LATE_START = 'late-start';
-const OUTAGE_NAMES = [...DRILL_NAMES, LATE_START] as const;
-export type OutageName = (typeof OUTAGE_NAMES)[number];
+export const OUTAGE_NAMES = [...DRILL_NAMES, LATE_START] as const;
+
+export function isBuiltInOutage(name: string): name is (typeof OUTAGE_NAMES)[number] {
+  return OUTAGE_NAMES.some((one) => one === name);
+}
 
 /** Stands for a free port in the requests and in the command. */
 export const PORT_PLACEHOLDER = '{port}';
@@ -27,17 +31,20 @@ export interface DrillArguments {
   /** The flags that `run` has too. */
   readonly run: RunArguments;
   readonly application: ApplicationSettings;
+  /** Empty if a script makes the calls. */
   readonly requests: readonly string[];
+  readonly script: string | undefined;
   readonly options: Omit<DrillOptions, 'node'>;
   readonly limits: DrillLimits;
   /** Undefined for the default list. */
-  readonly outages: readonly OutageName[] | undefined;
+  readonly outages: readonly string[] | undefined;
   readonly jobs: number;
   readonly needsFreePort: boolean;
   readonly isJson: boolean;
 }
 
-export function drillFlags(): FieldSchemas {
+/** @param hasScript whether there may be outages with other names. */
+export function drillFlags(hasScript = false): FieldSchemas {
   return {
     url: optional(
       text(),
@@ -48,11 +55,12 @@ export function drillFlags(): FieldSchemas {
       'A request that is sent first, and again after 401, 403, a new redirect or GraphQL errors. Its cookies and fields are kept.',
     ),
     header: optional(text(), "A header for every request, as 'Name: value'. Repeat it for several."),
+    script: optional(text(), 'A module whose default export makes each call, in place of --url.'),
     procfile: optional(text(), 'Start the processes of this Procfile, in place of a command. web gets PORT.'),
     restart: optional(flag(), 'Start a process that has ended again after a second, as production does.'),
     outage: optional(
-      list(oneOf(...OUTAGE_NAMES)),
-      `Only these outages, separated by commas: ${OUTAGE_NAMES.join(', ')}.`,
+      list(hasScript ? text() : oneOf(...OUTAGE_NAMES)),
+      `Only these outages, separated by commas: ${OUTAGE_NAMES.join(', ')}, and those of the script.`,
     ),
     every: optional(
       duration(),
@@ -65,7 +73,10 @@ export function drillFlags(): FieldSchemas {
     ),
     maxFailed: optional(failedCallsLimit(), 'How many calls may fail in each outage, such as 3 or 5%.'),
     maxLatency: optional(duration(), 'How long the slowest call may take.'),
-    jobs: optional(integer(1), 'How many outages run side by side. Needs {port} in --url. Default 1.'),
+    jobs: optional(
+      integer(1),
+      'How many outages run side by side. Needs {port} in --url, or --script. Default 1.',
+    ),
     compose: optional(
       text(),
       'Start the Redis, Valkey and Sentinel services of this Compose file. Repeat it for overrides.',
@@ -89,12 +100,14 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
   const args = given.map(withPort);
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   const usage = new UsageError(
-    'drill takes --url and its other options, then --, then the command that starts the application. Put a request with a method or a body in quotes, as in:\n  redis-test-cluster drill --url \'POST http://localhost:3000/cart {"item":7}\' -- npm start',
+    'drill takes --url or --script and its other options, then --, then the command that starts the application. Put a request with a method or a body in quotes, as in:\n  redis-test-cluster drill --url \'POST http://localhost:3000/cart {"item":7}\' -- npm start',
   );
   const { words, flags } = splitFlags('drill', args.slice(0, end), drillFlags());
   const requests = (flags.get('url') ?? []).map((request) => withFileBody('drill', request));
-  if (words.length > 0 || requests.length === 0 || !(args[end + 1] || flags.has('procfile'))) throw usage;
-  const values = flagValues('drill', drillFlags(), flags);
+  const script = scriptOf(flags);
+  const hasCalls = requests.length > 0 || script !== undefined;
+  if (words.length > 0 || !hasCalls || !(args[end + 1] || flags.has('procfile'))) throw usage;
+  const values = flagValues('drill', drillFlags(script !== undefined), flags);
   const [login, secondLogin] = (flags.get('login') ?? []).map((request) => withFileBody('drill', request));
   if (secondLogin !== undefined)
     throw new CommandLineError(
@@ -103,7 +116,7 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
   for (const request of [...requests, ...(login === undefined ? [] : [login])])
     parseRequest('drill', request);
   const urls = splitFlags('drill', given.slice(0, end), drillFlags()).flags.get('url') ?? [];
-  const needsFreePort = urls.some((url) => url.includes(PORT_PLACEHOLDER));
+  const needsFreePort = script !== undefined || urls.some((url) => url.includes(PORT_PLACEHOLDER));
   const jobs = (values['jobs'] ?? 1) as number;
   if (!needsFreePort && (jobs > 1 || given.some((arg) => arg.includes(PORT_PLACEHOLDER))))
     throw new CommandLineError(
@@ -127,6 +140,7 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
       compose: flags.get('compose'),
     },
     requests,
+    script,
     options: {
       ...Object.fromEntries(durations),
       ...(login !== undefined && { login }),
@@ -134,11 +148,24 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
       ignore: flags.get('ignore') ?? [],
     },
     limits: { maxFailed: values['maxFailed'], maxLatency: values['maxLatency'] } as DrillLimits,
-    outages: 'outage' in values ? [...new Set(values['outage'] as OutageName[])] : undefined,
+    outages: 'outage' in values ? [...new Set(values['outage'] as string[])] : undefined,
     jobs,
     needsFreePort,
     isJson: values['json'] === true,
   };
+}
+
+function scriptOf(flags: ReadonlyMap<string, readonly string[]>): string | undefined {
+  const script = flags.get('script')?.at(-1);
+  if (script === undefined) return undefined;
+  const other = ['url', 'login', 'header'].find((name) => flags.has(name));
+  if (other !== undefined)
+    throw new CommandLineError(
+      `--script makes the calls itself, so it takes no --${other}. Send the request from the script.`,
+    );
+  if (!existsSync(script) || !statSync(script).isFile())
+    throw new CommandLineError(`--script ${script}: there is no such file. Check its path.`);
+  return script;
 }
 
 function processesOf(

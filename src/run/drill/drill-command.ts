@@ -10,7 +10,7 @@ import { HAZARDS_EXIT_CODE } from '../../cli/start.js';
 import { assertCanLaunch } from '../launcher/run.js';
 import { drillFlags, parseDrillArguments } from './arguments.js';
 import { formatForecast } from './forecast.js';
-import { OUTAGE_PROCESS_FLAG } from './messages.js';
+import { OUTAGE_PROCESS_FLAG, SCRIPT_PROCESS_FLAG } from './messages.js';
 import { OutageSeries } from './outage-series.js';
 import { planOutages, readSetup } from './plan.js';
 import { removeEarlierReport } from './report-folder.js';
@@ -21,6 +21,8 @@ import { hasRecovered, hasVerdict } from './table.js';
 export async function drillCommand(args: readonly string[]): Promise<number> {
   if (args[0] === OUTAGE_PROCESS_FLAG && process.send !== undefined)
     return await (await import('./outage-process.js')).serveOutages();
+  if (args[0] === SCRIPT_PROCESS_FLAG)
+    return await (await import('./script-process.js')).serveScript(args.slice(1));
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   if (own.includes('--help') || own.includes('-h')) return await help();
   // This comes first, because a mistake in the other arguments must not leave an earlier success either.
@@ -54,6 +56,7 @@ export async function drillCommand(args: readonly string[]): Promise<number> {
 async function help(): Promise<number> {
   const { flagTable } = await import('../../cli/usage.js');
   process.stdout.write(`Usage: redis-test-cluster drill --url <request> [options] -- <command> [arguments]
+       redis-test-cluster drill --script <file> --procfile <file> [options]
 
 Shows whether an application survives Redis's outages. For each outage, it starts the nodes and the command, such as
 npm start, and repeats the requests. They really run, against the application's own database. The nodes are set in

@@ -17,24 +17,27 @@ import type { Deployment } from '../../kit/topologies/deployment.js';
 import { LauncherRun } from '../launcher/launcher-run.js';
 import type { RunOptions } from '../launcher/options.js';
 import { Application } from './application.js';
-import { type DrillArguments, LATE_START } from './arguments.js';
+import { type DrillArguments, isBuiltInOutage, LATE_START } from './arguments.js';
+import { EndedProcesses } from './ended-processes.js';
 import { lateStart } from './late-start.js';
 import { type OutageEnd, type OutageOrder, type OutageRow, tell } from './messages.js';
 import { ApplicationOutput, type ErrorLineKind } from './output.js';
 import { deploymentsOf } from './plan.js';
-import { describeEnd, type ProcessEnd } from './process-ledger.js';
+import { describeEnd } from './process-ledger.js';
 import { pause, startListening, untilReady } from './readiness.js';
 import { writeStartFiles } from './report-folder.js';
+import { ScriptCalls } from './script-calls.js';
 import { secretVariables } from './secret-variables.js';
 import { StartWatcher } from './start-watcher.js';
 import { type OutageNames, titleOf } from './table.js';
 import {
   crashedVerdict,
-  deadProcesses,
   describeError,
+  failedCheckVerdict,
   isExpected,
   notRecoveredVerdict,
   refusalOf,
+  SeriesError,
   type Verdict,
   withLimits,
 } from './wording.js';
@@ -51,6 +54,8 @@ export class OutageRun {
   readonly #watcher: StartWatcher;
   readonly #tree: LauncherRun;
   readonly #application: Application;
+  readonly #ends: EndedProcesses;
+  #script: ScriptCalls | undefined;
   /** Null before the outage. */
   #outage: { readonly outputAt: number; areNodesOk: boolean } | null = null;
   #calls: DrillCalls | undefined;
@@ -71,6 +76,13 @@ export class OutageRun {
     this.#application = new Application(this.#tree, given.application, this.#output, {
       now: () => this.#watcher.now(),
       sleep: (durationMs) => pause(this.#handle.kit, durationMs),
+    });
+    this.#ends = new EndedProcesses({
+      application: this.#application,
+      watcher: this.#watcher,
+      output: this.#output,
+      ignored: given.options.ignore ?? [],
+      redact: (text) => this.#secrets.redact(text),
     });
   }
 
@@ -104,7 +116,7 @@ export class OutageRun {
       const stage = this.#outage === null ? 'start' : 'outage';
       return refusalOf(error, stage, this.#errors('any'), (text) => this.#secrets.redact(text));
     } finally {
-      await this.#application.close().finally(() => this.#tree.close());
+      await Promise.all([this.#script?.close(), this.#application.close()]).finally(() => this.#tree.close());
     }
   }
 
@@ -118,12 +130,14 @@ export class OutageRun {
 
   async #drill(): Promise<Omit<OutageRow, 'files'>> {
     const { kit } = this.#handle;
-    const { requests, options } = this.#given;
+    const { requests, script, options } = this.#given;
     this.#watcher.now = () => kit.time.now();
-    const calls = new HttpCalls(kit, requests, options, this.#secrets);
+    if (script !== undefined) this.#script = new ScriptCalls(script, this.#order.port, this.#tree, kit);
+    const calls = this.#script ?? new HttpCalls(kit, requests, options, this.#secrets);
     const crash = new Promise<Verdict>((resolve, reject) => {
+      this.#script?.failed.catch(reject);
       this.#application.onCrash = (end) => {
-        if (this.#mayEnd(end)) return;
+        if (this.#ends.mayEnd(end)) return;
         if (this.#outage === null)
           reject(new CommandLineError(`drill: before any outage, the ${describeEnd(end)}.`));
         else
@@ -148,63 +162,66 @@ export class OutageRun {
     };
   }
 
-  async #startAndDrill(calls: HttpCalls): Promise<Verdict> {
+  async #startAndDrill(calls: HttpCalls | ScriptCalls): Promise<Verdict> {
     const { kit } = this.#handle;
     const { name } = this.#order;
-    const urls = this.#given.requests.map((text) => parseRequest('drill', text).url);
+    const script = calls instanceof ScriptCalls ? calls : null;
+    await script?.load(this.#application, this.#output, this.#given.outages ?? []);
     await this.#application.release();
-    const bootMs = await this.#tree.inRealTime(() => startListening(kit, this.#application, urls));
-    const outage = name === LATE_START ? lateStart(this.#application, bootMs) : name;
-    tell({ kind: 'phase', text: 'making healthy calls' });
     try {
-      const { recoveryMs, uses } = await kit.calls.run(DRILL_CALL, {}, async () => {
-        await untilReady(kit, calls.call);
+      const bootMs = await (script?.untilReady(this.#application) ?? this.#startListening());
+      const outage =
+        name === LATE_START
+          ? lateStart(this.#application, bootMs)
+          : isBuiltInOutage(name)
+            ? name
+            : (script as ScriptCalls).outage(name);
+      tell({ kind: 'phase', text: 'making healthy calls' });
+      const result = await kit.calls.run(DRILL_CALL, {}, async () => {
+        if (calls instanceof HttpCalls) await untilReady(kit, calls.call);
         return await drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls));
       });
+      const failure = (await script?.check(result)) ?? null;
       // A process whose uses are rare, or equal to those of another, can die without breaking any.
-      const dead = this.#endedProcesses(false);
-      if (dead !== null) return this.#crashed(dead, []);
-      const backMs = Math.max(recoveryMs, ...uses.map((use) => use.recoveryMs ?? 0));
+      const crashes = this.#ends.crashes(false, this.#errors('named').length > 0);
+      if (crashes !== null) return this.#crashed(crashes, []);
+      const backMs = Math.max(result.recoveryMs, ...result.uses.map((use) => use.recoveryMs ?? 0));
+      if (failure !== null) return failedCheckVerdict(this.#secrets.redact(failure), backMs);
       return { verdict: 'recovered', recoveryMs: backMs, details: [] };
     } catch (error) {
       const finding = findingOf(error);
       if (finding === undefined) {
         // A dead worker also explains calls that hang, or that use no Redis.
-        if (this.#outage === null) this.#assertProcessesRun();
+        if (this.#outage === null && !(error instanceof SeriesError)) this.#ends.assertNoneFailed();
         throw error;
       }
-      const ended = this.#endedProcesses(true);
-      if (ended !== null) return this.#crashed(ended, finding.lines);
+      const crashes = this.#ends.crashes(true, true);
+      if (crashes !== null) return this.#crashed(crashes, finding.lines);
       return notRecoveredVerdict(name, finding, this.#errors('mentioned'));
     }
   }
 
-  #observerOf(http: HttpCalls): DrillObserver {
+  #startListening(): Promise<number> {
+    const urls = this.#given.requests.map((text) => parseRequest('drill', text).url);
+    return this.#tree.inRealTime(() => startListening(this.#handle.kit, this.#application, urls));
+  }
+
+  #observerOf(source: HttpCalls | ScriptCalls): DrillObserver {
+    const http = source instanceof HttpCalls ? source : null;
     const everyMs = Number(this.#given.options.every ?? 1000);
     const isCertain = ({ traits: { gapMs, randomGapMs } }: Use): boolean =>
       gapMs < (randomGapMs === 0 ? CERTAIN_CALLS : 2) * everyMs;
     const redact = (text: string): string => this.#secrets.redact(text);
     return {
       onUses: (all, calls) => {
-        // A worker that dies at every start leaves no difference between the starts.
-        this.#assertProcessesRun();
-        if (
-          this.#output.hasUncaughtError &&
-          this.#application.restartCount === 0 &&
-          !this.#application.ended.some((end) => this.#mayEnd(end))
-        )
-          throw new CommandLineError('drill: before any outage, a process of the application has crashed.');
+        this.#ends.beforeOutage();
         this.#calls = calls;
-        for (const end of this.#ended)
-          this.#watcher.notice(redact(`Before any outage, the ${describeEnd(end)}.`));
-        this.#application.onSteady();
-        this.#watcher.noteLastingProcesses();
         const uses = all.map((use) => ({
           name: redact(use.name),
           verb: use.traits.verb,
           isCertain: isCertain(use),
         }));
-        tell({ kind: 'uses', uses, answers: http.answers.map(redact) });
+        tell({ kind: 'uses', uses, answers: http?.answers.map(redact) ?? [] });
         const errors = this.#errors('named');
         if (errors.length > 0)
           this.#watcher.notice(
@@ -212,12 +229,13 @@ export class OutageRun {
           );
       },
       onOutage: () => {
-        http.isBeforeOutage = false;
+        if (http !== null) http.isBeforeOutage = false;
         this.#outage = { outputAt: this.#outage?.outputAt ?? this.#output.end, areNodesOk: false };
         tell({ kind: 'phase', text: 'in the outage' });
       },
       onNodesOk: () => {
         if (this.#outage !== null) this.#outage.areNodesOk = true;
+        if (this.#order.name === LATE_START) this.#script?.onNewStart();
         tell({ kind: 'phase', text: 'watching the recovery' });
       },
     };
@@ -226,34 +244,6 @@ export class OutageRun {
   /** The application's errors since the outage began, or since its start if there has been none. */
   #errors(atLeast: ErrorLineKind): string[] {
     return this.#output.errorsSince(this.#outage?.outputAt ?? 0, atLeast);
-  }
-
-  #mayEnd({ name }: ProcessEnd): boolean {
-    const { ignore = [] } = this.#given.options;
-    return name !== null && (ignore.includes(name) || ignore.includes(this.#secrets.redact(name)));
-  }
-
-  get #ended(): ProcessEnd[] {
-    return this.#application.ended.filter((end) => !this.#mayEnd(end));
-  }
-
-  #assertProcessesRun(): void {
-    const dead = this.#ended.filter(({ isClean }) => !isClean);
-    if (dead.length > 0) throw deadProcesses(dead);
-  }
-
-  /**
-   * Words for the processes that have ended since the outage began; null if there are none.
-   * @param isBroken whether the application has not recovered. If it has, a process may have only finished its work.
-   */
-  #endedProcesses(isBroken: boolean): string | null {
-    const ends = this.#ended.filter(({ isClean }) => isBroken || !isClean);
-    if (ends.length > 0) return ends.map(describeEnd).join(', and the ');
-    // The exit code of a process that another has started is unknown, but a finished one prints no error.
-    const { ended } = this.#watcher;
-    const isExplained = this.#application.ended.length > 0;
-    if (ended.length === 0 || isExplained || !(isBroken || this.#errors('named').length > 0)) return null;
-    return `process ${ended.join(' and ')} has ended`;
   }
 
   #crashed(what: string, consequences: readonly string[]): Verdict {

@@ -186,7 +186,7 @@ export class OutageSeries {
       this.#firstUses.set(deployment, uses);
       const names = uses.map(({ name }) => name).join(', ');
       this.#output.print(
-        `Healthy answers: ${answers.join(', ')}\n${countWithNoun(uses.length, 'use')} of ${target ?? 'Redis'}: ${names}`,
+        `${answers.length > 0 ? `Healthy answers: ${answers.join(', ')}\n` : ''}${countWithNoun(uses.length, 'use')} of ${target ?? 'Redis'}: ${names}`,
       );
     }
     for (const other of this.#starts.filter(({ outage }) => outage.deployment === deployment)) {

@@ -6,12 +6,13 @@ import { DEFAULT_NODES } from '../../kit/addresses/address-book.js';
 import { OUTAGES } from '../../kit/drills/outages.js';
 import { type RunOptions, resolveRunOptions } from '../launcher/options.js';
 import type { ComposeSetup } from '../stand-ins/compose/compose.js';
-import { type DrillArguments, LATE_START, type OutageName } from './arguments.js';
+import { type DrillArguments, isBuiltInOutage, LATE_START } from './arguments.js';
 import { replicaLoginFor } from './replica-login.js';
 
 /** One row of the table. */
 export interface PlannedOutage {
-  readonly name: OutageName;
+  /** A built-in outage, or one of the script. */
+  readonly name: string;
   /** The index of the deployment that it hits, in the order of their start. */
   readonly deployment: number;
   /** Names that deployment; null if there is only one. */
@@ -51,7 +52,7 @@ export function planOutages(options: RunOptions, wanted: DrillArguments['outages
     const address = found ?? (seat?.addresses ?? addresses)?.[0];
     const target =
       all.length === 1 ? null : (address ?? (kind === 'server' ? `server ${deployment + 1}` : kind));
-    const names: readonly OutageName[] = wanted ?? [...drills[kind], LATE_START];
+    const names: readonly string[] = wanted ?? [...drills[kind], LATE_START];
     return names
       .filter((name) => kind === 'cluster' || !CLUSTER_ONLY.some((one) => one === name))
       .map((name) => ({ name, deployment, target }));
@@ -67,7 +68,8 @@ export function planOutages(options: RunOptions, wanted: DrillArguments['outages
 /** Gives the deployment a replica if the outage replaces a master, as a managed service has one. */
 export function withReplicaFor({ name, deployment }: PlannedOutage, options: RunOptions): RunOptions {
   const hit = deploymentsOf(options)[deployment];
-  if (hit === undefined || name === LATE_START || OUTAGES[name].replacesMaster === undefined) return options;
+  if (hit === undefined || !isBuiltInOutage(name) || name === LATE_START) return options;
+  if (OUTAGES[name].replacesMaster === undefined) return options;
   if ((hit.options.replicas ?? Number(hit.kind !== 'server')) > 0) return options;
   const added = <One>(one: One): One =>
     one === hit.options ? { ...one, ...replicaLoginFor(hit.options), replicas: 1 } : one;

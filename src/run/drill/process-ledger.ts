@@ -25,6 +25,8 @@ export function describeEnd({ name, how }: ProcessEnd): string {
 }
 
 export class ProcessLedger {
+  /** Whether any process has failed, even if it has been replaced. */
+  hasHadFailure = false;
   readonly #now: () => number;
   /** When the running processes of each name were started. */
   readonly #running = new Map<ProcessEnd['name'], number[]>();
@@ -53,6 +55,7 @@ export class ProcessLedger {
   onEnd(end: ProcessEnd): void {
     const startMs = this.#running.get(end.name)?.pop();
     if (startMs === undefined) return;
+    this.hasHadFailure ||= !end.isClean;
     // A process that has run steadily has not failed at its start, so its successor need not outlive it.
     const lifeMs = this.#now() - startMs;
     this.#vacancies.set(end.name, { ...end, lifeMs: this.#isSteady ? 0 : lifeMs, refilledMs: null });

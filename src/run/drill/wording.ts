@@ -1,6 +1,7 @@
 /** The wording of an outage's verdict, and of the reasons for which it has none. */
 
-import { inspect } from 'node:util';
+import { inspect, stripVTControlCharacters } from 'node:util';
+import { escapeControlCharacters } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
 import { flagOf } from '../../cli/flags.js';
@@ -8,11 +9,13 @@ import { partsOfRefusal } from '../../kit/drills/healthy-calls.js';
 import { type DrillLimits, exceededLimits } from '../../kit/drills/limits.js';
 import type { Finding } from '../../kit/drills/not-recovered.js';
 import { quoteForTerminal } from '../launcher/arguments.js';
-import { LATE_START, type OutageName } from './arguments.js';
+import { LATE_START } from './arguments.js';
 import { LATE_START_ADVICE } from './late-start.js';
 import type { OutageRow, Refusal } from './messages.js';
-import { describeEnd, type ProcessEnd } from './process-ledger.js';
 import type { OutageNames } from './table.js';
+
+/** How much of the message of a failed check() is shown. */
+const CHECK_LINES = 30;
 
 export type Verdict = Pick<OutageRow, 'verdict' | 'recoveryMs' | 'details'>;
 
@@ -20,11 +23,7 @@ export type Verdict = Pick<OutageRow, 'verdict' | 'recoveryMs' | 'details'>;
 export class SeriesError extends CommandLineError {}
 
 /** @param errors the lines of the application's output that may explain it. */
-export function notRecoveredVerdict(
-  outage: OutageName,
-  finding: Finding,
-  errors: readonly string[],
-): Verdict {
+export function notRecoveredVerdict(outage: string, finding: Finding, errors: readonly string[]): Verdict {
   const flags = finding.ignore.map((use) => `--ignore ${quoteForTerminal(use)}`).join(' ');
   const details = [
     ...finding.lines,
@@ -48,11 +47,11 @@ export function crashedVerdict(what: string, lines: readonly string[], restarts:
   return { verdict: 'CRASHED', recoveryMs: null, details };
 }
 
-/** Refuses a start in which these processes have failed. */
-export function deadProcesses(ends: readonly ProcessEnd[]): CommandLineError {
-  return new CommandLineError(
-    `drill: before any outage, the ${ends.map(describeEnd).join(', and the ')}. A verdict without it would prove nothing.\nIf it may end, name it with --ignore.`,
-  );
+export function failedCheckVerdict(message: string, recoveryMs: number): Verdict {
+  const lines = stripVTControlCharacters(message).trim().split(/\r?\n/).map(escapeControlCharacters);
+  const shown = lines.length > CHECK_LINES ? [...lines.slice(0, CHECK_LINES), '...'] : lines;
+  const details = ["The application has recovered, but the script's check() has failed:", ...shown];
+  return { verdict: 'CHECK FAILED', recoveryMs, details };
 }
 
 /** Gives an outage from which the application has recovered another verdict if its calls are over a limit. */

@@ -1,6 +1,7 @@
 /** Selects the open connections of clients, and acts on them. */
 
 import type { ConnectionFilter } from '../../../api/types/clients.js';
+import type { Session } from '../../../server/commands/session.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import type { DeploymentState } from '../deployment-state.js';
 import { clientPredicate } from '../faults/call-filter.js';
@@ -11,6 +12,14 @@ interface Connection {
   readonly session: ClientSession;
 }
 
+/** Each says whether a session belongs to a drill's script, whose connections are no part of the application. */
+export const sessionFilters = new Set<(session: Session) => boolean>();
+
+export function isHiddenSession(session: Session): boolean {
+  for (const isHidden of sessionFilters) if (isHidden(session)) return true;
+  return false;
+}
+
 export function selectConnections(nodes: readonly TestNode[], filter: ConnectionFilter): Connection[] {
   const matches = clientPredicate(filter.client);
   return nodes
@@ -18,6 +27,7 @@ export function selectConnections(nodes: readonly TestNode[], filter: Connection
     .flatMap((node) =>
       [...node.backendNode.node.sessions.values()]
         .filter((session) => session.isIntercepted && !session.isReplica && matches(session))
+        .filter((session) => !isHiddenSession(session))
         .map((session) => ({ node, session })),
     );
 }
