@@ -1,5 +1,7 @@
-/** The cluster whose HTTP server served this page. */
-import type { ApiEvent } from '../kit/report/api-event.js';
+/**
+ * The cluster whose HTTP server served this page. The page keeps no event stream open, because a browser has only six
+ * connections to a server for all of its tabs.
+ */
 import type { DataSource } from './source.js';
 
 export function httpSource(token: string): DataSource {
@@ -12,28 +14,18 @@ export function httpSource(token: string): DataSource {
         headers: { Authorization: `Bearer ${token}` },
         body: JSON.stringify(params),
         signal: signal ?? null,
+        // A page disposes of its Shell while it closes.
+        keepalive: method === 'dispose',
       }).catch((cause: unknown) => {
         throw new Error('The cluster does not answer any more: it was stopped, or its process stopped.', {
           cause,
         });
       });
+      if (response.status === 401)
+        throw new Error('Another cluster runs at this address now. Open the address that it has printed.');
       const body = (await response.json()) as T & { readonly error?: { readonly message: string } };
       if (!response.ok) throw new Error(body?.error?.message ?? `HTTP ${response.status}`);
       return body;
-    },
-    listen(onEvents) {
-      let waiting: ApiEvent[] = [];
-      const stream = new EventSource(`/v1/events?after=0&token=${encodeURIComponent(token)}`);
-      stream.onmessage = ({ data }) => {
-        if (waiting.length === 0) {
-          // Events that arrive together are rendered together.
-          setTimeout(() => {
-            onEvents(waiting);
-            waiting = [];
-          }, 30);
-        }
-        waiting.push(JSON.parse(data as string) as ApiEvent);
-      };
     },
   };
 }

@@ -13,8 +13,12 @@ export function recordedSource({ picture, events }: ReportData): DataSource {
     hasKeys: false,
     call: <T>(method: string) =>
       method === 'pictureChanges'
-        ? Promise.resolve({ ...picture, number: 1, names: picture.nodes.map(({ name }) => name) } as T)
+        ? Promise.resolve({
+            ...picture,
+            events,
+            number: 1,
+            names: picture.nodes.map(({ name }) => name),
+          } as T)
         : Promise.reject(new Error('This is a report: the cluster is no longer running.')),
-    listen: (onEvents) => onEvents(events),
   };
 }

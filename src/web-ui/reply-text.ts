@@ -15,7 +15,7 @@ export function splitWords(line: string): ByteString[] {
 }
 
 /**
- * @param reply a result of `commandBuffer`, whose strings are in base64.
+ * @param reply a result of `shellCommand`, whose strings are in base64.
  * @param isPlain whether strings are shown as they are, like the reply to INFO.
  */
 export function replyText(reply: unknown, isPlain: boolean, indent = ''): string {

@@ -1,8 +1,9 @@
 /** The lines of the Shell: sends each command, and records its reply when it comes. */
 import { signal } from '@preact/signals';
 import { printsPlainText } from '../server/resp/plain-text-commands.js';
+import { errorText } from './error-text.js';
 import { replyText, splitWords } from './reply-text.js';
-import { dataSource, refresh, uiState } from './store.js';
+import { callInBackground, dataSource, refresh, shellHandle, shellSessions } from './store.js';
 
 export interface ShellLine {
   readonly id: number;
@@ -30,9 +31,28 @@ export const shellLines = signal<readonly ShellLine[]>([]);
  */
 const queues = new Map<string, Promise<void>>();
 
+let opening: Promise<number | null> | undefined;
+
+/** Resolves to the handle of this page's own connections to the nodes. The next command retries after a failure. */
+function openShell(): Promise<number | null> {
+  opening ??= Promise.resolve(dataSource.value?.call<{ handle: number }>('openShell')).then(
+    (shell) => (shellHandle.value = shell?.handle ?? null),
+    (error: unknown) => {
+      opening = undefined;
+      throw error;
+    },
+  );
+  return opening;
+}
+
+// If the browser brings the page back, the next command opens the connections again.
+addEventListener('pagehide', () => {
+  if (shellHandle.value !== null) void callInBackground('dispose', { handle: shellHandle.value });
+});
+
 /** The database and the transaction of the connection to a node, as in the prompt of redis-cli: `[2](TX)`. */
 export function sessionMarks(node: string): string {
-  const session = uiState.value?.nodes.find(({ name }) => name === node)?.commandSession;
+  const session = shellSessions.value.find((one) => one.node === node);
   return `${session?.db ? `[${session.db}]` : ''}${session?.isInTransaction ? '(TX)' : ''}`;
 }
 
@@ -57,11 +77,12 @@ export function submitShellLine(node: string, input: string, follow: boolean): v
     update({ marks: sessionMarks(node) });
     try {
       const words = splitWords(input);
-      const params = { node, args: words.map((word) => ({ $bytes: btoa(word) })), follow };
-      const reply = await dataSource.value?.call('commandBuffer', params, caller.signal);
+      const args = words.map((word) => ({ $bytes: btoa(word) }));
+      const params = { shell: await openShell(), node, args, follow };
+      const reply = await dataSource.value?.call('shellCommand', params, caller.signal);
       finish(replyText(reply, printsPlainText(words)), false);
     } catch (error) {
-      finish((error as Error).message, true);
+      finish(errorText(error), true);
     }
     const refreshed = refresh();
     // The prompt of the next line depends on it.

@@ -1,5 +1,4 @@
 /** The source of the state that the UI shows: a control address, a report, or a cluster in the browser. */
-import type { ApiEvent } from '../kit/report/api-event.js';
 
 export interface DataSource {
   /** False if the state is read-only, as in a report. */
@@ -12,6 +11,4 @@ export interface DataSource {
    * @throws Error with the cluster's message.
    */
   call<T>(method: string, params?: object, signal?: AbortSignal): Promise<T>;
-  /** Reports the events in the log, and then each new one. */
-  listen(onEvents: (events: readonly ApiEvent[]) => void): void;
 }

@@ -4,7 +4,9 @@ import { computed, signal } from '@preact/signals';
 import { TOPOLOGIES } from '../api/topologies.js';
 import type { ApiEvent } from '../kit/report/api-event.js';
 import type { UiNode, UiState } from '../kit/report/ui-state.js';
-import { applyUiStateChanges, type UiStateChanges } from '../kit/report/ui-state-changes.js';
+import { applyUiStateChanges, type UiShellSession, type UiUpdate } from '../kit/report/ui-state-changes.js';
+import { errorText } from './error-text.js';
+import { createPace } from './pace.js';
 import type { DataSource } from './source.js';
 
 export interface Notice {
@@ -14,10 +16,13 @@ export interface Notice {
 
 /** Events that the page keeps. */
 const MAX_EVENTS = 20_000;
-const POLL_INTERVAL_MS = 1000;
-const REFRESH_DELAY_MS = 60;
+const POLL_INTERVAL_MS = 400;
+/** The page says that it is not live when a request for the state has waited this long. */
+const PATIENCE_MS = 3000;
 /** Reading the state of a large cluster is slow, so polling takes at most this share of the time. */
 const LARGEST_SHARE = 0.2;
+const NOT_RESPONDING =
+  'The page is not live. The process of the cluster may be at a breakpoint, or waiting Shell commands may hold all six connections that a browser gives to its tabs.';
 
 export const dataSource = signal<DataSource | null>(null);
 export const uiState = signal<UiState | null>(null);
@@ -29,8 +34,11 @@ export const notice = signal<Notice | null>(null);
 export const isBusy = signal(false);
 /** At which multiple of real time the page advances the clock, in a scene of the playground. Null elsewhere. */
 export const speed = signal<number | null>(null);
-/** The last request for the state failed, so `picture` may be outdated. */
-export const isDisconnected = signal(false);
+/** Why `uiState` may be outdated, as a label and in full. Null while the page is live. */
+export const outage = signal<{ readonly label: string; readonly text: string } | null>(null);
+/** The handle of this page's Shell. Null before its first command. */
+export const shellHandle = signal<number | null>(null);
+export const shellSessions = signal<readonly UiShellSession[]>([]);
 
 export const isSourceLive = computed(() => dataSource.value?.isAlive === true);
 export const topology = computed(() => TOPOLOGIES[uiState.value?.topology ?? 'cluster']);
@@ -66,6 +74,7 @@ let isFetchWaiting = false;
 /** The number of the last state received. */
 let pictureNumber = 0;
 let restUntilMs = 0;
+const restAfter = createPace(LARGEST_SHARE);
 
 /** Fetches the current state. A call during a fetch queues one more. */
 export function refresh(): Promise<void> {
@@ -77,29 +86,34 @@ export function refresh(): Promise<void> {
 async function fetchState(): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, restUntilMs - performance.now()));
   isFetchWaiting = false;
+  const patience = setTimeout(() => {
+    outage.value = { label: 'not responding', text: NOT_RESPONDING };
+  }, PATIENCE_MS);
   try {
     const beginMs = performance.now();
-    const changes = await dataSource.value?.call<UiStateChanges>('pictureChanges', { since: pictureNumber });
-    if (changes !== undefined) {
-      pictureNumber = changes.number;
-      uiState.value = applyUiStateChanges(uiState.value, changes);
-    }
-    const nowMs = performance.now();
-    restUntilMs = nowMs + (nowMs - beginMs) * (1 / LARGEST_SHARE - 1);
-    isDisconnected.value = false;
-    if (notice.value?.text.startsWith('The cluster does not answer') === true) notice.value = null;
+    const update = await dataSource.value?.call<UiUpdate>('pictureChanges', {
+      since: pictureNumber,
+      afterEvent: events.value.at(-1)?.number ?? 0,
+      ...(shellHandle.value !== null && { shell: shellHandle.value }),
+    });
+    if (update !== undefined) applyUpdate(update);
+    restUntilMs = performance.now() + restAfter(performance.now() - beginMs);
+    outage.value = null;
   } catch (error) {
-    isDisconnected.value = true;
-    notice.value = { text: (error as Error).message, isError: true };
+    outage.value = { label: 'disconnected', text: errorText(error) };
   }
+  clearTimeout(patience);
+}
+
+function applyUpdate({ events: added = [], sessions = [], ...changes }: UiUpdate): void {
+  pictureNumber = changes.number;
+  uiState.value = applyUiStateChanges(uiState.value, changes);
+  shellSessions.value = sessions;
+  if (added.length > 0) events.value = [...events.value, ...added].slice(-MAX_EVENTS);
 }
 
 export function connectSource(from: DataSource): void {
   dataSource.value = from;
-  from.listen((added) => {
-    events.value = [...events.value, ...added].slice(-MAX_EVENTS);
-    setTimeout(() => void refresh(), REFRESH_DELAY_MS);
-  });
   void refresh();
   if (from.isAlive)
     setInterval(() => {
@@ -127,7 +141,7 @@ export async function callInBackground(method: string, params: object, done?: st
     await dataSource.value?.call(method, params);
     if (done !== undefined) notice.value = { text: done, isError: false };
   } catch (error) {
-    notice.value = { text: (error as Error).message, isError: true };
+    notice.value = { text: errorText(error), isError: true };
   }
   void refresh();
 }

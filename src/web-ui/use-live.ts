@@ -1,6 +1,8 @@
 /** Keeps the result of a read-only call up to date while a component is shown. */
 import { computed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { errorText } from './error-text.js';
+import { createPace } from './pace.js';
 import { dataSource, uiState } from './store.js';
 
 export interface LiveResult<Result> {
@@ -29,17 +31,18 @@ export function useLive<Result>(method: string, params: object): LiveResult<Resu
     if (from === null) return;
     let isCurrent = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
+    const restAfter = createPace(LARGEST_SHARE);
     const load = async (): Promise<void> => {
       const beginMs = performance.now();
       if (document.visibilityState === 'visible' || last.peek().request !== request) {
         const outcome = await from.call<Result>(method, JSON.parse(request) as object).then(
           (result) => ({ result }),
-          (error: Error) => ({ error: error.message.replace(`${method}(): `, '') }),
+          (error: unknown) => ({ error: errorText(error) }),
         );
         if (!isCurrent) return;
         last.value = { request, ...outcome };
       }
-      const restMs = (performance.now() - beginMs) / LARGEST_SHARE;
+      const restMs = restAfter(performance.now() - beginMs);
       timer = setTimeout(() => void load(), Math.min(LONGEST_REST_MS, Math.max(SHORTEST_REST_MS, restMs)));
     };
     void load();

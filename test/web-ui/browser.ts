@@ -31,16 +31,25 @@ export function describeWithBrowser(name: string, tests: () => void): void {
   });
 }
 
-/** Opens a page, and fails the test at its end if the page has thrown an error. */
-export async function openPage(address: string, options: { readonly offline?: boolean } = {}): Promise<Page> {
-  const page = await (browser as Browser).newPage({ viewport: { width: 1400, height: 900 } });
+/**
+ * Opens a page, and fails the test at its end if the page has thrown an error.
+ * @param options `beside` makes it another tab of that page's window, with which it shares its connections.
+ */
+export async function openPage(
+  address: string,
+  options: { readonly offline?: boolean; readonly beside?: Page } = {},
+): Promise<Page> {
+  const context =
+    options.beside?.context() ??
+    (await (browser as Browser).newContext({ viewport: { width: 1400, height: 900 } }));
+  const page = await context.newPage();
   const mistakes: string[] = [];
   page.on('pageerror', (error) => mistakes.push(String(error)));
   onTestFinished(async () => {
-    await page.close();
+    await context.close();
     expect(mistakes).toEqual([]);
   });
-  if (options.offline === true) await page.context().setOffline(true);
+  if (options.offline === true) await context.setOffline(true);
   await page.goto(address);
   return page;
 }

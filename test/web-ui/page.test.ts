@@ -214,6 +214,44 @@ describeWithBrowser('the web UI', () => {
     },
   );
 
+  it('shows a refusal in the window, and in its own words, when the page is scrolled down', async () => {
+    const { cluster, page } = await open();
+    await page.setViewportSize({ width: 1280, height: 800 });
+    const to = cluster.nodeForSlot(16_383);
+    await cluster.nodeForSlot(0).command('SET', keyForSlot(0), 'book');
+    await cluster.migrateSlot({ slot: 0, to, pauseAt: { keys: 1 } });
+    await to.kill();
+    await page.locator('.problem').waitFor();
+    await page.evaluate('scrollTo(0, document.body.scrollHeight)');
+    expect((await page.locator('header').boundingBox())?.y).toBeLessThan(-50);
+    await page.getByRole('button', { name: 'Abort' }).click();
+    const notice = page.locator('.notice.bad span');
+    expect(await notice.textContent()).toMatch(/^127\S+ is stopped, .* Press Abort when the node is back/);
+    expect((await notice.boundingBox())?.y).toBeGreaterThanOrEqual(0);
+    await page.getByRole('button', { name: 'Finish' }).click();
+    await expect.poll(() => notice.textContent()).toBe(`${to.name} is not running; restart it first`);
+  });
+
+  it('says that a migration without a pause has finished', async () => {
+    const { page } = await open();
+    await page.getByRole('tab', { name: 'Keys' }).click();
+    await page.getByLabel('A key or a slot').fill('7');
+    await page.getByRole('button', { name: 'Find slot' }).click();
+    await page.getByRole('button', { name: 'Migrate slot' }).click();
+    expect(await page.locator('.notice span').textContent()).toBe('Migrated slot 7.');
+  });
+
+  it('offers the default failover mode on the card of each node', async () => {
+    const { cluster, page } = await open();
+    const [first, second] = cluster.masters;
+    await page.getByRole('button', { name: `${first!.name}, master` }).press('Enter');
+    await page.getByLabel('Failover mode').selectOption('crash');
+    await page.getByRole('button', { name: `${second!.name}, master` }).press('Enter');
+    expect(await page.getByLabel(`Node ${second!.name}`).getByLabel('Failover mode').inputValue()).toBe(
+      'graceful',
+    );
+  });
+
   it("shows an open migration in its slot's card, and the refusal of a second one", async () => {
     const { cluster, page } = await open();
     const [source, to] = [cluster.nodeForSlot(0), cluster.nodeForSlot(16_383)];
@@ -261,14 +299,16 @@ describeWithBrowser('the web UI', () => {
 
   it('goes back to the first choice of a drop-down once the chosen node is not offered', async () => {
     const { cluster, page } = await open();
-    const [first, second] = cluster.masters;
+    const [first, leaving] = [cluster.masters[0], cluster.replicas[0]!];
     const choice = page.getByLabel('Partition from');
     await page.getByRole('button', { name: `${first!.name}, master` }).press('Enter');
-    await choice.selectOption(second!.name);
-    await page.getByRole('button', { name: `${second!.name}, master` }).press('Enter');
-    await expect.poll(() => choice.locator(':checked').allInnerTexts()).toEqual(['from all']);
+    await choice.selectOption(leaving.name);
+    await cluster.removeNode(leaving);
+    await expect
+      .poll(() => choice.locator(':checked').allInnerTexts(), { timeout: 30_000 })
+      .toEqual(['from all']);
     await page.getByRole('button', { name: 'Partition', exact: true }).click();
-    await page.getByLabel('Active faults').getByText(`${second!.name} is partitioned from`).waitFor();
+    await page.getByLabel('Active faults').getByText(`${first!.name} is partitioned from`).waitFor();
     expect(cluster.faults).toHaveLength(1);
   });
 

@@ -79,13 +79,35 @@ describeWithBrowser('the playground', () => {
     );
   });
 
+  it('ends the conflict of two masters as the scene says', async () => {
+    const page = await openPage(`${pathToFileURL(file).href}#scene=epoch-collision`, { offline: true });
+    await page.getByText('End the fault below the ring, and press Advance').waitFor();
+    const end = page.getByLabel('Active faults').getByRole('button');
+    await end.first().waitFor();
+    expect(await end.allInnerTexts()).toEqual(['End']);
+    await end.click();
+    await end.waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Advance' }).click();
+    await page.getByText('✓ ok').waitFor();
+    expect(await page.locator('.disputed').count()).toBe(0);
+  });
+
+  it('shows the scene of the address after Back', async () => {
+    const page = await openPage(`${pathToFileURL(file).href}#scene=split-brain`, { offline: true });
+    await page.getByRole('combobox', { name: 'Scene' }).selectOption('slot-migration');
+    await page.getByLabel('Paused slot migrations').waitFor();
+    await page.goBack();
+    await page.getByLabel('Active faults').getByText('is partitioned from').waitFor();
+    expect(await page.getByRole('combobox', { name: 'Scene' }).inputValue()).toBe('split-brain');
+  });
+
   it("has the controls of a scene's migration", async () => {
     const page = await openPage(`${pathToFileURL(file).href}#scene=slot-migration`, { offline: true });
     const row = page.getByLabel('Paused slot migrations');
     await row.getByText('migrating, 1 key left').waitFor();
     expect(await row.getByRole('button').allInnerTexts()).toEqual(['Step', 'Finish', 'Abort']);
     await row.getByRole('button', { name: 'Step' }).click();
-    await row.getByText('keys, 0 keys left').waitFor();
+    await row.getByText('transferring, 0 keys left').waitFor();
     await row.getByRole('button', { name: 'Finish' }).click();
     await row.waitFor({ state: 'detached' });
   });
@@ -94,7 +116,7 @@ describeWithBrowser('the playground', () => {
     const page = await openPage(`${pathToFileURL(file).href}#scene=slot-migration`, { offline: true });
     const row = page.getByLabel('Paused slot migrations');
     await row.getByRole('button', { name: 'Step' }).click();
-    await row.getByText('keys, 0 keys left').waitFor();
+    await row.getByText('transferring, 0 keys left').waitFor();
     await page.getByRole('button', { name: '127.0.0.1:7001, master' }).press('Enter');
     await page.getByRole('button', { name: 'Kill' }).click();
     await page.getByRole('button', { name: '127.0.0.1:7001, master, stopped' }).waitFor();

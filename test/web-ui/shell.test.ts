@@ -106,7 +106,7 @@ describeWithBrowser('the Shell tab', () => {
     },
   );
 
-  it('shows the database and the transaction in the prompt, also after a cancel and a reload', async () => {
+  it('shows the database and the transaction in the prompt, also after a cancel and a restart', async () => {
     await using server = await startServer({ clock: 'manual' });
     const page = await openPage((await server.openControl()).address);
     const { name, port } = server.primary;
@@ -119,13 +119,62 @@ describeWithBrowser('the Shell tab', () => {
     await expectPrompt('>');
     await enter(page, name, 'SELECT 3', 'MULTI');
     await expectPrompt('[3](TX)>');
-    await page.reload();
-    await enter(page, name);
-    await expectPrompt('[3](TX)>');
     await enter(page, name, 'PING', 'EXEC', 'PING');
     await expect
-      .poll(() => page.locator('.prompt').allInnerTexts(), PATIENT)
+      .poll(async () => (await page.locator('.prompt').allInnerTexts()).slice(-3), PATIENT)
       .toEqual([`${port}[3](TX)> PING`, `${port}[3](TX)> EXEC`, `${port}[3]> PING`]);
+    await page.getByText('PONG', { exact: true }).waitFor();
+    await server.primary.restart();
+    await expectPrompt('>');
+  });
+
+  it("follows a redirect in the selected database, and outside of the target's transaction", async () => {
+    const cluster = await startWithManualClock({
+      version: 'valkey-9.0',
+      config: { 'cluster-databases': 16 },
+    });
+    const page = await openPage((await cluster.openControl()).address);
+    const [owner, other] = [cluster.nodeForSlot(0), cluster.nodeForSlot(16_383)];
+    const replies = () => page.locator('.shell pre').allInnerTexts();
+    await enter(page, owner.name, `SET ${key} zero`, 'MULTI');
+    await expect.poll(replies, PATIENT).toEqual(['OK', 'OK']);
+    await page.getByLabel('Follow MOVED and ASK').check();
+    await enter(page, other.name, 'SELECT 2', `DEL ${key}`, `SET ${key} two`);
+    await expect.poll(replies, PATIENT).toEqual(['OK', 'OK', 'OK', '(integer) 0', 'OK']);
+    expect(await owner.command('GET', key)).toBe('zero');
+    await owner.command('SELECT', 2);
+    expect(await owner.command('GET', key)).toBe('two');
+  });
+
+  it('has its own connection in each tab, which ends with the page', async () => {
+    await using server = await startServer({ clock: 'manual' });
+    const { address } = await server.openControl();
+    const { primary } = server;
+    const first = await openPage(address);
+    const second = await openPage(address, { beside: first });
+    await enter(first, primary.name, 'BLPOP jobs 0');
+    await expect.poll(() => primary.command('INFO', 'clients'), PATIENT).toContain('blocked_clients:1');
+    await enter(second, primary.name, 'CLIENT SETNAME second', 'RPUSH jobs one', 'MULTI');
+    await expect.poll(linesOn(first), PATIENT).toEqual([['BLPOP jobs 0', '1) jobs', '2) one']]);
+    await second.getByLabel('Prompt').getByText('(TX)').waitFor();
+    expect(await first.getByLabel('Prompt').textContent()).toBe('>');
+    const subcommand = await fetch(address.replace('/?', `/v1/command?node=${primary.port}&args=PING&`), {
+      method: 'POST',
+    });
+    expect(await subcommand.json()).toBe('PONG');
+    expect(await primary.command('CLIENT', 'LIST')).toContain('name=second');
+    await second.reload();
+    await expect.poll(() => primary.command('CLIENT', 'LIST'), PATIENT).not.toContain('name=second');
+  });
+
+  it('names no method of the API in an error', async () => {
+    const { page, node } = await openAt('the playground');
+    await enter(page, node, 'HELLO 3');
+    await enter(page, '127.0.0.1:7000', 'PING');
+    await expect.poll(linesOn(page), PATIENT).toEqual([
+      ['HELLO 3', 'the Shell speaks RESP2; connect a client for that'],
+      ['PING', '127.0.0.1:7000 is not running; restart it first'],
+    ]);
   });
 
   it('sends a command to the node that it shows, after the chosen one was removed', async () => {

@@ -19,8 +19,10 @@ import {
   withMetadata,
 } from '../schema.js';
 import type { EventFilter, EventKind } from '../types/events.js';
+import type { BufferReply } from '../types/nodes.js';
 import { callFilterSchemas } from './clients.js';
 import { messageFilter, TRIGGER_OPTION_NAMES } from './faults.js';
+import { commandArguments } from './nodes.js';
 import { countSchema, handleSchema } from './results.js';
 
 const KINDS: Readonly<Record<EventKind, true>> = {
@@ -150,9 +152,23 @@ export const EVENT_METHODS = {
     summary: 'Returns the parts of the web UI state that have changed.',
     options: () => ({
       since: optional(countSchema(), 'The number in an earlier result. Default: return everything.'),
+      afterEvent: optional(countSchema(), 'Also return the events with higher numbers.'),
+      shell: optional(countSchema(), 'Also return the state of the connections of this Shell.'),
     }),
     result: () => v.looseObject({ number: countSchema(), nodes: list(v.looseObject({ name: text() })) }),
     effect: 'none',
+    only: 'http',
+  },
+  openShell: {
+    summary: 'Gives a Shell of the web UI its own connections to the nodes, until the handle is disposed of.',
+    result: () => handleSchema('Shell', {}),
+    only: 'http',
+  },
+  shellCommand: {
+    summary: "Like commandBuffer, on a Shell's own connection.",
+    params: () => ({ shell: countSchema(), node: node(), args: commandArguments() }),
+    options: () => ({ follow: optional(flag(), 'Follow MOVED and ASK redirects, except inside MULTI.') }),
+    result: () => customSchema<BufferReply>('bytes-reply', 'a reply', () => true),
     only: 'http',
   },
   view: {

@@ -5,9 +5,11 @@ import type { DrillName } from '../../api/drill-names.js';
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
 import type { NodeLike } from '../../api/schema.js';
+import { throwInvalidArgument } from '../../base/arguments.js';
+import type { ApiEvent } from '../report/api-event.js';
 import { writeReport } from '../report/failure-report.js';
 import { uiClusterViewOf, uiStateOf } from '../report/ui-state.js';
-import { uiStateChangesOf } from '../report/ui-state-changes.js';
+import { type UiUpdate, uiStateChangesOf } from '../report/ui-state-changes.js';
 import { Fault } from '../testkit/faults/fault.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { DrillOptions, DrillRequest, RecordOptions } from '../testkit/types.js';
@@ -15,6 +17,7 @@ import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { endHandle, type HandleRegistry } from './handle-registry.js';
 import { runRemoteCommand } from './run-command.js';
+import { ShellConnections } from './shell-connections.js';
 
 export interface CallContext {
   readonly cluster: Deployment;
@@ -23,6 +26,8 @@ export interface CallContext {
   readonly signal: AbortSignal | undefined;
   /** Whether the nodes have changed since the caller's last reply. */
   hasUpdates(): boolean;
+  /** The events with higher numbers. Only the HTTP API numbers them. */
+  eventsAfter?(number: number): ApiEvent[];
 }
 
 type Decoded<Params> = {
@@ -126,9 +131,16 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
     const message = handles.message('deliver()', number);
     return 'release' in message ? message.release() : message.deliver();
   },
-  'node.command': ({ cluster, signal }, params) => runRemoteCommand(cluster, 'command', params, signal),
+  'node.command': ({ cluster, signal }, params) =>
+    runRemoteCommand(cluster, params.node, 'command', params, signal),
   'node.commandBuffer': ({ cluster, signal }, params) =>
-    runRemoteCommand(cluster, 'commandBuffer', params, signal),
+    runRemoteCommand(cluster, params.node, 'commandBuffer', params, signal),
+  openShell: ({ cluster }) => new ShellConnections(cluster),
+  shellCommand: ({ cluster, handles, signal }, params) => {
+    if (signal?.aborted) return null;
+    const connection = shellOf('shellCommand()', handles, params.shell).to(params.node);
+    return runRemoteCommand(cluster, connection, 'commandBuffer', params, signal);
+  },
   keys: async ({ cluster }, { pattern, ...options }) => tagBytes(await cluster.keys(pattern, options)),
   getData: async ({ cluster }, { pattern, ...options }) => {
     const { readEntries } = await import('../testkit/data/values/read-values.js');
@@ -136,12 +148,25 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   },
   writeReport: ({ cluster }, { failure }) => writeReport(cluster, failure),
   picture: ({ cluster, handles }) => uiStateOf(cluster, handles),
-  pictureChanges: async ({ cluster, handles }, { since = 0 }) =>
-    uiStateChangesOf(cluster, await uiStateOf(cluster, handles), since),
+  pictureChanges: async (
+    { cluster, handles, eventsAfter },
+    { since = 0, afterEvent, shell },
+  ): Promise<UiUpdate> => ({
+    ...uiStateChangesOf(cluster, await uiStateOf(cluster, handles), since),
+    ...(afterEvent !== undefined && { events: eventsAfter?.(afterEvent) ?? [] }),
+    ...(shell !== undefined && { sessions: shellOf('pictureChanges()', handles, shell).sessions }),
+  }),
   view: ({ cluster }, { of }) => uiClusterViewOf(cluster, of),
   searchKeys: async ({ cluster }, params) => (await keyBrowser()).searchKeys(cluster, params),
   viewKey: async ({ cluster }, params) => (await keyBrowser()).viewKey(cluster, params),
 };
+
+function shellOf(call: string, handles: HandleRegistry, handle: number): ShellConnections {
+  const shell = handles.get(call, handle);
+  return shell instanceof ShellConnections
+    ? shell
+    : throwInvalidArgument(call, 'shell must be a handle that openShell has returned');
+}
 
 /** The addresses to give a client. */
 export function seedsOf(cluster: Deployment): NodeLike[] {

@@ -1,55 +1,77 @@
 /** Runs a command for a caller in another process, who may disconnect or want redirects followed. */
 import { findNode } from '../../api/node-names.js';
 import type { CommandArgument } from '../../api/types/nodes.js';
+import { CommandClient } from '../testkit/nodes/command-client.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 
 /** The limit on redirects to follow, because nodes with stale views can redirect in a loop. */
 const MAX_REDIRECTS = 16;
 
+/** A connection to one node. A TestNode is one too, which all callers of its command() share. */
+export type CommandConnection = Pick<
+  TestNode,
+  'command' | 'commandBuffer' | 'commandSession' | 'forgetConnection'
+>;
+
+/** Returns a connection that nobody else uses. It opens with its first command, and again after it was closed. */
+export function ownConnectionTo({ kit }: Deployment, { backendNode }: TestNode): CommandConnection {
+  const client = new CommandClient(backendNode, kit.clockController, { tls: backendNode.ports.isSecure });
+  return {
+    command: (...args) => client.run(args),
+    commandBuffer: async (...args) => (await client.runAllForBytes([args]))[0] ?? null,
+    get commandSession() {
+      return client.session;
+    },
+    forgetConnection: () => client.close(),
+  };
+}
+
+/** It follows a redirect as `redis-cli -c` does: on a new connection, in the database that `first` has selected. */
 export async function runRemoteCommand(
   cluster: Deployment,
+  first: CommandConnection,
   method: 'command' | 'commandBuffer',
-  params: { readonly node: TestNode; readonly args: readonly CommandArgument[]; readonly follow?: boolean },
+  { args, follow }: { readonly args: readonly CommandArgument[]; readonly follow?: boolean },
   signal: AbortSignal | undefined,
 ): Promise<unknown> {
-  let { node } = params;
+  let connection = first;
+  let db = 0;
   let isAsking = false;
   // Close the connection if the caller disconnects. An abandoned blocking command would hold up every later
-  // command on the node's connection.
-  const abandon = (): void => node.forgetConnection();
-  signal?.addEventListener('abort', abandon);
+  // command on it.
+  const close = (): void => connection.forgetConnection();
+  signal?.addEventListener('abort', close);
   try {
     for (let redirects = 0; ; redirects++) {
       try {
-        const [, reply] = await Promise.all([
-          isAsking && node.command('ASKING'),
-          node[method](...params.args),
-        ]);
-        return reply;
+        if (db !== 0) await connection.command('SELECT', db);
+        if (isAsking) await connection.command('ASKING');
+        return await connection[method](...args);
       } catch (error) {
         const [, kind, address] = /^(MOVED|ASK) \d+ (\S+)$/.exec((error as Error).message) ?? [];
-        const target = params.follow === true && address !== undefined ? nodeAt(cluster, address) : undefined;
-        if (target === undefined || redirects === MAX_REDIRECTS) throw error;
-        if (await isPartOfTransaction(node, params.args)) throw error;
-        node = target;
+        const target = follow === true && address !== undefined ? nodeAt(cluster, address) : undefined;
+        if (target === undefined || redirects === MAX_REDIRECTS || isPartOfTransaction(connection, args))
+          throw error;
+        db = connection.commandSession?.dbIndex ?? db;
         isAsking = kind === 'ASK';
+        if (connection !== first) close();
+        connection = ownConnectionTo(cluster, target);
       }
     }
   } finally {
-    signal?.removeEventListener('abort', abandon);
+    signal?.removeEventListener('abort', close);
+    if (connection !== first) close();
   }
 }
 
-/**
- * Whether a command that the node has just redirected belongs to a transaction. The node discards that
- * transaction, so no other node may run a part of it.
- */
-async function isPartOfTransaction(node: TestNode, [name]: readonly CommandArgument[]): Promise<boolean> {
+/** Whether a command that was just redirected belongs to a transaction, of which no other connection may run a part. */
+function isPartOfTransaction(
+  { commandSession }: CommandConnection,
+  [name]: readonly CommandArgument[],
+): boolean {
   const word = ArrayBuffer.isView(name) ? Buffer.from(name).toString() : String(name);
-  if (word.toUpperCase() === 'EXEC') return true;
-  // Only the node knows, because other callers share the connection. A queued PING is discarded too.
-  return (await node.command('PING').catch(() => null)) === 'QUEUED';
+  return /^(exec|watch)$/i.test(word) || commandSession?.transaction != null;
 }
 
 /**

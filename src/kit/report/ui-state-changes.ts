@@ -1,5 +1,6 @@
 /** The changes in the web UI's state since a client's last request. In a large cluster, few nodes change. */
 import type { Deployment } from '../topologies/deployment.js';
+import type { ApiEvent } from './api-event.js';
 import type { UiNode, UiState } from './ui-state.js';
 
 /** An update of the web UI's state. Omitted fields are unchanged. */
@@ -10,6 +11,19 @@ export interface UiStateChanges extends Partial<Omit<UiState, 'nodes'>> {
   readonly names?: readonly string[];
   /** The nodes that have changed. */
   readonly nodes: readonly UiNode[];
+}
+
+/** The state of a Shell's connection to one node. */
+export interface UiShellSession {
+  readonly node: string;
+  readonly db: number;
+  readonly isInTransaction: boolean;
+}
+
+/** All that a page polls for. */
+export interface UiUpdate extends UiStateChanges {
+  readonly events?: readonly ApiEvent[];
+  readonly sessions?: readonly UiShellSession[];
 }
 
 /** The prefix under which ChangeTracker stores a node, to tell it from the other fields of the state. */

@@ -76,8 +76,6 @@ export interface UiNode extends Omit<NodeSummary, 'slots' | 'role'> {
   /** False if `keys` is 0 only because the node cannot be asked: it is stopped, or a paused real server. */
   readonly hasKeyCount: boolean;
   readonly clients: number;
-  /** The connection of `node.command()`, which the Shell uses too. */
-  readonly commandSession: { readonly db: number; readonly isInTransaction: boolean };
   /** Migrating slots: `42 to 127.0.0.1:7001`. */
   readonly moving: readonly string[];
   /**
@@ -260,7 +258,6 @@ function uiNodeOf(node: TestNode, sees: string, keys: number): Omit<UiNode, 'sha
   const state = clusterStateOf(node);
   const running = node.isRunning ? node.backendNode.node : null;
   const master = node.master?.isRunning === true ? node.master.backendNode.node : null;
-  const session = node.commandSession;
   const offset = running?.replication.offset() ?? 0;
   return {
     ...node.toJSON(),
@@ -274,7 +271,6 @@ function uiNodeOf(node: TestNode, sees: string, keys: number): Omit<UiNode, 'sha
     keys,
     hasKeyCount: node.state === 'running' || (node.isRunning && node.backendNode.builtIn !== null),
     clients: running === null ? 0 : clientsOf(node).length,
-    commandSession: { db: session?.dbIndex ?? 0, isInTransaction: session?.transaction != null },
     moving: state === null ? [] : movingOf(state),
     sees,
   };

@@ -32,6 +32,8 @@ export class BodyTooLarge extends Error {
 
 const HOST = '127.0.0.1';
 const TOKEN_BYTES = 24;
+const WRONG_TOKEN_PAGE =
+  'The token in this address is missing or wrong. Each start has a new one, so open the whole address that was printed last.\n';
 
 /** The web UI is self-contained, so nothing is shared with other origins. */
 const HEADERS = {
@@ -85,7 +87,9 @@ export class LocalHttpServer {
     const refusal = this.#refusalOf(request, searchParams);
     if (refusal !== null) {
       if (refusal.status === 401) response.setHeader('WWW-Authenticate', 'Bearer');
-      sendJson(response, refusal.status, { error: { code: refusal.code, message: refusal.message } });
+      if (refusal.status === 401 && request.headers.accept?.startsWith('text/html') === true)
+        response.writeHead(401, { 'Content-Type': 'text/plain; charset=utf-8' }).end(WRONG_TOKEN_PAGE);
+      else sendJson(response, refusal.status, { error: { code: refusal.code, message: refusal.message } });
       request.resume();
       return;
     }

@@ -1,15 +1,7 @@
 /** The whole page. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
-import {
-  dataSource,
-  isDisconnected,
-  isSourceLive,
-  isStandalone,
-  notice,
-  uiState,
-  withNodeLabels,
-} from '../store.js';
+import { dataSource, isSourceLive, isStandalone, notice, outage, uiState, withNodeLabels } from '../store.js';
 import { ClientsTab } from './clients.js';
 import { Header } from './header.js';
 import { Keys } from './keys.js';
@@ -86,7 +78,7 @@ function ignoreSecondClick(event: MouseEvent): void {
 /** Why the cluster is not ok, in full. The header has room only for the beginning. */
 function Problem(): JSX.Element | null {
   const problem = uiState.value?.problem ?? null;
-  if (problem === null || !isSourceLive.value || isDisconnected.value) return null;
+  if (problem === null || !isSourceLive.value || outage.value !== null) return null;
   return <p class="problem">{`Not ok: ${withNodeLabels(problem)}`}</p>;
 }
 
@@ -94,7 +86,12 @@ function Notice(): JSX.Element {
   const said = notice.value;
   return (
     <div class="notices" aria-live="polite">
-      {said !== null && (
+      {outage.value !== null && (
+        <p class="notice bad">
+          <span>{outage.value.text}</span>
+        </p>
+      )}
+      {said !== null && said.text !== outage.value?.text && (
         <p class={said.isError ? 'notice bad' : 'notice'}>
           <span>{said.text}</span>
           <button

@@ -2,15 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import {
-  callAndNotify,
-  isBusy,
-  isDisconnected,
-  isSourceLive,
-  speed,
-  uiState,
-  withNodeLabels,
-} from '../store.js';
+import { callAndNotify, isBusy, isSourceLive, outage, speed, uiState, withNodeLabels } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { ThemeButton } from './theme-button.js';
 
@@ -22,7 +14,7 @@ export function Header({
   readonly children?: preact.ComponentChildren;
 }): JSX.Element {
   const now = uiState.value;
-  const problem = hasFailed ? 'Failed' : isDisconnected.value ? 'disconnected' : (now?.problem ?? null);
+  const problem = hasFailed ? 'Failed' : (outage.value?.label ?? now?.problem ?? null);
   return (
     <header>
       <div class="title">

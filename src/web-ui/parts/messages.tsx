@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { countWithNoun } from '../../base/words.js';
 import { callAndNotify, isSourceLive, isStandalone, nodeLabel, uiState } from '../store.js';
 import { sinceStart } from '../time.js';
 import { Scroll } from './scroll.js';
@@ -130,7 +131,7 @@ export function Faults(): JSX.Element | null {
           <li key={fault.handle}>
             <span>
               {fault.description}
-              <small> triggered {fault.hits} times</small>
+              <small> triggered {countWithNoun(fault.hits, 'time')}</small>
             </span>
             {isSourceLive.value && (
               <button type="button" onClick={() => void callAndNotify('dispose', { handle: fault.handle })}>

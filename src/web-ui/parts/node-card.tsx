@@ -28,7 +28,7 @@ export function NodeCard(): JSX.Element | null {
   if (node === null) return null;
   const isStopped = node.state === 'stopped';
   return (
-    <section class="card" aria-label={`Node ${node.name}`} style={`--hue: ${hueOf(node)}`}>
+    <section key={node.name} class="card" aria-label={`Node ${node.name}`} style={`--hue: ${hueOf(node)}`}>
       <div class="card-head">
         <h2>
           <span class={`dot ${node.role}`} /> {node.name}
@@ -77,7 +77,7 @@ export function NodeCard(): JSX.Element | null {
         {node.moving.length > 0 && <Fact name="Migrating slots">{node.moving.join(', ')}</Fact>}
       </dl>
       {isSourceLive.value && <Controls node={node} />}
-      {isSourceLive.value && !isStopped && !isStandalone.value && <View key={node.name} node={node} />}
+      {isSourceLive.value && !isStopped && !isStandalone.value && <View node={node} />}
     </section>
   );
 }

@@ -93,7 +93,8 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
       to: target.value === '' ? others[0]?.name : target.value,
       ...(pauseAt.value === '' ? {} : { pauseAt: pauseAt.value }),
     };
-    void callAndNotify('migrateSlot', params, `Started the migration of slot ${slot}.`);
+    const done = pauseAt.value === '' ? 'Migrated' : 'Started and paused the migration of';
+    void callAndNotify('migrateSlot', params, `${done} slot ${slot}.`);
   };
   return (
     <section class="card">
@@ -140,7 +141,8 @@ export function PausedMigrations(): JSX.Element | null {
 function migrationText({ slot, source, target, state, left }: UiMigration): string {
   const isCounted =
     left !== null && uiState.value?.nodes.find(({ name }) => name === source)?.state !== 'stopped';
-  return `Slot ${slot} is migrating from ${nodeLabel(source)} to ${nodeLabel(target)}: ${state}${isCounted ? `, ${countWithNoun(left, 'key')} left` : ''}`;
+  const step = state === 'keys' ? 'transferring' : state;
+  return `Slot ${slot} is migrating from ${nodeLabel(source)} to ${nodeLabel(target)}: ${step}${isCounted ? `, ${countWithNoun(left, 'key')} left` : ''}`;
 }
 
 function PausedMigration(migration: UiMigration): JSX.Element {

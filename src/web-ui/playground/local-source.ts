@@ -1,7 +1,6 @@
 /** A cluster in the page itself. */
 
 import { ApiSession } from '../../kit/control/http/api-session.js';
-import type { ApiEvent } from '../../kit/report/api-event.js';
 import type { Cluster } from '../../kit/topologies/cluster/cluster.js';
 import type { DataSource } from '../source.js';
 
@@ -13,17 +12,5 @@ export function localSource(cluster: Cluster, isAlive = true): DataSource {
     hasKeys: true,
     call: async <T>(method: string, params: object = {}, signal?: AbortSignal) =>
       (await session.call(method, params, signal)) as T,
-    listen(onEvents) {
-      let waiting: ApiEvent[] = [];
-      session.listen(0, (event) => {
-        if (waiting.length === 0) {
-          setTimeout(() => {
-            onEvents(waiting);
-            waiting = [];
-          }, 30);
-        }
-        waiting.push(event);
-      });
-    },
   };
 }

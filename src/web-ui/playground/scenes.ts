@@ -53,7 +53,7 @@ export const SCENES: readonly Scene[] = [
     name: 'epoch-collision',
     title: 'Two masters claim one slot',
     watch:
-      'Two masters claim slot 0 with the same config epoch, and neither knows about the conflict. End the fault below the ring: the one with the smaller id takes a new epoch, and the others follow it. The Views tab shows where the nodes disagree.',
+      'Two masters claim slot 0 with the same config epoch, and neither knows about the conflict. End the fault below the ring, and press Advance: the one with the smaller id takes a new epoch, and the others follow it. The Views tab shows where the nodes disagree.',
     masters: 3,
     replicas: 1,
     begin: (cluster) => {

@@ -6,8 +6,8 @@ import { startWithManualClock } from '../testkit/testkit.js';
 
 const key = keyForSlot(0);
 
-async function start() {
-  const cluster = await startWithManualClock();
+async function start(options: Parameters<typeof startWithManualClock>[0] = {}) {
+  const cluster = await startWithManualClock(options);
   const [owner, other] = [cluster.nodeForSlot(0), cluster.nodeForSlot(16_383)];
   const session = new ApiSession(cluster);
   const on =
@@ -48,4 +48,23 @@ it('a command with follow: true follows MOVED again once a closed connection has
   await onOther('MULTI');
   other.forgetConnection();
   expect(await onOther('SET', key, 'outside')).toBe('OK');
+});
+
+it('a command with follow: true keeps its database through MOVED and ASK, and leaves no connection', async () => {
+  const { cluster, owner, onOther } = await start({
+    version: 'valkey-9.0',
+    config: { 'cluster-databases': 16 },
+  });
+  const target = cluster.nodeForSlot(8000);
+  await cluster.migrateSlot({ slot: 0, to: target, pauseAt: 'migrating' });
+  await owner.command('MULTI');
+  await onOther('SELECT', '2');
+  expect(await onOther('SET', key, 'two')).toBe('OK');
+  expect(await target.command('INFO', 'keyspace')).toMatch(/^# Keyspace\s+db2:keys=1,\S+\s+$/);
+  expect(await target.command('CLIENT', 'LIST')).not.toContain('db=2');
+});
+
+it('a WATCH with follow: true returns MOVED, because it would end with the connection of the redirect', async () => {
+  const { owner, onOther } = await start();
+  await expect(onOther('WATCH', key)).rejects.toThrow(`MOVED 0 ${owner.name}`);
 });

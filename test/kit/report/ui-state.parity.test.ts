@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
-import type { UiState } from '../../../src/kit/report/ui-state.js';
+import type { UiUpdate } from '../../../src/kit/report/ui-state-changes.js';
 import { needs, redisServer } from '../../support/needs.js';
 
 const engine = redisServer();
@@ -11,9 +11,15 @@ describe('the web UI on an engine', needs(engine), () => {
   it("knows the database and the transaction of the Shell's connection", async () => {
     await using server = await startServer({ engine: engine.path });
     const api = new ApiSession(server);
+    const { handle: shell } = (await api.call('openShell', {})) as { handle: number };
     const after = async (...lines: string[]) => {
-      for (const line of lines) await server.primary.command(...line.split(' ')).catch(() => undefined);
-      return ((await api.call('picture', {})) as UiState).nodes[0]?.commandSession;
+      for (const line of lines)
+        await api
+          .call('shellCommand', { shell, node: server.primary.name, args: line.split(' ') })
+          .catch(() => undefined);
+      const { db, isInTransaction } = ((await api.call('pictureChanges', { shell })) as UiUpdate)
+        .sessions![0]!;
+      return { db, isInTransaction };
     };
     expect(await after('SELECT 2', 'SELECT 99')).toEqual({ db: 2, isInTransaction: false });
     expect(await after('MULTI', 'SELECT 3')).toEqual({ db: 2, isInTransaction: true });

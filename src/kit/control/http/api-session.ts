@@ -1,7 +1,9 @@
 /** Calls endpoints with plain JSON, for the HTTP API and for the playground. */
 
 import { endpointOf, remoteParamSchemas } from '../../../api/endpoints.js';
+import type { ClusterLogEntry } from '../../../api/types/events.js';
 import { isPlainObject, throwInvalidArgument } from '../../../base/arguments.js';
+import { BoundedLog } from '../../../base/bounded-log.js';
 import { withCallSiteAsync } from '../../../base/call-site.js';
 import { type ApiEvent, apiEvent } from '../../report/api-event.js';
 import type { Deployment } from '../../topologies/deployment.js';
@@ -16,13 +18,17 @@ export class ApiSession {
   readonly #stopListening: () => void;
   /** The latest command for each node. */
   readonly #commands = new WeakMap<object, Promise<unknown>>();
+  /** A reset clears the cluster's own log, maybe before a page has polled for its events. */
+  readonly #recent = new BoundedLog<ClusterLogEntry>({ entries: 10_000, bytes: 32_000_000 });
   #lastNumber: number;
 
   constructor(cluster: Deployment) {
     this.#cluster = cluster;
     this.#lastNumber = cluster.events.length;
+    for (const entry of cluster.events) this.#recent.add(entry);
     this.#stopListening = cluster.kit.log.onEvent((entry) => {
       this.#lastNumber++;
+      this.#recent.add(entry);
       if (this.#listeners.size === 0) return;
       const event = apiEvent(this.#cluster, entry, this.#lastNumber);
       for (const listener of this.#listeners) listener(event);
@@ -46,7 +52,8 @@ export class ApiSession {
       const name = ('node' in given ? endpoint?.nodeVariant : undefined) ?? endpoint?.name ?? short;
       const method = controlMethodOf(cluster, name, 'http');
       const params = decodeJsonParams(cluster, remoteParamSchemas(name, method), given);
-      const context = { cluster, handles: this.#handles, signal, hasUpdates: () => false };
+      const eventsAfter = (number: number): ApiEvent[] => this.#eventsAfter(number);
+      const context = { cluster, handles: this.#handles, signal, hasUpdates: () => false, eventsAfter };
       const run = (): unknown =>
         method.isVariadic && signal?.aborted ? null : dispatch(context, name, method, params);
       return encodeJsonResult(
@@ -74,15 +81,21 @@ export class ApiSession {
 
   /** Reports the retained events with numbers above `after`, then every new one. @returns a function that stops it. */
   listen(after: number, listener: (event: ApiEvent) => void): () => void {
-    const { events } = this.#cluster;
-    const missed = Math.max(0, Math.min(events.length, this.#lastNumber - after));
-    const firstNumber = this.#lastNumber - missed + 1;
-    for (const [index, entry] of events.slice(events.length - missed).entries())
-      listener(apiEvent(this.#cluster, entry, firstNumber + index));
+    for (const event of this.#eventsAfter(after)) listener(event);
     this.#listeners.add(listener);
     return () => {
       this.#listeners.delete(listener);
     };
+  }
+
+  /** @param after with 0, the events begin at the last reset. */
+  #eventsAfter(after: number): ApiEvent[] {
+    const entries = after === 0 ? this.#cluster.events : this.#recent.entries;
+    const missed = Math.max(0, Math.min(entries.length, this.#lastNumber - after));
+    const firstNumber = this.#lastNumber - missed + 1;
+    return entries
+      .slice(entries.length - missed)
+      .map((entry, index) => apiEvent(this.#cluster, entry, firstNumber + index));
   }
 
   /** Ends the event streams, and disposes of the faults and other handles that callers have created. */

@@ -26,7 +26,7 @@ import { nodeSubsetOf, unawareViewers } from './obstacles.js';
 /** Matches Redis 6, which has no hostnames, and whose CONFIG SET takes only one directive. */
 const isRedis6 = until('7.0');
 
-/** The active staleView() faults of each node, which can have several at once. */
+/** The active staleView() and disputeSlot() faults of each node, which can have several at once. */
 const staleViews = new WeakMap<TestNode, Set<Fault<MissedNews>>>();
 
 export async function announceAddresses(
@@ -109,13 +109,24 @@ async function bringReplicasAlong(kit: ClusterKit, master: TestNode): Promise<vo
 }
 
 export function injectStaleView(kit: ClusterKit, node: TestNode): Fault<MissedNews> {
-  const faults = staleViews.get(node) ?? new Set();
-  staleViews.set(node, faults);
-  const fault: Fault<MissedNews> = new Fault(kit.faults, `${node.name} has a stale view`, () => {
-    faults.delete(fault);
-    if (faults.size === 0) node.backendNode.busFilter = null;
+  return freezeViews(kit, [node], `${node.name} has a stale view`);
+}
+
+function freezeViews(kit: ClusterKit, nodes: readonly TestNode[], description: string): Fault<MissedNews> {
+  const fault: Fault<MissedNews> = new Fault(kit.faults, description, () => {
+    for (const node of nodes) {
+      const faults = staleViews.get(node);
+      faults?.delete(fault);
+      if (faults?.size === 0) node.backendNode.busFilter = null;
+    }
   });
-  faults.add(fault);
+  for (const node of nodes) freezeView(kit, node, fault);
+  return fault;
+}
+
+function freezeView(kit: ClusterKit, node: TestNode, fault: Fault<MissedNews>): void {
+  const faults = staleViews.get(node) ?? new Set();
+  staleViews.set(node, faults.add(fault));
   node.backendNode.busFilter = (message) => {
     const state = clusterStateOf(node);
     if (state === null) return null;
@@ -126,7 +137,6 @@ export function injectStaleView(kit: ClusterKit, node: TestNode): Fault<MissedNe
     }
     return withoutViewChanges(message, state);
   };
-  return fault;
 }
 
 export async function disputeSlot(
@@ -140,18 +150,15 @@ export async function disputeSlot(
     throwInvalidArgument(call, `takes an array of two different masters, got ${describeValue(claimants)}`);
   const nodes = claimants.map((node) => requireRunningMaster(call, 'claimants', node));
   const { epochs } = options;
-  const stale = nodes.map((node) => injectStaleView(kit, node));
+  const fault = freezeViews(kit, nodes, `${nodes.map(({ name }) => name).join(' and ')} claim slot ${slot}`);
   try {
     for (const [index, node] of nodes.entries()) await claim(kit, node, slot, epochs?.[index]);
     await kit.time.advance(0);
   } catch (error) {
-    for (const view of stale) view.dispose();
+    fault.dispose();
     throw error;
   }
-  const names = nodes.map(({ name }) => name).join(' and ');
-  return new Fault(kit.faults, `${names} claim slot ${slot}`, () => {
-    for (const view of stale) view.dispose();
-  });
+  return fault;
 }
 
 async function claim(

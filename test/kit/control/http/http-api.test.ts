@@ -95,6 +95,20 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
       await cluster.flush();
     },
   ],
+  ['openShell', async ({ call }) => expect(await call('openShell')).toMatchObject({ type: 'disposable' })],
+  [
+    'shellCommand',
+    async ({ call, cluster }) => {
+      const { handle: shell } = await call<HandleReply>('openShell');
+      const node = cluster.nodeForSlot(0).name;
+      expect(await call('shellCommand', { shell, node, args: ['MULTI'] })).toBe(btoa('OK'));
+      expect(await call('pictureChanges', { shell })).toMatchObject({
+        sessions: [{ node, db: 0, isInTransaction: true }],
+      });
+      await call('dispose', { handle: shell });
+      expect(await call('pictureChanges', { shell })).toMatchObject({ sessions: [] });
+    },
+  ],
   [
     'view',
     async ({ call, cluster }) =>
