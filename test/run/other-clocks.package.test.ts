@@ -98,6 +98,26 @@ describe('the date under run', { timeout: 120_000 }, () => {
     );
   });
 
+  it.each([
+    ['TIME in a script', `redis.eval("return redis.call('TIME')", 0)`, 60],
+    ['a stream ID', "redis.xadd('events', '*', 'a', 1)", 60],
+    ['now()', 'server.now()', 60],
+    ["a new file's time", "(fs.writeFileSync('new', ''), fs.statSync('new'))", 60],
+    ['nothing in waitFor()', 'server.waitFor(() => true)', 0],
+  ])(
+    'after a test has read %s, is ahead at the first contact only if that has shown it',
+    async (_, read, minutes) => {
+      const code = `
+      it('uses only Redis', () => withServer((server, redis) => server.advance('1h').then(() => redis.time())));
+      it('reads', () => withServer(async (server, redis) => {
+        await ${read};
+        assert.equal(await leadInMinutes(), ${minutes});
+      }));
+      it('begins at the real date', async () => assert.equal(await leadInMinutes(), 0));`;
+      await expectPass(MOCHA, { 'a.test.js': code });
+    },
+  );
+
   it('loses sleeps that are too long to wait out when the next test begins', async () => {
     const code = `
       it('sleeps', () => sleep(3_600_000));

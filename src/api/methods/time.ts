@@ -161,6 +161,12 @@ export const TIME_METHODS = {
     only: 'rpc',
     skipsTime: true,
   },
+  steadyTime: {
+    summary: 'Returns the milliseconds of a clock that changes of the date do not move.',
+    result: () => v.number(),
+    effect: 'none',
+    only: 'rpc',
+  },
   whenNews: {
     summary: 'Waits in real time for a change that the caller could notice.',
     options: () => ({ timeoutMs: optional(duration()), what: what() }),

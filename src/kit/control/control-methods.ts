@@ -100,6 +100,10 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
     await cluster.kit.time.runUntil(() => tries++ > 0 && (until !== 'news' || hasChanged()), options);
     return cluster.kit.time.now() - startMs;
   },
+  steadyTime: ({ cluster: { kit } }) => {
+    kit.clockController.sync();
+    return kit.clockController.clock.steadyMs();
+  },
   // Bypass cluster.when(), which would write an HTML report each time that the caller's poll times out.
   whenNews: (context, { what: _, ...options }) =>
     context.cluster.kit.time.when(changeDetector(context), options),

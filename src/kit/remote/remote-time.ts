@@ -124,7 +124,7 @@ export class RemoteTime {
    * requests, and the condition may depend on state in this process.
    */
   async #sleepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
-    const startMs = await this.#owner.call<number>('now');
+    const startMs = await this.#owner.call<number>('steadyTime');
     const localStartMs = realNowMs();
     const asked = new UserCondition(condition, limitMs, {
       elapsedMs: () => realNowMs() - localStartMs,
@@ -137,7 +137,7 @@ export class RemoteTime {
       // alive.
       const timer = setTimeout(() => undefined, Math.min(limitMs, LONGEST_DELAY_MS));
       const isMet = await answer.finally(() => clearTimeout(timer));
-      const tookMs = (await this.#owner.call<number>('now')) - startMs;
+      const tookMs = (await this.#owner.call<number>('steadyTime')) - startMs;
       if (isMet) return tookMs;
       if (tookMs >= limitMs) return null;
       await this.#owner.call('step', { until: 'instant', limit: limitMs - tookMs });
