@@ -93,6 +93,20 @@ it("a hook's reset needs few timers and stack traces when a connected client pre
   expect(cluster.now()).toBeGreaterThan(Date.now() + 1_800_000);
 });
 
+it('a reset after a failover needs no sleep beside an idle ioredis client, which then has the new slot map', async () => {
+  const cluster = await start();
+  const redis = await connect(cluster);
+  for (let round = 0; round < 2; round++) {
+    await cluster.nodeForKey('cart').kill();
+    await cluster.waitFor('ok');
+    await redis.get('cart');
+    await expectAtMost({ timers: 2, sleepMs: 0, stacks: 150 }, () => cluster.reset());
+    const ports = redis.nodes('master').map(({ options }) => options.port);
+    expect(ports.sort()).toEqual(cluster.masters.map(({ port }) => port).sort());
+    expect(await redis.set('cart', 'book', 'NX')).toBe('OK');
+  }
+});
+
 it('a reset after a failover in virtual time does not wait for a closed client', async () => {
   const cluster = await start();
   await cluster.inVirtualTime(async () => {

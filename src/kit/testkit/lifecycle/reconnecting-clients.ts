@@ -130,10 +130,11 @@ export class ReconnectingClients {
 
   /** Whether a client has lost its connection, and may come back. */
   get areExpected(): boolean {
-    const outage = this.#outage;
-    return (
-      this.#lost.all.length > 0 || outage?.closing?.destroyed === false || outage?.retries.arePending === true
-    );
+    return this.#lost.all.length > 0 || this.#mayRetry;
+  }
+
+  get #mayRetry(): boolean {
+    return this.#outage?.closing?.destroyed === false || this.#outage?.retries.arePending === true;
   }
 
   get mayLiveOn(): boolean {
@@ -194,7 +195,11 @@ export class ReconnectingClients {
     if (this.#outage.state === 'awaited') return false;
     // A client may have yet to hear that its connection is closed.
     await this.#kit.time.settle();
-    return this.areExpected || this.#phase === 'returned' || this.#newSessions.some(hasSentNothing);
+    // An ioredis Cluster without a retry timer connects again only for its next command.
+    const mayReturn = this.#lost.all.some(({ isWatched, isOnDemand }) => !(isWatched && isOnDemand));
+    return (
+      mayReturn || this.#mayRetry || this.#phase === 'returned' || this.#newSessions.some(hasSentNothing)
+    );
   }
 
   /**
@@ -242,13 +247,17 @@ export class ReconnectingClients {
     // Reloading the slot maps gets at least a fifth of `waitMs`, even if the wait for reconnects has used all
     // of it. That still fits into the timeout of a hook.
     const leftMs = Math.max(waitMs - waitedMs, waitMs / 5);
-    await untilClientsAreQuiet(this.#kit, {
-      limitMs: DEFAULT_CLIENT_WAIT_MS,
-      realLimitMs: application === undefined ? Number.POSITIVE_INFINITY : leftMs,
-      activity: () => this.#activity,
-      newSessions: () => this.#newSessions,
-      areBack,
-    });
+    // A client that has no connection has no subscription or blocking command to move to another node.
+    const wereIdle = !this.#isAnyOpen && this.#keptSubscriptions.length === 0;
+    await this.#kit.time.settle();
+    if (!(wereIdle && areBack()))
+      await untilClientsAreQuiet(this.#kit, {
+        limitMs: DEFAULT_CLIENT_WAIT_MS,
+        realLimitMs: application === undefined ? Number.POSITIVE_INFINITY : leftMs,
+        activity: () => this.#activity,
+        newSessions: () => this.#newSessions,
+        areBack,
+      });
     // Reloading a slot map opens and closes connections, which changes these two fields. Restore them,
     // because those connections are no sign that a client outlives the test.
     [this.#phase, this.#kept] = [phase, kept];
