@@ -81,7 +81,9 @@ async function stepsOf(path: string): Promise<Steps> {
 function failoverTests(path: string): Steps {
   return {
     "README's first test": measureCold('cluster', path, 'on')['all'] ?? Number.NaN,
-    ...measureCold('warm-failovers', path, 'on'),
+    ...JSON.parse(
+      execFileSync(process.execPath, ['scripts/bench/core-steps.js', path], { encoding: 'utf8' }),
+    ),
   };
 }
 

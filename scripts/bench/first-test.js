@@ -46,28 +46,8 @@ async function rebalance() {
   await cluster.stop();
 }
 
-/** The mean over several seeds, with each kind of condition. The first seeds only warm the code up. */
-async function warmFailovers() {
-  const [warmUps, seeds] = [3, 8];
-  for (let seed = 1; seed <= warmUps + seeds; seed++) {
-    for (const kind of ['async', "'ok'"]) {
-      const name = `warm failover, ${kind}`;
-      const earlierMs = costs[name] ?? 0;
-      const cluster = await (await library()).startCluster(3, 1, { seed });
-      const master = cluster.nodeForSlot(0);
-      await step(name, async () => {
-        await master.kill();
-        await cluster.waitFor(kind === 'async' ? async () => cluster.nodeForSlot(0) !== master : 'ok');
-      });
-      costs[name] = seed <= warmUps ? 0 : earlierMs + (costs[name] ?? 0) / seeds;
-      await cluster.stop();
-    }
-  }
-}
-
 if (subject === 'ioredis') await step('unit', () => import('ioredis'));
 else if (subject === 'cluster') await step('all', firstTest);
-else if (subject === 'warm-failovers') await warmFailovers();
 else if (subject === 'rebalance') await rebalance();
 else await (await step('server', async () => (await library()).startServer())).stop();
 process.stdout.write(JSON.stringify(costs));

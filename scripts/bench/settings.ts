@@ -80,7 +80,7 @@ export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE]
   --json   write all rows to that file too
   --jobs   in the part jobs, run only those whose name matches this regular expression
   --against  build that revision, measure it and this one in turn, and say what is slower beyond noise;
-             with first-test, compare only README's first test and warm failovers;
+             with first-test, compare only README's first test and the warm steps of a failover test;
              with jumps or ordinary-suites, compare the rows of that part;
              with setup, compare what the setup entry adds to a file without Redis;
              with virtual-time, compare a loop of requests and sleeps`;
