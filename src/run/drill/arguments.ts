@@ -14,7 +14,9 @@ import type { DrillLimits } from '../../kit/drills/limits.js';
 import { parseRequest } from '../../kit/drills/request-text.js';
 import type { DrillOptions } from '../../kit/testkit/types.js';
 import { parseRunArguments, type RunArguments } from '../launcher/arguments.js';
+import type { MachineRules } from '../member/other-machines.js';
 import type { ApplicationSettings } from './application.js';
+import { machineRulesOf } from './other-machines.js';
 import { type ApplicationProcess, readProcfile } from './procfile.js';
 
 export const LATE_START = 'late-start';
@@ -36,6 +38,7 @@ export interface DrillArguments {
   readonly script: string | undefined;
   readonly options: Omit<DrillOptions, 'node'>;
   readonly limits: DrillLimits;
+  readonly machines: MachineRules;
   /** Undefined for the default list. */
   readonly outages: readonly string[] | undefined;
   readonly jobs: number;
@@ -58,6 +61,11 @@ export function drillFlags(hasScript = false): FieldSchemas {
     script: optional(text(), 'A module whose default export makes each call, in place of --url.'),
     procfile: optional(text(), 'Start the processes of this Procfile, in place of a command. web gets PORT.'),
     restart: optional(flag(), 'Start a process that has ended again after a second, as production does.'),
+    allow: optional(
+      text(),
+      'Another machine that the application may connect to: a host name, an IP address or a subnet. Repeat it for several.',
+    ),
+    block: optional(text(), 'As --allow, but keep refusing its connections from Node.js, and go on.'),
     outage: optional(
       list(hasScript ? text() : oneOf(...OUTAGE_NAMES)),
       `Only these outages, separated by commas: ${OUTAGE_NAMES.join(', ')}, and those of the script.`,
@@ -148,6 +156,7 @@ export function parseDrillArguments(given: readonly string[], port = 0): DrillAr
       ignore: flags.get('ignore') ?? [],
     },
     limits: { maxFailed: values['maxFailed'], maxLatency: values['maxLatency'] } as DrillLimits,
+    machines: machineRulesOf(flags.get('allow') ?? [], flags.get('block') ?? []),
     outages: 'outage' in values ? [...new Set(values['outage'] as string[])] : undefined,
     jobs,
     needsFreePort,

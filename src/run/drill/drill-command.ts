@@ -12,7 +12,7 @@ import { drillFlags, parseDrillArguments } from './arguments.js';
 import { formatForecast } from './forecast.js';
 import { OUTAGE_PROCESS_FLAG, SCRIPT_PROCESS_FLAG } from './messages.js';
 import { OutageSeries } from './outage-series.js';
-import { planOutages, readSetup } from './plan.js';
+import { OutagePlan, readSetup } from './plan.js';
 import { removeEarlierReport } from './report-folder.js';
 import { SeriesOutput } from './series-output.js';
 import { hasRecovered, hasVerdict } from './table.js';
@@ -31,7 +31,7 @@ export async function drillCommand(args: readonly string[]): Promise<number> {
   const given = parseDrillArguments(args);
   assertCanLaunch('drill');
   const { options, composition } = await readSetup(given);
-  const plan = planOutages(options, given.outages);
+  const plan = new OutagePlan(options, given.outages);
   const output = new SeriesOutput(given);
   const series = new OutageSeries(args, given, plan, output);
   output.save(series.result);
@@ -40,7 +40,7 @@ export async function drillCommand(args: readonly string[]): Promise<number> {
 
   const exitWatcher = new ExitWatcher(true);
   exitWatcher.onEnding(({ reason }) => series.abort({ signal: reason === 'parent' ? 'SIGTERM' : reason }));
-  output.progress(formatForecast(plan, given));
+  output.progress(formatForecast(plan.outages, given));
   await series.run().finally(() => exitWatcher.forget());
   const { result, ending } = series;
   try {

@@ -38,7 +38,7 @@ async function runOutage(order: OutageOrder, stopped: Promise<null>): Promise<Ou
   // An outage gets the same seeds whether it runs alone or after others.
   restartDefaultSeeds();
   const given = parseDrillArguments(order.args, order.port);
-  const { options } = await readSetup(given);
+  const options = { ...(await readSetup(given)).options, separateServers: order.separateServers };
   return await new OutageRun(order, given, withReplicaFor(order, options)).run(stopped);
 }
 

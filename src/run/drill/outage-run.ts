@@ -15,12 +15,14 @@ import { Secrets } from '../../kit/explore/secrets.js';
 import { writeFailureReport } from '../../kit/report/write-report.js';
 import type { Deployment } from '../../kit/topologies/deployment.js';
 import { LauncherRun } from '../launcher/launcher-run.js';
+import type { MachineWatch } from '../launcher/machine-watch.js';
 import type { RunOptions } from '../launcher/options.js';
 import { Application } from './application.js';
 import { type DrillArguments, isBuiltInOutage, LATE_START } from './arguments.js';
 import { EndedProcesses } from './ended-processes.js';
 import { lateStart } from './late-start.js';
 import { type OutageEnd, type OutageOrder, type OutageRow, tell } from './messages.js';
+import { otherMachinesRefusal } from './other-machines.js';
 import { ApplicationOutput, type ErrorLineKind } from './output.js';
 import { deploymentsOf } from './plan.js';
 import { describeEnd } from './process-ledger.js';
@@ -72,7 +74,8 @@ export class OutageRun {
     for (const value of secretVariables(words)) this.#secrets.add(value);
     if (given.needsFreePort) process.env['PORT'] = String(order.port);
     this.#watcher = new StartWatcher((text) => tell({ kind: 'notice', text }));
-    this.#tree = new LauncherRun({ ...options, service: { hasFixedPorts: given.jobs === 1 } }, this.#watcher);
+    const service = { hasFixedPorts: given.jobs === 1, machines: given.machines };
+    this.#tree = new LauncherRun({ ...options, service }, this.#watcher);
     this.#application = new Application(this.#tree, given.application, this.#output, {
       now: () => this.#watcher.now(),
       sleep: (durationMs) => pause(this.#handle.kit, durationMs),
@@ -88,7 +91,10 @@ export class OutageRun {
 
   /** @returns null if it was stopped. Nothing of the application is left running in either case. */
   async run(stopped: Promise<null>): Promise<OutageEnd | null> {
-    const end = await this.#runAndClose(stopped);
+    const own = await this.#runAndClose(Promise.race([stopped, this.#machines.alarm]));
+    // A refused connection can also be the cause of a failed start, or of a finding.
+    const end = otherMachinesRefusal(this.#machines.forbidden, this.#given.machines) ?? own;
+    this.#tellServers();
     const { report } = this.#given.run;
     if (report === undefined) return end;
     try {
@@ -114,7 +120,12 @@ export class OutageRun {
     } catch (error) {
       if (!isExpected(error)) throw error;
       const stage = this.#outage === null ? 'start' : 'outage';
-      return refusalOf(error, stage, this.#errors('any'), (text) => this.#secrets.redact(text));
+      const { composeHostAdvice } = await import('./compose-hosts.js');
+      const advice =
+        stage === 'start' ? composeHostAdvice(this.#output.since(0), this.#given.run.compose) : [];
+      return refusalOf(error, stage, [...this.#errors('any'), ...advice], (text) =>
+        this.#secrets.redact(text),
+      );
     } finally {
       await Promise.all([this.#script?.close(), this.#application.close()]).finally(() => this.#tree.close());
     }
@@ -122,6 +133,14 @@ export class OutageRun {
 
   get #names(): OutageNames {
     return { outage: this.#order.name, deployment: this.#order.target };
+  }
+
+  get #machines(): MachineWatch {
+    return this.#tree.machines as MachineWatch;
+  }
+
+  #tellServers(): void {
+    tell({ kind: 'servers', servers: this.#tree.nodes.redirector.book.separateServers });
   }
 
   get #handle(): Deployment {
@@ -221,6 +240,8 @@ export class OutageRun {
           verb: use.traits.verb,
           isCertain: isCertain(use),
         }));
+        this.#machines.relax();
+        this.#tellServers();
         tell({ kind: 'uses', uses, answers: http?.answers.map(redact) ?? [] });
         const errors = this.#errors('named');
         if (errors.length > 0)

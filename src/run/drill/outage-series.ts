@@ -8,7 +8,7 @@ import { usesMissingFrom } from './compare-starts.js';
 import { formatTimeLeft } from './forecast.js';
 import type { OutageEnd, OutageRow, Refusal, StartUse } from './messages.js';
 import { OutageWorker } from './outage-worker.js';
-import type { PlannedOutage } from './plan.js';
+import type { OutagePlan, PlannedOutage } from './plan.js';
 import type { SeriesOutput } from './series-output.js';
 import { formatFinding, hasRecovered, type OutageNames, type SeriesResult, titleOf } from './table.js';
 import { describeError, describeMissingUses, rowWithoutVerdict } from './wording.js';
@@ -33,7 +33,7 @@ export class OutageSeries {
   ending: { readonly signal: NodeJS.Signals } | { readonly refusal: string } | null = null;
   readonly #args: readonly string[];
   readonly #given: DrillArguments;
-  readonly #plan: readonly PlannedOutage[];
+  readonly #plan: OutagePlan;
   readonly #output: SeriesOutput;
   readonly #starts: Start[] = [];
   /** The outages that are running or have their row. */
@@ -45,12 +45,7 @@ export class OutageSeries {
   /** The refusal for each deployment that the requests do not use. */
   readonly #unused = new Map<number, string>();
 
-  constructor(
-    args: readonly string[],
-    given: DrillArguments,
-    plan: readonly PlannedOutage[],
-    output: SeriesOutput,
-  ) {
+  constructor(args: readonly string[], given: DrillArguments, plan: OutagePlan, output: SeriesOutput) {
     this.#args = args;
     this.#given = given;
     this.#plan = plan;
@@ -59,7 +54,10 @@ export class OutageSeries {
 
   /** What is known so far, in the order of the plan. */
   get result(): SeriesResult {
-    const outages = this.#plan.flatMap((outage) => this.#rows.get(outage) ?? []);
+    const outages = this.#plan.outages.flatMap((outage) => {
+      const row = this.#rows.get(outage);
+      return row === undefined ? [] : { ...row, ...namesOf(outage) };
+    });
     const unfinished = this.#unfinished.map(namesOf);
     return {
       passed:
@@ -73,7 +71,7 @@ export class OutageSeries {
   /** Resolves when nothing is left running. */
   async run(): Promise<void> {
     await Promise.all(
-      Array.from({ length: Math.min(this.#given.jobs, this.#plan.length) }, () => this.#work()),
+      Array.from({ length: Math.min(this.#given.jobs, this.#plan.outages.length) }, () => this.#work()),
     );
     const [refusal] = this.#unused.values();
     if (this.#rows.size === 0 && refusal !== undefined) this.abort({ refusal });
@@ -87,7 +85,7 @@ export class OutageSeries {
   }
 
   get #drilled(): PlannedOutage[] {
-    return this.#plan.filter(({ deployment }) => !this.#unused.has(deployment));
+    return this.#plan.outages.filter(({ deployment }) => !this.#unused.has(deployment));
   }
 
   get #unfinished(): PlannedOutage[] {
@@ -120,9 +118,10 @@ export class OutageSeries {
     let phase = 'starting the application';
     const timer = setInterval(() => this.#progress(outage, `${phase} (${took()})`), PROGRESS_MS);
     const end: OutageEnd = await worker
-      .run({ ...outage, args: this.#args, port }, (message) => {
+      .run({ ...outage, args: this.#args, port, separateServers: this.#plan.separateServers }, (message) => {
         if (message.kind === 'phase') phase = message.text;
         else if (message.kind === 'notice') this.#output.notice(message.text);
+        else if (message.kind === 'servers') this.#plan.addServers(message.servers);
         else this.#onUses(start, message.uses, message.answers);
       })
       .finally(() => clearInterval(timer));
@@ -176,7 +175,8 @@ export class OutageSeries {
     const left =
       open.length > 0 && this.#tookMs.size > 0 ? `, ${formatTimeLeft(open, this.#tookMs, this.#given)}` : '';
     this.#progress(outage, `${row.verdict}${took === undefined ? '' : ` (${took})`}${left}`);
-    if (!hasRecovered(row)) this.#output.print(`\n${formatFinding(row)}${open.length > 0 ? '\n' : ''}`);
+    if (!hasRecovered(row))
+      this.#output.print(`\n${formatFinding({ ...row, ...namesOf(outage) })}${open.length > 0 ? '\n' : ''}`);
   }
 
   #onUses(start: Start, uses: readonly StartUse[], answers: readonly string[]): void {
@@ -207,7 +207,7 @@ export class OutageSeries {
 
   #progress(outage: PlannedOutage, text: string): void {
     this.#output.progress(
-      `[${this.#plan.indexOf(outage) + 1}/${this.#plan.length}] ${titleOf(namesOf(outage))}: ${text}`,
+      `[${this.#plan.outages.indexOf(outage) + 1}/${this.#plan.outages.length}] ${titleOf(namesOf(outage))}: ${text}`,
     );
   }
 }

@@ -2,7 +2,7 @@
 
 import { CLUSTER_ONLY, drills } from '../../api/drill-names.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
-import { DEFAULT_NODES } from '../../kit/addresses/address-book.js';
+import { DEFAULT_NODES, type SeparateServer } from '../../kit/addresses/address-book.js';
 import { OUTAGES } from '../../kit/drills/outages.js';
 import { type RunOptions, resolveRunOptions } from '../launcher/options.js';
 import type { ComposeSetup } from '../stand-ins/compose/compose.js';
@@ -15,8 +15,31 @@ export interface PlannedOutage {
   readonly name: string;
   /** The index of the deployment that it hits, in the order of their start. */
   readonly deployment: number;
-  /** Names that deployment; null if there is only one. */
-  readonly target: string | null;
+  /** Names that deployment; null while only one is known. */
+  target: string | null;
+}
+
+/** The outages of a series. They grow when a start shows that the application's environment has further servers. */
+export class OutagePlan {
+  readonly outages: PlannedOutage[];
+  readonly separateServers: SeparateServer[] = [];
+  readonly #options: RunOptions;
+  readonly #wanted: DrillArguments['outages'];
+
+  /** @throws CommandLineError if an outage fits no deployment. */
+  constructor(options: RunOptions, wanted: DrillArguments['outages']) {
+    this.#options = options;
+    this.#wanted = wanted;
+    this.outages = planOutages(options, wanted);
+  }
+
+  addServers(found: readonly SeparateServer[]): void {
+    const { outages, separateServers } = this;
+    separateServers.push(...found.filter(({ list }) => !separateServers.some((one) => one.list === list)));
+    // The new plan begins with the outages of the old one.
+    for (const [index, outage] of planOutages({ ...this.#options, separateServers }, this.#wanted).entries())
+      outages[index] = Object.assign(outages[index] ?? outage, outage);
+  }
 }
 
 /** Reads the nodes from package.json or the Compose file, as `run` does. */

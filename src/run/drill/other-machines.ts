@@ -1,0 +1,67 @@
+/** The flags --allow and --block, and the message with which the drill stops at another machine. */
+
+import { isIP } from 'node:net';
+import { domainToASCII } from 'node:url';
+import { escapeControlCharacters } from '../../base/arguments.js';
+import { CommandLineError } from '../../cli/command-line-error.js';
+import { packageJsonSettingText } from '../../kit/guard/unlisted.js';
+import { canonicalHost, formatAddress } from '../../kit/routing/hosts.js';
+import { quoteForTerminal } from '../launcher/arguments.js';
+import type { ForbiddenContact } from '../launcher/machine-watch.js';
+import { type MachineRules, plainIpOf } from '../member/other-machines.js';
+import type { Refusal } from './messages.js';
+
+/** @throws CommandLineError */
+export function machineRulesOf(allow: readonly string[], block: readonly string[]): MachineRules {
+  const [allowed, blocked] = [hostsIn('--allow', allow), hostsIn('--block', block)];
+  const both = allowed.find((host) => blocked.includes(host));
+  if (both !== undefined) throw new CommandLineError(`--allow and --block both name ${both}. Remove one.`);
+  return { allowed, blocked };
+}
+
+function hostsIn(flag: string, values: readonly string[]): string[] {
+  return values
+    .flatMap((value) => value.split(','))
+    .map((text) => {
+      const [, given = '', prefix] = /^(.*?)(?:\/(\d{1,3}))?$/s.exec(text.trim()) ?? [];
+      const family = isIP(given.replace(/^\[(.*)\]$/, '$1'));
+      if (prefix === undefined && family !== 0) return plainIpOf(given);
+      if (isIP(given) !== 0 && Number(prefix) <= (family === 4 ? 32 : 128)) return `${given}/${prefix}`;
+      const name = /^[\p{L}\p{M}\p{N}_.-]+$/u.test(text.trim()) ? domainToASCII(text.trim()) : '';
+      if (name !== '') return canonicalHost(name);
+      // The value is not quoted, because a URL can have a password.
+      throw new CommandLineError(
+        `${flag} takes a host name, an IP address or a subnet, without a scheme or a port, as in ${flag} api.example.com or ${flag} 10.0.0.0/8.`,
+      );
+    });
+}
+
+/** Names each host, and the flags with which the drill goes on. Null if there are none. */
+export function otherMachinesRefusal(
+  contacts: readonly ForbiddenContact[],
+  { blocked }: MachineRules,
+): Refusal | null {
+  if (contacts.length === 0) return null;
+  const flagsFor = (flag: string, some: readonly ForbiddenContact[]): string =>
+    [...new Set(some.map(({ host }) => `${flag} ${quoteForTerminal(host)}`))].join(' ');
+  const ofRedis = contacts.filter(({ isOfRedis }) => isOfRedis);
+  const others = contacts.filter(({ isOfRedis }) => !isOfRedis);
+  const refused = others.filter(({ isRefused }) => isRefused);
+  const lines = [
+    'drill: the application connects to another machine, which could get hundreds of real requests, so the drill has stopped.',
+    ...contacts.map(
+      (one) => `  ${formatAddress(one)}, from ${one.program}: ${one.isRefused ? 'refused' : 'not prevented'}`,
+    ),
+    others.length > 0 &&
+      `Point the application to a service on this machine. If the host is meant for tests, add ${flagsFor('--allow', others)}`,
+    refused.length > 0 &&
+      `To keep refusing a host and go on, as for telemetry, add ${flagsFor('--block', refused)}`,
+    refused.length < others.length &&
+      blocked.length > 0 &&
+      '--block works only for the sockets of Node.js. In other programs and in addons, turn that connection off.',
+    ofRedis.length > 0 &&
+      `To lead a Redis client to the nodes, list its address in package.json, as in ${packageJsonSettingText({ addresses: ofRedis.map(formatAddress) })}`,
+  ];
+  const text = lines.flatMap((line) => (line === false ? [] : escapeControlCharacters(line))).join('\n');
+  return { kind: 'refusal', text, scope: 'series' };
+}
