@@ -115,6 +115,13 @@ export function python(...modules: string[]): RequiredProgram {
   return found(['python3', ...modules].join('+'), path);
 }
 
+/** The first Ruby on the PATH that has these gems. */
+export function ruby(...gems: string[]): RequiredProgram {
+  const script = gems.map((name) => `gem '${name}'`).join('; ');
+  const path = onPath('ruby').find((each) => spawnSync(each, ['-e', script]).status === 0);
+  return found(['ruby', ...gems].join('+'), path);
+}
+
 /** For tests that use fixed ports, or drop packets. */
 export function networkNamespaces(): Prerequisite {
   const remedy = 'install nftables and iproute2, on a Linux that allows unshare --map-root-user --net';

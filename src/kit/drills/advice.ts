@@ -1,46 +1,18 @@
-/** What to change after a drill has failed, in the words of the client that the nodes have seen. */
+/** What to change after a drill has failed, in the words of the application's clients. */
 
+import { clientsOf, type Library, NODE_PAGE } from './client-libraries.js';
 import type { ConnectionCount } from './connection-counts.js';
 import type { Use } from './use.js';
 import type { BrokenUse } from './uses.js';
 
-const OPTIONS_PAGE = 'See node_modules/redis-test-cluster/docs/clients.md#options-that-recover';
-const REPLACE_CLIENT = 'no option does that, so replace the client';
-
-interface Library {
-  /** Matches the LIB-NAME of CLIENT SETINFO. */
-  readonly name: RegExp;
-  readonly timeout: string;
-  readonly afterReadonly?: string;
-  /** Whether it opens a new connection while the others are busy. */
-  readonly hasPool?: true;
-  /** Whether the manual has options for it. */
-  readonly isInManual?: true;
-}
-
-const LIBRARIES: readonly Library[] = [
-  {
-    name: /^(?:ioredis|iovalkey)/,
-    timeout: 'add socketTimeout: 12_000, for a cluster inside redisOptions',
-    afterReadonly: 'let reconnectOnError return 2 for it',
-    isInManual: true,
-  },
-  { name: /^node-redis/, timeout: REPLACE_CLIENT, afterReadonly: REPLACE_CLIENT, isInManual: true },
-  {
-    name: /^(?:redis|valkey)-py/,
-    timeout: 'set socket_timeout, and health_check_interval for a subscriber',
-    afterReadonly: 'call connection_pool.disconnect() after a ReadOnlyError',
-    hasPool: true,
-  },
-  { name: /^go-redis/, timeout: 'set ReadTimeout, and give blocking commands a timeout', hasPool: true },
-  { name: /^jedis/i, timeout: 'set socketTimeoutMillis and blockingSocketTimeoutMillis', hasPool: true },
-  { name: /^lettuce/i, timeout: 'set tcpUserTimeout and keepAlive in SocketOptions' },
-];
+const MANUAL = 'node_modules/redis-test-cluster/docs';
 
 export interface Evidence {
   readonly broken: readonly BrokenUse[];
   /** All uses, whose clients stand in if no single one is broken. */
   readonly uses: readonly Use[];
+  /** The libraries that a client without a name may be; undefined if not even its language is known. */
+  readonly guesses?: readonly string[] | undefined;
   /** Whether the outage leaves connections open that only a timeout can end. */
   readonly isSilent: boolean;
   readonly hasPendingCalls: boolean;
@@ -52,16 +24,14 @@ export interface Evidence {
 }
 
 export function adviceFor(evidence: Evidence): string[] {
-  const { broken, uses, isSilent, hasPendingCalls, hasEndpoint } = evidence;
+  const { broken, uses, guesses, isSilent, hasPendingCalls, hasEndpoint } = evidence;
   const brokenUses = broken.flatMap(({ use }) => use ?? []);
-  const names = new Set(
-    (brokenUses.length > 0 ? brokenUses : uses).flatMap(({ traits }) => traits.libraries),
-  );
+  const suspects = brokenUses.length > 0 ? brokenUses : uses;
+  const clients = clientsOf(suspects, uses, guesses ?? []);
   const withEach = (remedyOf: (library: Library) => string | undefined): string[] =>
-    [...names].flatMap((name) => {
-      const library = libraryOf(name);
-      const remedy = library && remedyOf(library);
-      return remedy === undefined ? [] : `With ${library?.name.exec(name)?.[0]}, ${remedy}.`;
+    [...clients].flatMap(([name, library]) => {
+      const remedy = remedyOf(library);
+      return remedy === undefined ? [] : `With ${name}, ${remedy}.`;
     });
   const answers = (code: string): boolean => broken.some(({ error }) => error?.includes(code));
   const sentences: string[][] = [];
@@ -86,14 +56,16 @@ export function adviceFor(evidence: Evidence): string[] {
     sentences.push([
       'The client is subscribed, so check what sends the messages. Repeat a CONFIG SET notify-keyspace-events after each reconnect.',
     ]);
-  // Before Redis 7.2, clients cannot tell their name.
-  if (names.size === 0 || [...names].some((name) => libraryOf(name)?.isInManual))
-    sentences.push([OPTIONS_PAGE]);
+  if (broken.length > 0) sentences.push(withEach(({ afterStop }) => afterStop));
+  for (const page of new Set([...clients.values()].flatMap((library) => library.page ?? [])))
+    sentences.push([`See ${MANUAL}/${page}`]);
+  if (
+    guesses === undefined &&
+    clients.size === 0 &&
+    suspects.every(({ traits }) => traits.libraries.length === 0)
+  )
+    sentences.push([`See ${MANUAL}/${NODE_PAGE} for Node.js, and other-clients.md for Python and Ruby.`]);
   return sentences.map((line) => [...new Set(line)].join(' ')).filter((line) => line !== '');
-}
-
-function libraryOf(libName: string): Library | undefined {
-  return LIBRARIES.find(({ name }) => name.test(libName));
 }
 
 /** A client that has opened a new connection evidently has a timeout. */
