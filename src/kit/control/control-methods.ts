@@ -4,6 +4,7 @@ import { tagBytes } from '../../api/data/tagged-bytes.js';
 import type { DrillName } from '../../api/drill-names.js';
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
+import { assertNamesNoFile } from '../../api/request-parts.js';
 import type { NodeLike } from '../../api/schema.js';
 import { throwInvalidArgument } from '../../base/arguments.js';
 import type { ApiEvent } from '../report/api-event.js';
@@ -112,6 +113,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   endOutage: ({ cluster }, { waitMs }) => cluster.kit.lifecycle.endOutage(waitMs),
   // A drill whose caller has gone would go on causing outages for others.
   drill: async ({ cluster, signal }, { name, request, ...options }) => {
+    assertNamesNoFile([request, options.login].flat());
     const { onApplicationClock } = await import('../drills/other-process.js');
     const { calls } = cluster.kit;
     return await calls.run('drill()', {}, (call) => {

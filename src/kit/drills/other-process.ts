@@ -29,7 +29,8 @@ export async function drillRequest(
     return await drill(handle, name, request, options);
   }
   const { HttpCalls } = await import('./http-calls.js');
-  const calls = new HttpCalls(kit, request, options);
+  const { withFileBodies } = await import('../../api/request-file.js');
+  const calls = new HttpCalls(kit, ...withFileBodies(request, options));
   const onOutage = (): void => {
     calls.isBeforeOutage = false;
   };

@@ -109,6 +109,8 @@ describe('a drill with requests', () => {
     ['GET http://localhost:1/search?q=red shoes&page=2', {}, 'Write a space in a URL as %20'],
     ['POST http://localhost:1/my cart {"item":7}', {}, 'Write a space in a URL as %20'],
     ['POST http://localhost:1/ -d pw=hunter22', {}, "none of curl's options"],
+    ['http://localhost:1/ @no-such.json', {}, "'@no-such.json' names a file that cannot be read (ENOENT)"],
+    ['http://localhost:1/', { login: 'http://localhost:1/ @.' }, 'is no regular file'],
     [() => 1, { login: 'http://localhost:1/' }, 'only to requests that are given as text'],
   ])('refuses %s with %j, and quotes no secret', async (request, options, words) => {
     const { code, message } = await (await start())
