@@ -95,6 +95,7 @@ export class OutageRun {
     // A refused connection can also be the cause of a failed start, or of a finding.
     const end = otherMachinesRefusal(this.#machines.forbidden, this.#given.machines) ?? own;
     this.#tellServers();
+    this.#tellDate();
     const { report } = this.#given.run;
     if (report === undefined) return end;
     try {
@@ -111,7 +112,10 @@ export class OutageRun {
     const { report, verbose } = this.#given.run;
     try {
       await this.#tree.start(this.#maySkip);
-      const found = await this.#tree.onCommonClock(() => Promise.race([this.#drill(), stopped]));
+      const found = await this.#tree.onCommonClock(
+        () => Promise.race([this.#drill(), stopped]),
+        this.#order.dateMs,
+      );
       if (verbose) this.#watcher.print(performance.now() - startMs, false, true);
       if (found === null) return null;
       const row = withLimits(found, this.#given.limits);
@@ -127,8 +131,22 @@ export class OutageRun {
         this.#secrets.redact(text),
       );
     } finally {
-      await Promise.all([this.#script?.close(), this.#application.close()]).finally(() => this.#tree.close());
+      await this.#close();
     }
+  }
+
+  async #close(): Promise<void> {
+    try {
+      await Promise.all([this.#script?.close(), this.#application.close()]);
+    } finally {
+      await this.#tree.close();
+    }
+  }
+
+  #tellDate(): void {
+    const dateMs = this.#tree.date?.dateToContinueMs ?? null;
+    // A program that cannot skip time would disagree with the nodes about a later date.
+    if (dateMs === null || !this.#watcher.hasMostlyWaited) tell({ kind: 'date', dateMs });
   }
 
   get #names(): OutageNames {

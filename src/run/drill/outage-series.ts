@@ -44,6 +44,8 @@ export class OutageSeries {
   readonly #firstUses = new Map<number, readonly StartUse[]>();
   /** The refusal for each deployment that the requests do not use. */
   readonly #unused = new Map<number, string>();
+  /** Each start continues at the latest date of the others, because the application may have stored it. */
+  #dateMs: number | null = null;
 
   constructor(args: readonly string[], given: DrillArguments, plan: OutagePlan, output: SeriesOutput) {
     this.#args = args;
@@ -118,12 +120,23 @@ export class OutageSeries {
     let phase = 'starting the application';
     const timer = setInterval(() => this.#progress(outage, `${phase} (${took()})`), PROGRESS_MS);
     const end: OutageEnd = await worker
-      .run({ ...outage, args: this.#args, port, separateServers: this.#plan.separateServers }, (message) => {
-        if (message.kind === 'phase') phase = message.text;
-        else if (message.kind === 'notice') this.#output.notice(message.text);
-        else if (message.kind === 'servers') this.#plan.addServers(message.servers);
-        else this.#onUses(start, message.uses, message.answers);
-      })
+      .run(
+        {
+          ...outage,
+          args: this.#args,
+          dateMs: this.#dateMs,
+          port,
+          separateServers: this.#plan.separateServers,
+        },
+        (message) => {
+          if (message.kind === 'phase') phase = message.text;
+          else if (message.kind === 'date')
+            this.#dateMs = message.dateMs && Math.max(message.dateMs, this.#dateMs ?? 0);
+          else if (message.kind === 'notice') this.#output.notice(message.text);
+          else if (message.kind === 'servers') this.#plan.addServers(message.servers);
+          else this.#onUses(start, message.uses, message.answers);
+        },
+      )
       .finally(() => clearInterval(timer));
     start.worker = null;
     if (this.ending !== null) return;

@@ -9,6 +9,9 @@ import type { ComposeSetup } from '../stand-ins/compose/compose.js';
 import { type DrillArguments, isBuiltInOutage, LATE_START } from './arguments.js';
 import { replicaLoginFor } from './replica-login.js';
 
+/** The default list begins with the outages that differ most, so that its first rows say most. */
+const FIRST_OUTAGES = ['failover', 'freeze', 'restart-all'] as const;
+
 /** One row of the table. */
 export interface PlannedOutage {
   /** A built-in outage, or one of the script. */
@@ -75,7 +78,9 @@ export function planOutages(options: RunOptions, wanted: DrillArguments['outages
     const address = found ?? (seat?.addresses ?? addresses)?.[0];
     const target =
       all.length === 1 ? null : (address ?? (kind === 'server' ? `server ${deployment + 1}` : kind));
-    const names: readonly string[] = wanted ?? [...drills[kind], LATE_START];
+    const names: readonly string[] = wanted ?? [
+      ...new Set([...FIRST_OUTAGES, ...drills[kind], LATE_START] as const),
+    ];
     return names
       .filter((name) => kind === 'cluster' || !CLUSTER_ONLY.some((one) => one === name))
       .map((name) => ({ name, deployment, target }));

@@ -98,7 +98,7 @@ export function refusalOf(
   const parts = partsOfRefusal(error);
   const text =
     parts === undefined
-      ? error.message.replace(/^(?:drill\(\)|run):/, 'drill:').replace('run --real-time', '--real-time')
+      ? error.message.replace(/^(?:drill\(\)|run):/, 'drill:')
       : `drill: ${parts.problem}\n${parts.remedy.withFlags ?? parts.remedy.text}`;
   const scope = error instanceof SeriesError ? 'series' : parts?.remedy.areNodesUnused ? 'deployment' : stage;
   return { kind: 'refusal', text: [redact(text), ...errors].join('\n  '), scope };

@@ -13,6 +13,9 @@ import type { ConnectedThread, ConnectedThreads, ThreadListener } from './member
 import type { LauncherNodeClock } from './node-time.js';
 import type { RunSummary } from './summary.js';
 
+/** The topic of the notices that a drill runs in real time, of which only the first is printed. */
+export const REAL_TIME_TOPIC = 'drill in real time';
+
 export interface CommonDateParts {
   readonly members: ConnectedThreads;
   readonly nodes: LauncherNodeClock;
@@ -74,10 +77,10 @@ export class CommonDate implements ThreadListener {
     if (statement === null || why === null) return null;
     const leadMs = this.offsetMs - this.#setBackMs;
     if (leadMs > MAX_WAIT_MS) {
-      refuseDrills(nodes.kits, statement, leadMs, 'Use run --real-time.');
+      refuseDrills(nodes.kits, statement, leadMs, 'Add --real-time.');
       return statement;
     }
-    summary.notice(why);
+    summary.notice(why, REAL_TIME_TOPIC);
     if (leadMs > 0 && !this.isWaiting) {
       // From here on, the time of advance() counts as a sleep, which is what a stop waits out.
       const totalMs = this.#waitedMs + leadMs;
@@ -87,6 +90,20 @@ export class CommonDate implements ThreadListener {
       journal.catchUp();
     }
     return statement;
+  }
+
+  /** Moves the date forward to that of an earlier run. Call it before any process has started. */
+  continueAt(dateMs: number): void {
+    const byMs = Math.ceil(dateMs - Date.now());
+    if (byMs <= 0) return;
+    this.#parts.nodes.setDateBack(-byMs);
+    this.addJump(byMs, false);
+    this.publish();
+  }
+
+  /** The date at which a later run can continue; null if it must have the date of a database. */
+  get dateToContinueMs(): number | null {
+    return this.#clockInUse === null ? Date.now() + this.offsetMs - this.#setBackMs : null;
   }
 
   addJump(byMs: number, isSleep: boolean): void {
