@@ -10,6 +10,7 @@ import { clockOwners } from '../testkit/time/time-control.js';
 import type { DrillDamage, DrillOptions, DrillRequest, DrillResult } from '../testkit/types.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { drill } from './drill.js';
+import { exceededLimits } from './limits.js';
 import { DRILL_CALL } from './preconditions.js';
 
 /** How often a wait in real time checks its condition. */
@@ -17,6 +18,20 @@ const POLL_MS = 20;
 
 /** Implements the public drill(). */
 export async function drillRequest(
+  handle: Deployment,
+  name: DrillName | DrillDamage,
+  request: DrillRequest,
+  options: DrillOptions,
+): Promise<DrillResult> {
+  const result = await drillCalls(handle, name, request, options);
+  const exceeded = exceededLimits(result, options);
+  if (exceeded.length === 0) return result;
+  const outage = typeof name === 'string' ? `'${name}'` : 'the outage';
+  const heading = `${DRILL_CALL}: your code has recovered from ${outage}, but its calls are over your limit.`;
+  throw new RedisTestClusterError('NOT_RECOVERED', [heading, ...exceeded].join('\n'));
+}
+
+async function drillCalls(
   handle: Deployment,
   name: DrillName | DrillDamage,
   request: DrillRequest,
