@@ -109,7 +109,7 @@ type Problems<Table, Handle, Remote> =
         : `${Name}: is not on the handle`;
     }>
   | `${Exclude<keyof Without<Table, { only: 'process' }> & keyof Handle & string, keyof Remote>}: is not forwarded in src/kit/remote`
-  | `${Exclude<keyof Table & keyof Remote & string, keyof Without<Table, { only: 'process' }> | 'node' | 'when'>}: belongs in NotDerived in src/kit/remote`
+  | `${Exclude<keyof Table & keyof Remote & string, keyof Without<Table, { only: 'process' }> | 'node' | 'when' | 'command'>}: belongs in NotDerived in src/kit/remote`
   | `${Exclude<keyof Handle & string, keyof Without<Handle, Callable> | keyof Table | Undeclared>}: has no declaration`;
 
 type RestartWithExtra = (options: kit.RestartOptions & { extra?: true }) => Promise<void>;

@@ -43,6 +43,7 @@ const COMMON_CALLS = {
   whenCommand: (handle) => handle.whenCommand('PEXPIRE', LONG),
   whenBlocked: (handle) => handle.whenBlocked('other', LONG),
   'fault.whenHit': (handle) => handle.inject({ error: 'ERR no' }, { command: 'PEXPIRE' }).whenHit(1, LONG),
+  command: (handle) => handle.command('BLPOP', '{a}:none', 0),
   'node.command': (handle) => masterOf(handle).command('BLPOP', '{a}:none', 0),
   'node.commandBuffer': (handle) => masterOf(handle).commandBuffer('BLPOP', '{a}:none', 0),
   'node.kill': (handle) => masterOf(handle).kill(),

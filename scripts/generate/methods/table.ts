@@ -20,7 +20,11 @@ export function methodsPage(): string {
     for (const variant of [undefined, ...(method.cases ?? [])]) {
       const cells = [
         ...TOPOLOGY_KINDS.map((kind) => ((methodOf(name, kind)?.topology ?? kind) === kind ? 'yes' : 'no')),
-        method.only === 'process' && name !== 'node' ? (name === 'when' ? 'shared only' : 'no') : 'yes',
+        method.only === 'process' && name !== 'node'
+          ? ['when', 'command'].includes(name)
+            ? 'shared only'
+            : 'no'
+          : 'yes',
         ...(['process', 'container', 'attached'] as const).map((kind) =>
           cellOf(kind, [method, variant ?? {}]),
         ),

@@ -123,6 +123,22 @@ export const NODE_METHODS = {
     ...lookup,
     topology: 'cluster',
   },
+  // HTTP, the command line and Python give this name to node.command().
+  command: {
+    summary: 'Runs a command on the master of its key, or on the primary, and returns the reply.',
+    params: command.params,
+    isVariadic: true,
+    result: () => customSchema<CommandReply>('reply', 'a reply', () => true),
+    only: 'process',
+  },
+  masterOfCommand: {
+    summary: 'Returns the node that command() of a shared handle sends these arguments to.',
+    params: command.params,
+    isVariadic: true,
+    result: node,
+    effect: 'none',
+    only: 'rpc',
+  },
   'node.command': {
     summary:
       'Runs a command on a node and returns the reply. Calls share one connection, which keeps its state.',

@@ -12,6 +12,7 @@ import { writeReport } from '../report/failure-report.js';
 import { uiClusterViewOf, uiStateOf } from '../report/ui-state.js';
 import { type UiUpdate, uiStateChangesOf } from '../report/ui-state-changes.js';
 import { Fault } from '../testkit/faults/fault.js';
+import { masterOfCommand } from '../testkit/nodes/master-of-command.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { DrillOptions, DrillRequest, RecordOptions } from '../testkit/types.js';
 import type { Deployment } from '../topologies/deployment.js';
@@ -137,6 +138,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
     const message = handles.message('deliver()', number);
     return 'release' in message ? message.release() : message.deliver();
   },
+  masterOfCommand: ({ cluster }, { args }) => masterOfCommand(cluster.kit, args),
   'node.command': ({ cluster, signal }, params) =>
     runRemoteCommand(cluster, params.node, 'command', params, signal),
   'node.commandBuffer': ({ cluster, signal }, params) =>

@@ -1,0 +1,31 @@
+/** Chooses the node for command() of a cluster, server or group. */
+import type { CommandArgument } from '../../../api/types/nodes.js';
+import { throwInvalidArgument } from '../../../base/arguments.js';
+import {
+  type ByteString,
+  byteStringToBytes,
+  bytesToByteString,
+  toByteString,
+} from '../../../server/resp/byte-string.js';
+import type { Kit } from '../kit.js';
+import type { TestNode } from './test-node.js';
+
+/** @throws RedisTestClusterError INVALID_ARGUMENT for a command without a key in a cluster; NO_SUCH_NODE. */
+export function masterOfCommand({ topology, nodes }: Kit, args: readonly CommandArgument[]): TestNode {
+  if (topology.endpoint !== null) return topology.endpoint.primary;
+  const argv = args.map(asByteString);
+  const command = nodes.nodes[0]?.backendNode.node.commands.resolve(argv);
+  // A node has to answer an unknown or malformed command, and most commands have their key first.
+  const isValid = command?.acceptsArgumentCount(argv.length) === true;
+  const [position] = isValid ? command.keyPositions(argv) : [1];
+  if (position === undefined)
+    throwInvalidArgument(
+      'command()',
+      `found no key in this ${command?.fullName.replace('|', ' ').toUpperCase()} command, so it cannot choose a master. Send it to one node with node.command(), for example to each of cluster.masters.`,
+    );
+  return nodes.nodeForKey(byteStringToBytes(argv[position] ?? ''));
+}
+
+function asByteString(argument: CommandArgument): ByteString {
+  return ArrayBuffer.isView(argument) ? bytesToByteString(argument) : toByteString(String(argument));
+}
