@@ -5,6 +5,7 @@
 import { dirname } from 'node:path';
 import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
+import { addJestNote } from './jest-notes.js';
 import { folderFromWrapper, hasJestGlobalSetup } from './jest-projects.js';
 import {
   isInJest,
@@ -227,19 +228,21 @@ function onFailure(entry: JestTest, error: unknown): void {
 }
 
 function addNote(entry: JestTest, text: string): void {
-  // The note is a separate error, because the error of a timeout is a string, which Jest prints in quotes.
-  if (text !== '') entry.errors.push(Object.assign(new Error(text), { stack: text }));
+  addJestNote(entry.errors.length > 0 ? entry.errors : (suppressedErrorsOf(entry) ?? entry.errors), text);
 }
 
 /**
  * Finds a failure that was not thrown, such as a wrong snapshot or count of assertions. Jest adds it when the
  * test is done, which in Jest 29 is after our hook.
  */
-function lateErrorOf({ errors, concurrent, failing }: JestTest): unknown {
-  type State = { readonly suppressedErrors?: readonly unknown[] };
+function lateErrorOf(entry: JestTest): unknown {
+  return entry.failing ? undefined : (entry.errors.flat()[0] ?? suppressedErrorsOf(entry)?.[0]);
+}
+
+function suppressedErrorsOf({ concurrent }: JestTest): unknown[] | undefined {
+  type State = { readonly suppressedErrors?: unknown[] };
   const { expect } = globalThis as { expect?: { getState?(): State | undefined } };
-  if (failing) return undefined;
-  return errors.flat()[0] ?? (concurrent ? undefined : expect?.getState?.()?.suppressedErrors?.[0]);
+  return concurrent ? undefined : expect?.getState?.()?.suppressedErrors;
 }
 
 async function end(entry: JestTest): Promise<void> {

@@ -7,7 +7,7 @@ import { runAs } from '../api/calls/caller.js';
 import { Patches } from '../runtime/patches.js';
 import type { PatchHandler } from '../runtime/registry.js';
 import type { MochaHooks, RunnerAdapter } from './adapter.js';
-import { addToError } from './add-to-error.js';
+import { addToError, copyOfError } from './add-to-error.js';
 import { mainFile } from './main-file.js';
 import { RunningTest } from './running-test.js';
 import { startStopwatch } from './stopwatches.js';
@@ -135,29 +135,9 @@ function mochaTestOf(context: MochaContext): RunningTest | undefined {
 async function fail(test: RunningTest, error: unknown, done: Done): Promise<void> {
   const notes = [test.fail(Object(error).code === 'ERR_MOCHA_TIMEOUT', error), await test.writeReports()];
   const note = notes.filter((text) => text !== '').join('\n');
-  const reported = note === '' ? error : copyOf(error);
+  const reported = note === '' ? error : copyOfError(error);
   addToError(reported, withShortPaths(note));
   done(reported);
-}
-
-/** Copies an error before a note is added, because a later test may throw the same object and compare its message. */
-function copyOf(error: unknown): unknown {
-  if (!(error instanceof Error)) return error;
-  const copy: Error = Object.setPrototypeOf(new Error('copy'), Object.getPrototypeOf(error));
-  // What reporters read may come from getters that work only on the original, as in a DOMException.
-  const inherited = ['name', 'message', 'code', 'cause', 'actual', 'expected'].filter((key) => key in error);
-  try {
-    for (const key of [...Reflect.ownKeys(error), ...inherited])
-      Object.defineProperty(copy, key, {
-        configurable: true,
-        writable: true,
-        enumerable: Object.prototype.propertyIsEnumerable.call(error, key),
-        value: Reflect.get(error, key),
-      });
-    return copy;
-  } catch {
-    return error;
-  }
 }
 
 /**

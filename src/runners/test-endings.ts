@@ -3,6 +3,7 @@
  */
 
 import { addToError } from './add-to-error.js';
+import { addJestNote } from './jest-notes.js';
 import type { JestTest } from './jest-state.js';
 import { vitestWorker } from './vitest-worker.js';
 
@@ -75,8 +76,7 @@ function watchVitest(current: VitestTask, listener: Listener): void {
 function watchJest(handlers: unknown[], listener: Listener): void {
   if (!isNew(handlers)) return;
   handlers.push(({ name, test }: { readonly name: string; readonly test: JestTest }) => {
-    const text = name === 'test_done' ? listener(messagesOf(test.errors.flat())) : '';
-    if (text !== '') test.errors.push(Object.assign(new Error(text), { stack: text }));
+    if (name === 'test_done') addJestNote(test.errors, listener(messagesOf(test.errors.flat())));
   });
 }
 

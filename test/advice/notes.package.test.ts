@@ -76,7 +76,7 @@ const underJest = (fakeTimers: string) => `
 const ROWS: readonly Row[] = [
   {
     name: 'the line that repeats a run',
-    note: /To repeat all of this run without an edit, .* REDIS_TEST_CLUSTER_SEED=([\w-]+)/,
+    note: /To repeat the nodes' random choices and what ran in virtual time, .* REDIS_TEST_CLUSTER_SEED=([\w-]+)/,
     mistake: { command: ENTRY, code: DRAW },
     remedy: ([, seed = ''], output) => ({ env: { REDIS_TEST_CLUSTER_SEED: seed, ...drawnIn(output) } }),
     nearMiss: { options: { virtualTime: false }, code: nodeTest(NEAR_MISS) },

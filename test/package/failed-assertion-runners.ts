@@ -132,8 +132,47 @@ const errorsThatVitestCannotFormat: RunnerProject = {
   status: 1,
 };
 
+/** Each failure, with a part of its own text. */
+const JEST_FAILURES = [
+  ['expect(1).toBe(2)', 'Expected: 2'],
+  ["require('node:assert').strictEqual(1, 2)", 'Expected value to strictly be equal to'],
+  ["require('node:assert').ok(false, 'the cart is empty')", 'the cart is empty'],
+  ["throw new Error('no cart', { cause: new Error('no book') })", 'no cart'],
+  ['throw SHARED', 'a shared error'],
+  ['throw SHARED', 'a shared error'],
+  ["throw 'a text'", 'thrown: "a text"'],
+  ['expect.assertions(1)', 'Expected one assertion'],
+  ["expect('book').toMatchInlineSnapshot('\"pen\"')", 'Snapshot name'],
+  ['await new Promise(() => {})', 'Exceeded timeout of 1 ms'],
+] as const;
+
+const notesInJest: RunnerProject = {
+  name: 'Jest, which lists each failure once, with its notes',
+  needs: ['jest'],
+  files: {
+    'a.test.js': `
+      const server = require('redis-test-cluster/hooks').useServer();
+      const SHARED = new Error('a shared error');
+      beforeEach(() => server.advance('1s'));
+      test('passes', () => {});
+      ${JEST_FAILURES.map(
+        ([code, text], index) =>
+          `test('failure ${index}', async () => { ${code}; }, ${text.includes('timeout') ? 1 : 30_000});`,
+      ).join('\n')}`,
+  },
+  command: [...JEST, '--testTimeout=30000', '--transform={}'],
+  success: new RegExp(
+    `^[^●]*${JEST_FAILURES.map(([, text], index) => {
+      const once = (part: string): string => `(?=[^●]*${part})(?![^●]*${part}[^●]*${part})`;
+      return `● failure ${index}\\n(?=[^●]*${text})${once('virtualTime: true')}${once('_SEED=')}[^●]*`;
+    }).join('')}$`,
+  ),
+  status: 1,
+};
+
 export const failedAssertionProjects: readonly RunnerProject[] = [
   diffsInVitest,
   diffsInJest,
+  notesInJest,
   errorsThatVitestCannotFormat,
 ];

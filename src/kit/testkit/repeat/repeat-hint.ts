@@ -6,8 +6,7 @@ import type { DeploymentState, StartContext } from '../deployment-state.js';
 import { rootSeedOf } from './default-seed.js';
 import { TestStartDates } from './run-dates.js';
 
-const OPENING =
-  'To repeat all of this run without an edit, run the whole file (kept clients carry state) with';
+const OPENING = "To repeat the nodes' random choices";
 const STOPPED_HALFWAY =
   'The latest advance() ended while commands were under way, so use waitFor() if the test needs their result.';
 
@@ -25,8 +24,11 @@ export function seededRunOf(kit: KitSubset): SeededRun {
   return { ...kit.startContext, dates: TestStartDates.of(kit), time: kit.time };
 }
 
-export function repeatHintFor(replay: SeedAndDates): string {
-  return `${OPENING} ${seedVariableAssignment(replay)}`;
+export function repeatHintFor(replay: SeedAndDates, wasVirtual = false): string {
+  const rest = wasVirtual
+    ? ' and what ran in virtual time'
+    : ", but not Math.random() or the clients' timing, which need virtualTime";
+  return `${OPENING}${rest}, run the whole file (kept clients carry state) with ${seedVariableAssignment(replay)}`;
 }
 
 /**
@@ -41,8 +43,9 @@ export function repeatHintForRuns(all: readonly SeededRun[]): string {
   const lines = runs.flatMap(({ dates }) => dates.noteOnSkips(undefined, needsRealDate) ?? []).slice(-1);
   if (runs.some(({ time }) => time?.hasStoppedHalfway)) lines.unshift(STOPPED_HALFWAY);
   const run = drawn ?? dated;
+  const wasVirtual = runs.some(({ dates }) => dates.wasVirtual);
   if (run !== undefined)
-    lines.push(repeatHintFor({ seed: rootSeedOf(run.seed), dates: dated?.dates.latest ?? null }));
+    lines.push(repeatHintFor({ seed: rootSeedOf(run.seed), dates: dated?.dates.latest ?? null }, wasVirtual));
   return lines.join('\n');
 }
 
