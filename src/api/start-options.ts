@@ -180,3 +180,6 @@ export function attachOptions() {
     strict,
   };
 }
+
+/** The defaults of startSentinel() that decide its addresses. */
+export const DEFAULT_GROUP = { name: 'mymaster', replicas: 2, sentinels: 3 } as const;

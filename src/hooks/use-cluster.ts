@@ -22,7 +22,8 @@ export interface UseClusterOptions extends ClusterOptions, UseOptions {
  * @param replicasPerMaster default 1.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
  * @param options those of startCluster(), `betweenTests`, `virtualTime` and `passThrough`. They may come before or after the hooks.
- * @returns a proxy for the cluster. Use it only inside tests and hooks.
+ * @returns a proxy for the cluster. Use it only inside tests and hooks. With the option `port`, `seeds`, `rootNodes` and
+ *   `url` are known while the file loads.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
  * @example
  * import test from 'node:test';
@@ -48,9 +49,15 @@ export function useCluster(...given: readonly (number | object | undefined)[]): 
   const [first, second, ...rest] = hooks === undefined ? given : given.filter((one) => one !== hooks);
   const isOptions = typeof first === 'object';
   const third = rest.find((one) => one !== undefined);
-  return useOwnNodes('useCluster()', Cluster.prototype, [hooks, isOptions ? first : third], (options) =>
-    isOptions || (first ?? second) === undefined
-      ? startCluster(options)
-      : startCluster(first as number | undefined, second as number | undefined, options),
-  );
+  const hasCounts = !isOptions && (first ?? second) !== undefined;
+  return useOwnNodes('useCluster()', Cluster.prototype, [hooks, isOptions ? first : third], {
+    topology: 'cluster',
+    counts: Object.fromEntries(
+      Object.entries({ masters: first, replicas: second }).filter(([, count]) => typeof count === 'number'),
+    ),
+    start: (options) =>
+      hasCounts
+        ? startCluster(first as number | undefined, second as number | undefined, options)
+        : startCluster(options),
+  });
 }

@@ -24,7 +24,8 @@ export interface UseServerOptions extends ServerOptions, UseOptions {
  *
  * @param options those of startServer(), `betweenTests`, `virtualTime` and `passThrough`.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
- * @returns a proxy for the server. Use it only inside tests and hooks.
+ * @returns a proxy for the server. Use it only inside tests and hooks. With the option `port`, `host`, `port` and `url`
+ *   are known while the file loads.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
  * @example
  * const server = useServer();
@@ -33,7 +34,7 @@ export interface UseServerOptions extends ServerOptions, UseOptions {
 export function useServer(options?: OptionsInput<UseServerOptions>, hooks?: TestHooks): Server;
 export function useServer(hooks: TestHooks, options?: OptionsInput<UseServerOptions>): Server;
 export function useServer(...given: readonly (object | undefined)[]): Server {
-  return useOwnNodes('useServer()', Server.prototype, given, startServer);
+  return useOwnNodes('useServer()', Server.prototype, given, { topology: 'standalone', start: startServer });
 }
 
 export interface UseSentinelOptions extends SentinelOptions, UseOptions {
@@ -48,7 +49,8 @@ export interface UseSentinelOptions extends SentinelOptions, UseOptions {
  *
  * @param options those of startSentinel(), `betweenTests`, `virtualTime` and `passThrough`.
  * @param hooks default: the global hooks (Jest, Mocha, vitest with `globals`).
- * @returns a proxy for the group. Use it only inside tests and hooks.
+ * @returns a proxy for the group. Use it only inside tests and hooks. With the option `port` or `sentinelPort`, `name`
+ *   and the `{ host, port }` of `sentinels` are known while the file loads.
  * @throws RedisTestClusterError INVALID_ARGUMENT without hooks; NOT_STARTED when it is used too early.
  * @example
  * const group = useSentinel();
@@ -59,5 +61,9 @@ export function useSentinel(hooks: TestHooks, options?: OptionsInput<UseSentinel
 export function useSentinel(...given: readonly (object | undefined)[]): SentinelGroup {
   // The class of the handle is loaded only by the start, so the proxy gets the prototype of its base class.
   const prototype = Object.getPrototypeOf(Server.prototype) as SentinelGroup;
-  return useOwnNodes('useSentinel()', prototype, given, startSentinel, Object.keys(sentinelOptions()));
+  return useOwnNodes('useSentinel()', prototype, given, {
+    topology: 'sentinel',
+    start: startSentinel,
+    ownOptions: Object.keys(sentinelOptions()),
+  });
 }

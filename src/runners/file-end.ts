@@ -33,10 +33,3 @@ export function watchFileEnd(onEnd: () => void): (() => boolean) | undefined {
   // node:test gives each file a process.
   return process.env['NODE_TEST_CONTEXT'] === undefined ? undefined : () => false;
 }
-
-/** Like watchFileEnd(), but ends with the loading of the file, if the runner shows that. */
-export function watchImportsEnd(onEnd: () => void): (() => boolean) | undefined {
-  const hasEnded = watchFileEnd(onEnd);
-  const file = (vitestWorker()?.current as VitestTask | undefined)?.file;
-  return hasEnded && (() => hasEnded() || file?.result !== undefined);
-}

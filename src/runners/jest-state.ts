@@ -23,6 +23,7 @@ export interface JestTest extends Omit<JestBlock, 'hooks' | 'children'> {
 interface JestState {
   readonly rootDescribeBlock: JestBlock;
   readonly testTimeout: number;
+  readonly hasStarted: boolean;
   readonly testNamePattern?: RegExp | null;
   readonly hasFocusedTests: boolean;
   readonly unhandledErrors: unknown[];

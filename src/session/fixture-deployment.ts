@@ -66,6 +66,7 @@ export class FixtureDeployment {
     this.#lifecycle = new SuiteLifecycle([handle], {
       call: FIXTURE_NAME,
       time: this.#time,
+      isPlain: virtualTime === undefined,
       endsOutages: true,
     });
   }

@@ -13,13 +13,22 @@ import { remoteAddressesOf } from '../kit/guard/early-connections.js';
 import { onFirstCommand } from '../kit/guard/first-commands.js';
 import { isCallerGuarded } from '../kit/guard/guard.js';
 import { formatAddress, UNIX_SOCKET_PREFIX } from '../kit/routing/hosts.js';
-import { watchFileEnd, watchImportsEnd } from '../runners/file-end.js';
-import { socketIoStateOf } from '../runtime/internals/sockets.js';
+import {
+  type Block,
+  beforeFirstTest,
+  coverWholeFile,
+  currentBlock,
+  isFileLoading,
+  watchLoading,
+} from '../runners/file-blocks.js';
+import { watchFileEnd } from '../runners/file-end.js';
+import { openSockets, socketIoStateOf } from '../runtime/internals/sockets.js';
 import { outsideVirtualTime } from '../runtime/natives.js';
 import { systemError } from '../runtime/net/system-errors.js';
 import { Patches } from '../runtime/patches.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import { addressListOption } from './address-option.js';
+import { FixedAddresses } from './fixed-addresses.js';
 import { isOutgoing } from './other-servers.js';
 
 /** The application may have read a variable that the test file replaces before it calls the hook. */
@@ -28,19 +37,27 @@ const variablesAtImport: Variables = { ...process.env };
 interface Watch {
   readonly owner: MissedClients;
   readonly variables: Variables;
+  /** The describe block in which it refuses clients; undefined for everywhere. */
+  readonly block: Block | undefined;
   hasEnded(): boolean;
 }
 
 /** The hooks and fixtures of a file share one patch, so that the `passThrough` of each applies to all. */
 const watches = new Set<Watch>();
 const patches = new Patches();
+/** The sockets that were open when the file had been loaded. Their first command may come later. */
+const earlySockets = new WeakSet<Socket>();
+/**
+ * The addresses at which a client from the loading of the file was refused. They stay refused in all blocks, because
+ * nothing tells that client's next connection from that of another.
+ */
+const earlyPlaces = new Set<string>();
 
 export class MissedClients {
   readonly call: string;
   readonly passThrough: readonly string[] | undefined;
   /** The address of shared nodes, if it is not the one in the environment. */
   readonly sharedAddress: string | undefined;
-  #watch: Watch | undefined;
 
   /** @throws RedisTestClusterError INVALID_ARGUMENT */
   constructor(call: string, passThrough: readonly string[] | undefined, sharedAddress?: string) {
@@ -50,48 +67,70 @@ export class MissedClients {
     this.sharedAddress = sharedAddress;
   }
 
-  /** Refuses such clients until the end of the file that is being loaded, if the runner shows that end. */
-  refuseInFile(): void {
-    const hasEnded = this.#isWatching ? undefined : watchFileEnd(dropEndedWatches);
-    if (hasEnded !== undefined) this.#begin(hasEnded);
+  /**
+   * Refuses such clients in the describe block or the file that is being loaded, also in its earlier hooks. It does
+   * nothing unless the runner shows the end of the file.
+   */
+  refuseInBlock(): void {
+    const hasEnded = watchFileEnd(dropEndedWatches);
+    if (hasEnded === undefined) return;
+    const block = currentBlock();
+    dropEndedWatches();
+    if ([...watches].some((one) => one.owner === this && one.block?.task === block?.task)) return;
+    this.#begin(hasEnded, block);
+    if (block === undefined || watches.size === 0 || !isFileLoading()) return;
+    beforeFirstTest(() => {
+      for (const socket of openSockets()) earlySockets.add(socket);
+    });
   }
 
   /**
-   * Refuses such clients while the file's imports run, before it can call a hook. vitest loads them one by one, and
+   * Refuses such clients while the file loads, before it can call a hook. vitest loads imports one by one, and
    * a module can await. Call it when an entry point with hooks is imported.
    */
   static refuseDuringImports(): void {
-    const hasEnded = watchImportsEnd(dropEndedWatches);
-    if (hasEnded !== undefined) new MissedClients('the hook or fixture', undefined).#begin(hasEnded);
+    const hasEnded = watchFileEnd(dropEndedWatches);
+    if (hasEnded === undefined) return;
+    watchLoading(dropEndedWatches);
+    if (isFileLoading())
+      new MissedClients('the hook or fixture', undefined).#begin(() => hasEnded() || !isFileLoading());
   }
 
-  /** Refuses such clients, unless refuseInFile() does so already. @returns a function that ends this. */
+  /** Refuses such clients from now on, including those that another block has connected. @returns a function that ends this. */
   refuseForNow(): () => void {
     let hasEnded = false;
-    if (!this.#isWatching) this.#begin(() => hasEnded);
+    this.#begin(() => hasEnded);
     return () => {
       hasEnded = true;
       dropEndedWatches();
     };
   }
 
-  get #isWatching(): boolean {
-    return this.#watch?.hasEnded() === false;
-  }
-
-  #begin(hasEnded: () => boolean): void {
-    this.#watch = { owner: this, variables: { ...process.env }, hasEnded };
+  #begin(hasEnded: () => boolean, block?: Block): void {
     dropEndedWatches();
     // The setup entry and `run` redirect these clients.
     if (isCallerGuarded()) return;
-    if (watches.size === 0) onFirstCommand(patches, check);
-    watches.add(this.#watch);
+    watches.add({ owner: this, variables: { ...process.env }, block, hasEnded });
+    checkOpenConnectionsAgain();
   }
+}
+
+/** Makes the next write on each connection count as its first. */
+function checkOpenConnectionsAgain(): void {
+  patches.undo();
+  onFirstCommand(patches, check);
 }
 
 function dropEndedWatches(): void {
   for (const watch of watches) if (watch.hasEnded()) watches.delete(watch);
-  if (watches.size === 0) patches.undo();
+  if (watches.size > 0) return;
+  patches.undo();
+  earlyPlaces.clear();
+}
+
+function isInGuardedBlock(): boolean {
+  const blocks = [...watches].map(({ block }) => block);
+  return blocks.some((block) => block?.isRunning() ?? true) || coverWholeFile(blocks as Block[]);
 }
 
 function check(socket: Socket): Error | undefined | Promise<Error | undefined> {
@@ -133,15 +172,21 @@ function refusalOf(socket: Socket): string | undefined {
   if (
     all.length === 0 ||
     isCallerGuarded() ||
-    addresses.some((one) => isAddressOfNodes(one) || book.isMeantAsReal(one))
+    addresses.some((one) => isAddressOfNodes(one) || FixedAddresses.includes(one) || book.isMeantAsReal(one))
   )
     return undefined;
   for (const address of addresses) {
     const [, , source] = book.placeOf(address) ?? [];
     if (source === undefined) continue;
     const place = formatAddress(address);
+    if (isFileLoading() || earlySockets.has(socket)) earlyPlaces.add(place);
+    const isInBlock = isInGuardedBlock();
+    if (!isInBlock && !earlyPlaces.has(place)) return undefined;
+    const early = isInBlock
+      ? ''
+      : ' A client connected there while the file loaded, so the address is refused in all its blocks. To use it in the other blocks, connect in their hooks or tests.';
     const origin = source === 'port' ? '' : `, the address in ${source.slice(1)},`;
-    return `A connection to ${place}${origin} was refused before its first command, because it has missed the nodes of ${all.at(-1)?.owner.call} and may reach a real Redis. Hooks and fixtures redirect nothing. If your application reads its address on import, use the setup entry or run: see "Test your application" in node_modules/redis-test-cluster/docs/applications.md. If the real server is meant, give the hook or fixture the option passThrough: ['${place}'].`;
+    return `A connection to ${place}${origin} was refused before its first command, because it has missed the nodes of ${all.at(-1)?.owner.call} and may reach a real Redis.${early} Hooks and fixtures redirect nothing. If your application reads its address on import, use the setup entry or run: see "Test your application" in node_modules/redis-test-cluster/docs/applications.md. If the real server is meant, give the hook or fixture the option passThrough: ['${place}'].`;
   }
   return undefined;
 }

@@ -6,12 +6,16 @@ import type { FileVirtualTime } from './file-time.js';
 import { UndoneSetUpWarning } from './lost-set-up.js';
 import { endOutageAfter } from './outages.js';
 import { ResetGuard } from './reset-guard.js';
+import { isBuiltIn } from './rollback.js';
+import { UnmovedDate } from './unmoved-date.js';
 
 export interface SuiteLifecycleOptions {
   /** The name that warnings use for the setup entry, hook or fixture, such as `useServer()`. */
   readonly call: string;
   /** The virtual time of the hooks and tests. It must be open before a test begins. */
   readonly time?: FileVirtualTime | null;
+  /** Whether a hook or fixture has no option `virtualTime`, so that its user may expect advance() to move Date. */
+  readonly isPlain?: boolean;
   /** Runs before each test, unless another one is using the nodes. */
   readonly prepare?: ((test: RunningTest) => Promise<void>) | undefined;
   /** Whether a test's outage ends before the next `beforeAll` or `afterAll` hook. */
@@ -36,6 +40,7 @@ export class SuiteLifecycle {
   readonly #tests = new Set<RunningTest>();
   /** The tests that are still running, or after which the nodes are still being repaired. */
   readonly #unfinished = new Set<RunningTest>();
+  readonly #dates: readonly UnmovedDate[];
   #runningTests = 0;
   #afterTests: (() => Promise<void>) | undefined;
 
@@ -43,6 +48,8 @@ export class SuiteLifecycle {
     this.#handles = [...handles];
     this.#options = options;
     this.resetGuard = ResetGuard.of(handles[0] ?? this);
+    const plain = options.isPlain ? handles.filter(isBuiltIn) : [];
+    this.#dates = plain.map(({ kit }) => new UnmovedDate(options.call, kit));
   }
 
   /** Adds a deployment that has started on first use, in a suite that had none. */
@@ -66,6 +73,7 @@ export class SuiteLifecycle {
     const { call, time, prepare, aroundTests, endsOutages } = this.#options;
     for (const earlier of this.#unfinished) if (earlier.isAbandoned) await earlier.end();
     time?.beginTest(test);
+    for (const date of this.#dates) date.beginTest(test);
     for (const handle of this.#handles) UndoneSetUpWarning.of(handle)?.beginTest(test);
     if (this.#handles.length === 0 && test.willEnd) {
       this.#tests.add(test);

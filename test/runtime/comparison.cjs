@@ -74,18 +74,24 @@ const entries = catalogue.flatMap(({ targets, periods, only }) =>
 );
 const before = new Map([...owners.keys()].map((owner) => [owner, partsIn(owner)]));
 
+const isChanged = (owner, key) => key !== OF_RUNNER && before.get(owner)?.get(key) !== partsOf(owner, key);
+const changes = () =>
+  [...before].flatMap(([owner, parts]) =>
+    [...new Set([...parts.keys(), ...Reflect.ownKeys(owner)])]
+      .filter((key) => isChanged(owner, key))
+      .map((key) => ({ owner, key })),
+  );
+const nameOf = ({ owner, key }) => `${owners.get(owner)}.${String(key)}`;
+
+/** Returns the names of all that is replaced, whatever the catalogue says. */
+exports.listReplaced = () => changes().map(nameOf);
+
 /** Asserts that exactly the targets of these periods are replaced. */
 exports.assertReplaced = (...periods) => {
   const allowed = entries.filter((entry) => entry.periods.some((period) => periods.includes(period)));
-  const isChanged = (owner, key) => key !== OF_RUNNER && before.get(owner)?.get(key) !== partsOf(owner, key);
-  const unlisted = [...before].flatMap(([owner, parts]) =>
-    [...new Set([...parts.keys(), ...Reflect.ownKeys(owner)])]
-      .filter(
-        (key) =>
-          isChanged(owner, key) && !allowed.some((entry) => entry.owner === owner && entry.key === key),
-      )
-      .map((key) => `${owners.get(owner)}.${String(key)}`),
-  );
+  const unlisted = changes()
+    .filter(({ owner, key }) => !allowed.some((entry) => entry.owner === owner && entry.key === key))
+    .map(nameOf);
   const unchanged = allowed.filter(
     ({ owner, key, isOptional }) => !isOptional && !(before.has(owner) && isChanged(owner, key)),
   );

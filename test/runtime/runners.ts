@@ -21,13 +21,35 @@ function program(
 ): RunnerProject {
   return {
     name: `a comparison of the runtime with the catalogue ${name}`,
-    needs: [],
+    needs: ['ioredis'],
     files: { ...SHARED, 'a.mjs': `${HEAD}\n${code}` },
     command: ['--require', './comparison.cjs', ...flags, 'a.mjs'],
     env,
     success: new RegExp(`(compared: [^]*){${comparisons}}`),
   };
 }
+
+/** Code that compares a list of all replaced functions with the expected one, and with the catalogue behind docs/replaced.md. */
+const OUTAGE = `
+  import assert from 'node:assert/strict';
+  import { Cluster } from 'ioredis';
+  import { listReplaced } from './comparison.cjs';
+  function assertList(expected) {
+    assert.deepEqual(listReplaced(), expected);
+    assertReplaced(...(expected.length > 0 ? ['hooks'] : []));
+  }
+  async function compareAfterEachStep(cluster, expected) {
+    const redis = new Cluster(cluster.seeds).on('error', () => {});
+    await redis.set('cart', 'book');
+    await cluster.nodeForKey('cart').kill();
+    await cluster.waitFor('ok');
+    assertList(expected);
+    await cluster.advance('30d');
+    assertList(expected);
+    await cluster.reset();
+    assertList(expected);
+    redis.disconnect();
+  }`;
 
 const ENTRY = ['--import', 'redis-test-cluster/setup'];
 
@@ -100,16 +122,34 @@ export const catalogueComparisons: readonly RunnerProject[] = [
     2,
   ),
   program(
-    'around a hook whose nodes skip time',
+    'after a failover, an advance() and a reset of startCluster()',
+    `const { startCluster } = await import('redis-test-cluster');
+    ${OUTAGE}
+    const cluster = await startCluster(3, 1);
+    await compareAfterEachStep(cluster, []);
+    await cluster.stop();`,
+    3,
+  ),
+  program(
+    'after a failover, an advance() and a reset of a hook without options',
     `import test from 'node:test';
-    import { useServer } from 'redis-test-cluster/hooks';
-    const server = useServer(test);
-    test('during', async () => {
-      await server.advance('1m');
-      assertReplaced('hooks');
-    });
-    process.on('exit', () => assertReplaced());`,
-    2,
+    import { useCluster } from 'redis-test-cluster/hooks';
+    ${OUTAGE}
+    const cluster = useCluster(3, 1, test);
+    const FOR_MISSED_CLIENTS = ['net.Socket.prototype._writeGeneric'];
+    test('skips time', () => compareAfterEachStep(cluster, FOR_MISSED_CLIENTS));
+    test('follows', () => assertList(FOR_MISSED_CLIENTS));
+    process.on('exit', () => assertList([]));`,
+    5,
+  ),
+  program(
+    'in the tests of a file that only imports the hooks',
+    `import test from 'node:test';
+    import 'redis-test-cluster/hooks';
+    test('begins', () => new Promise((resolve) => setImmediate(resolve)).then(() => assertReplaced()));`,
+    1,
+    [],
+    { NODE_TEST_CONTEXT: 'child' },
   ),
   program(
     'under the setup entry',

@@ -28,7 +28,7 @@ const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
   exploration: ['During an exploration', 'This function is replaced while `explore()` runs.'],
   hooks: [
     'In a file with a hook or fixture',
-    'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends.',
+    'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends. Without the option `virtualTime`, a failover, an `advance()` or a reset replaces nothing else of Node.js. The start functions do not replace this one either.',
   ],
   'changed topology': [
     'After an outage or a change of the topology',

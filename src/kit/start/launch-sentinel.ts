@@ -2,7 +2,12 @@
 import { checkFields } from '../../api/check-value.js';
 import { unsupportedError } from '../../api/refusals.js';
 import { integer, optional } from '../../api/schema.js';
-import { MAX_REPLICAS, sentinelAddressOptions, sentinelOptions } from '../../api/start-options.js';
+import {
+  DEFAULT_GROUP,
+  MAX_REPLICAS,
+  sentinelAddressOptions,
+  sentinelOptions,
+} from '../../api/start-options.js';
 import { throwInvalidArgument } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -91,10 +96,10 @@ export async function launchSentinel(
     ...SHARED_OPTIONS,
   ]);
   const {
-    replicas = 2,
-    sentinels = 3,
+    replicas = DEFAULT_GROUP.replicas,
+    sentinels = DEFAULT_GROUP.sentinels,
     quorum = Math.floor(Number(sentinels) / 2) + 1,
-    name = 'mymaster',
+    name = DEFAULT_GROUP.name,
     downAfter,
     failoverTimeout,
     sentinelConfig = {},

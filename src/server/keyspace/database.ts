@@ -362,6 +362,11 @@ export class Database implements WatchedData {
     return this.#keys.keys();
   }
 
+  /** Like keys(). Only the first of several calls with one suffix looks at every key. */
+  keysEndingWith(suffix: ByteString): Iterable<ByteString> {
+    return this.#keys.keysEndingWith(suffix);
+  }
+
   /**
    * The keys that may have a new or changed value of a module, for an index that catches up only when it is read. Its reader empties
    * the set. After a flush there is a new one, which begins with all keys.

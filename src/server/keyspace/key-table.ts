@@ -51,6 +51,8 @@ export class KeyTable {
   #drawn: IndexedSet | null = null;
   /** Created by the first SCAN that treats all slots as one table. */
   #scans: OpenScans | null = null;
+  /** Built by the first keysEndingWith(). */
+  #withSuffix: { readonly suffix: ByteString; readonly keys: Set<ByteString> } | null = null;
 
   get size(): number {
     return this.#entries === null ? 0 : this.#entries.size;
@@ -74,6 +76,7 @@ export class KeyTable {
     if (this.#slots !== null) this.#slots.add(key);
     this.#drawn?.add(key);
     this.#scans?.add(key);
+    if (this.#withSuffix !== null && key.endsWith(this.#withSuffix.suffix)) this.#withSuffix.keys.add(key);
   }
 
   /** @returns false when there is no such key. */
@@ -82,6 +85,7 @@ export class KeyTable {
     if (this.#entries === null || !this.#entries.delete(key)) return false;
     if (this.#slots !== null) this.#slots.delete(key);
     this.#drawn?.delete(key);
+    this.#withSuffix?.keys.delete(key);
     return true;
   }
 
@@ -90,6 +94,7 @@ export class KeyTable {
     this.#slots = null;
     this.#drawn = null;
     this.#scans = null;
+    this.#withSuffix = null;
     this.#lastEntry = undefined;
   }
 
@@ -100,6 +105,15 @@ export class KeyTable {
 
   keys(): Iterable<ByteString> {
     return this.#entries?.keys() ?? [];
+  }
+
+  keysEndingWith(suffix: ByteString): Iterable<ByteString> {
+    if (this.#entries === null) return [];
+    if (this.#withSuffix?.suffix !== suffix) {
+      this.#withSuffix = { suffix, keys: new Set() };
+      for (const key of this.keys()) if (key.endsWith(suffix)) this.#withSuffix.keys.add(key);
+    }
+    return this.#withSuffix.keys;
   }
 
   countInSlot(slot: number): number {

@@ -354,6 +354,73 @@ describe('beside real servers', { ...PREREQUISITES, timeout: 180_000 }, () => {
       },
     );
 
+    describe.for([
+      ['vitest', VITEST, 'a.test.mjs', "import { useServer } from 'redis-test-cluster/vitest';"],
+      ['Jest', JEST, 'a.test.js', "const { useServer } = require('redis-test-cluster/hooks');"],
+      [
+        'node:test',
+        [node, '--test', 'a.test.mjs'],
+        'a.test.mjs',
+        `import { useServer as use } from 'redis-test-cluster/hooks';
+        import test, { before as beforeAll, describe } from 'node:test';
+        import { createRequire } from 'node:module';
+        const [require, it, useServer] = [createRequire(import.meta.url), (name, run) => test(name, run), () => use(test)];`,
+      ],
+    ] as const)('in %s', ([, command, file, head]) => {
+      const run = (keys: readonly string[], code: string) =>
+        besideRealServers(keys, command, {
+          'vitest.config.mjs': vitestConfig({}, ''),
+          [file]: `${head} ${code}`,
+        });
+
+      it("is refused only in the hook's block, even if an earlier block has connected it", async () => {
+        const outcome = await run(
+          ['before', 'in-an-earlier-hook', 'inside', 'kept', 'after'],
+          `let socket;
+          describe('before', () => {
+            it('connects at once', () => new Promise((resolve) => {
+              socket = require('node:net').connect(6379).on('error', resolve).on('data', resolve);
+              socket.write('DEL before\\r\\n');
+            }));
+          });
+          describe('with the hook', () => {
+            ${body} useServer(); ${testOf('inside')}
+            it('kept', () => new Promise((resolve) => socket.end('DEL kept\\r\\n').on('close', resolve)));
+          });
+          describe('after', () => { ${testOf('after')} });`,
+        );
+        expectOutcome(outcome, 0, ['before', 'after'], REFUSAL);
+      });
+
+      it('stays refused in all blocks if it is from the loading of the file', async () => {
+        const outcome = await run(
+          ['job'],
+          `const worker = new (require('ioredis').Redis)({ retryStrategy: () => 1, maxRetriesPerRequest: null });
+          worker.on('error', () => {}).del('job').catch(() => {});
+          it('waits for further attempts', () => new Promise((resolve) => {
+            let attempts = 0;
+            worker.on('ready', resolve).on('close', () => ++attempts === 3 && resolve());
+          }).then(() => worker.status === 'ready' && worker.ping()).finally(() => worker.disconnect()));
+          describe('with the hook', () => { useServer(); it('runs', () => {}); });`,
+        );
+        expectOutcome(outcome, 0, [], REFUSAL);
+      });
+
+      it('is not refused in the tests of a file that only imports the hooks', async () => {
+        expectOutcome(await run(['usual-port'], testOf('usual-port')), 0, ['usual-port']);
+      });
+    });
+
+    it('of a fixture is refused only in the blocks that use it', async () => {
+      const outcome = await besideRealServers(['inside', 'outside'], VITEST, {
+        'vitest.config.mjs': vitestConfig({}, ''),
+        'a.test.mjs': `import { serverTest } from 'redis-test-cluster/vitest';
+          describe('with the fixture', () => { const it = serverTest(); ${testOf('inside')} });
+          ${testOf('outside')}`,
+      });
+      expectOutcome(outcome, 0, ['outside'], REFUSAL);
+    });
+
     it('of a hook in node:test is refused at the address that the environment had', async () => {
       const command = ['env', 'REDIS_URL=redis://localhost:6380', node, '--test', 'a.test.js'];
       const outcome = await besideRealServers(['unlisted-port'], command, {
