@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { type Duration, parseSignedDuration } from '../../base/duration.js';
 import type { Methods } from '../method.js';
 import {
+  callback,
   customSchema,
   duration,
   flag,
@@ -221,6 +222,18 @@ export const NODE_METHODS = {
       'Ends the faults of shared nodes and restarts the stopped ones, for the hooks that follow a test.',
     params: () => ({ waitMs: integer(0, 60_000) }),
     skipsTime: true,
+    only: 'rpc',
+  },
+  offerScript: {
+    summary: "Gives the drill command the functions of the user's script.",
+    params: () => ({
+      load: callback(),
+      setup: callback(),
+      call: callback(),
+      check: callback(),
+      outage: callback(),
+      disconnect: callback(),
+    }),
     only: 'rpc',
   },
   stop: { summary: 'Stops all nodes and the HTTP API.', only: 'http' },

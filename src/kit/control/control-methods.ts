@@ -19,6 +19,7 @@ import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { endHandle, type HandleRegistry } from './handle-registry.js';
 import { runRemoteCommand } from './run-command.js';
+import { type ScriptOffer, scriptReceivers } from './script-offers.js';
 import { ShellConnections } from './shell-connections.js';
 
 export interface CallContext {
@@ -124,6 +125,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
       );
     });
   },
+  offerScript: ({ cluster }, offer) => scriptReceivers.get(cluster.kit)?.(offer as ScriptOffer),
   record: ({ cluster, handles }, options) => {
     const recording = cluster.record(options as RecordOptions);
     handles.recordings.add(recording);
