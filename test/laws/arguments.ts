@@ -46,6 +46,7 @@ const BY_NAME = {
   addresses: fc.oneof(placeholder('addressOf'), placeholder('addresses')),
   error: fc.constantFrom('LOADING', 'ERR no'),
   limit: fc.constant(undefined),
+  maxFailed: fc.constantFrom(0, 3, '5%'),
   timeoutMs: fc.constant(undefined),
 };
 

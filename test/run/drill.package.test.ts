@@ -174,6 +174,8 @@ describe('the drill command', { timeout: 180_000 }, () => {
     const { code, stdout } = await drill('short-freeze,restart-all', {
       bug: 'worker starts once',
       flags: ['--jobs', '1'],
+      options: { server: { addresses: ['queue:6390'] }, unreachable: ['localhost:6379'] },
+      env: { REDIS_ADDRESS: 'queue:6390' },
     });
     expect([code, stdout]).toEqual([
       1,
