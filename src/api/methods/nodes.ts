@@ -226,14 +226,7 @@ export const NODE_METHODS = {
   },
   offerScript: {
     summary: "Gives the drill command the functions of the user's script.",
-    params: () => ({
-      load: callback(),
-      setup: callback(),
-      call: callback(),
-      check: callback(),
-      outage: callback(),
-      disconnect: callback(),
-    }),
+    params: () => ({ functions: v.record(v.string(), callback()) }),
     only: 'rpc',
   },
   stop: { summary: 'Stops all nodes and the HTTP API.', only: 'http' },

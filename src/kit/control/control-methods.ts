@@ -125,7 +125,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
       );
     });
   },
-  offerScript: ({ cluster }, offer) => scriptReceivers.get(cluster.kit)?.(offer as ScriptOffer),
+  offerScript: ({ cluster }, { functions }) => scriptReceivers.get(cluster.kit)?.(functions as ScriptOffer),
   record: ({ cluster, handles }, options) => {
     const recording = cluster.record(options as RecordOptions);
     handles.recordings.add(recording);

@@ -66,7 +66,7 @@ export async function serveScript([folder = '', kind, address]: readonly string[
     },
   };
   const callbacks = Object.entries(offer).map(([name, run]) => [name, nodes.callbacks.add(run)]);
-  await nodes.call('offerScript', Object.fromEntries(callbacks));
+  await nodes.call('offerScript', { functions: Object.fromEntries(callbacks) });
   // This keeps the process alive without a timer, to which the common clock would jump.
   return await new Promise<never>((never) => new MessageChannel().port1.on('message', never));
 }
