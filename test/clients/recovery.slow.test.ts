@@ -32,22 +32,16 @@ it('the table of what each client recovers from is up to date (npm run clients:g
 describe.each(COLUMNS.filter(({ options }) => options === 'recommended'))(
   '$library as recommended',
   (setup) => {
-    /** As the page says, node-redis can fail a call that gets ASK for a node that it does not know yet. */
-    const possibleOutcomes = (topology: Topology, name: DrillName) => [
-      printedOutcome(topology, name, setup),
-      ...(setup.library === 'node-redis' && name === 'scale-out' ? ['fails calls'] : []),
-    ];
-
     it.each(ROWS)('recovers from $name on a $topology with another seed', async ({ topology, name }) => {
       const outcome = await outcomeInVirtualTime(topology, name, setup, SEED + 1);
       expect(outcome).not.toBe('never');
-      expect(outcome).toBeOneOf(possibleOutcomes(topology, name));
+      expect(outcome).toBe(printedOutcome(topology, name, setup));
     });
 
     it.each(ROWS)('recovers from $name on a $topology at 20 calls a second', async ({ topology, name }) => {
       const traffic = { keys: [...'abcdefg'], every: 50, within: topology === 'Sentinel' ? 60_000 : 20_000 };
       const outcome = await outcomeInVirtualTime(topology, name, setup, SEED + 2, traffic);
-      expect(outcome).toBeOneOf(possibleOutcomes(topology, name));
+      expect(outcome).toBe(printedOutcome(topology, name, setup));
     });
   },
 );

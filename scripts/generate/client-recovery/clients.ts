@@ -77,7 +77,8 @@ function printedCode(topology: Topology, { library, options }: ClientSetup): str
   }
   const [, recipe] = find(page, '^```ts\\n(type Client [^]*?)^```');
   const set = options === 'requests' ? setForRequests(topology) : printedBlock(`${library}, ${topology}`);
-  return `${recipe?.replace('export ', '')}\n${set}`;
+  const extra = library === 'ioredis' && topology === 'Cluster' ? printedBlock('ioredis, ASKING') : '';
+  return `${recipe?.replace('export ', '')}\n${set}\n${extra}`;
 }
 
 function setForRequests(topology: Topology): string {

@@ -14,6 +14,7 @@ import {
 import { SLOW } from '../../support/slow.js';
 import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, group, PATIENT, RECOVERING, withoutHint } from './helpers.js';
+import { failedCallsWith, TWO_KEYS } from './resharding.js';
 
 /** Drills a cluster with a counter, and returns the result with the counter's final value. */
 async function drillCluster(name: DrillName | DrillDamage, options = {}) {
@@ -125,6 +126,33 @@ describe('a drill on a cluster', () => {
     expect(handle.masters.map(({ replicas }) => replicas.length)).toEqual([1, 1]);
     expect(outageMs).toBeGreaterThanOrEqual(10_000);
     expect(visits).toBe(calls);
+  });
+
+  describe.for(['scale-out', 'scale-in'] as const)('keeps a used slot half moved in %s', (name) => {
+    it('so that calls get ASK before its keys move, and after', async () => {
+      const handle = await cluster();
+      const asked = new Set<string>();
+      await handle.inVirtualTime(async () => {
+        const redis = clusterClient(handle);
+        const send = async (key: string) => {
+          const before = handle.counters.redirects.ask;
+          await redis.incr(key);
+          if (handle.counters.redirects.ask > before) asked.add(`${key.slice(0, 6)} ${calls}`);
+        };
+        let calls = 0;
+        await handle.drill(name, () => send('{a}old').then(() => send(`{a}new${++calls}`)), {
+          within: '10s',
+        });
+      });
+      const count = (key: string) => [...asked].filter((one) => one.startsWith(key)).length;
+      expect(count('{a}old')).toBeGreaterThanOrEqual(3);
+      expect(count('{a}new')).toBeGreaterThanOrEqual(count('{a}old') + 3);
+    });
+
+    it.for(TWO_KEYS)('with $title', SLOW, async ({ send, errors }) => {
+      const handle = await cluster();
+      expect(await handle.inVirtualTime(() => failedCallsWith(handle, name, send))).toEqual(errors);
+    });
   });
 
   it('replaces every node', SLOW, async () => {
