@@ -2,6 +2,7 @@
 
 import { joinRouter } from '../routing/router.js';
 import type { Kit } from '../testkit/kit.js';
+import { AttemptStreaks } from './attempt-streaks.js';
 import { isUp } from './outages.js';
 import type { Storm } from './retry-storm.js';
 
@@ -33,6 +34,7 @@ export class AttemptWatch implements Disposable {
   readonly #kit: Kit;
   readonly #listener: AttemptListener;
   readonly #leaveRouter: () => void;
+  readonly #streaks = new AttemptStreaks();
   /** When all nodes of a cluster were last seen down. */
   #downAtMs = Number.NEGATIVE_INFINITY;
 
@@ -42,8 +44,12 @@ export class AttemptWatch implements Disposable {
     watches.add(this);
     this.#leaveRouter = joinRouter({
       rulesFor: () => [],
-      onAttempt: ({ port }, isRouted) => {
-        if (this.#counts({ port: Number(port), isRouted })) listener.onAttempt(kit.time.now());
+      onAttempt: (socket, { port }, isRouted) => {
+        if (!this.#counts({ port: Number(port), isRouted })) return;
+        const nowMs = kit.time.now();
+        listener.onAttempt(nowMs);
+        const storm = this.#streaks.add(nowMs, socket);
+        if (storm !== null) listener.onStorm(storm);
       },
     });
   }
@@ -60,6 +66,7 @@ export class AttemptWatch implements Disposable {
   [Symbol.dispose](): void {
     watches.delete(this);
     this.#leaveRouter();
+    this.#streaks[Symbol.dispose]();
   }
 
   /** With its defaults, the subscriber of an ioredis Cluster tries one node after another while all are down. */

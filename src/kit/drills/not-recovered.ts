@@ -26,7 +26,7 @@ export interface Finding {
 
 const findings = new WeakMap<object, Finding>();
 
-/** The parts of a NOT_RECOVERED error; undefined for any other value. */
+/** The parts of a NOT_RECOVERED or NO_VERDICT error; undefined for any other value. */
 export function findingOf(error: unknown): Finding | undefined {
   return findings.get(error as object);
 }
@@ -36,18 +36,31 @@ export function findingOf(error: unknown): Finding | undefined {
  * @param ignored the names that `ignore` has already.
  */
 export function notRecovered(heading: string, finding: Finding, ignored: readonly string[]): Error {
+  const cause = 'cause' in finding ? { cause: finding.cause } : {};
+  const start = `${DRILL_CALL}: your code has not recovered from ${heading}`;
+  return withFinding(
+    (text) => new RedisTestClusterError('NOT_RECOVERED', `${start}\n${text}`, cause),
+    finding,
+    ignored,
+  );
+}
+
+/** Creates an error from the text of a finding, which findingOf() then returns. */
+export function withFinding(
+  create: (text: string) => Error,
+  finding: Finding,
+  ignored: readonly string[],
+): Error {
   const { lines, ignore, advice } = finding;
   const names = [...ignored, ...ignore].map((name) =>
     inspect(name, { breakLength: Number.POSITIVE_INFINITY }),
   );
   const text = [
-    `${DRILL_CALL}: your code has not recovered from ${heading}`,
     ...lines,
     ...(ignore.length > 0 ? [`If that is intended, pass { ignore: [${names.join(', ')}] }.`] : []),
     ...advice,
   ];
-  const cause = 'cause' in finding ? { cause: finding.cause } : {};
-  const error = new RedisTestClusterError('NOT_RECOVERED', text.join('\n'), cause);
+  const error = create(text.join('\n'));
   findings.set(error, finding);
   return error;
 }
@@ -97,7 +110,7 @@ export function stormFinding({ count, durationMs, error }: Storm): Finding {
   };
 }
 
-function describeBrokenUse({ name, error, use }: BrokenUse): string {
+export function describeBrokenUse({ name, error, use }: BrokenUse): string {
   const silence = use?.traits.kind === 'message' ? 'send none' : 'see nothing';
   return `  ${name}: the nodes ${error === null ? silence : `answer ${formatErrorMessage(error)}`}${whereIs(use)}`;
 }

@@ -1,4 +1,4 @@
-/** Finds retries without a pause. It looks at the gaps between them instead of their rate, so the number of clients hardly matters. */
+/** Finds retries without a pause. It looks at the gaps between those of each client, so the number of clients does not matter. */
 
 /** The name by which `ignore` accepts them. */
 export const RETRIES = 'retries';
@@ -12,6 +12,8 @@ const STALLED_MS = STORM_MS / 3;
 const SHARE_OF_PAUSES = 0.45;
 /** A longer gap is taken for a backoff, and ends the streak. */
 const LONGEST_STALL_MS = 300;
+/** Retries without a pause for this long may be the start of a storm. */
+const SUSPICIOUS_MS = 300;
 /** Traffic that lacks such a pause on healthy nodes is not judged. Its commands pile up, and each may well wait before its retry. */
 const HEALTHY_PAUSE_MS = 200;
 
@@ -33,6 +35,15 @@ export class RetryStreak {
   #pauses = 0;
   #count = 0;
 
+  get mayBeStorm(): boolean {
+    return this.#endMs - this.#startMs >= SUSPICIOUS_MS && this.#isUsualGapShort;
+  }
+
+  /** Whether a backoff has followed the latest retry. */
+  hasEndedAt(nowMs: number): boolean {
+    return nowMs - this.#endMs > LONGEST_STALL_MS;
+  }
+
   /**
    * Notes an error reply, or with null an attempt to connect.
    * @returns the storm that it completes. A streak ends once it is long enough to be judged.
@@ -43,21 +54,26 @@ export class RetryStreak {
       this.#pausedMs += gapMs - PAUSE_MS;
       this.#pauses++;
     }
-    if (gapMs > LONGEST_STALL_MS || this.#pausedMs > STALLED_MS)
+    if (this.hasEndedAt(atMs) || this.#pausedMs > STALLED_MS || this.#endMs - this.#startMs >= STORM_MS)
       [this.#startMs, this.#pausedMs, this.#pauses, this.#count] = [atMs, 0, 0, 0];
     this.#endMs = atMs;
     this.#count++;
-    if (atMs - this.#startMs < STORM_MS) return null;
-    this.#endMs = Number.NEGATIVE_INFINITY;
-    const isUsualGapShort = this.#pauses < (this.#count - 1) * SHARE_OF_PAUSES;
-    return isUsualGapShort ? { durationMs: atMs - this.#startMs, count: this.#count, error } : null;
+    const durationMs = atMs - this.#startMs;
+    return durationMs >= STORM_MS && this.#isUsualGapShort ? { durationMs, count: this.#count, error } : null;
+  }
+
+  get #isUsualGapShort(): boolean {
+    return this.#pauses < (this.#count - 1) * SHARE_OF_PAUSES;
   }
 }
 
 export class RetryStorms {
   /** The first one. */
   found: Storm | null = null;
-  readonly #streak = new RetryStreak();
+  /** The error replies on each connection, after its first. */
+  readonly #streaks = new WeakMap<object, RetryStreak>();
+  /** The first error reply on each connection. A client may open a new one for each retry. */
+  readonly #firstErrors = new RetryStreak();
   #isBusy: boolean;
   #healthy = { startMs: 0, endMs: Number.NEGATIVE_INFINITY };
 
@@ -72,8 +88,10 @@ export class RetryStorms {
     this.#isBusy ||= atMs - startMs >= STORM_MS;
   }
 
-  onRetry(atMs: number, error: string | null): void {
-    const storm = this.#streak.add(atMs, error);
+  onErrorReply(atMs: number, error: string, connection: object): void {
+    const streak = this.#streaks.get(connection);
+    if (streak === undefined) this.#streaks.set(connection, new RetryStreak());
+    const storm = (streak ?? this.#firstErrors).add(atMs, error);
     if (storm !== null) this.onStorm(storm, false);
   }
 

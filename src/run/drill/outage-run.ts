@@ -1,6 +1,7 @@
 /** The run of one outage. It is a launcher like that of `run`, and drills the command that it has started. */
 
 import { readFileSync } from 'node:fs';
+import type { RedisTestClusterError } from '../../base/error.js';
 import { configWithPassword } from '../../base/password-option.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
 import type { DrillCalls } from '../../kit/drills/calls.js';
@@ -34,6 +35,7 @@ import { StartWatcher } from './start-watcher.js';
 import { type OutageNames, titleOf } from './table.js';
 import {
   crashedVerdict,
+  doubtfulVerdict,
   describeError,
   failedCheckVerdict,
   isExpected,
@@ -214,10 +216,9 @@ export class OutageRun {
             ? name
             : (script as ScriptCalls).outage(name);
       tell({ kind: 'phase', text: 'making healthy calls' });
-      const result = await kit.calls.run(DRILL_CALL, {}, async () => {
-        if (calls instanceof HttpCalls) await untilReady(kit, calls.call);
-        return await drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls));
-      });
+      const result = await kit.calls.run(DRILL_CALL, {}, () =>
+        drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls)),
+      );
       const failure = (await script?.check(result)) ?? null;
       // A process whose uses are rare, or equal to those of another, can die without breaking any.
       const crashes = this.#ends.crashes(false, this.#errors('named').length > 0);
@@ -232,9 +233,13 @@ export class OutageRun {
         if (this.#outage === null && !(error instanceof SeriesError)) this.#ends.assertNoneFailed();
         throw error;
       }
-      const crashes = this.#ends.crashes(true, true);
+      const isCertain = (error as RedisTestClusterError).code === 'NOT_RECOVERED';
+      const crashes = this.#ends.crashes(isCertain, isCertain);
       if (crashes !== null) return this.#crashed(crashes, finding.lines);
-      return notRecoveredVerdict(name, finding, this.#errors('mentioned'));
+      // Quotes could hide a secret in a name from the later redaction.
+      const shown = { ...finding, ignore: finding.ignore.map((use) => this.#secrets.redact(use)) };
+      if (!isCertain) throw doubtfulVerdict(name, shown);
+      return notRecoveredVerdict(name, shown, this.#errors('mentioned'));
     }
   }
 
@@ -250,13 +255,15 @@ export class OutageRun {
       gapMs < (randomGapMs === 0 ? CERTAIN_CALLS : 2) * everyMs;
     const redact = (text: string): string => this.#secrets.redact(text);
     return {
-      onUses: (all, calls) => {
+      ...(http !== null && { untilReady: () => untilReady(this.#handle.kit, http.call) }),
+      redact,
+      onUses: (all, calls, ignored) => {
         this.#ends.beforeOutage();
         this.#calls = calls;
         const uses = all.map((use) => ({
           name: redact(use.name),
           verb: use.traits.verb,
-          isCertain: isCertain(use),
+          isCertain: isCertain(use) && !ignored.has(use.name),
         }));
         this.#machines.relax();
         this.#tellServers();

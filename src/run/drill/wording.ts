@@ -24,14 +24,23 @@ export class SeriesError extends CommandLineError {}
 
 /** @param errors the lines of the application's output that may explain it. */
 export function notRecoveredVerdict(outage: string, finding: Finding, errors: readonly string[]): Verdict {
-  const flags = finding.ignore.map((use) => `--ignore ${quoteForTerminal(use)}`).join(' ');
   const details = [
-    ...finding.lines,
-    ...(flags === '' ? [] : [`If that is intended, add ${flags}`]),
+    ...linesOf(finding),
     ...errors,
     ...(outage === LATE_START ? [LATE_START_ADVICE] : finding.advice),
   ];
   return { verdict: 'NOT RECOVERED', recoveryMs: null, details };
+}
+
+/** The error for an outage after which a use is silent, but might be so in a correct application too. */
+export function doubtfulVerdict(outage: string, finding: Finding): Error {
+  const lines = [`drill: there is no verdict on ${outage}.`, ...linesOf(finding), ...finding.advice];
+  return new CommandLineError(lines.join('\n'));
+}
+
+function linesOf({ lines, ignore }: Finding): string[] {
+  const flags = ignore.map((use) => `--ignore ${quoteForTerminal(use)}`).join(' ');
+  return [...lines, ...(flags === '' ? [] : [`If that is intended, add ${flags}`])];
 }
 
 /**

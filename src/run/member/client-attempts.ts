@@ -1,7 +1,7 @@
 /** Tells the launcher what clients expect and which connections fail, for its advice at the end and for drills. */
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { AddressBook } from '../../kit/addresses/address-book.js';
-import { RetryStreak } from '../../kit/drills/retry-storm.js';
+import { AttemptStreaks } from '../../kit/drills/attempt-streaks.js';
 import { type ExpectedTopology, expectedTopologyAt } from '../../kit/guard/expected-topology.js';
 import { addressInOptions } from '../../kit/routing/connect.js';
 import { currentRoutingRules, joinRouter } from '../../kit/routing/router.js';
@@ -36,14 +36,14 @@ export function reportClientAttempts(patches: Patches, journal: Journal): void {
 
 /** Single attempts would flood the journal. Each port has its own streak, since only the launcher knows those of the nodes. */
 function reportStorms(journal: Journal): void {
-  const streaks = new Map<number, RetryStreak>();
+  const streaks = new Map<number, AttemptStreaks>();
   joinRouter({
     rulesFor: () => [],
-    onAttempt: (options, isRouted) => {
+    onAttempt: (socket, options, isRouted) => {
       const { port } = addressInOptions(options);
-      const streak = streaks.get(port) ?? new RetryStreak();
+      const streak = streaks.get(port) ?? new AttemptStreaks();
       streaks.set(port, streak);
-      const storm = streak.add(performance.now(), null);
+      const storm = streak.add(performance.now(), socket);
       if (storm !== null) journal.append({ kind: 'storm', port, isRouted, storm });
     },
   });

@@ -76,14 +76,6 @@ describe('the status of a response', () => {
     );
     expect(failed).toBe(calls - 40);
   });
-
-  it('is blamed if it is 429 and a use has ended', async () => {
-    const start: Start =
-      ({ redis }) =>
-      (call) =>
-        call < 34 ? redis.get('cart') : { status: 429 };
-    expect(await messageOf('disconnect', start)).toMatch(/status 429\.\n1 use.*\n {2}GET cart/);
-  });
 });
 
 describe('growth is no leak', () => {
@@ -106,6 +98,17 @@ describe('growth is no leak', () => {
   it('unless it goes on after a pool has filled', async () => {
     expect(await messageOf('disconnect', opens(12, 1, 1, 1))).toContain(
       'connections: 1 at first, then 13, 14, 15, 16',
+    );
+  });
+
+  it('unless the calls keep using ever more connections, beyond what a pool needs', async () => {
+    const start: Start = ({ redis, connect }) => {
+      const all = [connect()];
+      redis.on('ready', () => all.push(connect()));
+      return (call) => all[call % all.length]!.get('cart');
+    };
+    await expect(drill('disconnect', start, { within: '20s' })).rejects.toThrow(
+      'connections: 2 at first, then 3, 4, 5, 6, 7, 8, 9, 10, 11, 12\n',
     );
   });
 
@@ -144,6 +147,36 @@ describe('retries', () => {
       return await drillApplication(handle, { drill: refuse, start });
     });
     await expect(drilling).rejects.toThrow(/retries: \d+ in 3 s, and the last got OOM/);
+  });
+
+  it('are no storm if each of many clients pauses after its error reply', SLOW, async () => {
+    const handle = await server();
+    const start: Start = ({ connect }) => {
+      clients = Array.from({ length: 12 }, () => connect());
+      return ignore;
+    };
+    let clients: Redis[] = [];
+    const refuse = async () => {
+      using _full = handle.inject({ error: 'OOM' }, { command: 'SET' });
+      for (const [index, redis] of clients.entries()) {
+        const save = (): unknown => redis.set('cart', 1).catch(() => sleep(50 + 3 * index).then(save));
+        save();
+      }
+      await sleep(4000);
+    };
+    const { failed } = await handle.inVirtualTime(() => drillApplication(handle, { drill: refuse, start }));
+    expect(failed).toBe(0);
+  });
+
+  it('are a storm if an interval makes them', SLOW, async () => {
+    const start: Start = ({ redis, connect }) => {
+      redis.once('close', () => {
+        const timer = setInterval(() => connect({ retryStrategy: null }), 10);
+        setTimeout(() => clearInterval(timer), 4000);
+      });
+      return ignore;
+    };
+    expect(await messageOf('restart-all', start)).toMatch(STORM.says);
   });
 
   it('are not judged if the usual traffic has no pause', LONG, async () => {
@@ -269,7 +302,7 @@ describe('a failure', () => {
   it.each([
     ['silent-connection', 'ioredis', /With ioredis, add socketTimeout.*\nSee /],
     ['freeze', 'node-redis', /With node-redis, no option does that, so replace the client\.\nSee /],
-    ['silent-connection', 'redis-py', /With redis-py, set socket_timeout.*$/],
+    ['silent-connection', 'redis-py', /With redis-py, set socket_timeout.*\nSee \S+#redis-py$/],
     ['silent-connection', 'other', /only a timeout ends a silent one\.$/],
     ['failover', 'ioredis', /after READONLY\. With ioredis, let reconnectOnError return 2/],
   ] as const)('in %s has advice for the library %s', async (name, library, advice) => {

@@ -1,4 +1,5 @@
 /** Applications that an outage damages although their commands work again, each with its corrected twin. */
+import type { Redis } from 'ioredis';
 import type { DrillName, DrillOptions, RedisTestClusterError, Server } from '../../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
 import { type Context, drillApplication, loop, type Start } from './applications.js';
@@ -11,6 +12,15 @@ export interface Damage {
   /** What NOT_RECOVERED says about the broken twin. */
   readonly says: RegExp;
   start(context: Context, isBroken: boolean): ReturnType<Start>;
+}
+
+/** A retry strategy that slows down after five seconds, which only saves the test time. */
+function forFiveSeconds(pauseMs: number) {
+  let endMs = 0;
+  return (attempt: number) => {
+    if (attempt === 1) endMs = Date.now() + 5000;
+    return Date.now() > endMs ? 1000 : pauseMs;
+  };
 }
 
 export const REFUSED: Damage = {
@@ -34,6 +44,46 @@ export const LEAK: Damage = {
       if (!isBroken) other.disconnect();
       other = connect();
     });
+    return ignore;
+  },
+};
+
+export const POOL: Damage = {
+  title: 'a pool of four drops a client that has reconnected, without closing it',
+  drill: 'silent-connection',
+  says: /^ {2}connections: 2 at first, then 3, 4, 5\b/m,
+  start: (context, isBroken) => {
+    context.redis.options.socketTimeout = 2500;
+    const idle: Redis[] = [];
+    const waiting: ((redis: Redis) => void)[] = [];
+    let size = 0;
+    const open = () => {
+      size++;
+      const redis = context.connect({ socketTimeout: 2500 });
+      // Without a health check, a dropped client would never notice that its connection is silent.
+      loop(context, () => redis.ping().then(() => sleep(1000)));
+      return redis;
+    };
+    return async () => {
+      const redis =
+        idle.pop() ?? (size < 4 ? open() : await new Promise<Redis>((done) => waiting.push(done)));
+      const { stream } = redis;
+      await redis.get('cart');
+      if (isBroken && stream !== undefined && stream !== redis.stream) size--;
+      else (waiting.shift() ?? ((one) => idle.push(one)))(redis);
+    };
+  },
+};
+
+export const CROWD: Damage = {
+  title: 'one of 12 clients reconnects without a pause',
+  drill: 'restart-all',
+  says: /^ {2}retries: \d+ in 3 s, and the last was an attempt to connect$/m,
+  start: ({ connect }, isBroken) => {
+    for (let index = 0; index < 12; index++) {
+      const pauseMs = isBroken && index === 7 ? 1 : 50 + 3 * index;
+      connect({ retryStrategy: forFiveSeconds(pauseMs) });
+    }
     return ignore;
   },
 };
@@ -70,13 +120,7 @@ export const STORM: Damage = {
   drill: 'restart-all',
   says: /^ {2}retries: \d+ in 3 s, and the last was an attempt to connect$/m,
   start: ({ connect }, isBroken) => {
-    let endMs = 0;
-    // It slows down after five seconds, which only saves the test time.
-    const retryStrategy = (attempt: number) => {
-      if (attempt === 1) endMs = Date.now() + 5000;
-      return Date.now() > endMs ? 1000 : isBroken ? 1 : 50;
-    };
-    connect({ retryStrategy });
+    connect({ retryStrategy: forFiveSeconds(isBroken ? 1 : 50) });
     return ignore;
   },
 };
@@ -109,7 +153,7 @@ const LATER_WRITE: Damage = {
   },
 };
 
-export const DAMAGES = [REFUSED, LEAK, DOUBLED, DEAF, STORM, LOADING, LATER_WRITE];
+export const DAMAGES = [REFUSED, LEAK, POOL, DOUBLED, DEAF, STORM, CROWD, LOADING, LATER_WRITE];
 
 /** @returns 'recovers', or the message of NOT_RECOVERED. */
 export function verdictOn(handle: Server, damage: Damage, isBroken: boolean, options?: DrillOptions) {

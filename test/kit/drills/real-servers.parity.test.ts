@@ -12,7 +12,8 @@ import {
 } from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';
 import { brokenUses, COMPARED } from './applications.js';
-import { DAMAGES, type Damage, verdictOn } from './damage.js';
+import { DAMAGES, type Damage, POOL, verdictOn } from './damage.js';
+import { failedCallsWith, TWO_KEYS } from './resharding.js';
 
 const real = redisServer();
 const READONLY = { reconnectOnError: ({ message }: Error) => message.includes('READONLY') && 2 };
@@ -86,11 +87,27 @@ describe('real servers show the damage that built-in nodes show', {
 
   async function check(damage: Damage & { isBroken: boolean }, { expect }: TestContext) {
     await using handle = await server({ engine: real.path });
-    const verdict = await verdictOn(handle, damage, damage.isBroken, { every: 500, within: '12s' });
+    // A pool's leak takes ten outages to prove.
+    const within = damage.title === POOL.title ? '7s' : '12s';
+    const verdict = await verdictOn(handle, damage, damage.isBroken, { every: 500, within });
     expect(verdict).toMatch(damage.isBroken ? damage.says : /^recovers$/);
   }
 
   it.concurrent.for(twinsOf(DAMAGES))('if $title: $isBroken', check);
+});
+
+describe.concurrent('on real servers, calls meet a half-moved slot', {
+  ...needs(real),
+  timeout: 120_000,
+}, () => {
+  const cases = (['scale-out', 'scale-in'] as const).flatMap((name) =>
+    TWO_KEYS.map((one) => ({ name, ...one })),
+  );
+
+  it.for(cases)('in $name with $title', async ({ name, send, errors }, { expect }) => {
+    await using handle = await startCluster(3, 0, { engine: real.path });
+    expect(await failedCallsWith(handle, name, send, { every: 250, within: '5s' })).toEqual(errors);
+  });
 });
 
 it.for(['built-in', real.path])(
