@@ -14,6 +14,7 @@ import type { RemoteDrillResult } from '../../kit/remote/remote-deployment.js';
 import type { RemoteNode } from '../../kit/remote/remote-node.js';
 import { connectRemoteNodes } from '../../kit/remote/remote-nodes.js';
 import { joinRouter } from '../../kit/routing/router.js';
+import { importModule } from '../../runtime/internals/import-module.js';
 import { remoteNodePorts } from '../../runtime/natives.js';
 import { Journal } from '../member/journal.js';
 
@@ -95,13 +96,15 @@ function trackConnections(journal: Journal): ReadonlyMap<Socket, number> {
 }
 
 async function loadScript(path: string): Promise<DrillScript<unknown>> {
-  const loaded = await import(pathToFileURL(resolve(path)).href).catch((error) => {
-    throw new Error(
-      error?.code === 'ERR_UNKNOWN_FILE_EXTENSION'
-        ? `Node.js ${process.versions.node} cannot load such a file. Name it .mjs, or for TypeScript use Node.js 22.18 or newer.`
-        : `it cannot be loaded: ${messageOf(error)}`,
-    );
-  });
+  const loaded = await importModule(pathToFileURL(resolve(path)).href)
+    .then(Object)
+    .catch((error) => {
+      throw new Error(
+        error?.code === 'ERR_UNKNOWN_FILE_EXTENSION'
+          ? `Node.js ${process.versions.node} cannot load such a file. Name it .mjs, or for TypeScript use Node.js 22.18 or newer.`
+          : `it cannot be loaded: ${messageOf(error)}`,
+      );
+    });
   // The default export of a CommonJS module is its module.exports.
   const call = loaded.default?.default ?? loaded.default;
   const script = { ...loaded.default, ...loaded, default: call };
