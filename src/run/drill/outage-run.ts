@@ -21,6 +21,7 @@ import type { RunOptions } from '../launcher/options.js';
 import { Application } from './application.js';
 import { type DrillArguments, isBuiltInOutage, LATE_START } from './arguments.js';
 import { EndedProcesses } from './ended-processes.js';
+import { guessClients } from './guess-clients.js';
 import { lateStart } from './late-start.js';
 import { type OutageEnd, type OutageOrder, type OutageRow, tell } from './messages.js';
 import { otherMachinesRefusal } from './other-machines.js';
@@ -274,6 +275,12 @@ export class OutageRun {
             `The application has printed errors before any outage. Check that the uses of each worker are listed.\n  ${errors.join('\n  ')}`,
           );
       },
+      guessClients: () =>
+        guessClients({
+          others: this.#watcher.otherPrograms,
+          // A script's process is not the application's.
+          hasNode: this.#watcher.nodeProcessCount > (http === null ? 1 : 0),
+        }),
       onOutage: () => {
         if (http !== null) http.isBeforeOutage = false;
         this.#outage = { outputAt: this.#outage?.outputAt ?? this.#output.end, areNodesOk: false };
