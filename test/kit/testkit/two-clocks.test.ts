@@ -78,6 +78,20 @@ describe('a fast-forward through an outage beside background requests', () => {
     expect(warnings).toEqual([]);
   });
 
+  it('is silent about the question of an idle ioredis client to a Sentinel', async () => {
+    const warnings = collectWarnings();
+    await using group = await startSentinel({ clock: 'manual' });
+    const redis = new Redis({ name: group.name, sentinels: group.sentinels }).on('error', ignore);
+    onTestFinished(() => redis.disconnect());
+    await redis.ping();
+    for (const sentinel of group.sentinels) sentinel.pause();
+    const reconnecting = new Promise((resolve) => redis.once('connecting', resolve));
+    await group.primary.kill();
+    await reconnecting;
+    await group.advance('10s');
+    expect(warnings).toEqual([]);
+  });
+
   it('is silent about a blocked node-redis client, which fails at once, as on real servers', async () => {
     const warnings = collectWarnings();
     const cluster = await startTestCluster();
