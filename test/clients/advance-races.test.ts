@@ -99,10 +99,11 @@ describe.each(['flowing', 'manual'] as const)('advance() with commands in flight
   });
 
   it('two advances at once add up', async () => {
-    const before = cluster.now();
+    const [realMs, before] = [performance.now(), cluster.now()];
     await Promise.all([cluster.advance('10s'), cluster.advance('20s')]);
     expect(cluster.now() - before).toBeGreaterThanOrEqual(30_000);
-    expect(cluster.now() - before).toBeLessThan(31_000);
+    // A flowing clock adds the real time.
+    expect(cluster.now() - before).toBeLessThan(31_000 + performance.now() - realMs);
   });
 
   it('a write to a killed master succeeds after advance() has skipped the failover', async () => {

@@ -231,11 +231,13 @@ describe.each([2, 3] as const)('ioredis with RESP%i', (protocol) => {
 
   it('sees keys expire when time is advanced', async () => {
     const redis = connect(cluster, protocol);
+    cluster.pause();
+    onTestFinished(() => cluster.resume());
     await redis.set('short', 'value', 'PX', 1500);
     await redis.set('long', 'value', 'EX', 60);
     await cluster.advance('1s');
     expect(await redis.get('short')).toBe('value');
-    expect(await redis.pttl('short')).toBeLessThanOrEqual(500);
+    expect(await redis.pttl('short')).toBe(500);
     // A key lives through the very millisecond of its expiry, as in Redis.
     await cluster.advance('501ms');
     expect(await redis.get('short')).toBe(null);

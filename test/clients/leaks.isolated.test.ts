@@ -185,7 +185,9 @@ describe('a cluster that was stopped', () => {
 
 describe('clusters of one process', () => {
   it('do not disturb each other', async () => {
-    const clusters = await Promise.all([startCluster(3, 1), startCluster(3, 1), startCluster(3, 1)]);
+    const clusters = await Promise.all(
+      [1, 2, 3].map(() => startCluster({ masters: 3, replicas: 1, clock: 'manual' })),
+    );
     onTestFinished(async () => {
       await Promise.all(clusters.map((cluster) => cluster.stop()));
     });
@@ -203,7 +205,7 @@ describe('clusters of one process', () => {
     await third.stop();
 
     expect(second.events.length).toBe(eventsBefore);
-    expect(second.now() - timeBefore).toBeLessThan(10_000);
+    expect(second.now()).toBe(timeBefore);
     expect(second.nodes.every(({ isRunning }) => isRunning)).toBe(true);
     expect(await second.nodeForKey('key').command('GET', 'key')).toBe('1');
     expect(await first.nodeForKey('key').command('GET', 'key')).toBe('0');

@@ -169,6 +169,8 @@ describe.each([2, 3] as const)('node-redis with RESP%i', (protocol) => {
 
   it('sees keys expire when time is advanced', async () => {
     const redis = await connect(cluster, protocol);
+    cluster.pause();
+    onTestFinished(() => cluster.resume());
     await redis.set('key', 'value', { expiration: { type: 'PX', value: 1500 } });
     await cluster.advance('1s');
     expect(await redis.get('key')).toBe('value');

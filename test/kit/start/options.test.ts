@@ -197,7 +197,9 @@ describe('startTime', () => {
   it('defaults to the current time', async () => {
     const cluster = await startTestCluster({ masters: 1, replicas: 0 });
     // The system may set its clock at any time, by some milliseconds.
-    expect(Math.abs(cluster.now() - Date.now())).toBeLessThan(1000);
+    const beforeMs = Date.now();
+    expect(cluster.now()).toBeGreaterThan(beforeMs - 1000);
+    expect(cluster.now()).toBeLessThan(Date.now() + 1000);
   });
 
   it('does not depend on how long the cluster takes to form', async () => {

@@ -83,18 +83,14 @@ describe('reset()', () => {
     await cluster.advance('3s');
   });
 
-  it('takes milliseconds', async () => {
+  it('does not wait in real time, also after a crash', async () => {
+    // A slow machine computes for longer, but its event loop is not idle then.
+    const start = performance.eventLoopUtilization();
     await cluster.masters[0]!.command('SET', keyForSlot(0), 'value');
-    const startedAt = performance.now();
     await cluster.reset();
-    const warmMs = performance.now() - startedAt;
     await cluster.masters[0]!.kill();
-    const killedAt = performance.now();
     await cluster.reset();
-    const coldMs = performance.now() - killedAt;
-    // Some 10 ms and 60 ms on an idle machine.
-    expect(warmMs).toBeLessThan(1000);
-    expect(coldMs).toBeLessThan(3000);
+    expect(performance.eventLoopUtilization(start).idle).toBeLessThan(1000);
   });
 });
 

@@ -230,14 +230,17 @@ it.for([0, 0.1, 0.2, 1, 3])(
 );
 
 it('node-redis requests fail in many graceful failovers, as on real servers', async () => {
-  const nodes = await cluster({ seed: 1 });
+  const nodes = await cluster({ seed: 1, clock: 'manual', startTime: '2030-01-01T00:00:00Z' });
   const errors = new Map<string, string>();
   await nodes.inVirtualTime(async () => {
     const redis = await createCluster({ rootNodes: nodes.rootNodes })
       .on('error', () => undefined)
       .connect();
     for (const key of 'abcdefghijkl') {
+      // A replica is elected again only after four node timeouts, which would be 60,000 requests.
+      await nodes.advance('1m');
       const visitors = setInterval(() => redis.incr(key).catch(({ message }) => errors.set(key, message)), 1);
+      onTestFinished(() => clearInterval(visitors));
       await sleep(20);
       await nodes.failover(nodes.nodeForKey(key));
       await sleep(20);
@@ -248,4 +251,4 @@ it('node-redis requests fail in many graceful failovers, as on real servers', as
   });
   expect([...new Set(errors.values())]).toEqual(['Disconnects client']);
   expect(errors.size).toBeGreaterThanOrEqual(3);
-}, 120_000);
+});

@@ -1,5 +1,5 @@
 /** What each release does in its own way: replies that the real servers gave. test/parity compares all of them. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { slotForKey, startCluster, startServer } from '../../../src/index.js';
 import { REDIS_VERSIONS, type RedisVersion } from '../../../src/server/releases/releases.js';
 import { NodeEnvironment, type NodeUnderTest } from '../node/world.js';
@@ -256,11 +256,10 @@ it('a Valkey replica that joins during a slot migration learns of that migration
   await source!.command('CLUSTER', 'SETSLOT', 1, 'MIGRATING', target!.id);
   await source!.command('CLUSTER', 'SETSLOT', 16000, 'IMPORTING', target!.id);
   await joins.command('CLUSTER', 'REPLICATE', source!.id);
-  await vi.waitFor(async () => {
-    const nodes = String(await joins.command('CLUSTER', 'NODES'));
-    expect(nodes).toContain(`[1->-${target!.id}]`);
-    expect(nodes).toContain(`[16000-<-${target!.id}]`);
-  }, 5000);
+  await cluster.advance('5s');
+  const nodes = String(await joins.command('CLUSTER', 'NODES'));
+  expect(nodes).toContain(`[1->-${target!.id}]`);
+  expect(nodes).toContain(`[16000-<-${target!.id}]`);
 });
 
 it.each([

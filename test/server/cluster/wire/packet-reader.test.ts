@@ -2,7 +2,7 @@
  * The packet reader gives the same packets however the stream is split, fails on garbage, and allocates nothing for a
  * claimed length.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { encodeMessage } from '../../../../src/server/cluster/wire/encode-message.js';
 import { PacketReader } from '../../../../src/server/cluster/wire/packet-reader.js';
 import { Random } from '../../../../src/server/time/random.js';
@@ -128,9 +128,11 @@ describe('memory', () => {
 
   it('memory and time grow linearly with what was received', () => {
     const packet = packetOf(8_000_000);
-    const startedAt = performance.now();
+    const allocate = vi.spyOn(Buffer, 'allocUnsafeSlow');
     expect(cut(packet, always(512))).toEqual([text(packet)]);
     // Copying everything again for each chunk would move 60 GB.
-    expect(performance.now() - startedAt).toBeLessThan(5000);
+    const allocated = allocate.mock.calls.reduce((sum, [size]) => sum + size, 0);
+    expect(allocated).toBeGreaterThanOrEqual(packet.length);
+    expect(allocated).toBeLessThan(4 * packet.length);
   });
 });
