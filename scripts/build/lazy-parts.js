@@ -40,7 +40,8 @@ export const LAZY_PARTS = {
     'kit/testkit/faults',
     'call-filter command-names held-calls message message-filter triggers',
   ),
-  'unmatched-faults': ['kit/testkit/faults/unmatched-faults'],
+  'unmatched-faults': ['runners/unmatched-faults'],
+  'unmatched-commands': ['kit/testkit/faults/unmatched-commands'],
   // Only a test that fails, or asks for a text, needs these.
   explanations: [
     'kit/start/repeat-line',

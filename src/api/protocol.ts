@@ -58,6 +58,24 @@ export type LeaseKind = 'exclusive' | 'shared';
  */
 export type HandoverMode = 'reset' | 'keep';
 
+/** What is known about the commands that faults of inject() have met. The request `matches` returns one for each of its `handles`. */
+export interface MatchRecord {
+  /** Whether a command has matched, or a test has checked the fault itself. */
+  isExcused: boolean;
+  /** A few of the commands that have not matched. */
+  readonly sent: UnmatchedCommand[];
+}
+
+export interface UnmatchedCommand {
+  readonly command: string;
+  readonly key: string | undefined;
+  readonly node: string;
+  /** The client's name. It is kept only if the filter selects clients. */
+  readonly client: string | undefined;
+  /** How much the command resembles the filter. */
+  readonly likeness: number;
+}
+
 /** Determines which methods a `$handle` has. */
 export type HandleType = 'fault' | 'partition' | 'hold' | 'client-fault' | 'move' | 'disposable';
 

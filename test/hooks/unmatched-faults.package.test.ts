@@ -192,3 +192,47 @@ it('a fault injected on new nodes for each test fails once if it never matches, 
   expect(run([], code, {}, { COMMAND: 'KEYS' })).toMatchObject({ status: 0, reports: 0 });
   expect(run([], code, {}, { COMMAND: 'GET' })).toMatchObject({ status: 1, reports: 1 });
 });
+
+describe('on nodes of another process', { timeout: 120_000 }, () => {
+  const CONNECT = "require('redis-test-cluster').connectServer()";
+  const SHARE = "require('redis-test-cluster/hooks').sharedServer()";
+  const files = {
+    'vitest.config.mjs': "export default { test: { globalSetup: 'global.mjs' } };",
+    'global.mjs': `import both from './global.cjs'; export const { setup, teardown } = both;`,
+    'setup.cjs': "module.exports = require('./global.cjs').setup;",
+    'teardown.cjs': "module.exports = require('./global.cjs').teardown;",
+    'global.cjs': `const shared = ${SHARE}; const nodes = () => globalThis.handle;
+      exports.setup = exports.mochaGlobalSetup = async () => {
+        await shared.setup();
+        globalThis.handle = await ${CONNECT};
+        await ${miss('global')}
+      };
+      exports.teardown = exports.mochaGlobalTeardown = async () => {
+        await nodes().close();
+        await shared.teardown();
+      };`,
+  };
+
+  it.each([
+    ['vitest', VITEST],
+    ['Jest', [...JEST, '--globalSetup=./setup.cjs', '--globalTeardown=./teardown.cjs']],
+    ['Mocha', [...MOCHA, '--require=./global.cjs']],
+  ])('%s fails for the unmatched fault of a test, but not for that of its global setup', (_, command) => {
+    const code = `const server = require('redis-test-cluster/hooks').useSharedServer(); const nodes = () => server;
+      it('passes', async () => { await ${miss('test')} });`;
+    expect(run(command, code, files)).toMatchObject({ status: 1, reports: 1, listed: ['test'] });
+  });
+
+  it('a test under run fails for an unmatched fault', () => {
+    const code = `${NODE_TEST}
+      it('passes', async (t) => {
+        const server = await ${CONNECT}; const nodes = () => server;
+        t.after(() => server.close());
+        await ${miss('test')}
+      });`;
+    expect(run([project.cli, 'run', '--', process.execPath], code)).toMatchObject({
+      status: 1,
+      listed: ['test'],
+    });
+  });
+});

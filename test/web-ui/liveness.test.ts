@@ -71,7 +71,7 @@ describeWithBrowser('the state in the web UI', () => {
     await server.openControl({ port: Number(new URL(control.address).port) });
     await page.getByText('Another cluster runs at this address now.').waitFor();
     await page.reload();
-    expect(await page.locator('body').innerText()).toMatch(
+    expect(await page.locator('body').textContent()).toMatch(
       /^The token in this address is missing or wrong\./,
     );
   });

@@ -221,9 +221,10 @@ describeWithBrowser('the web UI', () => {
     await cluster.nodeForSlot(0).command('SET', keyForSlot(0), 'book');
     await cluster.migrateSlot({ slot: 0, to, pauseAt: { keys: 1 } });
     await to.kill();
-    await page.locator('.problem').waitFor();
+    for (const node of cluster.replicas) cluster.staleView(node);
+    await page.getByRole('button', { name: 'Heal all' }).waitFor();
     await page.evaluate('scrollTo(0, document.body.scrollHeight)');
-    expect((await page.locator('header').boundingBox())?.y).toBeLessThan(-50);
+    expect((await page.locator('header').boundingBox())?.y).toBeLessThan(-200);
     await page.getByRole('button', { name: 'Abort' }).click();
     const notice = page.locator('.notice.bad span');
     expect(await notice.textContent()).toMatch(/^127\S+ is stopped, .* Press Abort when the node is back/);

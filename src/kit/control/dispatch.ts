@@ -64,7 +64,7 @@ async function invoke(
     typeof member === 'function'
       ? await member.apply(receiver, toPositionalArguments(method, params))
       : member;
-  // The error for an unmatched fault would appear in this process, and could not name the caller's line.
+  // An unmatched fault must not fail this process. A remote handle judges it in the caller's own.
   markFaultChecked(Object(result));
   return name.startsWith('move.') ? migrationProgressOf(receiver as Migration) : result;
 }

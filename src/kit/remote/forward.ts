@@ -6,10 +6,10 @@
 import type { TopologyKind } from '../../api/capabilities.js';
 import { type Method, type MethodParams, toNamedParams, unprefixedMethodName } from '../../api/method.js';
 import { METHODS, methodOf } from '../../api/methods/index.js';
-import { withCallSiteAsync } from '../../base/call-site.js';
+import { type CallSite, withCallSiteAsync } from '../../base/call-site.js';
 
-/** Calls a method of the control protocol. */
-export type RemoteCall = <T>(method: string, params?: object) => Promise<T>;
+/** Calls a method of the control protocol. @param site where the user has called it. */
+export type RemoteCall = <T>(method: string, params?: object, site?: CallSite) => Promise<T>;
 
 /** Turns a function passed to mapAddresses() into a list of addresses, because a function cannot be sent. */
 export function withAddressList(params: MethodParams, nodes: readonly object[]): MethodParams {
@@ -23,7 +23,7 @@ export function withAddressList(params: MethodParams, nodes: readonly object[]):
 export function defineRemoteMethods<Handle extends object>(
   { prototype }: { readonly prototype: Handle },
   prefix: '' | 'node.' | 'fault.' | 'move.',
-  send: (handle: Handle, name: string, params: MethodParams) => Promise<unknown>,
+  send: (handle: Handle, name: string, params: MethodParams, site: CallSite) => Promise<unknown>,
   topology: TopologyKind = 'cluster',
 ): void {
   for (const name of Object.keys(METHODS)) {
@@ -38,7 +38,9 @@ export function defineRemoteMethods<Handle extends object>(
       continue;
     const call = `${key}()`;
     const forwarded = function (this: Handle, ...args: unknown[]): Promise<unknown> {
-      return withCallSiteAsync(call, forwarded, () => send(this, name, toNamedParams(call, method, args)));
+      return withCallSiteAsync(call, forwarded, (site) =>
+        send(this, name, toNamedParams(call, method, args), site),
+      );
     };
     const member = method.form === 'property' ? { get: forwarded } : { value: forwarded, writable: true };
     Object.defineProperty(prototype, key, { ...member, configurable: true });

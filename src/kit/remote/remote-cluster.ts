@@ -33,8 +33,8 @@ export class RemoteCluster extends RemoteDeployment {
   static {
     shareInstanceofAcrossBuilds(RemoteCluster, 'RemoteCluster');
     checkCalls(RemoteCluster, '', ({ kit }) => kit.calls);
-    defineRemoteMethods(RemoteCluster, '', ({ call, nodes }, name, params) =>
-      call(name, withAddressList(params, nodes)),
+    defineRemoteMethods(RemoteCluster, '', ({ call, nodes }, name, params, site) =>
+      call(name, withAddressList(params, nodes), site),
     );
   }
 

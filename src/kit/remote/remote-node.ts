@@ -213,8 +213,8 @@ export interface RemoteNode
 /** A TestNode in another process. Its address, role and slots are as of the last reply; its methods must be awaited. */
 export class RemoteNode extends ShownNode {
   static {
-    defineRemoteMethods(RemoteNode, 'node.', (node, name, params) =>
-      node.#owner.call(name, { node, ...params }),
+    defineRemoteMethods(RemoteNode, 'node.', (node, name, params, site) =>
+      node.#owner.call(name, { node, ...params }, site),
     );
     for (const name of MIRRORED)
       Object.defineProperty(RemoteNode.prototype, name, {

@@ -26,8 +26,8 @@ export class RemoteSentinelGroup extends RemoteDeployment {
     defineRemoteMethods(
       RemoteSentinelGroup,
       '',
-      ({ call, nodes, sentinels }, name, params) =>
-        call(name, withAddressList(params, [...nodes, ...sentinels])),
+      ({ call, nodes, sentinels }, name, params, site) =>
+        call(name, withAddressList(params, [...nodes, ...sentinels]), site),
       'sentinel',
     );
   }

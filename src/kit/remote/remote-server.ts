@@ -13,7 +13,12 @@ export interface RemoteServer extends Forwarded<Server, keyof Deployment> {}
 // biome-ignore lint/suspicious/noUnsafeDeclarationMerging: defineRemoteMethods() defines the interface's methods.
 export class RemoteServer extends RemoteDeployment {
   static {
-    defineRemoteMethods(RemoteServer, '', ({ call }, name, params) => call(name, params), 'standalone');
+    defineRemoteMethods(
+      RemoteServer,
+      '',
+      ({ call }, name, params, site) => call(name, params, site),
+      'standalone',
+    );
   }
 
   /** The host of the primary endpoint. */

@@ -5,6 +5,7 @@ import {
   type ClientFault,
   connectServer,
   explore,
+  type RemoteServer,
   type Server,
   shareCluster,
   simulate,
@@ -166,9 +167,10 @@ describe('no error about a fault that matched no command is given for', () => {
     },
     { fails: true },
   );
-  isSilent('a fault from another process', async (server) => {
-    await using remote = await connectServer((await shareCluster(server)).address);
-    await remote.inject(FAIL, KEYS);
+  isSilent('a fault from HTTP', async (server) => {
+    const { address } = await server.openControl();
+    const body = JSON.stringify({ fault: FAIL, ...KEYS });
+    expect((await fetch(address.replace('/?', '/v1/inject?'), { method: 'POST', body })).status).toBe(200);
   });
   isSilent('a fault in a run of explore()', () =>
     explore({ masters: 1, faults: ['lost-reply'] }, async ({ cluster, withFaults, defer }) => {
@@ -227,5 +229,60 @@ describe('the error about a fault that matched no command lists', () => {
       return redis.get('cart');
     },
     ["GET 'cart' to NODE, from a client without a name"],
+  );
+});
+
+describe('on shared nodes', () => {
+  const shared =
+    (body: (remote: RemoteServer, redis: Redis, server: Server) => unknown): Body =>
+    async (server, redis) => {
+      await using remote = await connectServer((await shareCluster(server)).address);
+      await body(remote, redis, server);
+    };
+  fails(
+    'an unmatched fault fails the file when its handle closes, with its line and the commands',
+    shared(async (remote, redis) => {
+      await remote.primary.inject(FAIL, KEYS);
+      await redis.get('cart');
+      await redis.time();
+    }),
+    /KEYS at NODE", injected at .*unmatched-faults\.isolated\.test\.ts:\d+:\d+\n.*\n +GET 'cart' to NODE\n +TIME to NODE\n/,
+  );
+  fails(
+    'an unmatched fault fails the file when its lease ends',
+    shared(async (remote, _, server) => {
+      const lease = await remote.exclusive();
+      await remote.inject(FAIL, KEYS);
+      await lease.release();
+      await server.stop();
+    }),
+    /no command has matched this fault/,
+  );
+  isSilent(
+    'one match is enough for the faults of a line, also before a reset',
+    shared(async (remote, redis) => {
+      for (const key of ['cart', 'other']) await remote.inject(FAIL, { key });
+      await expect(redis.get('cart')).rejects.toThrow('ERR no');
+      await remote.reset();
+    }),
+  );
+  isSilent(
+    'a fault whose hits the test reads passes',
+    shared(async (remote) => expect(await (await remote.inject(FAIL, KEYS)).hits).toBe(0)),
+  );
+  isSilent(
+    'a fault passes if the nodes stop before they can tell',
+    shared(async (remote, _, server) => {
+      await remote.inject(FAIL, KEYS);
+      await server.stop();
+    }),
+  );
+  isSilent(
+    'the fault of a failed test is not listed',
+    shared(async (remote) => {
+      await remote.inject(FAIL, KEYS);
+      throw new Error('on purpose');
+    }),
+    { fails: true },
   );
 });

@@ -1,12 +1,14 @@
 /** Faults on the commands and connections of clients. */
 
 import { types } from 'node:util';
+import type { MatchRecord } from '../../../api/protocol.js';
 import type { FaultPhase, HandlerReply, RefuseOptions } from '../../../api/types/client-faults.js';
 import type { HitOptions } from '../../../api/types/faults.js';
 import { assertNesting, describeValue, throwInvalidArgument } from '../../../base/arguments.js';
 import { captureCallSite } from '../../../base/call-site.js';
 import { requireSyncCallback } from '../../../base/sync-callback.js';
 import { countWithNoun } from '../../../base/words.js';
+import { failUnlessMatched } from '../../../runners/unmatched-faults.js';
 import type { CommandAction, DisconnectMode } from '../../../server/node/clients/command-interceptor.js';
 import { bytesToByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { ErrorReply, type Reply, SimpleString } from '../../../server/resp/reply.js';
@@ -23,18 +25,22 @@ import type {
 } from '../types.js';
 import type { ActiveFaults } from './active-faults.js';
 import { callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
+import { faultCheckListeners } from './checked-faults.js';
 import { redactedArguments } from './command-call.js';
 import { errorReplyOf } from './error-prefixes.js';
 import { Fault } from './fault.js';
 import { HoldingFault } from './fault-handles.js';
 import { HeldCalls } from './held-calls.js';
 import { FaultTrigger, parseFaultDelay } from './triggers.js';
-import { type FaultMatchWatcher, failUnlessMatched } from './unmatched-faults.js';
+import { type FaultMatchWatcher, watchMatches } from './unmatched-commands.js';
 
 const CALL = 'inject()';
 
 /** A fault on clients. Its hits are the commands that triggered it. */
-export class ClientFault extends HoldingFault<CommandCall, HeldCall> {}
+export class ClientFault extends HoldingFault<CommandCall, HeldCall> {
+  /** @internal From now on, notes in `record` whether a command matches. */
+  recordMatches: (record: MatchRecord) => void = () => undefined;
+}
 
 /** Decides what one fault does to a command. Returns null to leave the command to older faults. */
 type Rule = (incoming: IncomingCall) => CommandAction | null;
@@ -113,9 +119,18 @@ export class ClientFaults {
     });
     fault.holding = () => held?.list ?? [];
     this.#kit.faults.hitRules.set(fault, hit);
-    if (entry !== undefined && this.failsIfUnmatched)
-      watch = failUnlessMatched(this.#kit, captureCallSite(entry), fault, nodes, filter);
-    if (watch !== null) this.#watches = [...this.#watches, watch];
+    fault.recordMatches = (record) => {
+      const others = this.#watches.filter((other) => other !== watch);
+      watch = watchMatches(this.#kit, nodes, filter, record);
+      this.#watches = [...others, watch];
+      faultCheckListeners.set(fault, () => {
+        record.isExcused = true;
+      });
+    };
+    if (entry !== undefined && this.failsIfUnmatched) {
+      const record = failUnlessMatched(this.#kit, captureCallSite(entry), fault.description, filter);
+      if (record !== null) fault.recordMatches(record);
+    }
     return fault;
   }
 

@@ -4,56 +4,52 @@
  * masters or a `beforeEach` hook needs only one match.
  */
 import { fileURLToPath } from 'node:url';
-import { escapeControlCharacters } from '../../../base/arguments.js';
-import { type CallSite, callerLineOf } from '../../../base/call-site.js';
-import { RedisTestClusterError } from '../../../base/error.js';
-import { type CallingTest, findCallingTests } from '../../../runners/calling-tests.js';
-import { failFile } from '../../../runners/fail-file.js';
-import { isPartialRun, mayHaveOnly } from '../../../runners/partial-run.js';
-import { ensureTeardown, type TaskInFile, type VitestSuite } from '../../../runners/vitest-suites.js';
-import { vitestWorker } from '../../../runners/vitest-worker.js';
-import { warn } from '../../../runtime/warning.js';
-import type { DeploymentState } from '../deployment-state.js';
-import type { TestNode } from '../nodes/test-node.js';
-import type { CallFilter } from '../types.js';
-import { callPredicate, type IncomingCall } from './call-filter.js';
-import { faultCheckListeners } from './checked-faults.js';
-import type { Fault } from './fault.js';
-import { toArray } from './message-filter.js';
-import { UnmatchedCommands } from './unmatched-commands.js';
+import type { PendingCalls } from '../api/calls/pending-calls.js';
+import type { MatchRecord, UnmatchedCommand } from '../api/protocol.js';
+import type { CallFilterOf } from '../api/types/clients.js';
+import { describeValue, escapeControlCharacters } from '../base/arguments.js';
+import { type CallSite, callerLineOf } from '../base/call-site.js';
+import { RedisTestClusterError } from '../base/error.js';
+import { warn } from '../runtime/warning.js';
+import { type CallingTest, findCallingTests } from './calling-tests.js';
+import { failFile } from './fail-file.js';
+import { isInGlobalSetup } from './in-global-setup.js';
+import { isPartialRun, mayHaveOnly } from './partial-run.js';
+import { ensureTeardown, type TaskInFile, type VitestSuite } from './vitest-suites.js';
+import { vitestWorker } from './vitest-worker.js';
 
 /** The most lines that are watched at one time, and the most tests that are remembered for each. */
 const MAX_WATCHED = 1000;
 const MAX_LISTED = 10;
+const MAX_COMMANDS = 5;
 const LONGEST_DESCRIPTION = 300;
 
-type KitSubset = DeploymentState & { readonly lifecycle: { onLastUse(run: () => void): void } };
+/** The kit of a deployment, or a connection to shared nodes. */
+export interface FaultOwner {
+  readonly calls: PendingCalls;
+  /** Whether its faults end with its last use. */
+  readonly isStopped: boolean;
+  readonly lifecycle: { onLastUse(run: () => void): void };
+  /** Completes the records of its faults, if another process keeps them. */
+  fetchMatches?(): Promise<void>;
+}
+
+type Filter = Pick<CallFilterOf<never>, 'command' | 'key' | 'slot' | 'client'> & { readonly match?: unknown };
 
 /** What is known about the faults of one calling line and `command` filter. */
-interface Line {
+interface Line extends MatchRecord {
   readonly place: string;
   /** The description of the line's first fault. */
   readonly description: string;
   readonly vitestFile: VitestSuite | undefined;
-  readonly sent: UnmatchedCommands;
   /**
    * The deployments on which a fault of this line may still match, of which a fixture has several for concurrent
    * tests. Each comes with the number of its tests that had ended before the line's first fault.
    */
-  readonly kits: Map<KitSubset, number>;
+  readonly kits: Map<FaultOwner, number>;
   readonly tests: Map<object, CallingTest>;
-  /** Whether a command has matched, or a test has checked the fault itself. */
-  isExcused: boolean;
   hasFilter: boolean;
   mayBeInHook: boolean;
-}
-
-/** Follows the commands that arrive while one fault is active. */
-export interface FaultMatchWatcher {
-  /** Notes that the fault's whole filter, with the user's `match`, has rejected a command. */
-  reject(incoming: IncomingCall): void;
-  /** Call it for each command, after the faults have been applied. */
-  see(incoming: IncomingCall): void;
 }
 
 const lines = new Map<string, Line>();
@@ -65,58 +61,34 @@ const runningTests = new WeakSet<object>();
 
 /**
  * Fails the test file later, unless a command matches the fault.
- * @param nodes the affected nodes; null for all.
- * @returns null if there is nothing to find out.
+ * @returns the record in which to note the fault's matches; null if there is nothing to find out.
  */
 export function failUnlessMatched(
-  kit: KitSubset,
+  kit: FaultOwner,
   site: CallSite,
-  fault: Fault,
-  nodes: readonly TestNode[] | null,
-  filter: CallFilter,
-): FaultMatchWatcher | null {
-  const line = lineOf(site, fault, filter);
+  description: string,
+  filter: Filter,
+): MatchRecord | null {
+  const line = isInGlobalSetup() ? undefined : lineOf(site, description, filter);
   if (line === undefined) return null;
   waitForEndOfUse(kit, line);
   if (line.isExcused) return null;
   const { command, key, slot, client, match } = filter;
   line.hasFilter ||= [command, key, slot, client, match].some((field) => field !== undefined);
   noteCallers(kit, line);
-  faultCheckListeners.set(fault, () => excuse(line));
-  // The user's `match` is not called again. If it has not seen a command that fits the other fields, because a
-  // newer fault took that command, the command counts as a match.
-  const mayMatch = callPredicate(
-    'inject()',
-    { command, key, slot, client } as CallFilter,
-    kit.backend.modules,
-    true,
-  );
-  const record = line.sent.recorderFor(filter);
-  let rejected: IncomingCall | null = null;
-  return {
-    reject(incoming) {
-      rejected = incoming;
-    },
-    see(incoming) {
-      const isRejected = rejected === incoming;
-      rejected = null;
-      if (line.isExcused) return;
-      if (!isRejected && nodes?.includes(incoming.call.node) !== false && mayMatch(incoming)) excuse(line);
-      else record(incoming.call);
-    },
-  };
+  return line;
 }
 
-function lineOf(site: CallSite, { description }: Fault, { command = [] }: CallFilter): Line | undefined {
+function lineOf(site: CallSite, description: string, { command = [] }: Filter): Line | undefined {
   const frame = callerLineOf(site);
   const place = /^at .*? \((.*)\)$/.exec(frame)?.[1] ?? frame.replace(/^at /, '');
-  const id = `${vitestWorker()?.filepath} ${place} ${toArray(command).join().toUpperCase()}`;
+  const id = `${vitestWorker()?.filepath} ${place} ${String(command).toUpperCase()}`;
   if (!lines.has(id) && !settled.has(id) && lines.size < MAX_WATCHED)
     lines.set(id, {
       place,
       description: shortened(description),
       vitestFile: currentVitestFile(),
-      sent: new UnmatchedCommands(),
+      sent: [],
       kits: new Map(),
       tests: new Map(),
       isExcused: false,
@@ -130,24 +102,25 @@ function currentVitestFile(): VitestSuite | undefined {
   return (vitestWorker()?.current as TaskInFile | undefined)?.file;
 }
 
-function excuse(line: Line): void {
-  line.isExcused = true;
-  line.tests.clear();
-}
-
 /** Arranges the decision for when the nodes stop, or the file's tests have ended. */
-function waitForEndOfUse(kit: KitSubset, line: Line): void {
+function waitForEndOfUse(kit: FaultOwner, line: Line): void {
   if (!line.kits.has(kit)) line.kits.set(kit, kit.calls.endedTests);
   if (isNew(kit)) kit.lifecycle.onLastUse(() => endUse(kit));
   // The nodes of a worker-scoped fixture stop only when vitest no longer prints the worker's output.
   const file = currentVitestFile();
-  if (file !== undefined && isNew(file)) ensureTeardown(file, async () => decide(() => true));
+  if (file !== undefined && isNew(file)) ensureTeardown(file, decideAllLines);
 }
 
-function endUse(kit: KitSubset): void {
+async function decideAllLines(): Promise<void> {
+  for (const { kits } of lines.values()) for (const kit of kits.keys()) await kit.fetchMatches?.();
+  decide(() => true);
+}
+
+function endUse(kit: FaultOwner): void {
   for (const line of lines.values()) {
     // On nodes that keep running, a fault from after the last test may still meet a client's shutdown.
-    if (!kit.isStopped && line.tests.size === 0 && line.kits.get(kit) === kit.calls.endedTests) excuse(line);
+    if (!kit.isStopped && line.tests.size === 0 && line.kits.get(kit) === kit.calls.endedTests)
+      line.isExcused = true;
     line.kits.delete(kit);
   }
   decideFinishedLines();
@@ -157,7 +130,7 @@ function isNew(owner: object): boolean {
   return !watchedOwners.has(owner) && Boolean(watchedOwners.add(owner));
 }
 
-function noteCallers({ calls }: KitSubset, line: Line): void {
+function noteCallers({ calls }: FaultOwner, line: Line): void {
   const { tests, isTestFunction } = findCallingTests(calls.owners);
   line.mayBeInHook ||= !isTestFunction;
   for (const test of tests) {
@@ -206,7 +179,7 @@ function fileOf(place: string): string {
 }
 
 function isMissed({ isExcused, hasFilter, sent, tests, mayBeInHook, vitestFile }: Line): boolean {
-  if (isExcused || (!hasFilter && sent.isEmpty)) return false;
+  if (isExcused || (!hasFilter && sent.length === 0)) return false;
   const failures = [...tests.values()].filter((test) => test.hasFailed()).length;
   // The fault of a hook may be meant for the very test that has failed, or that the run has left out.
   return mayBeInHook ? failures === 0 && !isPartialRun(vitestFile) : failures < tests.size;
@@ -215,9 +188,20 @@ function isMissed({ isExcused, hasFilter, sent, tests, mayBeInHook, vitestFile }
 function describe({ place, description, sent }: Line): string[] {
   return [
     `  "${escapeControlCharacters(description)}"${place === '' ? '' : `, injected at ${escapeControlCharacters(place)}`}`,
-    sent.isEmpty ? '    Clients sent nothing meanwhile.' : '    Meanwhile, clients sent commands such as:',
-    ...sent.lines.map((line) => `      ${line}`),
+    sent.length === 0
+      ? '    Clients sent nothing meanwhile.'
+      : '    Meanwhile, clients sent commands such as:',
+    ...[...new Set(sent.toSorted((one, other) => other.likeness - one.likeness).map(describeCommand))].slice(
+      0,
+      MAX_COMMANDS,
+    ),
   ];
+}
+
+function describeCommand({ command, key, node, client }: UnmatchedCommand): string {
+  const from =
+    client === undefined ? '' : `, from ${client ? describeValue(client) : 'a client without a name'}`;
+  return `      ${escapeControlCharacters(command)}${key === undefined ? '' : ` ${describeValue(key)}`} to ${node}${from}`;
 }
 
 /** Cuts out the middle, because a description begins with the effect and ends with the filter. */
