@@ -13,6 +13,8 @@ const SKIPPED =
 const DEPTH = 3;
 /** Jest replaces Error.prepareStackTrace for its source maps. */
 const OF_RUNNER = 'prepareStackTrace';
+/** The package keeps its state under new symbols, which replace nothing. docs/replaced.md lists them under single objects. */
+const OWN_STATE = /^Symbol\(redis-test-cluster\./;
 
 process.noDeprecation = true;
 const roots = {
@@ -78,7 +80,7 @@ const isChanged = (owner, key) => key !== OF_RUNNER && before.get(owner)?.get(ke
 const changes = () =>
   [...before].flatMap(([owner, parts]) =>
     [...new Set([...parts.keys(), ...Reflect.ownKeys(owner)])]
-      .filter((key) => isChanged(owner, key))
+      .filter((key) => isChanged(owner, key) && !OWN_STATE.test(String(key)))
       .map((key) => ({ owner, key })),
   );
 const nameOf = ({ owner, key }) => `${owners.get(owner)}.${String(key)}`;
