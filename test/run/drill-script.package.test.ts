@@ -1,0 +1,158 @@
+/** `redis-test-cluster drill --script`, and the scripts of the manual. test/third-party runs the one for Socket.IO. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { printedScript } from './printed-scripts.js';
+import { Project, type RunSettings } from './project.js';
+
+const project = new Project();
+
+interface Settings extends RunSettings {
+  readonly bug?: string;
+  readonly command?: readonly string[];
+  readonly file?: string;
+}
+
+const counter = (role: string): string[] => [process.execPath, project.path('counter.cjs'), role];
+
+/** With --jobs, nothing listens at a fixed port. */
+function start(
+  outages: string,
+  script: string,
+  { bug = '', command = counter('web'), file = 'drill.mjs', flags = [], ...settings }: Settings = {},
+) {
+  return project.start(command, {
+    ...settings,
+    subcommand: 'drill',
+    flags: ['--script', file, '--outage', outages, '--within', '20s', '--jobs', '2', ...flags],
+    files: { [file]: script },
+    env: { BUG: bug, ...settings.env },
+  });
+}
+
+const drill = (...args: Parameters<typeof start>) => start(...args).outcome;
+
+const VISIT = `export const setup = ({ port }) => port;
+export default (port) => fetch('http://localhost:' + port);`;
+
+describe('the scripts of the manual', { timeout: 180_000 }, () => {
+  it.each([
+    ['A queue without HTTP', 'failover', 'mailer', 'fails a job', /CHECK FAILED.*1 !== 0/s],
+    [
+      'A lost or doubled write',
+      'disconnect',
+      'web',
+      'sends again',
+      /CHECK FAILED.*visits were counted twice/s,
+    ],
+    ['Full memory', 'full-memory', 'web', 'gives up', /^full-memory +NOT RECOVERED/m],
+    ['A changed password', 'new-password', 'web', 'keeps its password', /^new-password +NOT RECOVERED/m],
+  ])(
+    '"%s" passes a correct application, and finds a broken one',
+    async (heading, outage, role, bug, finding) => {
+      const settings = { command: counter(role), env: { REDIS_PASSWORD_FILE: 'secret.txt' } };
+      const [correct, broken] = await Promise.all([
+        drill(outage, printedScript(heading), settings),
+        drill(outage, printedScript(heading), { ...settings, bug }),
+      ]);
+      expect(correct.code, correct.stdout + correct.stderr).toBe(0);
+      expect([broken.code, broken.stdout], broken.stderr).toEqual([3, expect.stringMatching(finding)]);
+    },
+  );
+});
+
+describe('a script', { timeout: 180_000 }, () => {
+  it('has connections that are no uses, and that leave a silent link or a frozen primary', async () => {
+    const script = `const { Redis } = require('ioredis');
+      exports.setup = () => new Redis().on('error', () => {});
+      exports.default = (redis, n) => redis.rpush('jobs', n);`;
+    const { code, stdout, stderr } = await drill('silent-connection,freeze', script, {
+      command: counter('poller'),
+      file: 'drill.cjs',
+      flags: ['--json', '--within', '40s'],
+    });
+    expect(code, stdout + stderr).toBe(0);
+    expect(JSON.parse(stdout).uses).toEqual(['LPOP jobs']);
+  });
+
+  it('is set up for each start of the application, and gets a new number for each call', async () => {
+    const script = `import { appendFileSync } from 'node:fs';
+      export async function setup({ port }) {
+        await fetch('http://localhost:' + port);
+        appendFileSync('log', 'setup\\n');
+        return port;
+      }
+      export default (port, n) => appendFileSync('log', n + '\\n') ?? fetch('http://localhost:' + port);
+      export const check = () => appendFileSync('log', 'check\\n');`;
+    const { cwd, outcome } = start('short-freeze,late-start', script);
+    const { code, stdout, stderr } = await outcome;
+    expect(code, stdout + stderr).toBe(0);
+    const lines = readFileSync(join(cwd, 'log'), 'utf8').trim().split('\n');
+    const numbers = lines.filter(Number);
+    expect(lines.filter((line) => !Number(line)).sort()).toEqual(['check', 'setup', 'setup', 'setup']);
+    expect([new Set(numbers).size, numbers.length > 100]).toEqual([numbers.length, true]);
+  });
+
+  it.each([
+    [
+      'setup() never succeeds',
+      `${VISIT.replace('=> port', '=> JSON.parse("!")')}`,
+      /setup\(\) has failed: .*JSON/,
+    ],
+    [
+      'it crashes',
+      `${VISIT}\nsetTimeout(() => { throw new RangeError('oh'); }, 20_000);`,
+      /drill\.mjs exited with 1.*RangeError: oh/s,
+    ],
+    [
+      'check() hangs',
+      `${VISIT}\nexport const check = () => new Promise(() => {});`,
+      /check\(\) has not ended/,
+    ],
+  ])('gives no verdict if %s', async (_, script, message) => {
+    const { code, stdout, stderr } = await drill('short-freeze', script);
+    expect([code, stdout + stderr]).toEqual([1, expect.stringMatching(message)]);
+  });
+
+  it.each<[string, string, Settings, RegExp]>([
+    ['no default export', 'export const call = () => {};', {}, /its default export must be a function/],
+    ['a syntax error', 'export default (', {}, /drill\.mjs: it cannot be loaded: Unexpected/],
+    [
+      'an unknown outage',
+      VISIT,
+      { flags: ['--outage', 'failovr'] },
+      /no outage failovr; did you mean failover\?/,
+    ],
+    [
+      'a missing file',
+      VISIT,
+      { flags: ['--script', 'other.mjs'] },
+      /--script other\.mjs: there is no such file/,
+    ],
+    [
+      '--url',
+      VISIT,
+      { flags: ['--url', 'http://localhost:{port}'] },
+      /--script makes the calls itself, so it takes no --url/,
+    ],
+  ])('is refused with %s, before the application starts', async (_, script, settings, message) => {
+    const { cwd, outcome } = start('crash', script, { ...settings, command: ['touch', 'started'] });
+    const { code, stderr } = await outcome;
+    expect([code, stderr, existsSync(join(cwd, 'started'))]).toEqual([
+      1,
+      expect.stringMatching(message),
+      false,
+    ]);
+  });
+
+  it('may be TypeScript where Node.js loads that', async () => {
+    const script = `import type { DrillScriptContext } from 'redis-test-cluster';
+      ${VISIT.replace('({ port })', '({ port }: DrillScriptContext)')}`;
+    const { code, stdout, stderr } = await drill('short-freeze', script, { file: 'drill.mts' });
+    expect([code, stdout + stderr]).toEqual(
+      process.features.typescript
+        ? [0, expect.stringContaining('1 of 1 outage survived')]
+        : [1, expect.stringContaining('for TypeScript use Node.js 22.18 or newer')],
+    );
+  });
+});
