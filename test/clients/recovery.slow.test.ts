@@ -9,7 +9,6 @@ import {
   connectAsPrinted,
   createAsPrinted,
   subscribeAsPrinted,
-  type Topology,
 } from '../../scripts/generate/client-recovery/clients.js';
 import { outcomeInVirtualTime, START } from '../../scripts/generate/client-recovery/outcome.js';
 import {
@@ -18,7 +17,7 @@ import {
   ROWS,
   withRecoveryTable,
 } from '../../scripts/generate/client-recovery/table.js';
-import { type DrillName, keyForNode, startCluster, startServer, type TestNode } from '../../src/index.js';
+import { keyForNode, startCluster, startServer, type TestNode } from '../../src/index.js';
 import { sleep } from '../kit/virtual-time/helpers.js';
 import { SEED } from '../support/seed.js';
 

@@ -94,6 +94,22 @@ describe('the drill command', { timeout: 180_000 }, () => {
     ]);
   });
 
+  it('prints a working --ignore for a key that has the value of a header', async () => {
+    const run = (...flags: string[]) =>
+      drill('failover', { bug: 'views are lost', flags: ['--header', "X-Tenant: o'neil", ...flags] });
+    const { code, stdout } = await run();
+    expect([code, stdout]).toEqual([3, expect.stringContaining("add --ignore 'INCR (redacted):views'\n")]);
+    expect((await run('--ignore', 'INCR (redacted):views')).code).toBe(0);
+  });
+
+  it('gives no verdict if its calls have used up a rate limit', async () => {
+    const { code, stdout } = await drill('short-freeze', { bug: 'rate limit' });
+    expect([code, stdout]).toEqual([
+      1,
+      expect.stringMatching(/used up a rate limit.* 429\..*RPUSH jobs: .*\nshort-freeze +NO VERDICT /s),
+    ]);
+  });
+
   it('finds a process that reconnects without a pause', async () => {
     const { code, stdout } = await drill('restart-all', { bug: 'worker retries at once' });
     expect([code, stdout]).toEqual([3, expect.stringMatching(/retries: \d+ in 3 s.*add --ignore retries/s)]);

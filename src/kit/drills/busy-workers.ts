@@ -6,6 +6,13 @@ import { groupBy } from './key-patterns.js';
 /** The commands that can take a job without blocking. BullMQ blocks only while its queue is empty. */
 const TAKES_JOB = /^(?:script |FCALL|XACK|XREADGROUP)|POP|MOVE/;
 
+export interface BusyWorker<Command> {
+  /** The commands that have taken jobs from its queue. The first is a blocking read. */
+  readonly takes: readonly Command[];
+  /** Whether something keeps adding jobs. If not, the read may only have waited for a signal or a reply. */
+  readonly isFed: boolean;
+}
+
 export function mayTakeJob({ kind, verb }: SeenCommand): boolean {
   return kind === 'blocking-read' || (kind === 'write' && TAKES_JOB.test(verb));
 }
@@ -14,13 +21,12 @@ export function mayTakeJob({ kind, verb }: SeenCommand): boolean {
  * @param steady the commands of each steady use.
  * @param others the remaining commands, in their order.
  * @param startMs when the steady calls began.
- * @returns for each queue, the commands that have taken jobs from it. The first is a blocking read.
  */
 export function busyWorkers<Command extends AnsweredCommand>(
   steady: readonly (readonly Command[])[],
   others: readonly Command[],
   startMs: number,
-): Command[][] {
+): BusyWorker<Command>[] {
   const uses = steady.flatMap((commands) => {
     const { kind } = commands[0] as Command;
     return kind === 'read' ? [] : { kind, keys: new Set(commands.flatMap(({ keys }) => keys)) };
@@ -34,8 +40,8 @@ export function busyWorkers<Command extends AnsweredCommand>(
     const rare = others.filter(
       ({ kind, keys }) => kind !== 'read' && keys.some((key) => first.keys.includes(key)),
     );
-    // A read at the start, of a key that nothing touches later, has only waited for a signal.
-    if (onQueue.length === 0 && rare.filter(({ atMs }) => atMs > startMs).length < 2) return [];
-    return [rare.slice(rare.indexOf(first)).filter(mayTakeJob)];
+    const added = rare.filter((command) => command.atMs > startMs && !mayTakeJob(command));
+    const takes = rare.slice(rare.indexOf(first)).filter(mayTakeJob);
+    return { takes, isFed: onQueue.length > 0 || added.length > 1 };
   });
 }

@@ -5,6 +5,7 @@ import { formatDuration } from '../../base/words.js';
 import type { Kit } from '../testkit/kit.js';
 import type { DrillCall, DrillCalls } from './calls.js';
 import { LEARNING_CALLS, type Learning } from './learning.js';
+import { confirms, type Outline } from './outline.js';
 import type { Pace } from './pace.js';
 import { DRILL_CALL } from './preconditions.js';
 import { formatFailure } from './recovery.js';
@@ -49,23 +50,32 @@ interface Context {
   readonly calls: DrillCalls;
   readonly pace: Pace;
   readonly learning: Learning;
+  /** What an earlier start of the application has learned. */
+  readonly earlier: Outline | undefined;
   /** How long to wait for a call. */
   readonly patienceMs: number;
 }
 
 /** @returns the usual duration: that of the slowest call. The first does not count, because it may have to connect. */
 export async function makeHealthyCalls(context: Context): Promise<number> {
-  const { kit, calls, pace, learning, patienceMs } = context;
+  const { kit, calls, learning, patienceMs } = context;
   for (let made = 0; made < FIRST_CALLS; made++) await makeFirstCall(context);
   afterFailedDrill.delete(kit);
   learning.beginSteadyCalls(kit.time.now());
-  for (let made = 0; made < LEARNING_CALLS && calls.all.every(({ failure }) => failure === null); made++)
-    await pace.step();
-  learning.endSteadyCalls(kit.time.now());
+  await makeSteadyCalls(context);
   await calls.untilEnded(kit.time, patienceMs);
   assertNoPileUp(context);
   for (const call of calls.all) assertSucceeded(context, call);
   return Math.max(...calls.all.slice(1).map((call) => calls.durationOf(call)));
+}
+
+async function makeSteadyCalls({ kit, calls, pace, learning, earlier }: Context): Promise<void> {
+  for (let made = 1; made <= LEARNING_CALLS && calls.all.every(({ failure }) => failure === null); made++) {
+    await pace.step();
+    learning.endSteadyCalls(kit.time.now(), made);
+    if (earlier?.everyMs === pace.everyMs && made >= earlier.calls && confirms(learning.conclude(), earlier))
+      return;
+  }
 }
 
 async function makeFirstCall(context: Context): Promise<void> {

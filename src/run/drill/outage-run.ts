@@ -210,12 +210,11 @@ export class OutageRun {
     await this.#application.release();
     try {
       const bootMs = await (script?.untilReady(this.#application) ?? this.#startListening());
-      const outage =
-        name === LATE_START
+      const outage = !isBuiltInOutage(name)
+        ? (script as ScriptCalls).outage(name)
+        : name === LATE_START
           ? lateStart(this.#application, bootMs)
-          : isBuiltInOutage(name)
-            ? name
-            : (script as ScriptCalls).outage(name);
+          : name;
       tell({ kind: 'phase', text: 'making healthy calls' });
       const result = await kit.calls.run(DRILL_CALL, {}, () =>
         drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls)),
@@ -258,7 +257,8 @@ export class OutageRun {
     return {
       ...(http !== null && { untilReady: () => untilReady(this.#handle.kit, http.call) }),
       redact,
-      onUses: (all, calls, ignored) => {
+      earlier: this.#order.earlier,
+      onUses: (all, calls, ignored, outline) => {
         this.#ends.beforeOutage();
         this.#calls = calls;
         const uses = all.map((use) => ({
@@ -268,7 +268,7 @@ export class OutageRun {
         }));
         this.#machines.relax();
         this.#tellServers();
-        tell({ kind: 'uses', uses, answers: http?.answers.map(redact) ?? [] });
+        tell({ kind: 'uses', uses, outline, answers: http?.answers.map(redact) ?? [] });
         const errors = this.#errors('named');
         if (errors.length > 0)
           this.#watcher.notice(

@@ -3,6 +3,7 @@
 import { rmSync } from 'node:fs';
 import getPort from 'get-port';
 import { countWithNoun, formatDuration } from '../../base/words.js';
+import type { Outline } from '../../kit/drills/outline.js';
 import type { DrillArguments } from './arguments.js';
 import { usesMissingFrom } from './compare-starts.js';
 import { formatTimeLeft } from './forecast.js';
@@ -42,6 +43,8 @@ export class OutageSeries {
   readonly #tookMs = new Map<PlannedOutage, number>();
   /** For each deployment, the uses of the first start that has shown them. */
   readonly #firstUses = new Map<number, readonly StartUse[]>();
+  /** For each deployment, what later starts only have to confirm. */
+  readonly #outlines = new Map<number, Outline>();
   /** The refusal for each deployment that the requests do not use. */
   readonly #unused = new Map<number, string>();
   /** Each start continues at the latest date of the others, because the application may have stored it. */
@@ -125,6 +128,7 @@ export class OutageSeries {
           ...outage,
           args: this.#args,
           dateMs: this.#dateMs,
+          earlier: this.#outlines.get(outage.deployment),
           port,
           separateServers: this.#plan.separateServers,
         },
@@ -134,7 +138,7 @@ export class OutageSeries {
             this.#dateMs = message.dateMs && Math.max(message.dateMs, this.#dateMs ?? 0);
           else if (message.kind === 'notice') this.#output.notice(message.text);
           else if (message.kind === 'servers') this.#plan.addServers(message.servers);
-          else this.#onUses(start, message.uses, message.answers);
+          else this.#onUses(start, message.uses, message.answers, message.outline);
         },
       )
       .finally(() => clearInterval(timer));
@@ -192,11 +196,12 @@ export class OutageSeries {
       this.#output.print(`\n${formatFinding({ ...row, ...namesOf(outage) })}${open.length > 0 ? '\n' : ''}`);
   }
 
-  #onUses(start: Start, uses: readonly StartUse[], answers: readonly string[]): void {
+  #onUses(start: Start, uses: readonly StartUse[], answers: readonly string[], outline: Outline): void {
     const { deployment, target } = start.outage;
     start.uses = uses;
     if (!this.#firstUses.has(deployment)) {
       this.#firstUses.set(deployment, uses);
+      this.#outlines.set(deployment, outline);
       const names = uses.map(({ name }) => name).join(', ');
       this.#output.print(
         `${answers.length > 0 ? `Healthy answers: ${answers.join(', ')}\n` : ''}${countWithNoun(uses.length, 'use')} of ${target ?? 'Redis'}: ${names}`,

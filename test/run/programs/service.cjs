@@ -38,6 +38,7 @@ async function worker() {
 
 async function web() {
   const redis = connect(BUG === 'web crashes' && { maxRetriesPerRequest: 1 });
+  const statistics = BUG === 'views are lost' ? connect({ reconnectOnError: null }) : null;
   // The channel has an id that is new at each start.
   const channel = `replies#${Array.from({ length: 8 }, () => 'abcdefghij'[Math.floor(Math.random() * 10)]).join('')}`;
   const subscriber = connect(
@@ -52,6 +53,9 @@ async function web() {
     if (url === '/login') return (await redis.set(`session:${SESSION}`, body)) && 204;
     if (url === '/account')
       return (await redis.get(`session:${/id=(\w+)/.exec(headers.cookie)?.[1]}`)) ? 200 : 401;
+    if (BUG === 'rate limit' && (await redis.incr('rate')) > 40) return 429;
+    // A client that stays on the old primary counts the tenant's views.
+    statistics?.incr(`${headers['x-tenant']}:views`).catch(() => {});
     await redis.rpush('jobs', 'mail');
     return url === '/cart' ? 200 : 404;
   }
