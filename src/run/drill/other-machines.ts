@@ -9,7 +9,6 @@ import { canonicalHost, formatAddress } from '../../kit/routing/hosts.js';
 import { quoteForTerminal } from '../launcher/arguments.js';
 import type { ForbiddenContact } from '../launcher/machine-watch.js';
 import { type MachineRules, plainIpOf } from '../member/other-machines.js';
-import type { Refusal } from './messages.js';
 
 /** @throws CommandLineError */
 export function machineRulesOf(allow: readonly string[], block: readonly string[]): MachineRules {
@@ -37,10 +36,10 @@ function hostsIn(flag: string, values: readonly string[]): string[] {
 }
 
 /** Names each host, and the flags with which the drill goes on. Null if there are none. */
-export function otherMachinesRefusal(
+export function otherMachinesMessage(
   contacts: readonly ForbiddenContact[],
   { blocked }: MachineRules,
-): Refusal | null {
+): string | null {
   if (contacts.length === 0) return null;
   const flagsFor = (flag: string, some: readonly ForbiddenContact[]): string =>
     [...new Set(some.map(({ host }) => `${flag} ${quoteForTerminal(host)}`))].join(' ');
@@ -62,6 +61,5 @@ export function otherMachinesRefusal(
     ofRedis.length > 0 &&
       `To lead a Redis client to the nodes, list its address in package.json, as in ${packageJsonSettingText({ addresses: ofRedis.map(formatAddress) })}`,
   ];
-  const text = lines.flatMap((line) => (line === false ? [] : escapeControlCharacters(line))).join('\n');
-  return { kind: 'refusal', text, scope: 'series' };
+  return lines.flatMap((line) => (line === false ? [] : escapeControlCharacters(line))).join('\n');
 }

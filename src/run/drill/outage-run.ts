@@ -24,7 +24,7 @@ import { EndedProcesses } from './ended-processes.js';
 import { guessClients } from './guess-clients.js';
 import { lateStart } from './late-start.js';
 import { type OutageEnd, type OutageOrder, type OutageRow, tell } from './messages.js';
-import { otherMachinesRefusal } from './other-machines.js';
+import { otherMachinesMessage } from './other-machines.js';
 import { ApplicationOutput, type ErrorLineKind } from './output.js';
 import { deploymentsOf } from './plan.js';
 import { describeEnd } from './process-ledger.js';
@@ -96,7 +96,8 @@ export class OutageRun {
   async run(stopped: Promise<null>): Promise<OutageEnd | null> {
     const own = await this.#runAndClose(Promise.race([stopped, this.#machines.alarm]));
     // A refused connection can also be the cause of a failed start, or of a finding.
-    const end = otherMachinesRefusal(this.#machines.forbidden, this.#given.machines) ?? own;
+    const text = otherMachinesMessage(this.#machines.forbidden, this.#given.machines);
+    const end: OutageEnd | null = text === null ? own : { kind: 'refusal', text, scope: 'series' };
     this.#tellServers();
     this.#tellDate();
     const { report } = this.#given.run;

@@ -1,7 +1,6 @@
 /** Lets the replica that a drill adds log in, although the project's configuration was written for a single node. */
 
 import { basename } from 'node:path';
-import { configWithPassword } from '../../base/password-option.js';
 import { configuredDirective } from '../../kit/backends/backend.js';
 import { filesWithAclFile } from '../../kit/backends/built-in/acl-file.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
@@ -12,9 +11,9 @@ const USER = 'drill-replica';
 /** The user can only replicate. */
 const RULES = `${USER} on >${USER} +psync +replconf +ping`;
 
-/** Returns the options to replace. */
-export function replicaLoginFor(options: Settings & Pick<ClusterOptions, 'password'>): Settings {
-  const given = configWithPassword(options);
+/** Returns the options to replace. The option `password` needs none, because it sets `masterauth` too. */
+export function replicaLoginFor(options: Settings): Settings {
+  const { config: given = {} } = options;
   const directive = (name: string): string => configuredDirective(given, name);
   if (directive('masteruser') !== '' || directive('primaryuser') !== '') return {};
   const without = (names: RegExp) =>

@@ -28,6 +28,8 @@ const [CLOSE_PAUSE_MS, USUAL_PAUSE_MS] = [1, 50];
 const PAUSE_FACTOR = 4;
 /** How often Node.js processes are looked at, for their addons, and the longest time until a socket is looked up again. */
 const RARE_MS = 1000;
+/** How many readings of the kernel's tables may overlap. A short connection can end while an earlier one is under way. */
+const MAX_READINGS = 2;
 /** How long the application goes on after a refusal, so that its other hosts are named too. */
 const COLLECT_MS = 2000;
 
@@ -66,7 +68,7 @@ export class MachineWatch {
   readonly #sockets = new Map<string, WatchedSocket>();
   #looksClosely = true;
   #hasOtherProgram = false;
-  #isReading = false;
+  #readings = 0;
   #isClosed = false;
   #nodeDueMs = 0;
 
@@ -120,7 +122,7 @@ export class MachineWatch {
     if (includesNode) {
       this.#nodeDueMs = nowMs + RARE_MS;
       for (const [inode, socket] of this.#sockets)
-        if (socket.isOpen || this.#isReading) socket.isOpen = false;
+        if (socket.isOpen || this.#readings > 0) socket.isOpen = false;
         else this.#sockets.delete(inode);
     }
     let isDue = false;
@@ -133,7 +135,7 @@ export class MachineWatch {
         const socket = this.#sockets.get(inode) ?? watchedSocketOf(pid, nowMs);
         this.#sockets.set(inode, socket);
         socket.isOpen = true;
-        if (this.#isReading || socket.dueMs > nowMs) continue;
+        if (this.#readings >= MAX_READINGS || socket.dueMs > nowMs) continue;
         socket.dueMs = nowMs + Math.min(RARE_MS, nowMs - socket.sinceMs);
         isDue = true;
       }
@@ -142,9 +144,9 @@ export class MachineWatch {
   }
 
   async #read(): Promise<void> {
-    this.#isReading = true;
+    this.#readings++;
     const connections = await outgoingConnections();
-    this.#isReading = false;
+    this.#readings--;
     if (this.#isClosed) return;
     this.#journal.catchUp();
     for (const { inode, ip: given, port } of connections) {

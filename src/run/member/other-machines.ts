@@ -21,12 +21,14 @@ export interface MachineContact {
 }
 
 const DNS_PORTS = [53, 853];
+/** Matches the name of a package manager that runs on Node.js, or of its script. */
+const NODE_PACKAGE_MANAGER = /^(?:npm|npx|pnpm|pnpx|yarn|yarnpkg|corepack)(?:(?:-cli|-[\d.]+)?\.[cm]?js)?$/;
 /**
- * Matches the start of a package manager's command line. Those that can run the application in their own process count
- * only with a subcommand that does not.
+ * Matches the start of another package manager's command line. Those that can run the application in their own process
+ * count only with a subcommand that does not.
  */
-const PACKAGE_MANAGER =
-  /^(?:npm|npx|pnpm|pnpx|yarn|yarnpkg|corepack|pip[\d.]*|pipx|pipenv|poetry|pdm|uvx?|conda|mamba|micromamba|gem|composer|go|cargo|rustup|git-remote-https?|(?:bundler?|bun|deno) (?:install|add|update)|dotnet (?:restore|build|run)|mix deps\.get)(?: |$)/;
+const OTHER_PACKAGE_MANAGER =
+  /^(?:pip[\d.]*|pipx|pipenv|poetry|pdm|uvx?|conda|mamba|micromamba|gem|composer(?:\.phar)?|go|cargo|rustup|git-remote-https?|(?:bundler?|bun|deno) (?:install|add|update)|dotnet (?:restore|build|run))(?: |$)/;
 const INTERPRETER = /^(?:node|python|ruby|php)[\d.]*$/;
 
 /** One spelling for each IP address. An IPv4 address is not in its IPv6 form, and an IPv6 address has no zone. */
@@ -53,12 +55,17 @@ export function isListed(
   });
 }
 
-/** @param words the command line of a process, or only the name of its program. */
+export function isNodePackageManager(program: string): boolean {
+  return NODE_PACKAGE_MANAGER.test(program);
+}
+
+/** @param words the command line of a process. */
 export function isPackageManager(words: readonly string[]): boolean {
-  const names = words
+  const all = words
     .flatMap((word, index) => (word.startsWith('-') ? [] : index === 0 ? titleWordsOf(word) : word))
-    .map((word) => word.replace(/.*[\\/]/, '').replace(/(?:-cli|-[\d.]+)?\.(?:[cm]?js|phar)$/, ''));
-  return PACKAGE_MANAGER.test(names.slice(Number(INTERPRETER.test(names[0] ?? ''))).join(' '));
+    .map((word) => word.replace(/.*\//, ''));
+  const names = INTERPRETER.test(all[0] ?? '') ? all.slice(1) : all;
+  return isNodePackageManager(names[0] ?? '') || OTHER_PACKAGE_MANAGER.test(names.join(' '));
 }
 
 /** A process can replace its command line with a title, such as "npm install". A path can have spaces too. */

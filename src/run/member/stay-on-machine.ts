@@ -3,14 +3,15 @@
 import type { Socket } from 'node:net';
 import { type AddressBook, PASS_THROUGH } from '../../kit/addresses/address-book.js';
 import { addressInOptions } from '../../kit/routing/connect.js';
+import { needsLookup } from '../../kit/routing/hosts.js';
 import { joinRouter } from '../../kit/routing/router.js';
 import { errnoOf, socketOf } from '../../runtime/internals/tcp-handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';
 import {
   isListed,
+  isNodePackageManager,
   isOtherMachine,
-  isPackageManager,
   type MachineRules,
   plainIpOf,
 } from './other-machines.js';
@@ -41,9 +42,10 @@ export function stayOnMachine(
     patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
       const [ip, port] = [plainIpOf(String(args[1])), Number(args[2])];
       if (!isOtherMachine(ip, port)) return real.apply(self, args);
-      const host = hosts.get(socketOf(self as object)) ?? ip;
+      const given = hosts.get(socketOf(self as object)) ?? ip;
+      const host = needsLookup(given) ? given : ip;
       const contact = { host, ip, port, pid: process.pid, program };
-      const isExempt = isPackageManager([program]) || book.listOf(contact) === PASS_THROUGH;
+      const isExempt = isNodePackageManager(program) || book.listOf(contact) === PASS_THROUGH;
       if (!isExempt && isListed(blocked, contact)) return errnoOf('ECONNREFUSED');
       const isRefused = !isExempt && !isListed(allowed, contact);
       journal.appendOnce({ kind: 'other-machine', contact, isRefused });

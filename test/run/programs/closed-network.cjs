@@ -21,7 +21,8 @@ function shell(script) {
 function serve() {
   const server = createServer((request, response) => {
     appendFileSync('received', `${request.url}\n`);
-    response.end();
+    // A real service does not answer at once either.
+    setTimeout(() => response.end(), 50);
   });
   server.listen(8080, () => process.stdout.write('listening'));
   process.stdin.resume().on('close', () => process.exit());
