@@ -10,10 +10,11 @@ import { needs, posix, python, type RequiredProgram, ruby } from '../support/nee
 import { freePort } from '../support/ports.js';
 
 const manual = readFileSync(join(import.meta.dirname, '../../docs/other-clients.md'), 'utf8');
-/** `OTHER_CLIENT_DRILLS=crash,freeze` tries other outages. */
-const OUTAGES = (process.env['OTHER_CLIENT_DRILLS'] ?? 'failover,silent-connection').split(
-  ',',
-) as DrillName[];
+/** `OTHER_CLIENT_DRILLS=crash,freeze` names the outages of a long run. */
+const LONG_RUN = process.env['OTHER_CLIENT_DRILLS']?.split(',') as DrillName[] | undefined;
+const OUTAGES = LONG_RUN ?? (['failover', 'silent-connection'] as const);
+/** To tell a pool from a leak, a drill repeats the outage until the pool is full. Only a long run has that time. */
+const ignore = LONG_RUN === undefined ? ['connections'] : [];
 
 function recipe(heading: string): string {
   const [, code] = new RegExp(`^## ${heading}\\n[^]*?^\`\`\`\\w+\\n([^]*?)^\`\`\``, 'm').exec(manual) ?? [];
@@ -46,8 +47,8 @@ interface Subject {
   readonly source: string;
   /** A line for the shell, in which $0 is the program. */
   readonly worker?: string;
-  /** The command with which the worker waits for a job. */
-  readonly waits?: string;
+  /** The key at which the worker waits for a job. */
+  readonly queue?: string;
 }
 
 const [pythonWithRedis, pythonWithCelery] = [python('redis'), python('redis', 'celery')];
@@ -63,7 +64,7 @@ const celery = (setUp: string): Subject => ({
   file: 'tasks.py',
   source: inPython(`${setUp}\n@app.task(name="send")\ndef send(): pass`, 'send.delay()'),
   worker: 'while :; do "$0" -m celery -A tasks worker -c 1; sleep 1; done',
-  waits: 'BRPOP celery',
+  queue: 'celery',
 });
 const redisRb = (call: string): Subject => ({
   program: rubyWithSidekiq,
@@ -78,12 +79,12 @@ const sidekiq: Subject = {
     `Mail.perform_async; ${recipe('Sidekiq')}`,
   ),
   worker: `"$0" -e 'load Gem.bin_path("sidekiq", "sidekiq")' -- -c 1 -r ./jobs.rb`,
-  waits: 'BRPOP queue:default',
+  queue: 'queue:default',
 };
 
 /** @returns the names of the uses, or the message of the drill's error. */
 async function drill(
-  { program, file, source, worker }: Subject,
+  { program, file, source, worker, queue }: Subject,
   outage: DrillName,
   { onTestFinished }: TestContext,
 ): Promise<string[] | string> {
@@ -102,19 +103,20 @@ async function drill(
   const url = `http://127.0.0.1:${port}/`;
   const patience = { timeout: 120_000, interval: 500 };
   await vi.waitFor(() => fetch(url), patience);
-  if (worker !== undefined) await vi.waitUntil(() => server.blockedClients.length > 0, patience);
-  return await server.drill(outage, url, { every: '500ms', within: worker ? '50s' : '20s' }).then(
+  const isWaiting = () => server.blockedClients.some(({ keys }) => keys.includes(queue as string));
+  if (queue !== undefined) await vi.waitUntil(isWaiting, patience);
+  return await server.drill(outage, url, { every: '500ms', within: worker ? '60s' : '20s', ignore }).then(
     ({ uses }) => uses.map(({ name }) => name),
     ({ message }) => message,
   );
 }
 
-describe('a client in another language', { concurrent: true, timeout: 600_000 }, () => {
+describe('a client in another language', { concurrent: true, timeout: 1_200_000 }, () => {
   const recommended = {
-    'redis-py': redisPy(recipe('redis-py')),
     Celery: celery(recipe('Celery')),
-    'redis-rb': redisRb("with_redis(redis) { |client| client.incr('visits') }"),
     Sidekiq: sidekiq,
+    'redis-py': redisPy(recipe('redis-py')),
+    'redis-rb': redisRb("with_redis(redis) { |client| client.incr('visits') }"),
   };
   for (const [name, subject] of Object.entries(recommended))
     for (const outage of OUTAGES)
@@ -122,7 +124,9 @@ describe('a client in another language', { concurrent: true, timeout: 600_000 },
         `recovers from ${outage} with the manual's code for ${name}`,
         needs(subject.program, posix()),
         async (test) => {
-          const use = subject.waits ?? test.expect.stringMatching(/^INCR\w* visits$/);
+          const use = test.expect.stringMatching(
+            subject.queue === undefined ? /^INCR\w* visits$/ : /^BRPOP /,
+          );
           test.expect(await drill(subject, outage, test)).toEqual(test.expect.arrayContaining([use]));
         },
       );

@@ -137,8 +137,10 @@ describe('the drill command', { timeout: 180_000 }, () => {
       urls: [`${AT}/account`, `POST ${AT}/cart item=7`],
       flags: [
         ...['--every', '1s', '--report', 'reports', '--header', 'Authorization: Bearer t0ps3cret'],
-        ...['--login', `POST ${AT}/login {"user":"ada","password":"hunter22"}`],
+        ...['--login', `${AT}/login @login.json`],
       ],
+      files: { 'login.json': '{"user":"ada","word":"hunter22"}' },
+      env: { MAIL_API_KEY: 'item=7' },
     });
     const { code, stdout, stderr } = await outcome;
     const names = readdirSync(join(cwd, 'reports'));
@@ -150,7 +152,7 @@ describe('the drill command', { timeout: 180_000 }, () => {
       expect.stringContaining('session:(redacted)'),
       expect.stringContaining('"authorization":"(redacted)"'),
     ]);
-    expect([stdout, stderr, ...files].join()).not.toMatch(/hunter22|t0ps3cret|WvUtSrQp/);
+    expect([stdout, stderr, ...files].join()).not.toMatch(/hunter22|t0ps3cret|WvUtSrQp|item=7/);
   });
 
   it('drills each deployment that the requests use, and names the others', async () => {
@@ -238,6 +240,28 @@ http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Page).se
       expect(code, stdout + stderr).toBe(0);
       expect(JSON.parse(stdout).outages[0].errors).toContain('The response to GET /cart has the status 503.');
       expect(stderr).toMatch(/The drill runs in real time, because python\S* is not Node\.js/);
+    },
+  );
+
+  it(
+    'advises a client that does not tell its name by the program that runs it',
+    needs(python('redis')),
+    async () => {
+      const app = `import os, redis, http.server
+client = redis.Redis.from_url(os.environ["REDIS_URL"])
+class Page(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        client.incr("visits")
+        self.send_response(200)
+        self.end_headers()
+http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Page).serve_forever()`;
+      const { code, stdout, stderr } = await drill('failover', {
+        command: [python('redis').path, 'app.py'],
+        files: { 'app.py': app },
+        flags: ['--every', '200ms', '--within', '4s'],
+      });
+      expect(code, stdout + stderr).toBe(3);
+      expect(stdout).toMatch(/With redis-py, add retry_on_error.*\n +See \S+other-clients\.md#redis-py\n\n/);
     },
   );
 

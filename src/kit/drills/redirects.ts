@@ -17,6 +17,12 @@ export function placeOf(location: string, base: string = ANY_ORIGIN): string {
   return host + (pathname.replace(/\/$/, '') || '/');
 }
 
+/** A form may be sent elsewhere than it is shown, as that of `/session/new` is to `/session`. */
+export function isPageOfLogin(place: string, login: URL): boolean {
+  const target = placeOf(login.href);
+  return place === target || place === `${target}/new` || /\b(?:log|sign)[-_]?in$/i.test(place);
+}
+
 /** Where healthy calls were redirected to. */
 export class UsualPlaces {
   readonly #places = new Set<string>();

@@ -132,6 +132,15 @@ describe('a login', () => {
     expect(await call()).toEqual(outcome);
   });
 
+  it.each([
+    ['/session', '/session/new', /^The login has failed/],
+    ['/auth/local', '/users/sign_in', /^The login has failed/],
+    ['/login', '/cart', /^ok$/],
+  ])('at %s that leads to %s, as the next request does', async (path, place, outcome) => {
+    const { call } = await browse(() => place, ['POST @/cart'], { login: `POST @${path}` });
+    expect(await call()).toMatch(outcome);
+  });
+
   const graphQl = (argument: string) => JSON.stringify({ query: `mutation { login(${argument}) { ok } }` });
 
   it.each([
@@ -179,6 +188,14 @@ describe('an answer of GraphQL', () => {
       await sendableResponseOf(Response.json(json)),
     ];
     for (const result of ofClients) expect((await responseOf(result))?.hasOnlyErrors ?? false).toBe(fails);
+  });
+
+  it.each([
+    ['server-sent events', { 'content-type': 'text/event-stream' }, {}],
+    ['a large body of node-fetch', { 'content-type': 'application/json' }, { pipe() {} }],
+  ])('is not awaited in %s, whose clone never ends', async (_, headers, body) => {
+    const clone = () => ({ text: () => new Promise(() => {}) });
+    expect(await responseOf({ status: 200, headers, body, clone })).toMatchObject({ status: 200 });
   });
 
   it('is also read if it is compressed', async () => {
