@@ -150,7 +150,7 @@ describe('a script', { timeout: 180_000 }, () => {
       ${VISIT.replace('({ port })', '({ port }: DrillScriptContext)')}`;
     const { code, stdout, stderr } = await drill('short-freeze', script, { file: 'drill.mts' });
     expect([code, stdout + stderr]).toEqual(
-      process.features.typescript
+      Reflect.get(process.features, 'typescript')
         ? [0, expect.stringContaining('1 of 1 outage survived')]
         : [1, expect.stringContaining('for TypeScript use Node.js 22.18 or newer')],
     );

@@ -83,7 +83,7 @@ describe('the drill command', { timeout: 180_000 }, () => {
 
   it.each([
     ['web crashes', 'The command exited with 1 during the outage.'],
-    ['worker crashes', 'The process service.cjs has ended.'],
+    ['worker crashes', "service.cjs' worker exited with 1."],
   ])('gives the verdict CRASHED with the error of the process if the %s', async (bug, sentence) => {
     const { code, stdout } = await drill('restart-all', { bug, flags: ['--json'] });
     const { passed, outages } = JSON.parse(stdout);
@@ -117,7 +117,10 @@ describe('the drill command', { timeout: 180_000 }, () => {
 
   it('gives the verdict CRASHED if a process without a steady use dies', async () => {
     const { code, stdout } = await drill('restart-all', { bug: 'idle worker crashes' });
-    expect([code, stdout]).toEqual([3, expect.stringMatching(/CRASHED.*has ended.*\| SyntaxError/s)]);
+    expect([code, stdout]).toEqual([
+      3,
+      expect.stringMatching(/CRASHED.*worker exited with 1.*\| SyntaxError/s),
+    ]);
   });
 
   it('fails a late start that gives up a subscription, and restarts one that exits', async () => {
@@ -180,7 +183,19 @@ describe('the drill command', { timeout: 180_000 }, () => {
       { urls: [`${AT}/health`], command: ['sh', '-c', service('web')] },
       /no command/,
     ],
-    ['a worker that never starts', { bug: 'worker never starts' }, /has crashed\.\n.*Error: no QUEUE/],
+    [
+      'a worker that never starts',
+      { bug: 'worker never starts' },
+      /worker exited with 1\..*Error: no QUEUE/s,
+    ],
+    [
+      'a worker that crashes under a supervisor',
+      {
+        bug: 'worker never starts',
+        command: ['sh', '-c', `{ ${service('worker')}; true; } & ${service('web')}`],
+      },
+      /has crashed\.\n.*Error: no QUEUE/,
+    ],
   ])('refuses %s', async (_, settings, message) => {
     const { code, stdout, stderr } = await drill('short-freeze,disconnect,freeze', settings);
     expect([code, stderr]).toEqual([1, expect.stringMatching(message)]);

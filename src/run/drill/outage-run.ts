@@ -210,7 +210,8 @@ export class OutageRun {
     await script?.load(this.#application, this.#output, this.#given.outages ?? []);
     await this.#application.release();
     try {
-      const bootMs = await (script?.untilReady(this.#application) ?? this.#startListening());
+      const bootMs = await (script?.untilReady(this.#application, (text) => this.#secrets.redact(text)) ??
+        this.#startListening());
       const outage = !isBuiltInOutage(name)
         ? (script as ScriptCalls).outage(name)
         : name === LATE_START

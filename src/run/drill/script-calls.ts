@@ -2,7 +2,7 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { messageOf, responseOf } from '../../api/drill-outcome.js';
-import { didYouMean } from '../../base/arguments.js';
+import { didYouMean, escapeControlCharacters } from '../../base/arguments.js';
 import { formatDuration } from '../../base/words.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
 import { type ScriptOffer, scriptReceivers } from '../../kit/control/script-offers.js';
@@ -101,7 +101,7 @@ export class ScriptCalls {
    * Starts the application, and waits until it has sent a command, and setup() and a call have succeeded.
    * @returns the real time that this took.
    */
-  async untilReady(application: Application): Promise<number> {
+  async untilReady(application: Application, redact: (text: string) => string): Promise<number> {
     const kit = this.#kit;
     let hasCommand = false;
     const watches = this.#tree.nodes.handles.map((handle) =>
@@ -118,7 +118,8 @@ export class ScriptCalls {
         throw new CommandLineError(
           `drill: before any outage, and after ${formatDuration(READY_LIMIT_MS)}, ${problem}`,
         );
-      tell({ kind: 'phase', text: `waiting, because ${problem.split('\n', 1)[0]}` });
+      const [firstLine = ''] = redact(problem).split('\n', 1);
+      tell({ kind: 'phase', text: `waiting, because ${escapeControlCharacters(firstLine)}` });
       await pause(kit, RETRY_MS);
     };
     try {

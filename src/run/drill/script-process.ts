@@ -61,9 +61,10 @@ export async function serveScript([folder = '', kind, address]: readonly string[
     },
     check: async (result) => void (await script.check?.(start.state, result as RemoteDrillResult)),
     outage: async (name, node) => void (await script.outages?.[name as string]?.(node as RemoteNode)),
-    async disconnect(ports) {
+    disconnect(ports) {
       for (const [socket, port] of sockets)
         if (ports === null || (ports as number[]).includes(port)) socket.destroy();
+      return Promise.resolve();
     },
   };
   const callbacks = Object.entries(offer).map(([name, run]) => [name, nodes.callbacks.add(run)]);

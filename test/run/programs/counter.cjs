@@ -37,9 +37,8 @@ function web() {
 function mailer() {
   const { Worker } = require('bullmq');
   let count = 0;
-  const send = async () => {
-    if (BUG === 'fails a job' && ++count === 40) throw new Error('no mail server');
-  };
+  const send = () =>
+    BUG === 'fails a job' && ++count === 40 ? Promise.reject(new Error('no mail server')) : Promise.resolve();
   new Worker('mail', send, { connection: connect() }).on('error', () => {});
 }
 
