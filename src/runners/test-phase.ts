@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { currentCaller } from '../api/calls/caller.js';
 import type { CallSites } from '../runtime/call-sites.js';
+import { filePatternForRole } from '../runtime/libraries.js';
 import { jestTestPath } from './jest-state.js';
 import { mainFile } from './main-file.js';
 import { testsInFunction } from './running-test.js';
@@ -10,6 +11,7 @@ import { vitestWorker } from './vitest-worker.js';
 
 /** Mocha names its file only to hooks, so the usual names of test files count too. */
 const TEST_FILE_NAME = /\.(test|spec)\.[cm]?[jt]sx?$/;
+const FILE_LIBRARIES = filePatternForRole('files');
 
 export interface TestPhase {
   /** Whether a hook such as `afterEach` is running. */
@@ -29,12 +31,15 @@ export function phaseInHooks(areTestsRunning: boolean): TestPhase {
 }
 
 /**
- * Whether a call is written in the test file, or is the runner's own. A spy of the runner may stand between.
+ * Whether a call is written in the test file, or is the runner's own. A spy, or a library such as fs-extra, may
+ * stand between.
  * @param callers the frames outside Node.js, the innermost first.
  */
 export function isWrittenInTest(callers: CallSites, { file }: TestPhase): boolean {
-  const name = callers.find((site) => !isRunnerFrame(site))?.getFileName();
-  if (!name) return callers.length > 0;
+  const isBetween = (site: NodeJS.CallSite): boolean =>
+    isRunnerFrame(site) || FILE_LIBRARIES.test(site.getFileName() ?? '');
+  const name = callers.find((site) => !isBetween(site))?.getFileName();
+  if (!name) return callers.length > 0 && callers.every(isRunnerFrame);
   const path = name.startsWith('file:') ? fileURLToPath(name) : name;
   return TEST_FILE_NAME.test(path) || path === (file === '' ? mainFile() : file);
 }

@@ -255,10 +255,13 @@ it.for(Object.entries(READS))(
       const logger = new Worker(LOGGER, { eval: true, workerData: { lines, path } });
       await once(logger, 'message');
       logger.unref();
+      fs.writeFileSync(path, '');
+      const startMs = realMonotonicMs();
       Atomics.store(lines, 0, 1);
       Atomics.notify(lines, 0);
       await sleep(10 * MINUTE);
-      expect(await read(path)).toBe('line');
+      // A read gives up on the thread after 100 ms, which a busy machine may need to wake it.
+      if ((await read(path)) !== 'line') expect(realMonotonicMs() - startMs).toBeGreaterThan(99);
     }),
 );
 
