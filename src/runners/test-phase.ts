@@ -1,13 +1,9 @@
 /** Tells the code of the tests from that of the application, by the time of a call and by its stack. */
 import { fileURLToPath } from 'node:url';
-import { currentCaller } from '../api/calls/caller.js';
 import type { CallSites } from '../runtime/call-sites.js';
 import { filePatternForRole } from '../runtime/libraries.js';
-import { jestTestPath } from './jest-state.js';
 import { mainFile } from './main-file.js';
-import { testsInFunction } from './running-test.js';
 import { isRunnerFrame } from './test-activity.js';
-import { vitestWorker } from './vitest-worker.js';
 
 /** Mocha names its file only to hooks, so the usual names of test files count too. */
 const TEST_FILE_NAME = /\.(test|spec)\.[cm]?[jt]sx?$/;
@@ -18,16 +14,6 @@ export interface TestPhase {
   readonly isInHook: boolean;
   /** The running test file; '' for the main file of the process, and undefined where no test runs. */
   readonly file: string | undefined;
-}
-
-/** The phase as our own hooks see it. @param areTestsRunning whether a file's hooks and tests have begun. */
-export function phaseInHooks(areTestsRunning: boolean): TestPhase {
-  const [test] = testsInFunction;
-  return {
-    // Work that a test has begun may end during the next hook.
-    isInHook: areTestsRunning && test === undefined && currentCaller()?.kind !== 'test',
-    file: vitestWorker()?.filepath ?? jestTestPath() ?? test?.sharedFile ?? '',
-  };
 }
 
 /**

@@ -158,9 +158,10 @@ export class CommonDate implements ThreadListener {
   /** Keeps the running tests from setting the date back. After a contact, a test does that only when it begins. */
   #onDateRead(): void {
     const { journal } = this.#parts;
-    if (journal.contact !== null || this.offsetMs === 0) return;
+    if (this.offsetMs === this.#setBackMs) return;
     journal.catchUp();
-    if (journal.dateReaders.size < journal.testingThreads.size) journal.append({ kind: 'date-read' });
+    if (journal.contact === null && journal.dateReaders.size < journal.testingThreads.size)
+      journal.append({ kind: 'date-read' });
   }
 
   #setBack(): void {
