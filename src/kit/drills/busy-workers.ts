@@ -20,12 +20,12 @@ export function mayTakeJob({ kind, verb }: SeenCommand): boolean {
 /**
  * @param steady the commands of each steady use.
  * @param others the remaining commands, in their order.
- * @param startMs when the steady calls began.
+ * @param leastMs for how long jobs must keep coming, if no steady use adds them.
  */
 export function busyWorkers<Command extends AnsweredCommand>(
   steady: readonly (readonly Command[])[],
   others: readonly Command[],
-  startMs: number,
+  leastMs: number,
 ): BusyWorker<Command>[] {
   const uses = steady.flatMap((commands) => {
     const { kind } = commands[0] as Command;
@@ -40,8 +40,9 @@ export function busyWorkers<Command extends AnsweredCommand>(
     const rare = others.filter(
       ({ kind, keys }) => kind !== 'read' && keys.some((key) => first.keys.includes(key)),
     );
-    const added = rare.filter((command) => command.atMs > startMs && !mayTakeJob(command));
+    const added = rare.filter((command) => !mayTakeJob(command));
+    const addingMs = (added.at(-1)?.atMs ?? 0) - (added[0]?.atMs ?? 0);
     const takes = rare.slice(rare.indexOf(first)).filter(mayTakeJob);
-    return { takes, isFed: onQueue.length > 0 || added.length > 1 };
+    return { takes, isFed: onQueue.length > 0 || addingMs >= leastMs };
   });
 }

@@ -73,6 +73,15 @@ describe('a busy worker', () => {
     expect(await outcomeOf('disconnect', start)).toBe('recovers: INCR visits');
   });
 
+  it('is not seen in a read that collects some replies once, as that of a starting Celery worker', async () => {
+    const start: Start = ({ redis, connect }) => {
+      const collector = connect();
+      return (call) =>
+        [6, 7, 8].includes(call) && Promise.all([collector.brpop('replies', 1), redis.lpush('replies', 1)]);
+    };
+    expect(await outcomeOf('disconnect', start)).toBe('recovers: INCR visits');
+  });
+
   it.for([2500, 50_000])(
     'of BullMQ passes with jobs of %i ms, although it never blocks again',
     SLOW,
