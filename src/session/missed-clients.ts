@@ -44,7 +44,7 @@ interface Watch {
 
 /** The hooks and fixtures of a file share one patch, so that the `passThrough` of each applies to all. */
 const watches = new Set<Watch>();
-const patches = new Patches();
+let patches = new Patches();
 /** The sockets that were open when the file had been loaded. Their first command may come later. */
 const earlySockets = new WeakSet<Socket>();
 /**
@@ -117,8 +117,11 @@ export class MissedClients {
 
 /** Makes the next write on each connection count as its first. */
 function checkOpenConnectionsAgain(): void {
-  patches.undo();
+  const earlier = patches;
+  patches = new Patches();
   onFirstCommand(patches, check);
+  // In this order, the function of Node.js is not restored and replaced again.
+  earlier.undo();
 }
 
 function dropEndedWatches(): void {
