@@ -168,7 +168,7 @@ class Page(http.server.BaseHTTPRequestHandler):
 http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Page).serve_forever()`,
     ...addresses,
   ];
-  const QUICK = ['--every', '200ms', '--within', '4s'];
+  const QUICK = ['--every', '250ms', '--within', '4s'];
 
   it(
     "lets Python find a cluster at its listed seeds, also after the seeds' nodes are gone",

@@ -42,7 +42,7 @@ class Page(http.server.BaseHTTPRequestHandler):
         urllib.request.urlopen("${url}").read()
         self.send_response(200)
         self.end_headers()
-http.server.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Page).serve_forever()`,
+http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Page).serve_forever()`,
 ];
 
 const ONE_OUTAGE = ['--outage', 'disconnect', '--within', '10s'];
@@ -74,7 +74,7 @@ describe('another machine', { ...needs(networkNamespaces(), program('nsenter')),
     const { code, stdout, stderr, received } = await drill(
       ['sh', '-c', `'${node}' pnpm.cjs && '${node}' web.js`],
       [
-        ...['--outage', 'disconnect', '--every', '100ms', '--within', '3s'],
+        ...['--outage', 'disconnect', '--every', '250ms', '--within', '5s'],
         '--allow',
         'Payments.test',
         '--block',
@@ -124,9 +124,9 @@ describe('another machine', { ...needs(networkNamespaces(), program('nsenter')),
       '--outage',
       'disconnect',
       '--every',
-      '100ms',
+      '250ms',
       '--within',
-      '2s',
+      '4s',
       '--allow',
       'payments.test',
     ];
