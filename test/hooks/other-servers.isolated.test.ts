@@ -69,6 +69,14 @@ describe('useServer()', () => {
     expect(await warningsOfSuite(() => failToConnect(port))).toEqual([warningOf('useServer()', port)]);
   });
 
+  it('gives no warning about a client that waits for the fixed port of a later hook', async () => {
+    const [port, later] = [await freePorts(1), new ManualHooks()];
+    useServer({ port }, asJestHooks(later));
+    expect(await warningsOfSuite(() => failToConnect(port))).toEqual([]);
+    await later.run('beforeAll');
+    await later.run('afterAll');
+  });
+
   it.each<[string, (server: Server, otherPort: number) => Promise<unknown>]>([
     ['only the handle is used', (server) => server.primary.command('PING')],
     ['another protocol goes elsewhere', (_, port) => send(port, 'GET / HTTP/1.1\r\n\r\n')],
