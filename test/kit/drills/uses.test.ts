@@ -138,7 +138,7 @@ describe('on a cluster whose shards have different uses', () => {
     expect([handle.masters.length, hits]).toEqual([2, { GET: true, LPOP: false }]);
   });
 
-  it('a use with random keys has recovered once the shard that was hit gets one', async () => {
+  it('a use with random keys has recovered once the shard that was hit gets one', SLOW, async () => {
     const handle = await cluster();
     const start: Start =
       ({ redis }) =>

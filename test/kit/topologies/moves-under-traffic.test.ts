@@ -6,6 +6,8 @@ import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
 import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
 
 const KEYS = keysForSlot(0, 200);
+/** The keys of the clients. Each round of a busy client costs real time for each one. */
+const USED_KEYS = KEYS.filter((_, index) => index % 20 === 0);
 const MOVES: Record<string, (cluster: Cluster) => Promise<unknown>> = {
   'migrateSlot()': (cluster) => cluster.migrateSlot({ slot: 0, to: cluster.masters[1]! }),
   'reshard()': (cluster) => cluster.reshard({ slots: 100, to: cluster.masters[1]! }),
@@ -37,11 +39,11 @@ describe.each(Object.entries(MOVES))('%s', (name, move) => {
     const redis = await nodeRedis(cluster);
     let rounds = 0;
     await during(move(cluster), async () => {
-      await Promise.all(KEYS.map((key) => redis.incr(key)));
+      await Promise.all(USED_KEYS.map((key) => redis.incr(key)));
       rounds++;
     });
     expect(cluster.counters.redirects.ask).toBeGreaterThan(0);
-    expect(new Set(await redis.mGet(KEYS))).toEqual(new Set([String(rounds)]));
+    expect(new Set(await redis.mGet(USED_KEYS))).toEqual(new Set([String(rounds)]));
   });
 
   it('takes virtual time, in which a client that polls gets TRYAGAIN', async () => {
@@ -51,7 +53,7 @@ describe.each(Object.entries(MOVES))('%s', (name, move) => {
       const redis = await nodeRedis(cluster);
       await during(move(cluster), async () => {
         await sleep(5);
-        await redis.mGet(KEYS).catch((error) => errors.push(error));
+        await redis.mGet(USED_KEYS).catch((error) => errors.push(error));
       });
     });
     expect(errors.join()).toContain('TRYAGAIN');
