@@ -126,8 +126,8 @@ describe('a series of outages', { timeout: 180_000 }, () => {
 
   it('gives an outage that exceeds a limit its own verdict', async () => {
     const flags = ['--max-failed', '0', '--max-latency', '5s'];
-    const { code, stdout } = await start('short-freeze', '', flags).outcome;
-    expect([code, stdout]).toEqual([
+    const { code, stdout, stderr } = await start('short-freeze', '', flags).outcome;
+    expect([code, stdout], stderr).toEqual([
       3,
       expect.stringMatching(
         /slowest call took [\d.]+ s, and --max-latency is 5 s\..*\nshort-freeze +OVER LIMIT +0 of/s,
