@@ -12,7 +12,7 @@ import {
 } from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';
 import { brokenUses, COMPARED } from './applications.js';
-import { DAMAGES, type Damage, POOL, verdictOn } from './damage.js';
+import { CROWD, DAMAGES, type Damage, POOL, verdictOn } from './damage.js';
 import { failedCallsWith, TWO_KEYS } from './resharding.js';
 
 const real = redisServer();
@@ -93,7 +93,12 @@ describe('real servers show the damage that built-in nodes show', {
     expect(verdict).toMatch(damage.isBroken ? damage.says : /^recovers$/);
   }
 
-  it.concurrent.for(twinsOf(DAMAGES))('if $title: $isBroken', check);
+  it.concurrent.for(twinsOf(DAMAGES.filter((one) => one !== CROWD)))('if $title: $isBroken', check);
+
+  // Beside the other drills, this process could be so busy that even the broken client pauses.
+  describe('by themselves', () => {
+    it.concurrent.for(twinsOf([CROWD]))('if $title: $isBroken', check);
+  });
 });
 
 describe.concurrent('on real servers, calls meet a half-moved slot', {
