@@ -11,6 +11,8 @@ import { RetryStreak, type Storm } from './retry-storm.js';
 interface Attempt {
   /** Null once it is taken. Code that opens many clients at once would otherwise count as one client. */
   streak: RetryStreak | null;
+  /** When it failed, or else when it began. The time until then is no pause of the client. */
+  endMs: number;
 }
 
 export class AttemptStreaks implements Disposable {
@@ -20,26 +22,35 @@ export class AttemptStreaks implements Disposable {
   readonly #unrelated = new RetryStreak();
   /** It slows down every promise, so it is only used while the attempts have no pause. */
   readonly #previous = new AsyncLocalStorage<Attempt>();
+  readonly #now: () => number;
   #isTracing = false;
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
 
   /**
    * Call it in the context of the code that connects the socket.
    * @returns the storm that this attempt completes.
    */
-  add(atMs: number, socket: EventEmitter): Storm | null {
+  add(socket: EventEmitter): Storm | null {
+    const atMs = this.#now();
     if (this.#all.hasEndedAt(atMs)) this[Symbol.dispose]();
     this.#all.add(atMs, null);
     this.#isTracing ||= this.#all.mayBeStorm;
     if (!this.#isTracing) return null;
-    const previous = this.#previous.getStore() ?? { streak: null };
+    const previous = this.#previous.getStore() ?? { streak: null, endMs: atMs };
     const { streak } = previous;
     previous.streak = null;
-    const attempt = { streak: streak ?? new RetryStreak() };
+    const attempt = { streak: streak ?? new RetryStreak(), endMs: atMs };
     // A client goes on from an await after connect(), or from an event of the socket.
-    const enter = (): unknown => this.#isTracing && this.#previous.enterWith(attempt);
+    const enter = (): void => {
+      attempt.endMs = this.#now();
+      if (this.#isTracing) this.#previous.enterWith(attempt);
+    };
     enter();
     socket.prependOnceListener(errorMonitor, enter).prependOnceListener('close', enter);
-    return (streak ?? this.#unrelated).add(atMs, null);
+    return streak === null ? this.#unrelated.add(atMs, null) : streak.add(atMs, null, atMs - previous.endMs);
   }
 
   [Symbol.dispose](): void {

@@ -34,7 +34,7 @@ export class AttemptWatch implements Disposable {
   readonly #kit: Kit;
   readonly #listener: AttemptListener;
   readonly #leaveRouter: () => void;
-  readonly #streaks = new AttemptStreaks();
+  readonly #streaks = new AttemptStreaks(() => this.#kit.time.now());
   /** When all nodes of a cluster were last seen down. */
   #downAtMs = Number.NEGATIVE_INFINITY;
 
@@ -46,9 +46,8 @@ export class AttemptWatch implements Disposable {
       rulesFor: () => [],
       onAttempt: (socket, { port }, isRouted) => {
         if (!this.#counts({ port: Number(port), isRouted })) return;
-        const nowMs = kit.time.now();
-        listener.onAttempt(nowMs);
-        const storm = this.#streaks.add(nowMs, socket);
+        listener.onAttempt(kit.time.now());
+        const storm = this.#streaks.add(socket);
         if (storm !== null) listener.onStorm(storm);
       },
     });

@@ -46,10 +46,10 @@ export class RetryStreak {
 
   /**
    * Notes an error reply, or with null an attempt to connect.
+   * @param gapMs for how long the client has waited, if that is known.
    * @returns the storm that it completes. A streak ends once it is long enough to be judged.
    */
-  add(atMs: number, error: string | null): Storm | null {
-    const gapMs = atMs - this.#endMs;
+  add(atMs: number, error: string | null, gapMs = atMs - this.#endMs): Storm | null {
     if (gapMs > PAUSE_MS) {
       this.#pausedMs += gapMs - PAUSE_MS;
       this.#pauses++;

@@ -41,9 +41,9 @@ function reportStorms(journal: Journal): void {
     rulesFor: () => [],
     onAttempt: (socket, options, isRouted) => {
       const { port } = addressInOptions(options);
-      const streak = streaks.get(port) ?? new AttemptStreaks();
+      const streak = streaks.get(port) ?? new AttemptStreaks(() => performance.now());
       streaks.set(port, streak);
-      const storm = streak.add(performance.now(), socket);
+      const storm = streak.add(socket);
       if (storm !== null) journal.append({ kind: 'storm', port, isRouted, storm });
     },
   });
