@@ -74,7 +74,7 @@ export function checkCalls<Handle extends object>(
           : result;
       };
       if (declared.form !== 'sync')
-        return withCallSiteAsync(call, checked, (site) => calls.run(call, site, run));
+        return withCallSiteAsync(call, checked, (site) => calls.run(call, site, run, declared));
       return withCallSite(call, checked, () => {
         if (!isHarmless) calls.admit();
         return run();

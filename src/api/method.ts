@@ -47,6 +47,8 @@ export interface Method extends Requirements {
   readonly skipsTime?: true;
   /** A shorter failure detection would hide what it looks for, so no message recommends one while it runs. */
   readonly needsProductionTimeouts?: true;
+  /** It judges the application's background work, so it must not skip time if a database's clock decides when that is due. */
+  readonly watchesApplication?: true;
   /** It can be called after stop(). */
   readonly worksStopped?: true;
   /** It never waits for client sockets, so a faked process.nextTick is no reason to refuse it. */

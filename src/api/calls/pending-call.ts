@@ -1,5 +1,6 @@
 /** A call of a handle's method that has not ended yet. */
 import type { CallSite } from '../../base/call-site.js';
+import type { Method } from '../method.js';
 
 /** A test: see call-owner.ts. */
 export interface TestCaller {
@@ -23,6 +24,8 @@ export class PendingCall {
   readonly outer: Caller;
   /** It is cancelled when the last of them ends. Empty: it belongs to the file. */
   readonly owners: Set<TestCaller>;
+  /** The declaration of the method that was called. The library's own steps have none. */
+  method: Method | undefined;
   cancellation: Error | null = null;
   /** Its steps cannot be cancelled, and neither can the calls that they make. */
   isShielded = false;

@@ -2,6 +2,7 @@
  * Decides when a drill must not skip time. A row that is due by a database's now() never comes due while the
  * date runs ahead, so the drill would not see the use that such rows cause, and would pass it when it breaks.
  */
+import type { PendingCall } from '../../api/calls/pending-call.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { Kit } from '../testkit/kit.js';
 import { describeLongLead } from './waiting-out.js';
@@ -26,6 +27,6 @@ export function refuseDrills(kits: readonly Kit[], clockInUse: string, leadMs: n
   for (const { calls } of kits) for (const call of calls.matching(isDrill)) call.cancel(error);
 }
 
-function isDrill({ name }: { readonly name: string }): boolean {
-  return name === 'drill()';
+function isDrill({ method }: PendingCall): boolean {
+  return method?.watchesApplication === true;
 }

@@ -1,6 +1,7 @@
 /** The run of one outage. It is a launcher like that of `run`, and drills the command that it has started. */
 
 import { readFileSync } from 'node:fs';
+import { methodOf } from '../../api/methods/index.js';
 import type { RedisTestClusterError } from '../../base/error.js';
 import { configWithPassword } from '../../base/password-option.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
@@ -36,8 +37,8 @@ import { StartWatcher } from './start-watcher.js';
 import { type OutageNames, titleOf } from './table.js';
 import {
   crashedVerdict,
-  doubtfulVerdict,
   describeError,
+  doubtfulVerdict,
   failedCheckVerdict,
   isExpected,
   notRecoveredVerdict,
@@ -218,8 +219,11 @@ export class OutageRun {
           ? lateStart(this.#application, bootMs)
           : name;
       tell({ kind: 'phase', text: 'making healthy calls' });
-      const result = await kit.calls.run(DRILL_CALL, {}, () =>
-        drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls)),
+      const result = await kit.calls.run(
+        DRILL_CALL,
+        {},
+        () => drill(this.#handle, outage, calls.call, this.#given.options, this.#observerOf(calls)),
+        methodOf('drill'),
       );
       const failure = (await script?.check(result)) ?? null;
       // A process whose uses are rare, or equal to those of another, can die without breaking any.

@@ -1,5 +1,4 @@
 /** The options that would shorten what a test is waiting for, for messages about a timeout or a slow clock. */
-import { methodOf } from '../../../api/methods/index.js';
 import type { DeploymentClients } from '../clients/clients.js';
 import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -34,7 +33,7 @@ function couldSuspend({ clockController, members, clients, time }: RemediesKit):
 }
 
 function remedyForFailover({ topology, links, calls }: RemediesKit): string[] {
-  if (calls.some(({ name }) => methodOf(name.replace('()', ''))?.needsProductionTimeouts === true)) return [];
+  if (calls.some(({ method }) => method?.needsProductionTimeouts === true)) return [];
   const candidate = topology.dataNodes.find((node) => {
     const master = node.state === 'running' ? node.master : null;
     return master != null && (master.state !== 'running' || links.silences('replication', master, node));
