@@ -1,6 +1,8 @@
 /** Reads the process tree: which process started this one (looking through npx), and which ones a command started. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { allPids, type PsRow, parsePsRows, psArguments, readProcFile, statusOf } from './process-list.js';
+
+type Relations = Pick<PsRow, 'pid' | 'parent' | 'group'>;
 
 interface ProcessEntry {
   readonly pid: number;
@@ -10,8 +12,9 @@ interface ProcessEntry {
 
 const NPX = /^npm exec\b|[\\/]npx-cli\.js\b/;
 const SHELL = /^\S*sh -c |\bcmd(\.exe)?"? .*\/c /i;
+/** Prints the rows of `ps`. Windows has no group, age or state to put into them. */
 const WINDOWS_PROCESSES =
-  "Get-CimInstance Win32_Process | ForEach-Object { '{0} {1} {2}' -f $_.ProcessId, $_.ParentProcessId, $_.CommandLine }";
+  "Get-CimInstance Win32_Process | ForEach-Object { '{0} {1} 0 0 ? {2}' -f $_.ProcessId, $_.ParentProcessId, $_.CommandLine }";
 
 /** The parent's pid. Under npx, which outlives its caller, also the pids of npx and of that caller. */
 export function parentPids(): number[] {
@@ -55,7 +58,7 @@ export function signalTree(root: number, signal: NodeJS.Signals): void {
  */
 export function processesOfService(leader: number, mark: string | null): number[] {
   const table = parentTable();
-  const roots = table.flatMap(([pid = 0, , group]) =>
+  const roots = table.flatMap(({ pid, group }) =>
     group === leader || (mark !== null && pid !== process.pid && readProcFile(pid, 'environ').includes(mark))
       ? pid
       : [],
@@ -71,54 +74,36 @@ export function signalProcess(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-function withDescendants(roots: readonly number[], table: readonly number[][]): number[] {
+function withDescendants(roots: readonly number[], table: readonly Relations[]): number[] {
   const tree = new Set(roots);
-  for (const member of tree) for (const [pid = 0, parent] of table) if (parent === member) tree.add(pid);
+  for (const member of tree) for (const { pid, parent } of table) if (parent === member) tree.add(pid);
   return [...tree];
 }
 
-/** Each process's pid, the pid of its parent, and its process group. */
-function parentTable(): number[][] {
+function parentTable(): Relations[] {
   if (process.platform === 'win32') return [];
-  if (process.platform === 'linux')
-    return readdirSync('/proc')
-      .map(Number)
-      .filter(Boolean)
-      .map((pid) => [pid, ...parentAndGroupOf(pid)]);
-  return outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid=', '-o', 'pgid='])
-    .split('\n')
-    .map((line) => line.trim().split(/ +/).map(Number));
-}
-
-/** NaN if there is no such process. */
-function parentAndGroupOf(pid: number): [parent: number, group: number] {
-  const [, parent, group] = /^.*\) \w (\d+) (\d+)/s.exec(readProcFile(pid, 'stat')) ?? [];
-  return [Number(parent), Number(group)];
+  if (process.platform !== 'linux') return parsePsRows(outputOf('ps', psArguments('ucomm')));
+  return allPids().flatMap((pid) => {
+    const status = statusOf(pid);
+    return status === null ? [] : { ...status, pid };
+  });
 }
 
 function linuxEntry(pid: number): ProcessEntry | undefined {
-  const [parent] = parentAndGroupOf(pid);
-  if (Number.isNaN(parent)) return undefined;
+  const parent = statusOf(pid)?.parent;
+  if (parent === undefined) return undefined;
   return { pid, parent, command: readProcFile(pid, 'cmdline').replaceAll('\0', ' ') };
 }
 
-/** '' if there is no such file, as on any system but Linux. */
-export function readProcFile(pid: number, name: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
 function processTable(): (pid: number) => ProcessEntry | undefined {
-  const text =
+  const rows = parsePsRows(
     process.platform === 'win32'
       ? outputOf('powershell.exe', ['-NoProfile', '-NonInteractive', '-Command', WINDOWS_PROCESSES])
-      : outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid=', '-o', 'args=']);
+      : outputOf('ps', psArguments('args')),
+  );
   return (pid) => {
-    const [, parent, command = ''] = new RegExp(`^ *${pid} +(\\d+) +(.*)`, 'm').exec(text) ?? [];
-    return parent === undefined ? undefined : { pid, parent: Number(parent), command };
+    const row = rows.find((one) => one.pid === pid);
+    return row && { ...row, command: row.title };
   };
 }
 

@@ -5,7 +5,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { basename } from 'node:path';
-import { readProcFile } from '../../cli/process-tree.js';
+import { readProcFile } from '../../cli/process-list.js';
 import { type AddressBook, PASS_THROUGH } from '../../kit/addresses/address-book.js';
 import { formatAddress } from '../../kit/routing/hosts.js';
 import { startRealTimer } from '../../runtime/natives.js';

@@ -1,6 +1,6 @@
 /** Reads from /proc what a sleeping process waits for. */
 import { readdirSync, readlinkSync } from 'node:fs';
-import { readProcFile } from '../../../cli/process-tree.js';
+import { readProcFile } from '../../../cli/process-list.js';
 import { guessStateFromName, type OsProcessState } from './process-table.js';
 
 interface SystemCall {

@@ -1,7 +1,7 @@
 /** The process table of Linux. */
-import { openSync, readdirSync, readlinkSync, readSync } from 'node:fs';
+import { openSync, readlinkSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
-import { readProcFile } from '../../../cli/process-tree.js';
+import { allPids, type ProcStatus, readProcFile, statusOf } from '../../../cli/process-list.js';
 import { sleepingProcessState } from './proc-state.js';
 import {
   type KnownProcesses,
@@ -16,20 +16,6 @@ import {
  * that exits during it can leave a child that the scan missed.
  */
 const MAX_SEARCHES = 3;
-/** The positions of `num_threads`, `vsize` and `startcode` among the numbers after the state in /proc/PID/stat. */
-const [THREADS, MEMORY_SIZE, CODE_START] = [16, 19, 22];
-
-interface Status {
-  readonly title: string;
-  /** The state letter in /proc/PID/stat, such as S for sleeping or Z for a zombie. */
-  readonly letter: string;
-  readonly threads: number;
-  readonly parent: number;
-  readonly group: number;
-  readonly session: number;
-  /** The address of the program's code. It is '0' during exec(), and null for a kernel thread. */
-  readonly code: string | null;
-}
 
 export function hasProcTable(): boolean {
   return statusOf(process.pid) !== null;
@@ -125,12 +111,12 @@ export class ProcTable implements ProcessTable {
    * Whether a process is an orphan in the launcher's process group. This finds those with an empty
    * environment.
    */
-  #isAdopted({ parent, group, session }: Status): boolean {
+  #isAdopted({ parent, group, session }: ProcStatus): boolean {
     return group === this.#own?.group && (parent === 1 || statusOf(parent)?.session !== session);
   }
 }
 
-function entryOf(pid: number, { parent, title, letter, threads }: Status): ProcessEntry {
+function entryOf(pid: number, { parent, title, letter, threads }: ProcStatus): ProcessEntry {
   // Two kinds of process names are misleading, so check the executable for them. Node.js 24 calls itself
   // "MainThread". Our scripts that emulate programs such as redis-server use the real program's name.
   const name = /^(redis|valkey)-|MainThread$/.test(title)
@@ -156,20 +142,6 @@ function interpreterOf(pid: number): string | null {
     // /proc/PID/exe is missing while a process exits.
     return Object(error).code === 'ENOENT' ? 'node' : null;
   }
-}
-
-/** Parses /proc/PID/stat. Returns null if there is no such process. */
-function statusOf(pid: number): Status | null {
-  const [, title = '', letter, rest = ''] = /^\d+ \((.*)\) (\w) (.*)/s.exec(readProcFile(pid, 'stat')) ?? [];
-  if (letter === undefined) return null;
-  const numbers = rest.split(' ');
-  const [parent = 0, group = 0, session = 0] = numbers.map(Number);
-  const code = numbers[MEMORY_SIZE] === '0' ? null : (numbers[CODE_START] ?? null);
-  return { title, letter, threads: Number(numbers[THREADS]), parent, group, session, code };
-}
-
-function allPids(): number[] {
-  return readdirSync('/proc').map(Number).filter(Boolean);
 }
 
 let loadFile: number | undefined;

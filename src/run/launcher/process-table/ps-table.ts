@@ -1,6 +1,7 @@
-/** The process table of systems without /proc. It uses the options and keywords of `ps` that macOS documents. */
+/** The process table of systems without /proc. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { type PsRow, parsePsRows, psArguments } from '../../../cli/process-list.js';
 import {
   guessStateFromName,
   type KnownProcesses,
@@ -9,29 +10,16 @@ import {
   type ProcessTableSnapshot,
 } from './process-table.js';
 
-/** The output columns of `ps`. The process name comes last, because it can contain spaces. */
-const COLUMNS = ['pid', 'ppid', 'pgid', 'etime', 'state', 'ucomm'].flatMap((name) => ['-o', `${name}=`]);
-const ROW = /^ *(\d+) +(\d+) +(\d+) +([\d:-]+) +(\S+) *(.*)$/gm;
 /**
  * Matches the `ps` state of a sleeping process: S, or I after 20 s on macOS, without the E of an exiting one.
  */
 const SLEEPING = /^[SI][^E]*$/;
 /**
- * Matches an age of millions of days, which is how Linux's `ps` prints the negative age of a very new
- * process.
- */
-const NEGATIVE_AGE = /^\d{7,}-/;
-/**
  * The distance between two pids that indicates a wraparound: about half of Linux's default range of 32768.
  */
 const MAX_PID_DISTANCE = 16_000;
 
-interface Row extends ProcessEntry {
-  readonly group: number;
-  /**
-   * The elapsed time `[[dd-]hh:]mm:ss` with its separators removed. The number is only good for comparisons.
-   */
-  readonly age: number;
+interface Row extends ProcessEntry, Pick<PsRow, 'group' | 'age'> {
   readonly isZombie: boolean;
 }
 
@@ -56,7 +44,7 @@ export class PsTable implements ProcessTable {
   }
 
   async read({ accounted, started }: KnownProcesses): Promise<ProcessTableSnapshot> {
-    const rows = rowsIn(await this.#ps(['-A', '-ww', ...COLUMNS]));
+    const rows = rowsIn(await this.#ps(psArguments('ucomm')));
     if (!rows.has(process.pid)) return 'unavailable';
     const ours = this.#ours;
     for (const pid of [...accounted, ...started]) if (rows.has(pid)) ours.add(pid);
@@ -115,18 +103,11 @@ function isLaterPid(pid: number, other: number): boolean {
 
 function rowsIn(output: string): Map<number, Row> {
   const rows = new Map<number, Row>();
-  for (const [, pid, parent, group, elapsed = '', state = '', title = ''] of output.matchAll(ROW)) {
+  for (const { letters, title, ...row } of parsePsRows(output)) {
     // On Linux, Node.js 24 shows under the name of its first thread, "MainThread".
-    const name = title.trim().replace(/.*MainThread$/, 'node');
-    rows.set(Number(pid), {
-      pid: Number(pid),
-      parent: Number(parent),
-      group: Number(group),
-      age: NEGATIVE_AGE.test(elapsed) ? 0 : Number(elapsed.replace(/\D/g, '')),
-      name,
-      state: SLEEPING.test(state) ? guessStateFromName(name) : 'running',
-      isZombie: state.startsWith('Z'),
-    });
+    const name = title.replace(/.*MainThread$/, 'node');
+    const state = SLEEPING.test(letters) ? guessStateFromName(name) : 'running';
+    rows.set(row.pid, { ...row, name, state, isZombie: letters.startsWith('Z') });
   }
   return rows;
 }
