@@ -44,7 +44,7 @@ export function withDeployment<
   checkFixtureOptions(given);
   const isVirtual = Boolean(virtualTime);
   const provider = new DeploymentProvider(
-    async () => new FixtureDeployment(await start(options), given),
+    async () => await FixtureDeployment.of(await start(options), given),
     scope,
   );
   provider.isSingle = Boolean(given.port || given.sentinelPort);

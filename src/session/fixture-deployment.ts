@@ -12,7 +12,6 @@ import type { RunningTest } from '../runners/running-test.js';
 import { clientWaitMs } from './client-wait.js';
 import { type FileTimeOptions, FileVirtualTime } from './file-time.js';
 import { UndoneSetUpWarning } from './lost-set-up.js';
-import { Rollback } from './rollback.js';
 import { SuiteLifecycle } from './suite-lifecycle.js';
 
 export const FIXTURE_NAME = 'the fixture';
@@ -50,23 +49,31 @@ export function isThreadTaken(): boolean {
 
 export class FixtureDeployment {
   readonly handle: Deployment;
-  readonly #rollsBack: boolean;
   readonly #time: FileVirtualTime | null;
   readonly #lifecycle: SuiteLifecycle;
   /** The number of suites and tests that keep virtual time open. */
   #timeUsers = 0;
   /** The number of the test file that has used the deployment last. */
   #file: number | undefined;
-  #rollback: Rollback | undefined;
 
-  constructor(handle: Deployment, { betweenTests, virtualTime }: FixtureOptions) {
+  /** Stops the nodes if they do not support the options. */
+  static async of(handle: Deployment, options: FixtureOptions): Promise<FixtureDeployment> {
+    try {
+      return new FixtureDeployment(handle, options);
+    } catch (error) {
+      await handle.stop();
+      throw error;
+    }
+  }
+
+  private constructor(handle: Deployment, { betweenTests = 'reset', virtualTime }: FixtureOptions) {
     this.handle = handle;
-    this.#rollsBack = betweenTests === 'rollback';
     this.#time = FileVirtualTime.of(FIXTURE_NAME, virtualTime);
     this.#lifecycle = new SuiteLifecycle([handle], {
       call: FIXTURE_NAME,
       time: this.#time,
       isPlain: virtualTime === undefined,
+      betweenTests,
       endsOutages: true,
     });
   }
@@ -117,16 +124,14 @@ export class FixtureDeployment {
     const isNewFile = file.number !== this.#file;
     handle.kit.assertRunning();
     if (isNewFile) UndoneSetUpWarning.beginFile(FIXTURE_NAME, handle);
-    if (this.#rollsBack) this.#rollback ??= new Rollback(FIXTURE_NAME, [handle]);
-    const rollback = this.#rollback;
-    if (rollback === undefined) await handle.betweenTests(plan);
-    else if (isNewFile) {
+    const { rollback } = this.#lifecycle;
+    if (rollback !== null && isNewFile) {
       await (file.keepsData && this.#file !== undefined
         ? rollback.undoTests(plan)
         : handle.betweenTests(plan));
       rollback.close();
     }
     this.#file = file.number;
-    if (test !== undefined) await rollback?.beginTest(test, plan);
+    await this.#lifecycle.prepare(test, plan);
   }
 }

@@ -25,7 +25,6 @@ import { clientWaitMs } from '../session/client-wait.js';
 import { FileVirtualTime } from '../session/file-time.js';
 import { UndoneSetUpWarning } from '../session/lost-set-up.js';
 import { type Repairer, repairerOf } from '../session/repair.js';
-import { Rollback } from '../session/rollback.js';
 import { SuiteLifecycle } from '../session/suite-lifecycle.js';
 import { SetupExplorationHost } from './exploration-host.js';
 import { RedirectWarnings } from './redirect-warnings.js';
@@ -48,10 +47,6 @@ export class Installation {
   #reservation: ServerReservation | null = null;
   /** The repairs that follow the running tests. */
   #repairers: Repairer[] | null = null;
-  #rollback: Rollback | null = null;
-  #hasHadTests = false;
-  /** The servers that have started after the rollback saved this file's state. Each test finds them empty. */
-  readonly #unsaved: Deployments['handles'] = [];
 
   /** From now on, connections to the addresses of Redis wait for start(). */
   constructor(options: SetupOptions) {
@@ -78,12 +73,11 @@ export class Installation {
     try {
       await earlier;
       const { onlyServer } = deployments;
-      const { betweenTests } = this.options;
+      const { betweenTests = 'repair' } = this.options;
       // reset() begins a seeded run with each test, which a server that starts within a test would miss.
       if (onlyServer !== undefined && !this.#resets) this.#reservation = await reserveServer(onlyServer);
       const reservation = this.#reservation;
       if (reservation === null) await deployments.start();
-      if (betweenTests === 'rollback') this.#rollback = new Rollback(SETUP_ENTRY_NAME, handles);
       const { virtualTime = handles.every(({ hasVirtualTime }) => hasVirtualTime) } = this.options;
       // Nodes that follow fake timers read Date, also after the file if a client was left open.
       if (!virtualTime) protectDateFromJest(Date);
@@ -95,7 +89,10 @@ export class Installation {
       this.#lifecycle = new SuiteLifecycle(handles, {
         call: SETUP_ENTRY_NAME,
         time: virtualTime ? this.#time : null,
-        prepare: this.#resets || betweenTests === 'flush' ? (test) => this.#prepare(test) : undefined,
+        // A repair follows the tests, and leaves the data alone.
+        betweenTests: betweenTests === 'repair' ? 'nothing' : betweenTests,
+        plan: () => this.#plan,
+        servesImports: true,
         aroundTests: () => this.#aroundTests(),
       });
       if (reservation !== null)
@@ -117,7 +114,6 @@ export class Installation {
     };
     deployments.onAdded = (handle) => {
       this.session.join(handle);
-      if (this.#hasHadTests) this.#unsaved.push(handle);
       setupEntryDeployments.push(handle);
       this.#repairers?.push(repairerOf(handle, this.#onUnhealthy));
     };
@@ -154,8 +150,7 @@ export class Installation {
 
   /** Another file may use the same nodes. @param isSetUpAgain the entry runs anew for that file. */
   async endFile(isSetUpAgain: boolean): Promise<void> {
-    this.#unsaved.length = 0;
-    await this.#rollback?.endFile(this.#plan, isSetUpAgain);
+    await this.#lifecycle?.endFile(this.#plan, isSetUpAgain);
   }
 
   /** No further test of this file runs. */
@@ -216,7 +211,7 @@ export class Installation {
       setupEntryHooks.startNodes = null;
       setupEntryHooks.onStarted = null;
     }
-    this.#rollback?.close();
+    this.#lifecycle?.rollback?.close();
     await this.#lifecycle?.close();
     if (reservation !== null) await releasePort(reservation.port);
     await Promise.all(this.#deployments.handles.map(keepsNodes ? endPendingCalls : stopAfterCalls));
@@ -245,14 +240,6 @@ export class Installation {
       ...betweenTestsPlanOf(this.#resets ? 'reset' : 'flush', clientWaitMs() / this.#running.length),
       rewinds: this.options.rewind === true,
     };
-  }
-
-  /** The first test keeps what the import and the hooks have stored. */
-  async #prepare(test: RunningTest): Promise<void> {
-    const emptied = this.#running.filter((one) => this.#rollback === null || this.#unsaved.includes(one));
-    if (this.#hasHadTests) for (const handle of emptied) await handle.betweenTests(this.#plan);
-    await this.#rollback?.beginTest(test, this.#plan);
-    this.#hasHadTests = true;
   }
 
   /** Faults are undone when the last of the tests that overlap has ended, so that none loses its own. */
