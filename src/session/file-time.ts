@@ -14,6 +14,7 @@ import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';
 import { addRunToRepeatHint } from './repeat-hint.js';
 import { TimeoutWarnings } from './timeout-warnings.js';
+import type { VirtualTimeNotes } from './virtual-time-notes.js';
 
 /** How the clock moves while the hooks and tests of a file are in virtual time. */
 export interface FileTimeOptions {
@@ -54,7 +55,8 @@ export class FileVirtualTime {
   readonly #options: FileTimeOptions;
   readonly #entry: SetupEntry | undefined;
   #scope: FileScope | null = null;
-  #notes: TimeoutWarnings | undefined;
+  #notes: VirtualTimeNotes | undefined;
+  #warnings: TimeoutWarnings | undefined;
 
   /**
    * Creates the FileVirtualTime for a hook such as useServer().
@@ -87,6 +89,7 @@ export class FileVirtualTime {
    */
   async open(handles: readonly HandleWithKit[], { lazyDeployment, ...opening }: Opening = {}): Promise<void> {
     const { FileScope } = await import('../kit/virtual-time/runners/file-scope.js');
+    const { VirtualTimeNotes } = await import('./virtual-time-notes.js');
     const { timeouts = opening.fixture ? 'real' : this.#entry && 'both' } = this.#options;
     const options = { ...this.#options, ...opening, timeouts };
     const kits = handles.map(({ kit }) => kit) as [Kit, ...Kit[]];
@@ -96,7 +99,8 @@ export class FileVirtualTime {
         : FileScope.openAhead(lazyDeployment, options);
     if (this.#entry !== undefined) this.#scope.application.tie.maxWaitMs = MAX_WAIT_MS;
     if (this.#entry?.resets) this.#scope.run.recommendRewind();
-    this.#notes = new TimeoutWarnings(this.#scope, timeouts === undefined);
+    this.#notes = new VirtualTimeNotes(this.#scope);
+    this.#warnings = new TimeoutWarnings(this.#scope, this.#notes, timeouts === undefined);
   }
 
   /** Lets the clock jump. Except for a fixture, call it from a hook of the runner, before any `await`. */
@@ -111,23 +115,29 @@ export class FileVirtualTime {
   }
 
   beginTest(test: RunningTest): void {
-    const scope = this.#scope;
+    const [scope, notes] = [this.#scope, this.#notes];
     if (beforeSuiteHook.watchers.delete(this)) scope?.catchUpDate();
     scope?.beginTest(test.name);
     test.onEnd(() => scope?.endTest());
-    this.#notes?.beginTest(test);
-    test.noteOnFailure((error) => scope?.noteOnFailure(error) ?? '');
+    this.#warnings?.beginTest(test);
+    test.noteOnFailure((error) => notes?.noteOnFailure(error) ?? '');
     if (scope !== null) addRunToRepeatHint(test, scope.run);
   }
 
   endTests(): void {
     this.#scope?.endTests();
-    this.#notes?.reportHooks();
+    this.#warnings?.reportHooks();
+  }
+
+  /** Call it when the process is still alive some time after the tests. */
+  warnOfLeftTimers(): void {
+    this.#notes?.warnOfLeftTimers();
   }
 
   async close(): Promise<void> {
     const scope = this.#scope;
     this.#scope = null;
+    this.#notes = undefined;
     await scope?.close();
   }
 }

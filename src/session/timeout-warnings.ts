@@ -5,6 +5,7 @@ import { roundTripHint, type TimeoutOverrun } from '../kit/virtual-time/runners/
 import { awaitedConcurrentJestTest } from '../runners/jest.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { warn } from '../runtime/warning.js';
+import type { VirtualTimeNotes } from './virtual-time-notes.js';
 
 export class TimeoutWarnings {
   readonly #timeouts: FileScope['timeouts'];
@@ -13,19 +14,19 @@ export class TimeoutWarnings {
   /** What the code was waiting for at each timeout since the running tests began. */
   readonly #waits: string[] = [];
 
-  constructor(scope: FileScope, reportsOverruns: boolean) {
+  constructor(scope: FileScope, notes: VirtualTimeNotes, reportsOverruns: boolean) {
     this.#timeouts = scope.timeouts;
     this.#reportsOverruns = reportsOverruns;
-    scope.onTimeout = (waiting) => {
+    notes.onTimeout = (waiting) => {
       this.#waits.push(waiting);
       if (this.#running.size === 0) this.#reportWaits();
     };
-    scope.onTimeoutStarted = () => {
+    notes.onTimeoutStarted = () => {
       const test = awaitedConcurrentJestTest();
       if (test !== undefined) this.#timeouts.nameLatest(() => (test.hasFailed() ? null : quoted(test.name)));
     };
     // Without a timeout the test never fails, so this warning is the only place for its notes.
-    scope.onHang = (text) =>
+    notes.onHang = (text) =>
       warn([text, ...new Set([...this.#running].flatMap((test) => test.notes))].join('\n'));
   }
 

@@ -166,7 +166,7 @@ export class Installation {
   }
 
   warnOfLeftTimers(): void {
-    this.#time.scope?.warnOfLeftTimers();
+    this.#time.warnOfLeftTimers();
   }
 
   /** @param isInHook false for a concurrent test of Jest. */

@@ -1,11 +1,13 @@
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { FileScope } from '../../../src/kit/virtual-time/runners/file-scope.js';
+import { VirtualTimeNotes } from '../../../src/session/virtual-time-notes.js';
 import { openDatabaseSession, pausingDatabase } from './databases/fake-database.js';
 import { client, sleep } from './helpers.js';
 
 const server = await startServer();
 const file = await FileScope.open([server.kit], { outsidePeers: 'databases' });
+const fileNotes = new VirtualTimeNotes(file);
 
 beforeAll(() => file.beginTests());
 afterAll(async () => {
@@ -16,24 +18,24 @@ afterAll(async () => {
 
 it("the note on a failed test says how far a database's clock is behind, once the test has written to that database", async () => {
   await sleep(3_600_000);
-  expect(file.noteOnFailure()).toBe('');
+  expect(fileNotes.noteOnFailure()).toBe('');
   const port = await pausingDatabase();
   await openDatabaseSession(port, 'select 1');
-  expect(file.noteOnFailure()).toBe('');
+  expect(fileNotes.noteOnFailure()).toBe('');
   await openDatabaseSession(port, "insert into orders values (1, '2030-01-01')");
-  expect(file.noteOnFailure()).toMatch(
+  expect(fileNotes.noteOnFailure()).toMatch(
     new RegExp(`^The clock of PostgreSQL at 127.0.0.1:${port} is 3[56]\\d\\d s behind .*'always-real-time'`),
   );
   for (const reply of [
     "CROSSSLOT Keys in request don't hash to the same slot",
     'Too many Cluster redirections. Last error: ReplyError: MOVED 7 127.0.0.1:7000',
   ])
-    expect(file.noteOnFailure(reply)).not.toContain('PostgreSQL');
+    expect(fileNotes.noteOnFailure(reply)).not.toContain('PostgreSQL');
   for (const other of ["expected 'BUSY now' to be 'idle'", 'ERROR: no such order', 'no order\nlog: ERR none'])
-    expect(file.noteOnFailure(other)).toContain('PostgreSQL');
+    expect(fileNotes.noteOnFailure(other)).toContain('PostgreSQL');
   file.beginTest('with only a login');
   await openDatabaseSession(port);
-  expect(file.noteOnFailure()).toBe('');
+  expect(fileNotes.noteOnFailure()).toBe('');
 });
 
 it.each([
@@ -51,7 +53,7 @@ it.each([
     file.beginTest(statement);
     await sleep(60_000);
     await openDatabaseSession(await pausingDatabase(), 'insert into orders values (1)', statement);
-    expect(file.noteOnFailure().includes('The clock of PostgreSQL')).toBe(isBlamed);
+    expect(fileNotes.noteOnFailure().includes('The clock of PostgreSQL')).toBe(isBlamed);
     file.beginTest('the next');
   },
 );
@@ -66,13 +68,14 @@ it("virtual time for a whole file warns that clock: 'follow' has no effect", asy
 it('the note on a failed test omits keys that expired during the round trips of an earlier hook', async () => {
   await using own = await startServer();
   const inner = await FileScope.open([own.kit]);
+  const innerNotes = new VirtualTimeNotes(inner);
   onTestFinished(() => inner.close());
   inner.beginTests();
   const redis = client(own);
   await redis.set('session', 1, 'PX', 20);
   for (let count = 0; count < 30; count++) await redis.ping();
   inner.beginTest('after the hook');
-  expect(inner.noteOnFailure()).toBe('');
+  expect(innerNotes.noteOnFailure()).toBe('');
 });
 
 it("a warning is given when a nested suite skips the time in which a key on the file's other nodes would have expired", async () => {

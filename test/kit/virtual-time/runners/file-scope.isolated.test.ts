@@ -21,6 +21,7 @@ import {
   startRealTimer,
 } from '../../../../src/runtime/natives.js';
 import { areTimersSelfAdvancing } from '../../../../src/server/io/fake-timers.js';
+import { VirtualTimeNotes } from '../../../../src/session/virtual-time-notes.js';
 import { needs, program } from '../../../support/needs.js';
 import { SLOW } from '../../../support/slow.js';
 import { client, measureMs, server, sleep } from '../helpers.js';
@@ -46,6 +47,7 @@ const peers = [
 const [http1Url, http2Url] = peers.map((peer) => `http://127.0.0.1:${(peer.address() as AddressInfo).port}`);
 const [first, second] = [await startServer(), await startServer()];
 const file = await FileScope.open([first.kit, second.kit], { maxHold: '1m' });
+const fileNotes = new VirtualTimeNotes(file);
 
 // An application saves Date like this when it is imported.
 const columns = { paidAt: Date };
@@ -429,10 +431,10 @@ describe('a whole file in virtual time', () => {
     await redis.set('lock', 'held', 'PX', 50);
     await sleep(60);
     await redis.get('lock');
-    expect(file.noteOnFailure()).not.toContain('roundTrip');
+    expect(fileNotes.noteOnFailure()).not.toContain('roundTrip');
     await redis.set('lock', 'held', 'PX', 50);
     for (let count = 0; count < 240; count++) await redis.ping();
-    expect(file.noteOnFailure()).toMatch(/^Keys expired .* took [67]\d ms .* the option roundTrip/);
+    expect(fileNotes.noteOnFailure()).toMatch(/^Keys expired .* took [67]\d ms .* the option roundTrip/);
   });
 
   it('still fires and reports a timer whose callback has been passed to setTimeout() very often', async () => {
@@ -458,7 +460,7 @@ describe('a whole file in virtual time', () => {
       return randomUUID();
     });
     expect(new Set(ids).size).toBe(3);
-    expect(file.noteOnFailure()).toBe(
+    expect(fileNotes.noteOnFailure()).toBe(
       `To repeat its random values, start the nodes with seed: ${first.seed}.`,
     );
   });
@@ -603,7 +605,7 @@ describe('a whole file in virtual time', () => {
       timeout: 500,
     }, async ({ onTestFinished }) => {
       onTestFinished(() => {
-        note = file.noteOnFailure();
+        note = fileNotes.noteOnFailure();
       });
       await first.advance('100h');
       await new Promise(() => undefined);
@@ -621,7 +623,7 @@ describe('a whole file in virtual time', () => {
       timeout: 500,
     }, async ({ onTestFinished, signal }) => {
       onTestFinished(() => {
-        note = file.noteOnFailure();
+        note = fileNotes.noteOnFailure();
       });
       while (!signal.aborted) {
         await redis.ping();
@@ -643,7 +645,7 @@ describe('a whole file in virtual time', () => {
       onTestFinished(() => {
         const pending = first.kit.calls.describe();
         clearInterval(timer);
-        [note, hungMs] = [`${file.noteOnFailure()}\n${pending}`, Date.now() - startMs];
+        [note, hungMs] = [`${fileNotes.noteOnFailure()}\n${pending}`, Date.now() - startMs];
       });
       await new Promise(() => undefined);
     });
@@ -659,9 +661,10 @@ describe('a whole file in virtual time', () => {
 it('does not say how to repeat random values that the option seed has fixed', async () => {
   const nodes = await startServer();
   const seeded = await FileScope.open([nodes.kit], { seed: 7 });
+  const seededNotes = new VirtualTimeNotes(seeded);
   seeded.beginTest('a');
   Math.random();
-  const outcome = [seeded.application.random.hasDrawn, seeded.noteOnFailure()];
+  const outcome = [seeded.application.random.hasDrawn, seededNotes.noteOnFailure()];
   await seeded.close();
   await nodes.stop();
   expect(outcome).toEqual([true, '']);
