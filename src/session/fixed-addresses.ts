@@ -2,13 +2,13 @@
 import type { Socket } from 'node:net';
 import type { TopologyKind } from '../api/capabilities.js';
 import { DEFAULT_GROUP } from '../api/start-options.js';
-import type { ClusterOptions, SentinelOptions } from '../index.js';
 import { isAddressOfNodes } from '../kit/addresses/own-servers.js';
 import { remoteAddressesOf } from '../kit/guard/early-connections.js';
 import { onFirstCommand } from '../kit/guard/first-commands.js';
 import { isCallerGuarded } from '../kit/guard/guard.js';
 import { type Address, canonicalHost, formatAddress } from '../kit/routing/hosts.js';
-import { resolveClusterOptions } from '../kit/start/cluster-options.js';
+import { type ClusterOptions, resolveClusterOptions } from '../kit/start/cluster-options.js';
+import type { SentinelOptions } from '../kit/start/launch-sentinel.js';
 import { watchFileEnd } from '../runners/file-end.js';
 import { systemError } from '../runtime/net/system-errors.js';
 import { Patches } from '../runtime/patches.js';

@@ -2,11 +2,8 @@
 import type { TopologyKind } from '../api/capabilities.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { Deployment } from '../index.js';
-import {
-  type ExplorationHost,
-  type ExploreRedirect,
-  setupEntryDeployments,
-} from '../kit/start/current-deployment.js';
+import type { ExplorationHost, ExploreRedirect } from '../kit/explore/exploration-host.js';
+import { setupEntryDeployments } from '../kit/start/current-deployment.js';
 import type { Deployments } from '../project/deployments.js';
 import type { FileVirtualTime } from '../session/file-time.js';
 

@@ -2,6 +2,7 @@
 import { type BetweenTestsPlan, betweenTestsPlanOf } from '../api/between-tests-plan.js';
 import { suiteOptions } from '../base/strict.js';
 import { withRealTimeout } from '../kit/backends/process/real-time.js';
+import { setupEntry } from '../kit/explore/exploration-host.js';
 import { guardFile, guardOpenSockets } from '../kit/guard/guard.js';
 import type { Redirector } from '../kit/guard/redirector.js';
 import {
@@ -103,7 +104,7 @@ export class Installation {
     }
     setupEntryDeployments.push(...handles);
     runningSetupEntries().add(setupEntryHooks);
-    setupEntryHooks.explorationHost = this.#explorationHost;
+    setupEntry.explorationHost = this.#explorationHost;
     setupEntryHooks.startNodes = () => {
       deployments.onFirstUse?.();
       deployments.expectLogins(process.env);
@@ -204,10 +205,10 @@ export class Installation {
     this.#reservation = null;
     this.#deployments.onFirstUse = null;
     this.redirector.close();
-    if (setupEntryHooks.explorationHost === this.#explorationHost) {
+    if (setupEntry.explorationHost === this.#explorationHost) {
       setupEntryDeployments.splice(0);
       runningSetupEntries().delete(setupEntryHooks);
-      setupEntryHooks.explorationHost = null;
+      setupEntry.explorationHost = null;
       setupEntryHooks.startNodes = null;
       setupEntryHooks.onStarted = null;
     }

@@ -116,7 +116,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   // A drill whose caller has gone would go on causing outages for others.
   drill: async ({ cluster, signal }, { name, request, ...options }) => {
     assertNamesNoFile([request, options.login].flat());
-    const { onApplicationClock } = await import('../drills/other-process.js');
+    const { onApplicationClock } = await import('../testkit/time/application-clock.js');
     const { calls } = cluster.kit;
     return await calls.run('drill()', {}, (call) => {
       signal?.addEventListener('abort', () => calls.cancel(call, 'its caller has disconnected'));

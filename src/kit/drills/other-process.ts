@@ -1,20 +1,14 @@
 /** Drills code that may run in another process: an application behind HTTP requests, or a remote handle's function. */
 
-import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { DrillName } from '../../api/drill-names.js';
 import { throwInvalidArgument } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { type RealTimer, startRefedClientTimer } from '../../runtime/natives.js';
-import type { Kit } from '../testkit/kit.js';
-import { clockOwners } from '../testkit/time/time-control.js';
+import { onApplicationClock } from '../testkit/time/application-clock.js';
 import type { DrillDamage, DrillOptions, DrillRequest, DrillResult } from '../testkit/types.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { drill } from './drill.js';
 import { exceededLimits } from './limits.js';
 import { DRILL_CALL } from './preconditions.js';
-
-/** How often a wait in real time checks its condition. */
-const POLL_MS = 20;
 
 /** Implements the public drill(). */
 export async function drillRequest(
@@ -53,36 +47,5 @@ async function drillCalls(
     return await onApplicationClock(kit, () => drill(handle, name, calls.call, options, { onOutage }));
   } finally {
     calls[Symbol.dispose]();
-  }
-}
-
-/** Unless a driver moves the application's clock with that of the nodes, the nodes skip no time during `run`. */
-export async function onApplicationClock<Result>(kit: Kit, run: () => Promise<Result>): Promise<Result> {
-  const { backend, clockController } = kit;
-  if (!backend.capabilities.has('virtual-time') || clockOwners.has(clockController)) return await run();
-  if (clockController.mode !== 'flowing')
-    throw new RedisTestClusterError(
-      'UNSUPPORTED',
-      `${DRILL_CALL}: the application runs in real time, so the nodes' clock must flow. Call resume(), or start them without the option clock.`,
-    );
-  const sleep = async (durationMs: number): Promise<void> => {
-    let timer: RealTimer | undefined;
-    const due = new Promise<void>((resolve) => {
-      timer = startRefedClientTimer(durationMs, resolve);
-    });
-    await unlessCancelled(due, () => timer?.cancel());
-    clockController.sync();
-  };
-  const owner = {
-    couldSuspend: false,
-    sleep,
-    suspend: sleep,
-    nextInstant: (limitMs: number) => sleep(Math.min(limitMs, POLL_MS)),
-  };
-  clockOwners.set(clockController, owner);
-  try {
-    return await run();
-  } finally {
-    if (clockOwners.get(clockController) === owner) clockOwners.delete(clockController);
   }
 }

@@ -5,9 +5,10 @@
  */
 import type { TopologyKind } from '../../api/capabilities.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
-import { type ExploreRedirect, setupEntryDeployments, setupEntryHooks } from '../start/current-deployment.js';
+import { setupEntryDeployments } from '../start/current-deployment.js';
 import { currentApplication, leaveFileScope } from '../virtual-time/context.js';
 import { ExplorationFailure } from './exploration-failure.js';
+import { type ExploreRedirect, setupEntry } from './exploration-host.js';
 import { type ResolvedExploreOptions, resolveExploreOptions } from './explore-options.js';
 import type { ExploreResult } from './types.js';
 
@@ -31,7 +32,7 @@ export async function exploreUnderSetup(options: unknown, explore: Explore): Pro
     const plan = resolveExploreOptions(options);
     return leaveFileScope(() => explore(plan, onCluster));
   };
-  const { explorationHost } = setupEntryHooks;
+  const { explorationHost } = setupEntry;
   // Do not reuse the addresses of the test file's nodes if there are none, or if the option `port` or
   // `concurrency` rules that out.
   if (

@@ -10,7 +10,6 @@ import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import type { Server } from '../topologies/standalone/server.js';
-import type { ExploreClockHandover } from '../virtual-time/runners/file-scope.js';
 
 const CALL = 'currentDeployment()';
 const KINDS = new Map<unknown, TopologyKind>([
@@ -23,52 +22,16 @@ const KINDS = new Map<unknown, TopologyKind>([
 export const setupEntryDeployments: Deployment[] = [];
 
 /**
- * Temporarily sends the application's connections to the nodes that explore() starts, instead of to the nodes
- * that `redis-test-cluster/setup` has started.
- * @internal
- */
-export interface ExploreRedirect {
-  /** Aborts when the test has ended. */
-  readonly signal: AbortSignal;
-  /**
-   * The test file's virtual clock, which explore() moves while the redirection lasts. Null if the file is not
-   * in virtual time, or does not hand its clock over.
-   */
-  readonly clock: ExploreClockHandover | null;
-  /** How many connections the application has to the nodes. */
-  connections: number;
-  /** Routes the addresses to this deployment. With null, connections to them are refused. */
-  use(handle: Deployment | null): void;
-  end(): Promise<void>;
-}
-
-/**
- * Lets explore() take over the addresses and the clock of the setup entry's deployments.
- * @internal
- */
-export interface ExplorationHost {
-  /** The options of explore() that fit the file's first deployment of this kind; null if it has none. */
-  optionsOf(kind: TopologyKind): object | null;
-  /**
-   * Lets an explore() call send the application's connections to its own nodes. If an earlier call is still
-   * doing so, this waits until that redirection has ended.
-   */
-  redirect(kind: TopologyKind, withClock: boolean): Promise<ExploreRedirect>;
-}
-
-/**
  * The callbacks that `redis-test-cluster/setup` registers for the current test file. If the start of a server
  * was put off until its first use, `startNodes()` starts it and adds it to `setupEntryDeployments`.
  * @internal
  */
 export const setupEntryHooks: {
-  explorationHost: ExplorationHost | null;
   startNodes: (() => void) | null;
   /** Called for each start of built-in nodes. */
   onStarted: ((handle: Deployment, isFlowing: boolean) => void) | null;
 } = {
   onStarted: null,
-  explorationHost: null,
   startNodes: null,
 };
 

@@ -6,10 +6,10 @@ import { countWithNoun } from '../../../base/words.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import { reportFolderOf } from '../../report/failure-report.js';
 import { writeHtmlFile } from '../../report/page-file.js';
-import { setupEntryHooks } from '../../start/current-deployment.js';
 import { acceptText } from '../accept.js';
 import { withAtomicWriteAdvice } from '../diagnosis/split-writes.js';
 import { ExplorationFailure } from '../exploration-failure.js';
+import { setupEntry } from '../exploration-host.js';
 import type { ResolvedExploreOptions } from '../explore-options.js';
 import type { FailureGroup } from '../failures.js';
 import { faultTargetsOf } from '../generate.js';
@@ -160,7 +160,7 @@ export class ExploreReporter {
         ]
       : [
           'the scenario sent no command inside withFaults()',
-          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setupEntryHooks.explorationHost !== null && this.#plan.redirection === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
+          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setupEntry.explorationHost !== null && this.#plan.redirection === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
           'Wrap the code under test: await withFaults(() => ...).',
         ];
     const usual =

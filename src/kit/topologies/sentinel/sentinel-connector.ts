@@ -8,8 +8,7 @@ import { realSetImmediate } from '../../../runtime/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
 import { canonicalHost } from '../../routing/hosts.js';
-import { currentRoutingRules } from '../../routing/router.js';
-import { firstRuleResult } from '../../routing/rule.js';
+import { firstRuleResult, type RoutingRule } from '../../routing/rule.js';
 import { closeAfterFlush } from '../../testkit/clients/ioredis-connector.js';
 import type { Kit } from '../../testkit/kit.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
@@ -22,11 +21,14 @@ import {
   SentinelDiscovery,
 } from './sentinel-discovery.js';
 
-/** @returns the class that ioredis instantiates for each client. */
-export function sentinelConnector(kit: Kit): unknown {
+/**
+ * @param callersRules returns the rules that a socket of the calling code would get.
+ * @returns the class that ioredis instantiates for each client.
+ */
+export function sentinelConnector(kit: Kit, callersRules: () => RoutingRule[]): unknown {
   return class extends SentinelConnector {
     constructor(options: IoredisSentinelOptions) {
-      super(kit, options);
+      super(kit, callersRules, options);
     }
   };
 }
@@ -35,6 +37,7 @@ class SentinelConnector {
   /** Whether the client wants to be connected. ioredis reads this field on every connector. */
   connecting = false;
   readonly #kit: Kit;
+  readonly #callersRules: () => RoutingRule[];
   readonly #options: IoredisSentinelOptions;
   readonly #discovery: SentinelDiscovery;
   /** Functions that each end one subscription of the failover detector. */
@@ -42,10 +45,11 @@ class SentinelConnector {
   #stream: Duplex | null = null;
   #role: DiscoveredAddress['role'] | undefined;
 
-  constructor(kit: Kit, options: IoredisSentinelOptions) {
+  constructor(kit: Kit, callersRules: () => RoutingRule[], options: IoredisSentinelOptions) {
     if (options.sentinels?.length === 0) throw new Error('Requires at least one sentinel to connect to.');
     if (options.sentinels != null && !options.name) throw new Error('Requires the name of master.');
     this.#kit = kit;
+    this.#callersRules = callersRules;
     this.#options = options;
     this.#discovery = new SentinelDiscovery(options, (place) => this.#open(place));
   }
@@ -83,7 +87,7 @@ class SentinelConnector {
   /** Connects as a socket would. The Sentinels that the user has listed are also found by their port alone. */
   #open({ host, port }: HostAndPort): Duplex {
     const { rules, hostnames, members } = this.#kit;
-    const outcome = firstRuleResult([...rules, ...currentRoutingRules()], (rule) =>
+    const outcome = firstRuleResult([...rules, ...this.#callersRules()], (rule) =>
       rule.route(canonicalHost(host), port, false),
     );
     if (outcome === 'hangs') return new DeadEnd(`getaddrinfo EAI_AGAIN ${host}`, LOOKUP_TIMEOUT_MS);

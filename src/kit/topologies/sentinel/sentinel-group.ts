@@ -38,10 +38,12 @@ export class SentinelGroup extends PrimaryDeployment {
 
   /** @internal */
   declare readonly kit: Kit<SentinelTopology>;
+  readonly #routingRules: DeploymentServices['routingRules'];
 
   /** @internal */
   constructor(startContext: StartContext, services: DeploymentServices, shape: GroupSettings) {
     super(startContext, services, (kit) => new SentinelTopology(kit, shape));
+    this.#routingRules = services.routingRules;
   }
 
   /** The name under which the Sentinels monitor the primary. */
@@ -61,7 +63,7 @@ export class SentinelGroup extends PrimaryDeployment {
    * const redis = new Redis({ name: group.name, sentinels: group.sentinels, Connector: group.Connector });
    */
   override get Connector(): never {
-    return sentinelConnector(this.kit) as never;
+    return sentinelConnector(this.kit, this.#routingRules) as never;
   }
 
   /**
