@@ -30,9 +30,9 @@ export const LAZY_PARTS = {
   'first-use': ['kit/start/start-reserved', 'project/logins'],
   'named-layout': ['project/named-layout'],
   'option-checks': ['project/option-checks', 'api/file-time-options'],
-  variables: within('kit/addresses', 'environment own-servers'),
-  'with-nodes': within('kit/virtual-time', 'sockets/destinations driver/unsent-commands'),
-  'database-protocols': within('kit/waiting/databases', 'connection-tracker statements'),
+  variables: within('interception/addresses', 'environment own-servers'),
+  'with-nodes': within('interception/virtual-time', 'sockets/destinations driver/unsent-commands'),
+  'database-protocols': within('interception/waiting/databases', 'connection-tracker statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
   connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector memory-socket'),
   'other-starts': ['kit/simulation/simulation-options', 'kit/start/attach-options'],
@@ -51,7 +51,7 @@ export const LAZY_PARTS = {
   ],
   'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
   remedies: ['kit/testkit/time/remedies'],
-  'real-time-clients': ['kit/waiting/real-time-clients'],
+  'real-time-clients': ['interception/waiting/real-time-clients'],
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'slot-maps': ['kit/testkit/lifecycle/slot-maps'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
@@ -111,11 +111,11 @@ export const LAZY_PARTS = {
  */
 export const PER_THREAD = [
   ...within('runtime', 'registry errors'),
-  ...within('kit', 'routing/router guard/guard other-clocks/child-dates'),
+  ...within('interception', 'routing/router guard/guard other-clocks/child-dates'),
   'run/member/member',
   // These are separate programs, which have to start quickly.
-  'kit/guard/cli-address',
-  'kit/guard/server-address',
+  'interception/guard/cli-address',
+  'interception/guard/server-address',
   'run/launcher/watchdog',
   'server/io/free-port',
 ];

@@ -6,7 +6,7 @@ import {
   PASS_THROUGH,
   REFUSED_ADDRESSES,
   SENTINEL_NODES,
-} from '../kit/addresses/address-book.js';
+} from '../interception/addresses/address-book.js';
 import { ADDRESS_BLOCK_OPTION } from '../kit/start/address-block.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { type SetupAddresses, type SetupOptions, standaloneServersOf } from './options.js';

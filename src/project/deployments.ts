@@ -7,21 +7,21 @@ import {
   nodeOfTarget,
   type RedirectTarget,
   redirectReasonOf,
-} from '../kit/addresses/address-book.js';
-import { addressesInEnvironment, type Variables } from '../kit/addresses/environment.js';
-import type { RedirectNodes, SerializedDns, SerializedNodes } from '../kit/addresses/nodes.js';
-import { isAddressFree, isAddressOfNodes } from '../kit/addresses/own-servers.js';
-import type { Redirector } from '../kit/guard/redirector.js';
-import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
-import { CLOSED_ADDRESS } from '../kit/processes/inheritance.js';
+} from '../interception/addresses/address-book.js';
+import { addressesInEnvironment, type Variables } from '../interception/addresses/environment.js';
+import type { RedirectNodes, SerializedDns, SerializedNodes } from '../interception/addresses/nodes.js';
+import { isAddressFree, isAddressOfNodes } from '../interception/addresses/own-servers.js';
+import type { Redirector } from '../interception/guard/redirector.js';
+import { warnOfWrongTopology } from '../interception/guard/wrong-topology.js';
+import { CLOSED_ADDRESS } from '../interception/processes/inheritance.js';
 import {
   type Address,
   canonicalHost,
   formatAddress,
   isSameAddress,
   needsLookup,
-} from '../kit/routing/hosts.js';
-import type { RedirectedTlsMode, RoutingRule } from '../kit/routing/rule.js';
+} from '../kit/routing-rules/hosts.js';
+import type { RedirectedTlsMode, RoutingRule } from '../kit/routing-rules/rule.js';
 import type { RescheduleLog } from '../kit/testkit/names/reschedules.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';

@@ -1,14 +1,14 @@
 /** Makes the nodes accept the users and passwords that the environment gives for an address, as the real server does. */
 import type { Deployment } from '../index.js';
-import { addressKeyOf } from '../kit/addresses/address-book.js';
+import { addressKeyOf } from '../interception/addresses/address-book.js';
 import {
   addressesInEnvironment,
   loginsInOwnVariables,
   type Variables,
-} from '../kit/addresses/environment.js';
-import { type Login, REDIS_PORT } from '../kit/addresses/urls.js';
-import { variableRoleOf } from '../kit/addresses/variable-names.js';
-import { type Address, formatAddress, isSameAddress } from '../kit/routing/hosts.js';
+} from '../interception/addresses/environment.js';
+import { type Login, REDIS_PORT } from '../interception/addresses/urls.js';
+import { variableRoleOf } from '../interception/addresses/variable-names.js';
+import { type Address, formatAddress, isSameAddress } from '../kit/routing-rules/hosts.js';
 import { pipelineOnNode } from '../kit/testkit/nodes/admin-commands.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';

@@ -1,7 +1,7 @@
 /** The schema of the options that list addresses, such as `passThrough`. */
 import * as v from 'valibot';
 import { list, optional, text, withMetadata } from '../api/schema.js';
-import { SOCKET_PATH } from '../kit/addresses/address-book.js';
+import { SOCKET_PATH } from '../interception/addresses/address-book.js';
 
 export function addressListOption() {
   const isAddress = (given: string): boolean => {

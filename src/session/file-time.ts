@@ -5,10 +5,10 @@
 import { checkVirtualTimeOption } from '../api/file-time-options.js';
 import type { OutsidePeers } from '../api/types/time.js';
 import type { Duration } from '../base/duration.js';
-import { MAX_WAIT_MS } from '../kit/other-clocks/waiting-out.js';
+import { MAX_WAIT_MS } from '../interception/other-clocks/waiting-out.js';
+import type { FileScope, FileScopeOptions } from '../interception/virtual-time/runners/file-scope.js';
+import type { LazyDeployment } from '../interception/virtual-time/scope.js';
 import type { Kit } from '../kit/testkit/kit.js';
-import type { FileScope, FileScopeOptions } from '../kit/virtual-time/runners/file-scope.js';
-import type { LazyDeployment } from '../kit/virtual-time/scope.js';
 import { watchNodeTestHooks } from '../runners/node-test.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';
@@ -88,7 +88,7 @@ export class FileVirtualTime {
    * @param handles the deployments, which run in this process.
    */
   async open(handles: readonly HandleWithKit[], { lazyDeployment, ...opening }: Opening = {}): Promise<void> {
-    const { FileScope } = await import('../kit/virtual-time/runners/file-scope.js');
+    const { FileScope } = await import('../interception/virtual-time/runners/file-scope.js');
     const { VirtualTimeNotes } = await import('./virtual-time-notes.js');
     const { timeouts = opening.fixture ? 'real' : this.#entry && 'both' } = this.#options;
     const options = { ...this.#options, ...opening, timeouts };

@@ -7,7 +7,7 @@ import { checkValue } from '../api/check-value.js';
 import { checkVirtualTimeOption } from '../api/file-time-options.js';
 import { oneOf } from '../api/schema.js';
 import type { Deployment } from '../index.js';
-import { fileApplications, runInApplication } from '../kit/virtual-time/context.js';
+import { fileApplications, runInApplication } from '../interception/virtual-time/context.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { clientWaitMs } from './client-wait.js';
 import { type FileTimeOptions, FileVirtualTime } from './file-time.js';
@@ -99,7 +99,7 @@ export class FixtureDeployment {
   /** Runs a scoped fixture so that its clients and timers join virtual time, even if no test is running yet. */
   async setUp(fixture: () => unknown): Promise<unknown> {
     if (this.#time === null) return await fixture();
-    const { FileScope } = await import('../kit/virtual-time/runners/file-scope.js');
+    const { FileScope } = await import('../interception/virtual-time/runners/file-scope.js');
     return await FileScope.setUpFixture(this.handle.kit, fixture);
   }
 

@@ -6,13 +6,14 @@ import type { Socket } from 'node:net';
 import { checkValue } from '../api/check-value.js';
 import { readEnvVariable } from '../base/environment.js';
 import { ADDRESS_VARIABLE, connectCluster } from '../index.js';
-import { AddressBook, PASS_THROUGH } from '../kit/addresses/address-book.js';
-import type { Variables } from '../kit/addresses/environment.js';
-import { isAddressOfNodes } from '../kit/addresses/own-servers.js';
-import { remoteAddressesOf } from '../kit/guard/early-connections.js';
-import { onFirstCommand } from '../kit/guard/first-commands.js';
-import { isCallerGuarded } from '../kit/guard/guard.js';
-import { formatAddress, UNIX_SOCKET_PREFIX } from '../kit/routing/hosts.js';
+import { AddressBook, PASS_THROUGH } from '../interception/addresses/address-book.js';
+import type { Variables } from '../interception/addresses/environment.js';
+import { isAddressOfNodes } from '../interception/addresses/own-servers.js';
+import { remoteAddressesOf } from '../interception/guard/early-connections.js';
+import { onFirstCommand } from '../interception/guard/first-commands.js';
+import { FixedAddresses } from '../interception/guard/fixed-addresses.js';
+import { isCallerGuarded } from '../interception/guard/guard.js';
+import { formatAddress, UNIX_SOCKET_PREFIX } from '../kit/routing-rules/hosts.js';
 import {
   type Block,
   beforeFirstTest,
@@ -28,7 +29,6 @@ import { systemError } from '../runtime/net/system-errors.js';
 import { Patches } from '../runtime/patches.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import { addressListOption } from './address-option.js';
-import { FixedAddresses } from './fixed-addresses.js';
 import { isOutgoing } from './other-servers.js';
 
 /** The application may have read a variable that the test file replaces before it calls the hook. */

@@ -1,7 +1,7 @@
 /** Warns of what the runner does not report about its timeouts: a test that outlasted one in virtual time, and a hook or test that hangs. */
 import { escapeControlCharacters } from '../base/arguments.js';
-import type { FileScope } from '../kit/virtual-time/runners/file-scope.js';
-import { roundTripHint, type TimeoutOverrun } from '../kit/virtual-time/runners/runner-timeouts.js';
+import type { FileScope } from '../interception/virtual-time/runners/file-scope.js';
+import { roundTripHint, type TimeoutOverrun } from '../interception/virtual-time/runners/runner-timeouts.js';
 import { awaitedConcurrentJestTest } from '../runners/jest.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { warn } from '../runtime/warning.js';

@@ -1,10 +1,10 @@
 /** Explains a test that fails or hangs while its file is in virtual time, and warns of keys that expire unexpectedly there. */
-import { HOW_TO_SKIP } from '../kit/other-clocks/waiting-out.js';
+import { HOW_TO_SKIP } from '../interception/other-clocks/waiting-out.js';
+import { describeOpenTimers } from '../interception/virtual-time/hang-report.js';
+import { looksLikeErrorReply } from '../interception/virtual-time/runners/error-replies.js';
+import type { FileScope, FileScopeObserver } from '../interception/virtual-time/runners/file-scope.js';
+import { roundTripHint } from '../interception/virtual-time/runners/runner-timeouts.js';
 import type { Kit } from '../kit/testkit/kit.js';
-import { describeOpenTimers } from '../kit/virtual-time/hang-report.js';
-import { looksLikeErrorReply } from '../kit/virtual-time/runners/error-replies.js';
-import type { FileScope, FileScopeObserver } from '../kit/virtual-time/runners/file-scope.js';
-import { roundTripHint } from '../kit/virtual-time/runners/runner-timeouts.js';
 import { isNextTickFaked, realMonotonicMs } from '../runtime/natives.js';
 import { warn } from '../runtime/warning.js';
 import { areTimeoutsFaked, areTimeoutsMocked } from '../server/io/fake-timers.js';

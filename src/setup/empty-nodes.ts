@@ -2,7 +2,7 @@
  * The nodes of a runner's code outside of test files, such as a global setup. They stay empty, like those that each
  * test file begins with. So a check or a cleanup works, and data that the tests would miss gets an error.
  */
-import type { Redirector, RunnerNodesSource } from '../kit/guard/redirector.js';
+import type { Redirector, RunnerNodesSource } from '../interception/guard/redirector.js';
 import { Deployments } from '../project/deployments.js';
 import { readOptions, type SetupOptions, standaloneServersOf } from '../project/options.js';
 import { warnOnce } from '../runtime/warn-once.js';

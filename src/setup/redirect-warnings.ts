@@ -5,9 +5,14 @@ import {
   addressKeyOf,
   REFUSED_ADDRESSES,
   type RedirectTarget,
-} from '../kit/addresses/address-book.js';
-import { isLocalPortInUse } from '../kit/addresses/own-servers.js';
-import { type Address, formatAddress, isMalformedHost, UNIX_SOCKET_PREFIX } from '../kit/routing/hosts.js';
+} from '../interception/addresses/address-book.js';
+import { isLocalPortInUse } from '../interception/addresses/own-servers.js';
+import {
+  type Address,
+  formatAddress,
+  isMalformedHost,
+  UNIX_SOCKET_PREFIX,
+} from '../kit/routing-rules/hosts.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { warnOnce } from '../runtime/warn-once.js';
 

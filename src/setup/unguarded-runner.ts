@@ -1,9 +1,9 @@
 /** Fails a file whose global setup has run without the guard, and so may have reached a real Redis. */
 import { RedisTestClusterError } from '../base/error.js';
-import type { AddressBook } from '../kit/addresses/address-book.js';
-import { realServerAt } from '../kit/addresses/real-servers.js';
-import { isGuardedFromStart } from '../kit/guard/guard.js';
-import { formatAddress } from '../kit/routing/hosts.js';
+import type { AddressBook } from '../interception/addresses/address-book.js';
+import { realServerAt } from '../interception/addresses/real-servers.js';
+import { isGuardedFromStart } from '../interception/guard/guard.js';
+import { formatAddress } from '../kit/routing-rules/hosts.js';
 import { SETUP_ENTRY_NAME } from '../project/options.js';
 import type { TestRunnerInfo } from '../runners/adapter.js';
 

@@ -8,7 +8,7 @@ import type { Cluster, ClusterSnapshot, Server, TestNode } from '../../src/index
 import type { SetupOptions } from '../../src/project/options.js';
 import { vitestTestOf } from '../../src/runners/vitest-adapter.js';
 import { Installation } from '../../src/setup/installation.js';
-import { client, retry } from '../kit/virtual-time/helpers.js';
+import { client, retry } from '../interception/virtual-time/helpers.js';
 import {
   clusterCase,
   clusterClient,

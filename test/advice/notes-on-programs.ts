@@ -4,8 +4,8 @@ import { type AddressInfo, connect, createServer, type Server as Listener, type 
 import { expect, it, onTestFinished } from 'vitest';
 import type { Server } from '../../src/index.js';
 import { realNowMs } from '../../src/runtime/natives.js';
-import { POSTGRES_STARTUP, postgresMessages } from '../kit/virtual-time/databases/messages.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { POSTGRES_STARTUP, postgresMessages } from '../interception/virtual-time/databases/messages.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 import { serverCase, WITH_VIRTUAL_TIME } from './cases.js';
 import { failNearMiss, type NoteRow } from './note-table.js';
 

@@ -6,7 +6,7 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../src/index.js';
 import { realMonotonicMs } from '../../src/runtime/natives.js';
-import { client, sleep } from '../kit/virtual-time/helpers.js';
+import { client, sleep } from '../interception/virtual-time/helpers.js';
 import { type ServerSetUp, serverCase, WITH_VIRTUAL_TIME } from './cases.js';
 import { failNearMiss, type NoteCase, type NoteRow } from './note-table.js';
 

@@ -12,8 +12,8 @@ import {
   startSentinel,
   type TestNode,
 } from '../../src/index.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
 
 /** The nodes of a row, with the master and the replica that they had at the start. */
 interface Shard<Nodes> {

@@ -18,7 +18,7 @@ import {
   withRecoveryTable,
 } from '../../scripts/generate/client-recovery/table.js';
 import { keyForNode, startCluster, startServer, type TestNode } from '../../src/index.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 import { SEED } from '../support/seed.js';
 
 it('the table of what each client recovers from is up to date (npm run clients:generate)', {

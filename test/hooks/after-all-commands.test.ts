@@ -4,7 +4,7 @@ import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 
 const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true } as const;
 const startTime = new Date('2030-01-01T12:00:00Z');

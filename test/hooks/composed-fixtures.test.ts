@@ -6,7 +6,7 @@ import { Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { clusterTest, type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 
 const ignore = (): void => undefined;
 

@@ -5,8 +5,8 @@
 import { Cluster } from 'ioredis';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { useCluster } from '../../src/hooks/vitest.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 import { afterEachStep, prepareMove } from '../kit/topologies/unwatched-moves.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
 import { SLOW } from '../support/slow.js';
 
 describe('a migration of many slots beside an idle client', SLOW, () => {

@@ -7,7 +7,7 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Server, serverTest, useServer } from '../../src/hooks/vitest.js';
 import { realMonotonicMs, startRealTimer } from '../../src/runtime/natives.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 

@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { betweenTestsPlanOf } from '../../src/api/between-tests-plan.js';
 import { useServer } from '../../src/hooks/vitest.js';
-import { client, server as newServer, sleep } from '../kit/virtual-time/helpers.js';
+import { client, server as newServer, sleep } from '../interception/virtual-time/helpers.js';
 
 /** Reads a stream until the client closes. @returns the ids that it has read so far. */
 function follow(redis: Redis, key: string, pauseMs = 0): string[] {

@@ -100,7 +100,9 @@ describe('with a hook without options', () => {
     await server.primary.command('ZADD', KEY, ...jobs.flat());
     await server.primary.command('MSET', ...jobs.flatMap(([, id]) => [`key:${id}`, 1]));
     await server.advance(1);
-    const set = server.primary.process.node.keyspace.database(0).peek(KEY) as unknown as { slice(): unknown[] };
+    const set = server.primary.process.node.keyspace.database(0).peek(KEY) as unknown as {
+      slice(): unknown[];
+    };
     const [slice, endsWith] = [vi.spyOn(set, 'slice'), vi.spyOn(String.prototype, 'endsWith')];
     await server.primary.command('SET', 'new', 1);
     await server.advance(1);

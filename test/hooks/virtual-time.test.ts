@@ -13,7 +13,7 @@ import {
   useServer,
 } from '../../src/hooks/vitest.js';
 import { realNowMs } from '../../src/runtime/natives.js';
-import { measureMs, retry, sleep } from '../kit/virtual-time/helpers.js';
+import { measureMs, retry, sleep } from '../interception/virtual-time/helpers.js';
 import { SLOW } from '../support/slow.js';
 
 const DAY = 86_400_000;

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { Cluster as Client } from 'ioredis';
 import { createCluster } from 'redis';
 import { type Cluster, startCluster } from '../../src/index.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 
 const START_MS = 1.9e12;
 

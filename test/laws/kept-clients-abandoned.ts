@@ -2,7 +2,7 @@
 
 import { Cluster, Redis } from 'ioredis';
 import { RunningTest } from '../../src/runners/running-test.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 import { runSteps, STEPS } from './kept-clients.js';
 
 const LONG = { timeout: '1000d' };

@@ -1,7 +1,7 @@
 /** reset() on a real server, as clients that stay connected see it. */
 import { expect, it } from 'vitest';
 import { startCluster, startServer } from '../../src/index.js';
-import { client } from '../kit/virtual-time/helpers.js';
+import { client } from '../interception/virtual-time/helpers.js';
 import { nodeRedis } from '../scenarios/cookbook/cookbook.js';
 import { needs, redisServer } from '../support/needs.js';
 import { openFile, repliesAfterOtherTest } from './kept-clients.js';

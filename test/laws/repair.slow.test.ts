@@ -6,7 +6,7 @@ import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Random } from '../../src/server/time/random.js';
 import { repairerOf } from '../../src/session/repair.js';
-import { client } from '../kit/virtual-time/helpers.js';
+import { client } from '../interception/virtual-time/helpers.js';
 import { SEED } from '../support/seed.js';
 import { CALLS } from './kept-clients-abandoned.js';
 

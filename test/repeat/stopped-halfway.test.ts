@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Server } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { addHandleToRepeatHint } from '../../src/session/repeat-hint.js';
-import { client, server as newServer, sleep } from '../kit/virtual-time/helpers.js';
+import { client, server as newServer, sleep } from '../interception/virtual-time/helpers.js';
 
 const ROWS = 150;
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type JobReport, withJobReports } from '../../src/kit/processes/background-jobs.js';
+import { type JobReport, withJobReports } from '../../src/interception/processes/background-jobs.js';
 
 /** Runs a command line with the reports, and returns its output and the ends of its jobs. */
 function run(args: string[], files: Record<string, string> = {}) {

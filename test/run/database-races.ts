@@ -1,6 +1,6 @@
 /** A program for `run`: the races of the PostgreSQL drivers against a timeout. Its argument is the number of rounds. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nodePostgres, postgresJs } from '../kit/virtual-time/databases/races.js';
+import { nodePostgres, postgresJs } from '../interception/virtual-time/databases/races.js';
 
 const result = { races: 0, lost: [] as string[] };
 for (const driver of [nodePostgres, postgresJs])

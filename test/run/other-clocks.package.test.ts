@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, describe, expect, it } from 'vitest';
-import { useOutsideDatabase } from '../kit/other-clocks/outside-database.js';
-import { POSTGRES_STARTUP, postgresMessages } from '../kit/virtual-time/databases/messages.js';
+import { useOutsideDatabase } from '../interception/other-clocks/outside-database.js';
+import { POSTGRES_STARTUP, postgresMessages } from '../interception/virtual-time/databases/messages.js';
 import { needs, posix } from '../support/needs.js';
 import { Project, type RunSettings } from './project.js';
 

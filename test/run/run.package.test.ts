@@ -11,7 +11,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle, PACKAGES } from '../../scripts/build/bundle.js';
 import { isRunning } from '../../src/cli/process-tree.js';
 import { startServer } from '../../src/index.js';
-import { listenOnFreePort } from '../kit/virtual-time/helpers.js';
+import { listenOnFreePort } from '../interception/virtual-time/helpers.js';
 import { startPostgres } from '../support/databases.js';
 import { needs, postgres, program } from '../support/needs.js';
 import { Project, type RunningLauncher, SYSTEMS } from './project.js';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, openSync, readdirSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { JournalFile } from '../../src/kit/processes/journal.js';
+import { JournalFile } from '../../src/interception/processes/journal.js';
 
 let parent: string;
 

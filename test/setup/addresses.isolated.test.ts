@@ -16,7 +16,7 @@ import { currentDeployment, startServer } from '../../src/index.js';
 import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
-import { listenOnFreePort, server } from '../kit/virtual-time/helpers.js';
+import { listenOnFreePort, server } from '../interception/virtual-time/helpers.js';
 import { needs, redisServer } from '../support/needs.js';
 import { freePort } from '../support/ports.js';
 import { SLOW } from '../support/slow.js';

@@ -5,9 +5,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { Redirector } from '../../src/kit/guard/redirector.js';
-import { refuseUnlisted } from '../../src/kit/guard/unlisted.js';
-import { warnOfWrongTopology } from '../../src/kit/guard/wrong-topology.js';
+import { Redirector } from '../../src/interception/guard/redirector.js';
+import { refuseUnlisted } from '../../src/interception/guard/unlisted.js';
+import { warnOfWrongTopology } from '../../src/interception/guard/wrong-topology.js';
 import { Installation } from '../../src/setup/installation.js';
 import { freePort } from '../support/ports.js';
 

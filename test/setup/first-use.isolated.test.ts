@@ -7,7 +7,7 @@ import { setupEntryDeployments } from '../../src/kit/start/current-deployment.js
 import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
-import { sleep } from '../kit/virtual-time/helpers.js';
+import { sleep } from '../interception/virtual-time/helpers.js';
 
 const HOUR_MS = 3_600_000;
 

@@ -4,7 +4,7 @@ import net from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Server } from '../../src/index.js';
-import { client, server, sleep } from '../kit/virtual-time/helpers.js';
+import { client, server, sleep } from '../interception/virtual-time/helpers.js';
 
 function named(handle: Server, name: string): string {
   const { dnsTable } = handle.kit;

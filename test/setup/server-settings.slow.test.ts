@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { readServerSettings } from '../../src/kit/processes/server-settings.js';
+import { readServerSettings } from '../../src/interception/processes/server-settings.js';
 
 it.skipIf(process.platform === 'win32')(
   'the settings of a spawned redis-server are read from its redis.conf, but not from an included named pipe',

@@ -4,7 +4,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
-import { isLocalPortInUse } from '../../src/kit/addresses/own-servers.js';
+import { isLocalPortInUse } from '../../src/interception/addresses/own-servers.js';
 
 const FIRST_PORT = 18_000;
 const RANGES = 20;

@@ -1,6 +1,6 @@
 /** Watches the attempts of clients to connect. The nodes cannot count those that a closed port refuses. */
 
-import { joinRouter } from '../routing/router.js';
+import { joinRouter } from '../../interception/routing/router.js';
 import type { Kit } from '../testkit/kit.js';
 import { AttemptStreaks } from './attempt-streaks.js';
 import { isUp } from './outages.js';

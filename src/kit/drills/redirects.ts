@@ -1,7 +1,7 @@
 /** Compares where redirects lead, apart from the ids in their paths. */
 
 import { URL } from 'node:url';
-import { canonicalHost } from '../routing/hosts.js';
+import { canonicalHost } from '../routing-rules/hosts.js';
 import { groupBy } from './key-patterns.js';
 
 const ANY_ORIGIN = 'http://localhost';

@@ -3,7 +3,7 @@
 import { URL } from 'node:url';
 import { type RequestParts, splitRequest } from '../../api/request-parts.js';
 import { throwInvalidArgument } from '../../base/arguments.js';
-import { canonicalHost } from '../routing/hosts.js';
+import { canonicalHost } from '../routing-rules/hosts.js';
 import { fill, type Syntax } from './request-values.js';
 
 export interface HttpRequest {

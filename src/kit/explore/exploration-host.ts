@@ -1,7 +1,7 @@
 /** What the setup entry offers to explore(). */
 import type { TopologyKind } from '../../api/capabilities.js';
+import type { ExploreClockHandover } from '../../interception/virtual-time/runners/file-scope.js';
 import type { Deployment } from '../topologies/deployment.js';
-import type { ExploreClockHandover } from '../virtual-time/runners/file-scope.js';
 
 /**
  * Temporarily sends the application's connections to the nodes that explore() starts, instead of to the nodes

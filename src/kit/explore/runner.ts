@@ -1,5 +1,5 @@
 /** Runs the schedules of one exploration with timeouts, and repeats runs to rule out chance and slowness. */
-import { Application } from '../virtual-time/application.js';
+import { Application } from '../../interception/virtual-time/application.js';
 import type { UndoneEffect } from './experiment.js';
 import type { ResolvedExploreOptions } from './explore-options.js';
 import { HANG_LIMIT_MS } from './run/hang-timers.js';

@@ -4,9 +4,9 @@
  * each run.
  */
 import type { TopologyKind } from '../../api/capabilities.js';
+import { currentApplication, leaveFileScope } from '../../interception/virtual-time/context.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
 import { setupEntryDeployments } from '../start/current-deployment.js';
-import { currentApplication, leaveFileScope } from '../virtual-time/context.js';
 import { ExplorationFailure } from './exploration-failure.js';
 import { type ExploreRedirect, setupEntry } from './exploration-host.js';
 import { type ResolvedExploreOptions, resolveExploreOptions } from './explore-options.js';

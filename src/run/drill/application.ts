@@ -6,7 +6,7 @@ import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../base/words.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
-import type { JobReport } from '../../kit/processes/background-jobs.js';
+import type { JobReport } from '../../interception/processes/background-jobs.js';
 import type { LauncherRun } from '../launcher/launcher-run.js';
 import type { ApplicationOutput } from './output.js';
 import { describeEnd, type ProcessEnd, ProcessLedger } from './process-ledger.js';

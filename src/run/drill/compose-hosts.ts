@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { escapeControlCharacters } from '../../base/arguments.js';
 import { ownValue } from '../../base/own-values.js';
-import { REDIS_PORT } from '../../kit/addresses/urls.js';
+import { REDIS_PORT } from '../../interception/addresses/urls.js';
 import { UnsupportedContainer } from '../../shell/unsupported.js';
 import { overrideFilesOf } from '../stand-ins/compose/compose.js';
 import { DeclaredProject } from '../stand-ins/compose/compose-file.js';

@@ -2,11 +2,11 @@
 
 import { escapeControlCharacters } from '../../base/arguments.js';
 import { isSecretName, REDACTED } from '../../base/secrets.js';
-import { addressKeyOf } from '../../kit/addresses/address-book.js';
-import { isLocalPortInUse } from '../../kit/addresses/own-servers.js';
-import type { ExpectedTopology } from '../../kit/guard/expected-topology.js';
-import { packageJsonSettingText } from '../../kit/guard/unlisted.js';
-import { type Address, formatAddress } from '../../kit/routing/hosts.js';
+import { addressKeyOf } from '../../interception/addresses/address-book.js';
+import { isLocalPortInUse } from '../../interception/addresses/own-servers.js';
+import type { ExpectedTopology } from '../../interception/guard/expected-topology.js';
+import { packageJsonSettingText } from '../../interception/guard/unlisted.js';
+import { type Address, formatAddress } from '../../kit/routing-rules/hosts.js';
 import { rawProjectOptions, type SetupOptions } from '../../project/options.js';
 import type { ComposeSetup } from '../stand-ins/compose/compose.js';
 import { type ComposeProject, composeProjectsFrom } from '../stand-ins/compose/projects.js';

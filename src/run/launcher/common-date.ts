@@ -2,8 +2,8 @@
  * How far the common clock is ahead of real time. Jumps add to that lead. Beside a clock outside the run,
  * skipped sleeps are waited out, and the date loses the time of advance() when a test begins.
  */
-import { refuseDrills, whyDrillNeedsRealTime } from '../../kit/other-clocks/real-time-drills.js';
-import { MAX_WAIT_MS } from '../../kit/other-clocks/waiting-out.js';
+import { refuseDrills, whyDrillNeedsRealTime } from '../../interception/other-clocks/real-time-drills.js';
+import { MAX_WAIT_MS } from '../../interception/other-clocks/waiting-out.js';
 import { dateReadingListeners } from '../../kit/testkit/time/date-readings.js';
 import { nextLoopTurn } from '../../runtime/natives.js';
 import { type Journal, STOP_SLICE_MS } from '../member/journal.js';

@@ -1,4 +1,4 @@
-import type { HoldCause, SocketHoldKind } from '../../kit/waiting/cause.js';
+import type { HoldCause, SocketHoldKind } from '../../interception/waiting/cause.js';
 
 type OwnKind =
   | 'other-clock'

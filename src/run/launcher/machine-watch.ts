@@ -6,8 +6,8 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { basename } from 'node:path';
 import { readProcFile } from '../../cli/process-list.js';
-import { type AddressBook, PASS_THROUGH } from '../../kit/addresses/address-book.js';
-import { formatAddress } from '../../kit/routing/hosts.js';
+import { type AddressBook, PASS_THROUGH } from '../../interception/addresses/address-book.js';
+import { formatAddress } from '../../kit/routing-rules/hosts.js';
 import { startRealTimer } from '../../runtime/natives.js';
 import type { Journal } from '../member/journal.js';
 import {

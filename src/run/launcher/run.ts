@@ -9,7 +9,7 @@ import { readSeedVariable } from '../../base/seed-variable.js';
 import { resolveStrict, STRICT_VARIABLE } from '../../base/strict.js';
 import { ExitWatcher } from '../../cli/exit-watcher.js';
 import { HAZARDS_EXIT_CODE, reportHazards } from '../../cli/start.js';
-import { PRELOAD_PATH } from '../../kit/processes/preload.js';
+import { PRELOAD_PATH } from '../../interception/processes/preload.js';
 import { writeReport } from '../../kit/report/failure-report.js';
 import type { SetupOptions } from '../../project/options.js';
 import { parseRunArguments, type RunArguments, runFlags } from './arguments.js';

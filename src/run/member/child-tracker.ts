@@ -5,8 +5,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import type { Worker } from 'node:worker_threads';
-import type { Variables } from '../../kit/addresses/environment.js';
-import { isSpawnOptions, spawnEnvironmentOf } from '../../kit/processes/spawn-plan.js';
+import type { Variables } from '../../interception/addresses/environment.js';
+import { isSpawnOptions, spawnEnvironmentOf } from '../../interception/processes/spawn-plan.js';
 import { isLoaderThread, keepsProcessAlive, nativeHandleOf } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';

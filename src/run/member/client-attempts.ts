@@ -1,11 +1,11 @@
 /** Tells the launcher what clients expect and which connections fail, for its advice at the end and for drills. */
 import { type EventEmitter, errorMonitor } from 'node:events';
-import type { AddressBook } from '../../kit/addresses/address-book.js';
+import type { AddressBook } from '../../interception/addresses/address-book.js';
+import { type ExpectedTopology, expectedTopologyAt } from '../../interception/guard/expected-topology.js';
+import { addressInOptions } from '../../interception/routing/connect.js';
+import { currentRoutingRules, joinRouter } from '../../interception/routing/router.js';
 import { AttemptStreaks } from '../../kit/drills/attempt-streaks.js';
-import { type ExpectedTopology, expectedTopologyAt } from '../../kit/guard/expected-topology.js';
-import { addressInOptions } from '../../kit/routing/connect.js';
-import { currentRoutingRules, joinRouter } from '../../kit/routing/router.js';
-import { firstRuleResult } from '../../kit/routing/rule.js';
+import { firstRuleResult } from '../../kit/routing-rules/rule.js';
 import { connectArguments } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';

@@ -3,8 +3,8 @@
  * tasks through a native addon and puts the folder of Node.js first. The real node, and any redis-cli in that
  * folder, would then be found before the wrappers.
  */
-import type { Variables } from '../../kit/addresses/environment.js';
-import { withWrappersFirst } from '../../kit/processes/wrappers.js';
+import type { Variables } from '../../interception/addresses/environment.js';
+import { withWrappersFirst } from '../../interception/processes/wrappers.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { PatchHandler } from '../../runtime/registry.js';

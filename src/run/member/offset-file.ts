@@ -5,7 +5,7 @@
  */
 import { openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { DateHistory } from '../../kit/other-clocks/date-history.js';
+import { DateHistory } from '../../interception/other-clocks/date-history.js';
 import { realReadSync, realWriteSync } from '../../runtime/real-files.js';
 import { machineClockMs } from './protocol.js';
 

@@ -1,8 +1,8 @@
 /** The rules by which the application of a drill stays on this machine. The launcher and each Node.js thread apply them. */
 
 import { BlockList, isIP } from 'node:net';
-import { canonicalHost, mappedIpv4Of } from '../../kit/routing/hosts.js';
-import { isOfThisMachine } from '../../kit/routing/socket-options.js';
+import { isOfThisMachine } from '../../interception/routing/socket-options.js';
+import { canonicalHost, mappedIpv4Of } from '../../kit/routing-rules/hosts.js';
 
 /** Each entry is a canonical host name, an IP address, or a subnet such as 10.0.0.0/8. */
 export interface MachineRules {

@@ -1,11 +1,15 @@
 /** Classifies a child process by its command line: whether it gets the redirects, and what it waits for. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { foreignProgramsIn, stepsToCheck } from '../../kit/processes/foreign-programs.js';
-import { toolKindOf } from '../../kit/processes/known-tools.js';
-import { isPlainTool } from '../../kit/processes/plain-tools.js';
-import { runsNodeJs } from '../../kit/processes/program-paths.js';
-import { type SpawnOptions, spawnEnvironmentOf, spawnPlanOf } from '../../kit/processes/spawn-plan.js';
+import { foreignProgramsIn, stepsToCheck } from '../../interception/processes/foreign-programs.js';
+import { toolKindOf } from '../../interception/processes/known-tools.js';
+import { isPlainTool } from '../../interception/processes/plain-tools.js';
+import { runsNodeJs } from '../../interception/processes/program-paths.js';
+import {
+  type SpawnOptions,
+  spawnEnvironmentOf,
+  spawnPlanOf,
+} from '../../interception/processes/spawn-plan.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
 import { withRealFiles } from '../../runtime/real-files.js';
 import { nameOfProgram, type ProgramCall } from '../../shell/program-call.js';

@@ -1,13 +1,13 @@
 /** Redirects a thread's connections to the launcher's nodes, and refuses those to any other Redis. */
 
-import type { ComposeTargets } from '../../kit/addresses/address-book.js';
-import type { Variables } from '../../kit/addresses/environment.js';
-import { NO_NODES } from '../../kit/addresses/nodes.js';
-import type { ExpectedTopology } from '../../kit/guard/expected-topology.js';
-import { Redirector } from '../../kit/guard/redirector.js';
-import { refuseUnlisted } from '../../kit/guard/unlisted.js';
-import type { JournalSubscriber } from '../../kit/processes/journal-protocol.js';
-import { type Address, formatAddress, UNIX_SOCKET_PREFIX } from '../../kit/routing/hosts.js';
+import type { ComposeTargets } from '../../interception/addresses/address-book.js';
+import type { Variables } from '../../interception/addresses/environment.js';
+import { NO_NODES } from '../../interception/addresses/nodes.js';
+import type { ExpectedTopology } from '../../interception/guard/expected-topology.js';
+import { Redirector } from '../../interception/guard/redirector.js';
+import { refuseUnlisted } from '../../interception/guard/unlisted.js';
+import type { JournalSubscriber } from '../../interception/processes/journal-protocol.js';
+import { type Address, formatAddress, UNIX_SOCKET_PREFIX } from '../../kit/routing-rules/hosts.js';
 import type { Journal } from './journal.js';
 import type { SharedRunSettings } from './protocol.js';
 

@@ -1,10 +1,10 @@
 /** Keeps Playwright from reusing a web server that was started outside of the run, and so uses the real Redis. */
 import type { Socket } from 'node:net';
-import { isAddressFree } from '../../kit/addresses/own-servers.js';
-import { packageJsonSettingText } from '../../kit/guard/unlisted.js';
-import { addressInOptions } from '../../kit/routing/connect.js';
-import { type Address, formatAddress } from '../../kit/routing/hosts.js';
-import { joinRouter } from '../../kit/routing/router.js';
+import { isAddressFree } from '../../interception/addresses/own-servers.js';
+import { packageJsonSettingText } from '../../interception/guard/unlisted.js';
+import { addressInOptions } from '../../interception/routing/connect.js';
+import { joinRouter } from '../../interception/routing/router.js';
+import { type Address, formatAddress } from '../../kit/routing-rules/hosts.js';
 import { isLookingForWebServer, mayBePlaywrightRunner } from '../../runners/playwright.js';
 import type { Journal } from './journal.js';
 import type { Redirects } from './redirects.js';

@@ -1,10 +1,10 @@
 /** Under `drill`, refuses a thread's connections to other machines, and tells the launcher of them. */
 
 import type { Socket } from 'node:net';
-import { type AddressBook, PASS_THROUGH } from '../../kit/addresses/address-book.js';
-import { addressInOptions } from '../../kit/routing/connect.js';
-import { needsLookup } from '../../kit/routing/hosts.js';
-import { joinRouter } from '../../kit/routing/router.js';
+import { type AddressBook, PASS_THROUGH } from '../../interception/addresses/address-book.js';
+import { addressInOptions } from '../../interception/routing/connect.js';
+import { joinRouter } from '../../interception/routing/router.js';
+import { needsLookup } from '../../kit/routing-rules/hosts.js';
 import { errnoOf, socketOf } from '../../runtime/internals/tcp-handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';

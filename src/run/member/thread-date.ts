@@ -3,7 +3,7 @@
  * does not age the tokens and rows of the next. All processes share the date, so it stays while any other test runs.
  */
 import { dirname } from 'node:path';
-import { MAX_WAIT_MS } from '../../kit/other-clocks/waiting-out.js';
+import { MAX_WAIT_MS } from '../../interception/other-clocks/waiting-out.js';
 import { isRunnerFrame, type TestActivity } from '../../runners/test-activity.js';
 import { blockThread } from '../../runtime/block-thread.js';
 import { captureCallSites, isUserlandFrame } from '../../runtime/call-sites.js';

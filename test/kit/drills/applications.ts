@@ -9,7 +9,7 @@ import type {
   Server,
   TestCluster,
 } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { PATIENT, RECOVERING } from './helpers.js';
 
 const ignore = () => undefined;

@@ -2,8 +2,8 @@
 import type { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import type { DrillName, DrillOptions } from '../../../src/index.js';
+import { server, sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { server, sleep } from '../virtual-time/helpers.js';
 import { drillApplication, loop, type Start, subscriber } from './applications.js';
 import { DAMAGES, DEAF, DOUBLED, LEAK, STORM, verdictOn } from './damage.js';
 import { withoutHint } from './helpers.js';

@@ -1,7 +1,7 @@
 /** Applications that an outage damages although their commands work again, each with its corrected twin. */
 import type { Redis } from 'ioredis';
 import type { DrillName, DrillOptions, RedisTestClusterError, Server } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { type Context, drillApplication, loop, type Start } from './applications.js';
 
 const ignore = () => undefined;

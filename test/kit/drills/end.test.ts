@@ -4,9 +4,9 @@ import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { drills, type Server } from '../../../src/index.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
+import { client, cluster, server, sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
 import { errorMatching } from '../testkit/testkit.js';
-import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, RECOVERING } from './helpers.js';
 
 async function expectNothingLeft(handle: Server, redis: Redis, callsSoFar: () => number) {

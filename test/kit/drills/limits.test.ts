@@ -6,8 +6,8 @@ import { connectServer, type DrillOptions, startServer } from '../../../src/inde
 import { shareCluster } from '../../../src/kit/control/rpc/control-server.js';
 import { exceededLimits } from '../../../src/kit/drills/limits.js';
 import { renewsJobLocks } from '../../../src/kit/drills/lock-renewal.js';
+import { server, sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { server, sleep } from '../virtual-time/helpers.js';
 import { PATIENT, withoutHint } from './helpers.js';
 
 describe("a team's limits", () => {

@@ -11,8 +11,8 @@ import {
   type SentinelGroup,
   type TestNode,
 } from '../../../src/index.js';
+import { client, cluster, server, sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, group, PATIENT, RECOVERING, withoutHint } from './helpers.js';
 import { failedCallsWith, TWO_KEYS } from './resharding.js';
 

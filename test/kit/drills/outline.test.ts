@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { drill } from '../../../src/kit/drills/drill.js';
 import type { Outline } from '../../../src/kit/drills/outline.js';
-import { client, server } from '../virtual-time/helpers.js';
+import { client, server } from '../../interception/virtual-time/helpers.js';
 
 type Request = (redis: Redis, call: number) => unknown;
 

@@ -9,8 +9,8 @@ import {
   shareCluster,
   type TestCluster,
 } from '../../../src/index.js';
+import { client, cluster, server, sleep } from '../../interception/virtual-time/helpers.js';
 import { errorMatching } from '../testkit/testkit.js';
-import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
 
 type Handle = TestCluster | Server | SentinelGroup;

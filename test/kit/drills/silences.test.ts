@@ -3,8 +3,8 @@ import { Queue, Worker } from 'bullmq';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { DrillName, DrillOptions } from '../../../src/index.js';
 import { Ignored } from '../../../src/kit/drills/ignored.js';
+import { client, server, sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { client, server, sleep } from '../virtual-time/helpers.js';
 import { drillApplication, loop, type Start, subscriber } from './applications.js';
 import { withoutHint } from './helpers.js';
 

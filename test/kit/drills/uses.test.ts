@@ -1,8 +1,8 @@
 /** A drill finds each use of Redis, lets it meet the outage, and demands that it works again. */
 import { describe, expect, it } from 'vitest';
 import { type DrillName, type DrillOptions, keyForNode } from '../../../src/index.js';
+import { cluster, server, sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { cluster, server, sleep } from '../virtual-time/helpers.js';
 import {
   brokenUses,
   COMPARED,

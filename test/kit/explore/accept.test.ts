@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { failureIdOf } from '../../../src/kit/explore/failure-id.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { captureSummaries, failureOf, scenarioOf, virtualTimeOptions } from './support.js';
 

@@ -11,8 +11,8 @@ import {
   type Finding,
 } from '../../../src/index.js';
 import { scriptName } from '../../../src/kit/explore/run/script-name.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 import { captureSummaries, failureOf, ON_SERVER, scenarioOf, virtualTimeOptions } from './support.js';
 
 const printed = captureSummaries();

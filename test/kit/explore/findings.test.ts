@@ -3,8 +3,8 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { expect, it } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 import { captureSummaries, failureOf, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 type Task = (redis: Redis) => Promise<unknown>;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { type Cluster, Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { type ExploreContext, explore } from '../../../src/index.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 import { failureOf, ioredis } from './support.js';
 
 const options = { virtualTime: true, faults: ['lost-write'] } as const;

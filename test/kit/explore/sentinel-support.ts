@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import type { ExploreSentinelContext } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 
 export const ON_SENTINEL = { sentinel: true, virtualTime: true, downAfter: '2s' } as const;
 

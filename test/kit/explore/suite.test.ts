@@ -8,6 +8,7 @@ import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../../src/index.js';
+import { isCalledByRedisClient } from '../../../src/interception/guard/clients.js';
 import { Secrets } from '../../../src/kit/explore/secrets.js';
 import { acceptEntriesIn, acceptEntryFor, isAcceptedAt } from '../../../src/kit/explore/suite/accepted.js';
 import { failingLines } from '../../../src/kit/explore/suite/failing-output.js';
@@ -15,7 +16,6 @@ import { formatSuiteReport } from '../../../src/kit/explore/suite/report.js';
 import { SuiteSearch, type SuiteSearchOptions } from '../../../src/kit/explore/suite/search.js';
 import { CommandSenders, isTestFile } from '../../../src/kit/explore/suite/senders.js';
 import { WriteSites } from '../../../src/kit/explore/suite/write-sites.js';
-import { isCalledByRedisClient } from '../../../src/kit/guard/clients.js';
 import { isClientFile } from '../../../src/runtime/client-files.js';
 import { SLOW } from '../../support/slow.js';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { failureOf, ioredis, ON_SERVER, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 it.each(['outage', 'late-reply', 'node-down'] as const)(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { type ExploreFaultKind, type ExploreServerContext, explore } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { failureOf, virtualTimeOptions } from './support.js';
 

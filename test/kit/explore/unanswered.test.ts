@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { explore } from '../../../src/index.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 import { connect } from './programs/program.js';
 import { failureOf, ioredis, scenarioOf, virtualTimeOptions } from './support.js';
 

@@ -3,8 +3,8 @@ import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { explore, startServer } from '../../../src/index.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 import { failureOf, scenarioOf, virtualTimeOptions, withRetries } from './support.js';
 
 const set = (redis: Redis) => redis.set('a', 1);

@@ -2,7 +2,7 @@
 import type { Redis } from 'ioredis';
 import { expect } from 'vitest';
 import { keyForSlot, type ServerOptions } from '../../../src/index.js';
-import { client, cluster, server } from '../virtual-time/helpers.js';
+import { client, cluster, server } from '../../interception/virtual-time/helpers.js';
 
 export const numberedKeys = (length: number, prefix = 'n') =>
   Array.from({ length }, (_, index) => prefix + index);

@@ -1,7 +1,7 @@
 /** Round trips, the removal of expired keys and the pages of scans vary with the seed. */
 import { describe, expect, it } from 'vitest';
 import type { ServerOptions, TestNode } from '../../../src/index.js';
-import { client, cluster, measureMs, server, sleep } from '../virtual-time/helpers.js';
+import { client, cluster, measureMs, server, sleep } from '../../interception/virtual-time/helpers.js';
 
 const MANUAL = { clock: 'manual' } as const;
 const range = (length: number) => Array.from({ length }, (_, index) => index);

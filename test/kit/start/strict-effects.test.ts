@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { type ServerOptions, startCluster, startServer } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 
 describe('the order of a hash table', () => {
   const NAMES = [...'abcdefghijkl'];

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectServer, type Server, shareCluster, startServer } from '../../../src/index.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { errorMatching, openSocket, START_TIME, startWithManualClock } from './testkit.js';
 
 const LONG = { timeout: '1000d' };

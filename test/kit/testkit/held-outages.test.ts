@@ -3,9 +3,9 @@ import { createServer, get } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../../src/index.js';
+import { listenOnFreePort } from '../../interception/virtual-time/helpers.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
 import { SLOW } from '../../support/slow.js';
-import { listenOnFreePort } from '../virtual-time/helpers.js';
 import { startTestCluster } from './testkit.js';
 
 /** A held wait would outlast any test, so a test that ends shows that the rest of the outage was skipped. */

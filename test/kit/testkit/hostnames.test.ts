@@ -3,8 +3,8 @@ import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { type ServerOptions, startCluster, startServer, type TestNode } from '../../../src/index.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 
 const host = 'db.example.test';
 const start = (options: ServerOptions = {}) =>

@@ -3,7 +3,7 @@ import net, { type LookupFunction, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type ServerOptions, startServer, type TestNode } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 
 const host = 'db.example.test';
 const start = (options: ServerOptions = {}) =>

@@ -10,8 +10,8 @@ import {
   startServer,
   type TestNode,
 } from '../../../src/index.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 
 const OPTIONS = { clock: 'manual', seed: 1, ownAddresses: true } as const;
 const ignore = (): void => undefined;

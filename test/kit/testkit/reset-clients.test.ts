@@ -15,9 +15,9 @@ import {
   startServer,
 } from '../../../src/index.js';
 import { repairerOf } from '../../../src/session/repair.js';
+import { measureMs, retry, sleep } from '../../interception/virtual-time/helpers.js';
 import { freePorts } from '../../support/ports.js';
 import { SLOW } from '../../support/slow.js';
-import { measureMs, retry, sleep } from '../virtual-time/helpers.js';
 import { isListening, openSocket, startWithManualClock } from './testkit.js';
 
 const ignore = (): void => undefined;

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Server, startServer } from '../../../src/index.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../../interception/virtual-time/helpers.js';
 
 async function connect(server: Server, options: object = {}): Promise<Redis> {
   const { host, port, tls } = server;

@@ -1,9 +1,9 @@
 /** reset({ rewind: true }): the time that one test has added does not reach the next. */
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
+import { client } from '../../interception/virtual-time/helpers.js';
 import { connectInMemory } from '../../laws/wire.js';
 import { SLOW } from '../../support/slow.js';
-import { client } from '../virtual-time/helpers.js';
 import { startWithManualClock } from './testkit.js';
 
 const startTime = Date.UTC(2030, 0, 1);

@@ -1,4 +1,4 @@
-/** advance() with `suspend` outside virtual time. test/kit/virtual-time/suspend.test.ts has it inside. */
+/** advance() with `suspend` outside virtual time. test/interception/virtual-time/suspend.test.ts has it inside. */
 import { once } from 'node:events';
 import { Queue, Worker } from 'bullmq';
 import fc from 'fast-check';
@@ -13,9 +13,9 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import { nextLoopTurn } from '../../../src/runtime/natives.js';
+import { client } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
 import { openControlWithManualClock } from '../control/http/control-client.js';
-import { client } from '../virtual-time/helpers.js';
 import {
   errorMatching,
   openSocket,

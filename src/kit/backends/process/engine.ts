@@ -9,7 +9,7 @@ import { RedisTestClusterError } from '../../../base/error.js';
 import { nearestVersion } from '../../../server/releases/read-version.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { versionToNumber } from '../../../server/releases/since.js';
-import { WANTS_REAL_SERVER } from '../../processes/engine-variable.js';
+import { WANTS_REAL_SERVER } from '../engine-variable.js';
 
 /**
  * A real server: a name on the PATH, a path, a command with its first arguments, or an image for a container (`docker:IMAGE` too).

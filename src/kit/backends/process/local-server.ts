@@ -4,7 +4,7 @@ import { readlinkSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { realNowMs } from '../../../runtime/natives.js';
-import { WANTS_REAL_SERVER } from '../../processes/engine-variable.js';
+import { WANTS_REAL_SERVER } from '../engine-variable.js';
 import type { ServerProgram } from './engine.js';
 import { sleepInRealTime, withRealTimeout } from './real-time.js';
 import type { ServerDisk } from './server-disk.js';

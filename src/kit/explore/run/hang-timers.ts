@@ -1,7 +1,7 @@
 /** Decides when the user's code counts as hung. */
 import { RedisTestClusterError } from '../../../base/error.js';
+import type { VirtualTimeScope } from '../../../interception/virtual-time/scope.js';
 import { type RealTimer, startRealTimer } from '../../../runtime/natives.js';
-import type { VirtualTimeScope } from '../../virtual-time/scope.js';
 import { FAULTS } from '../faults.js';
 import type { PlannedFault } from '../schedule.js';
 import type { ExploredTopology } from '../topologies.js';

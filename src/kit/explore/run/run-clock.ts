@@ -1,12 +1,13 @@
 /** The clock that the clients of a run see, and how long faults last on it. */
+
+import { runInApplication } from '../../../interception/virtual-time/context.js';
+import type { VirtualTimeScope } from '../../../interception/virtual-time/scope.js';
 import {
   currentNowMs,
   type RealTimer,
   startClientTimer,
   startGlobalTimer,
 } from '../../../runtime/natives.js';
-import { runInApplication } from '../../virtual-time/context.js';
-import type { VirtualTimeScope } from '../../virtual-time/scope.js';
 import type { ResolvedExploreOptions } from '../explore-options.js';
 import type { FaultActions } from './fault-actions.js';
 

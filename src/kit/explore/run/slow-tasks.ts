@@ -1,8 +1,8 @@
 /** The fault `slow-task`: one timer, or the code that awaits one reply, waits while other commands run. */
 
+import type { VirtualTimers } from '../../../interception/virtual-time/timers/timers.js';
 import { DelayedPromises } from '../../../runtime/delayed-promises.js';
 import { isOwnTimer } from '../../../runtime/natives.js';
-import type { VirtualTimers } from '../../virtual-time/timers/timers.js';
 import { commandIdText, type PlannedFault } from '../schedule.js';
 import type { TracedCommand, TriggeredFault } from '../trace.js';
 import type { AsyncOwner } from './async-owner.js';

@@ -6,12 +6,12 @@
 import { openSync, writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { threadId } from 'node:worker_threads';
+import { startsWithRedisCommand } from '../../../interception/guard/clients.js';
+import type { joinRouter } from '../../../interception/routing/router.js';
 import { type CallSites, captureCallSites, stackOf } from '../../../runtime/call-sites.js';
 import { POSSIBLE_CLIENT_PATH } from '../../../runtime/client-files.js';
 import { splitData, tapSocket } from '../../../runtime/net/socket-tap.js';
 import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
-import { startsWithRedisCommand } from '../../guard/clients.js';
-import type { joinRouter } from '../../routing/router.js';
 import { ClientCallStacks, STACK_TRACE_LIMIT } from './client-calls.js';
 
 // Keep references to the original functions, because a test may mock them.

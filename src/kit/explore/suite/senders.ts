@@ -2,9 +2,9 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { dirname, relative, sep } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
+import { PRELOAD_PATH } from '../../../interception/processes/preload.js';
 import { isClientFile, isClientOrDependencyFile } from '../../../runtime/client-files.js';
 import { packagesWithRole } from '../../../runtime/libraries.js';
-import { PRELOAD_PATH } from '../../processes/preload.js';
 import { fileAndLineOf, parseStack, type StackFrame, withLegacyFramesOnly } from '../stack-frames.js';
 import type { SenderLogLine } from './note-senders.js';
 

@@ -4,9 +4,9 @@ import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime
 import { connectError, lookupError } from '../../../runtime/net/system-errors.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
-import { canonicalHost, isMalformedHost, needsLookup } from '../../routing/hosts.js';
-import type { DnsTable } from '../../routing/name-table.js';
-import { acceptsClients } from '../../routing/rule.js';
+import { canonicalHost, isMalformedHost, needsLookup } from '../../routing-rules/hosts.js';
+import type { DnsTable } from '../../routing-rules/name-table.js';
+import { acceptsClients } from '../../routing-rules/rule.js';
 import type { DeploymentState } from '../deployment-state.js';
 import { MemorySocket } from './memory-socket.js';
 

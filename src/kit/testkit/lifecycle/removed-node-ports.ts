@@ -7,7 +7,7 @@ import { createServer, type Server } from 'node:net';
 import { outsideVirtualTime, realNowMs } from '../../../runtime/natives.js';
 import { type PortForwarder, portForwarders } from '../../../server/io/forwarded-ports.js';
 import { onListening } from '../../../server/io/listening.js';
-import { canonicalHost } from '../../routing/hosts.js';
+import { canonicalHost } from '../../routing-rules/hosts.js';
 import type { Counters } from '../clients/counters.js';
 import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';

@@ -7,9 +7,9 @@
 import type { Timer } from '../../../server/time/clock.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
 import { CLOSED_PORT } from '../../../server/virtual-network/resolver.js';
-import { canonicalHost, mappedIpv4Of, syntheticIp } from '../../routing/hosts.js';
-import type { DnsTable } from '../../routing/name-table.js';
-import type { RouteTarget } from '../../routing/rule.js';
+import { canonicalHost, mappedIpv4Of, syntheticIp } from '../../routing-rules/hosts.js';
+import type { DnsTable } from '../../routing-rules/name-table.js';
+import type { RouteTarget } from '../../routing-rules/rule.js';
 import type { DeploymentState } from '../deployment-state.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { nodesByPort } from './shared-hostname.js';

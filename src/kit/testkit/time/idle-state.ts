@@ -12,7 +12,7 @@ import { awaitsFailureReports, haveConverged } from '../../../server/cluster/ind
 import { isExpiryObservable, isIdle, nextDeadlineMs } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
 import type { Network } from '../../../server/virtual-network/network.js';
-import { needsLookup } from '../../routing/hosts.js';
+import { needsLookup } from '../../routing-rules/hosts.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { HeartbeatSkipper } from '../topology.js';
 

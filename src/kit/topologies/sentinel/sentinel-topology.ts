@@ -1,7 +1,7 @@
 /** A primary, its replicas and the Sentinels that watch them. The test kit only reads what the Sentinels have decided. */
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import { type ActivityInProgress, configuredDirective, type SentinelView } from '../../backends/backend.js';
-import { natRule } from '../../routing/nat.js';
+import { natRule } from '../../routing-rules/nat.js';
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import {

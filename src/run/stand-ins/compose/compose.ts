@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { describeValue, escapeControlCharacters, throwInvalidArgument } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { ownValue } from '../../../base/own-values.js';
-import { SENTINEL_PORT } from '../../../kit/addresses/urls.js';
+import { SENTINEL_PORT } from '../../../interception/addresses/urls.js';
 import type { SetupOptions } from '../../../project/options.js';
 import { releaseTitleOf } from '../../../server/releases/releases.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';

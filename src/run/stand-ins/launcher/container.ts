@@ -4,7 +4,7 @@ import { createServer, type Server as Listener } from 'node:net';
 import { posix } from 'node:path';
 import { describeValue } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { releaseHeldPort } from '../../../kit/addresses/own-servers.js';
+import { releaseHeldPort } from '../../../interception/addresses/own-servers.js';
 import { startRealTimer } from '../../../runtime/natives.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import { ConfigError } from '../../../server/config/config-error.js';

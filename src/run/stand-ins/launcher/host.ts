@@ -3,8 +3,8 @@
  * share one clock, and connect to each other in memory.
  */
 
+import { hasWaitingClient } from '../../../interception/virtual-time/driver/node-clocks.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
-import { hasWaitingClient } from '../../../kit/virtual-time/driver/node-clocks.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
 import { ClockController } from '../../../server/io/clock-controller.js';

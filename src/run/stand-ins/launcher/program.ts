@@ -8,7 +8,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { isatty } from 'node:tty';
-import { WANTS_REAL_SERVER } from '../../../kit/processes/engine-variable.js';
+import { WANTS_REAL_SERVER } from '../../../kit/backends/engine-variable.js';
 import { strerror } from '../../../server/io/strerror.js';
 import { runSpecialOption } from '../../../server/redis-server/special-options.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';

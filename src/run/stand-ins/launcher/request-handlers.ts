@@ -8,7 +8,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeValue } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { syntheticIp } from '../../../kit/routing/hosts.js';
+import { syntheticIp } from '../../../kit/routing-rules/hosts.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import { releaseTitleOf } from '../../../server/releases/releases.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';

@@ -1,9 +1,13 @@
 /** Runs the server of one redis-server process, for as long as that process lives. */
 import { networkInterfaces } from 'node:os';
 import { relative, resolve } from 'node:path';
-import { addressKeyOf, PASS_THROUGH } from '../../../kit/addresses/address-book.js';
-import { ANY_LOOPBACK_HOST, isLocalPortInUse, releaseHeldPort } from '../../../kit/addresses/own-servers.js';
-import { canonicalHost, UNIX_SOCKET_PREFIX } from '../../../kit/routing/hosts.js';
+import { addressKeyOf, PASS_THROUGH } from '../../../interception/addresses/address-book.js';
+import {
+  ANY_LOOPBACK_HOST,
+  isLocalPortInUse,
+  releaseHeldPort,
+} from '../../../interception/addresses/own-servers.js';
+import { canonicalHost, UNIX_SOCKET_PREFIX } from '../../../kit/routing-rules/hosts.js';
 import { isPortInUse } from '../../../runtime/internals/sockets.js';
 import type { ConfigLine, ConfigValues } from '../../../server/config/config.js';
 import { resolveBindWildcard } from '../../../server/redis-server/wildcard.js';

@@ -6,8 +6,12 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
-import { PRELOAD_PATH } from '../../../kit/processes/preload.js';
-import { isSpawnOptions, type SpawnOptions, spawnPlanOf } from '../../../kit/processes/spawn-plan.js';
+import { PRELOAD_PATH } from '../../../interception/processes/preload.js';
+import {
+  isSpawnOptions,
+  type SpawnOptions,
+  spawnPlanOf,
+} from '../../../interception/processes/spawn-plan.js';
 import type { PatchTarget } from '../../../runtime/catalogue.js';
 import { type LoadedModule, watchModules } from '../../../runtime/module-loads.js';
 import { Patches } from '../../../runtime/patches.js';

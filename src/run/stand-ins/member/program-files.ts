@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
-import { PRELOAD_PATH } from '../../../kit/processes/preload.js';
+import { PRELOAD_PATH } from '../../../interception/processes/preload.js';
 import { switchingWrapper } from '../../../shell/wrapper-scripts.js';
 
 /**

@@ -2,7 +2,7 @@
  * Asks the launcher to release the published port of a Compose service, before a server of the suite binds
  * it.
  */
-import { beforeBindListeners, heldPorts } from '../../../kit/addresses/own-servers.js';
+import { beforeBindListeners, heldPorts } from '../../../interception/addresses/own-servers.js';
 import type { Journal } from '../../member/journal.js';
 
 // The original Atomics.wait() is saved here, because it is later patched to follow the shared clock.

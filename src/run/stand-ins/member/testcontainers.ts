@@ -6,9 +6,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { resolve } from 'node:path';
 import { types } from 'node:util';
-import { REDIS_PORT, SENTINEL_PORT } from '../../../kit/addresses/urls.js';
+import { REDIS_PORT, SENTINEL_PORT } from '../../../interception/addresses/urls.js';
 import { wantsRealContainer } from '../../../kit/backends/container/real-container.js';
-import { canonicalHost } from '../../../kit/routing/hosts.js';
+import { canonicalHost } from '../../../kit/routing-rules/hosts.js';
 import { Patches } from '../../../runtime/patches.js';
 import type { Journal } from '../../member/journal.js';
 import type { Redirects } from '../../member/redirects.js';

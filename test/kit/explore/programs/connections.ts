@@ -1,6 +1,6 @@
 /** Programs that rely on their connection, or on what a node keeps for it. */
 import assert from 'node:assert/strict';
-import { sleep } from '../../virtual-time/helpers.js';
+import { sleep } from '../../../interception/virtual-time/helpers.js';
 import { withRetries } from '../support.js';
 import { type BuggyProgram, connect } from './program.js';
 

@@ -1,7 +1,7 @@
 /** Programs that do not expect anything to happen between two of their commands. */
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
-import { sleep } from '../../virtual-time/helpers.js';
+import { sleep } from '../../../interception/virtual-time/helpers.js';
 import { withRetries } from '../support.js';
 import { type BuggyProgram, connect } from './program.js';
 

@@ -2,8 +2,8 @@
 import { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { type SentinelGroup, type SentinelOptions, startSentinel } from '../../../../src/index.js';
+import { sleep } from '../../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../../support/slow.js';
-import { sleep } from '../../virtual-time/helpers.js';
 
 interface Scenario {
   readonly group?: SentinelOptions;

@@ -7,9 +7,9 @@ import {
   type TestNode,
 } from '../../../../src/index.js';
 import { Random } from '../../../../src/server/time/random.js';
+import { sleep } from '../../../interception/virtual-time/helpers.js';
 import { seeds } from '../../../support/seed.js';
 import { SLOW } from '../../../support/slow.js';
-import { sleep } from '../../virtual-time/helpers.js';
 
 /** SENTINEL_SEEDS=200 makes it a long run. */
 const SEEDS = seeds(Number(process.env['SENTINEL_SEEDS'] ?? 3));

@@ -1,0 +1,70 @@
+import { describe, expect, it, vi } from 'vitest';
+import { serverTest, useServer } from '../../../src/hooks/vitest.js';
+import type { Server } from '../../../src/index.js';
+import { applicationOf } from '../../../src/interception/virtual-time/scope.js';
+import { realNowMs } from '../../../src/runtime/natives.js';
+import { openDatabaseSession, sendRequest } from '../virtual-time/databases/fake-database.js';
+import { postgresMessages } from '../virtual-time/databases/messages.js';
+import { client, server } from '../virtual-time/helpers.js';
+import { useOutsideDatabase } from './outside-database.js';
+
+const database = useOutsideDatabase();
+const DUE_ROWS = 'DELETE FROM outbox WHERE due <= now()';
+type Session = Awaited<ReturnType<typeof openDatabaseSession>>;
+
+/** Drills an application that polls for due rows, and checks that its date is never ahead of the database's. */
+async function expectRealTimeDrill(nodes: Server, socket: Session): Promise<void> {
+  await sendRequest(socket, postgresMessages('Q', DUE_ROWS));
+  await nodes.advance(400);
+  const redis = client(nodes);
+  const leads: number[] = [];
+  const request = async () => {
+    await redis.incr('visits');
+    leads.push(Date.now() - realNowMs());
+  };
+  await nodes.drill('disconnect', request, { every: 20, within: 600 });
+  expect(leads.length).toBeGreaterThan(30);
+  expect(Math.max(...leads.slice(1))).toBeLessThan(50);
+}
+
+describe("a drill beside a statement that calculates with the database's clock", () => {
+  describe('in a hook', () => {
+    const nodes = useServer({ virtualTime: true });
+    it('runs in real time', async () => expectRealTimeDrill(nodes, await openDatabaseSession(database.port)));
+  });
+
+  describe('in a fixture', () => {
+    serverTest({ virtualTime: true })('runs in real time', async ({ server }) =>
+      expectRealTimeDrill(server, await openDatabaseSession(database.port)),
+    );
+  });
+
+  it('runs in real time if the connection is older than the virtual time', async () => {
+    const [nodes, socket] = [await server(), await openDatabaseSession(database.port)];
+    await nodes.inVirtualTime(() => expectRealTimeDrill(nodes, socket), { maxHold: 10 });
+  });
+
+  it('is refused if the date is too far ahead to wait for', async () => {
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const nodes = await server();
+    await nodes.inVirtualTime(async () => {
+      await openDatabaseSession(database.port, DUE_ROWS);
+      await nodes.advance('1h');
+      const redis = client(nodes);
+      await expect(nodes.drill('disconnect', () => redis.incr('visits'))).rejects.toMatchObject({
+        code: 'UNSUPPORTED',
+        message: expect.stringMatching(/<= now\(\).* a test of its own/),
+      });
+    });
+  });
+});
+
+it('a drill skips time beside a database whose clock no statement uses', async () => {
+  const nodes = await server();
+  await nodes.inVirtualTime(async () => {
+    await openDatabaseSession(database.port, 'INSERT INTO orders VALUES (now())');
+    const redis = client(nodes);
+    await nodes.drill('disconnect', () => redis.incr('visits'));
+    expect(applicationOf(nodes.kit).clock.skippedMs).toBeGreaterThan(60_000);
+  });
+});
