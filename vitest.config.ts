@@ -45,7 +45,7 @@ const COMBINATIONS = [
   within('laws'),
   within('scenarios/cookbook'),
   'test/clients/redis-cli.test.ts',
-  'test/kit/explore/two-clients.test.ts',
+  'test/explore/two-clients.test.ts',
   'test/kit/topologies/{failover-under-faults,fault-effects,interrupted-moves,sentinel/idle-time}.test.ts',
 ];
 

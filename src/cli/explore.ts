@@ -8,11 +8,11 @@ import { type FieldSchemas, list, metadataOf, nonEmpty, oneOf, optional, text } 
 import { isInProcessOnly } from '../api/schema-walk.js';
 import { sentinelOptions, startOptions } from '../api/start-options.js';
 import { configWithPassword } from '../base/password-option.js';
-import { ExplorationFailure } from '../kit/explore/exploration-failure.js';
-import { exploreOptionSchemas, resolveExploreOptions } from '../kit/explore/explore-options.js';
-import { FAULT_NAMES } from '../kit/explore/faults.js';
-import { EXPLORE_FAULT_KINDS } from '../kit/explore/schedule.js';
-import type { ScenarioTools } from '../kit/explore/types.js';
+import { ExplorationFailure } from '../explore/exploration-failure.js';
+import { exploreOptionSchemas, resolveExploreOptions } from '../explore/explore-options.js';
+import { FAULT_NAMES } from '../explore/faults.js';
+import { EXPLORE_FAULT_KINDS } from '../explore/schedule.js';
+import type { ScenarioTools } from '../explore/types.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import { UsageError } from './command-line-error.js';
 import { execEnvironmentOf, writeCaFile } from './exec.js';
@@ -70,7 +70,7 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
     return 0;
   }
   const { command, options } = parse(args);
-  const { exploreCodeUnderTest } = await import('../kit/explore/exploration.js');
+  const { exploreCodeUnderTest } = await import('../explore/exploration.js');
   const interruption = new AbortController();
   const plan = resolveExploreOptions({ ...options, signal: interruption.signal }, true);
   const exitWatcher = new ExitWatcher(true);

@@ -1,8 +1,8 @@
 /** Hands the application's addresses and its clock to explore(), whose runs each have nodes of their own. */
 import type { TopologyKind } from '../api/capabilities.js';
 import { RedisTestClusterError } from '../base/error.js';
+import type { ExplorationHost, ExploreRedirect } from '../explore/exploration-host.js';
 import type { Deployment } from '../index.js';
-import type { ExplorationHost, ExploreRedirect } from '../kit/explore/exploration-host.js';
 import { setupEntryDeployments } from '../kit/start/current-deployment.js';
 import type { Deployments } from '../project/deployments.js';
 import type { FileVirtualTime } from '../session/file-time.js';

@@ -1,10 +1,10 @@
 /** What the setup entry installs for a file: the guard, the deployments behind it, and a SuiteLifecycle. */
 import { type BetweenTestsPlan, betweenTestsPlanOf } from '../api/between-tests-plan.js';
 import { suiteOptions } from '../base/strict.js';
+import { setupEntry } from '../explore/exploration-host.js';
 import { guardFile, guardOpenSockets } from '../interception/guard/guard.js';
 import type { Redirector } from '../interception/guard/redirector.js';
 import { withRealTimeout } from '../kit/backends/process/real-time.js';
-import { setupEntry } from '../kit/explore/exploration-host.js';
 import {
   runningSetupEntries,
   setupEntryDeployments,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createCluster } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { type ExploreContext, type ExploreFaultKind, explore } from '../../src/index.js';
-import { captureSummaries, failureOf, ioredis } from '../kit/explore/support.js';
+import { captureSummaries, failureOf, ioredis } from '../explore/support.js';
 
 captureSummaries();
 

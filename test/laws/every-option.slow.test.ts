@@ -389,7 +389,7 @@ it.each(Object.keys(CALL_PATHS))(
     const { call, unused } = await tracked(
       path,
       cluster,
-      // A drill needs an application. test/kit/drills has the tests of its options.
+      // A drill needs an application. test/drills has the tests of its options.
       methodNames('cluster').filter((name) => methodOf(name).only === undefined && name !== 'drill'),
     );
     // Functions cannot be sent to another process.

@@ -1,4 +1,4 @@
-/** `redis-test-cluster drill` as a user starts it, and drill() under `run`. test/kit/drills has the rules of the verdict. */
+/** `redis-test-cluster drill` as a user starts it, and drill() under `run`. test/drills has the rules of the verdict. */
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

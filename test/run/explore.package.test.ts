@@ -1,4 +1,4 @@
-/** `redis-test-cluster run --explore`, as a user starts it. test/kit/explore/suite.test.ts has the rules of its search. */
+/** `redis-test-cluster run --explore`, as a user starts it. test/explore/suite.test.ts has the rules of its search. */
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import type { Readable } from 'node:stream';

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { adviceFor } from '../../src/kit/drills/advice.js';
-import type { Use } from '../../src/kit/drills/use.js';
-import type { BrokenUse } from '../../src/kit/drills/uses.js';
+import { adviceFor } from '../../src/drills/advice.js';
+import type { Use } from '../../src/drills/use.js';
+import type { BrokenUse } from '../../src/drills/uses.js';
 import { guessClients } from '../../src/run/drill/guess-clients.js';
 
 const manifest = (...names: string[]) => ({

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { explore } from '../../src/index.js';
-import { failureOf, ioredis } from '../kit/explore/support.js';
+import { failureOf, ioredis } from '../explore/support.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
 describeWithBrowser('the report of explore()', () => {

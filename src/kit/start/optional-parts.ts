@@ -5,6 +5,6 @@ import type { DeploymentServices } from '../topologies/deployment.js';
 export const OPTIONAL_PARTS: Pick<DeploymentServices, 'inVirtualTime' | 'drill' | 'routingRules'> = {
   inVirtualTime: async (...args) =>
     await (await import('../../interception/virtual-time/scope.js')).inVirtualTime(...args),
-  drill: async (...args) => await (await import('../drills/other-process.js')).drillRequest(...args),
+  drill: async (...args) => await (await import('../../drills/other-process.js')).drillRequest(...args),
   routingRules: () => currentRoutingRules(),
 };

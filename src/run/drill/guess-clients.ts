@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../../api/drill-outcome.js';
 import { decodeText } from '../../base/text.js';
-import { NODE_CLIENT } from '../../kit/drills/client-libraries.js';
+import { NODE_CLIENT } from '../../drills/client-libraries.js';
 
 const OTHER_LANGUAGES = [
   {

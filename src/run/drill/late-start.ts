@@ -1,6 +1,6 @@
 /** The outage `late-start`, in which the application starts while Redis is away. */
 
-import { OUTAGES, type Outage } from '../../kit/drills/outages.js';
+import { OUTAGES, type Outage } from '../../drills/outages.js';
 import type { Application } from './application.js';
 
 export const LATE_START_ADVICE =

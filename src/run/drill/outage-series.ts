@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import getPort from 'get-port';
 import { countWithNoun, formatDuration } from '../../base/words.js';
-import type { Outline } from '../../kit/drills/outline.js';
+import type { Outline } from '../../drills/outline.js';
 import type { DrillArguments } from './arguments.js';
 import { usesMissingFrom } from './compare-starts.js';
 import { formatTimeLeft } from './forecast.js';

@@ -2,8 +2,8 @@
 
 import { CLUSTER_ONLY, drills } from '../../api/drill-names.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
+import { OUTAGES } from '../../drills/outages.js';
 import { DEFAULT_NODES, type SeparateServer } from '../../interception/addresses/address-book.js';
-import { OUTAGES } from '../../kit/drills/outages.js';
 import { type RunOptions, resolveRunOptions } from '../launcher/options.js';
 import type { ComposeSetup } from '../stand-ins/compose/compose.js';
 import { type DrillArguments, isBuiltInOutage, LATE_START } from './arguments.js';

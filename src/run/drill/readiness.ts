@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { URL } from 'node:url';
 import { formatDuration } from '../../base/words.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
-import { StatusError } from '../../kit/drills/status.js';
+import { StatusError } from '../../drills/status.js';
 import type { Kit } from '../../kit/testkit/kit.js';
 import { clockOwners } from '../../kit/testkit/time/time-control.js';
 import type { Application } from './application.js';

@@ -1,6 +1,6 @@
 /** Keeps a script's own connections to Redis out of the drill, and moves them to each new primary. */
 
-import { isUp, servingMasters } from '../../kit/drills/outages.js';
+import { isUp, servingMasters } from '../../drills/outages.js';
 import { sessionFilters } from '../../kit/testkit/clients/connections.js';
 import type { Kit } from '../../kit/testkit/kit.js';
 import type { TestNode } from '../../kit/testkit/nodes/test-node.js';

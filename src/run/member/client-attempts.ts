@@ -1,10 +1,10 @@
 /** Tells the launcher what clients expect and which connections fail, for its advice at the end and for drills. */
 import { type EventEmitter, errorMonitor } from 'node:events';
+import { AttemptStreaks } from '../../drills/attempt-streaks.js';
 import type { AddressBook } from '../../interception/addresses/address-book.js';
 import { type ExpectedTopology, expectedTopologyAt } from '../../interception/guard/expected-topology.js';
 import { addressInOptions } from '../../interception/routing/connect.js';
 import { currentRoutingRules, joinRouter } from '../../interception/routing/router.js';
-import { AttemptStreaks } from '../../kit/drills/attempt-streaks.js';
 import { firstRuleResult } from '../../kit/routing-rules/rule.js';
 import { connectArguments } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';

@@ -1,6 +1,6 @@
 /** The HTML report of explore(): each finding with its error, its remedy and a sequence diagram. */
 import type { JSX } from 'preact';
-import type { ExplorationReport, FindingSection } from '../../kit/explore/report/reporter.js';
+import type { ExplorationReport, FindingSection } from '../../explore/report/reporter.js';
 import { ThemeButton } from '../parts/theme-button.js';
 import { SequenceDiagram } from './sequence-diagram.js';
 

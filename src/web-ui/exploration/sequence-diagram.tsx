@@ -1,6 +1,6 @@
 /** Commands and replies between client connections and nodes, from top to bottom. It is HTML so that long commands wrap. */
 import type { JSX } from 'preact';
-import type { CommandStep, ReportStep } from '../../kit/explore/report/steps.js';
+import type { CommandStep, ReportStep } from '../../explore/report/steps.js';
 
 const PHASES = { before: 'setup', during: 'with faults', after: 'afterwards' };
 

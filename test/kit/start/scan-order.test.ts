@@ -1,9 +1,9 @@
 /** A cursor belongs to the node that gave it. */
 import { describe, expect, it } from 'vitest';
 import { explore, type TestNode } from '../../../src/index.js';
+import { captureSummaries } from '../../explore/support.js';
 import { client, cluster, server } from '../../interception/virtual-time/helpers.js';
 import { SLOW } from '../../support/slow.js';
-import { captureSummaries } from '../explore/support.js';
 import { checkScans, DEPLOYMENTS, numberedKeys } from './scans-across-nodes.js';
 
 const MANUAL = { clock: 'manual' } as const;

@@ -1,0 +1,51 @@
+/** Drills code that may run in another process: an application behind HTTP requests, or a remote handle's function. */
+
+import type { DrillName } from '../api/drill-names.js';
+import { throwInvalidArgument } from '../base/arguments.js';
+import { RedisTestClusterError } from '../base/error.js';
+import { onApplicationClock } from '../kit/testkit/time/application-clock.js';
+import type { DrillDamage, DrillOptions, DrillRequest, DrillResult } from '../kit/testkit/types.js';
+import type { Deployment } from '../kit/topologies/deployment.js';
+import { drill } from './drill.js';
+import { exceededLimits } from './limits.js';
+import { DRILL_CALL } from './preconditions.js';
+
+/** Implements the public drill(). */
+export async function drillRequest(
+  handle: Deployment,
+  name: DrillName | DrillDamage,
+  request: DrillRequest,
+  options: DrillOptions,
+): Promise<DrillResult> {
+  const result = await drillCalls(handle, name, request, options);
+  const exceeded = exceededLimits(result, options);
+  if (exceeded.length === 0) return result;
+  const outage = typeof name === 'string' ? `'${name}'` : 'the outage';
+  const heading = `${DRILL_CALL}: your code has recovered from ${outage}, but its calls are over your limit.`;
+  throw new RedisTestClusterError('NOT_RECOVERED', [heading, ...exceeded].join('\n'));
+}
+
+async function drillCalls(
+  handle: Deployment,
+  name: DrillName | DrillDamage,
+  request: DrillRequest,
+  options: DrillOptions,
+): Promise<DrillResult> {
+  const { kit } = handle;
+  if (typeof request === 'function') {
+    if (options.login !== undefined || options.headers !== undefined)
+      throwInvalidArgument(DRILL_CALL, 'login and headers apply only to requests that are given as text');
+    return await drill(handle, name, request, options);
+  }
+  const { HttpCalls } = await import('./http-calls.js');
+  const { withFileBodies } = await import('../api/request-file.js');
+  const calls = new HttpCalls(kit, ...withFileBodies(request, options));
+  const onOutage = (): void => {
+    calls.isBeforeOutage = false;
+  };
+  try {
+    return await onApplicationClock(kit, () => drill(handle, name, calls.call, options, { onOutage }));
+  } finally {
+    calls[Symbol.dispose]();
+  }
+}

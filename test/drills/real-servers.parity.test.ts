@@ -1,0 +1,150 @@
+/** Drills on a real server and a real Sentinel group give the verdicts of built-in nodes. */
+import { Redis } from 'ioredis';
+import { describe, it, type TestContext } from 'vitest';
+import {
+  type DrillName,
+  type RedisTestClusterError,
+  type SentinelGroup,
+  type Server,
+  startCluster,
+  startSentinel,
+  startServer,
+} from '../../src/index.js';
+import { needs, redisServer } from '../support/needs.js';
+import { brokenUses, COMPARED } from './applications.js';
+import { CROWD, DAMAGES, type Damage, POOL, verdictOn } from './damage.js';
+import { failedCallsWith, TWO_KEYS } from './resharding.js';
+
+const real = redisServer();
+const READONLY = { reconnectOnError: ({ message }: Error) => message.includes('READONLY') && 2 };
+
+const server = (options: object) => startServer({ replicas: 1, ...options });
+const group = (options: object) => startSentinel({ downAfter: 2000, ...options });
+const hidesErrors = (redis: Redis) => redis.incr('visits').catch(() => undefined);
+const counts = (redis: Redis) => redis.incr('visits');
+
+async function verdictOf(
+  handle: Server | SentinelGroup,
+  name: DrillName,
+  options: object,
+  request: (redis: Redis) => unknown,
+): Promise<string> {
+  const address =
+    'sentinels' in handle ? { name: handle.name, sentinels: handle.sentinels } : { port: handle.port };
+  const redis = new Redis({ ...address, ...options }).on('error', () => undefined);
+  try {
+    await handle.drill(name, () => request(redis), { every: 250, within: '10s' });
+    return 'recovers';
+  } catch (error) {
+    const { code, message } = error as RedisTestClusterError;
+    return code === 'NOT_RECOVERED' ? message.split('\n')[2]!.split(':')[0]! : message;
+  } finally {
+    redis.disconnect();
+  }
+}
+
+describe.concurrent('built-in nodes and real servers agree', { ...needs(real), timeout: 120_000 }, () => {
+  it.for([
+    ['a client stays on the old primary', server, 'failover', {}, counts, 'Calls fail with'],
+    [
+      'a handler hides READONLY',
+      server,
+      'failover',
+      {},
+      hidesErrors,
+      'Calls succeed, but 1 use of Redis has not come back',
+    ],
+    ['a client reconnects after READONLY', server, 'failover', READONLY, counts, 'recovers'],
+    ["a client waits for a Sentinel group's frozen primary", group, 'freeze', {}, counts, 'Calls hang'],
+    ['a client listens to the Sentinels', group, 'freeze', { failoverDetector: true }, counts, 'recovers'],
+  ] as const)('that %s', async ([, start, name, options, request, expected], { expect }) => {
+    await using builtIn = await start({ seed: 1 });
+    await using onEngine = await start({ engine: real.path });
+    expect(await builtIn.inVirtualTime(() => verdictOf(builtIn, name, options, request))).toBe(expected);
+    expect(await verdictOf(onEngine, name, options, request)).toBe(expected);
+  });
+});
+
+describe.concurrent('real servers give the verdict of built-in nodes', {
+  ...needs(real),
+  timeout: 120_000,
+}, () => {
+  it.for(COMPARED)('on $title', async (application, { expect }) => {
+    const engine = real.path;
+    await using handle = await (application.on === 'cluster'
+      ? startCluster(3, 1, { engine })
+      : server({ engine }));
+    expect(await brokenUses(handle, application, { every: 250, within: '20s' })).toEqual(application.broken);
+  });
+});
+
+describe('real servers show the damage that built-in nodes show', {
+  ...needs(real),
+  timeout: 180_000,
+}, () => {
+  const twinsOf = (damages: Damage[]) =>
+    damages.flatMap((damage) => [true, false].map((isBroken) => ({ ...damage, isBroken })));
+
+  async function check(damage: Damage & { isBroken: boolean }, { expect }: TestContext) {
+    await using handle = await server({ engine: real.path });
+    // A pool's leak takes ten outages to prove.
+    const within = damage.title === POOL.title ? '7s' : '12s';
+    const verdict = await verdictOn(handle, damage, damage.isBroken, { every: 500, within });
+    expect(verdict).toMatch(damage.isBroken ? damage.says : /^recovers$/);
+  }
+
+  it.concurrent.for(twinsOf(DAMAGES.filter((one) => one !== CROWD)))('if $title: $isBroken', check);
+
+  // Beside the other drills, this process could be so busy that even the broken client pauses.
+  describe('by themselves', () => {
+    it.concurrent.for(twinsOf([CROWD]))('if $title: $isBroken', check);
+  });
+});
+
+describe.concurrent('on real servers, calls meet a half-moved slot', {
+  ...needs(real),
+  timeout: 120_000,
+}, () => {
+  const cases = (['scale-out', 'scale-in'] as const).flatMap((name) =>
+    TWO_KEYS.map((one) => ({ name, ...one })),
+  );
+
+  it.for(cases)('in $name with $title', async ({ name, send, errors }, { expect }) => {
+    await using handle = await startCluster(3, 0, { engine: real.path });
+    expect(await failedCallsWith(handle, name, send, { every: 250, within: '5s' })).toEqual(errors);
+  });
+});
+
+it.for(['built-in', real.path])(
+  'a lost reply on %s makes ioredis repeat a whole MULTI',
+  needs(real),
+  async (engine, { expect }) => {
+    await using handle = await startServer({ engine });
+    const redis = new Redis(handle.url).on('error', () => undefined);
+    handle.inject({ reset: 'reply' }, { command: 'INCR', times: 1 });
+    const replies = await redis
+      .multi()
+      .incr('visits')
+      .expire('visits', 60)
+      .exec()
+      .finally(() => redis.disconnect());
+    expect(replies).toEqual([
+      [null, 2],
+      [null, 1],
+    ]);
+  },
+);
+
+it("does not take the real Sentinels' own commands for those of a call", needs(real), async ({ expect }) => {
+  await using onEngine = await group({ engine: real.path });
+  const sendsNothing = async () => {
+    const before = await onEngine.primary.command('INFO', 'commandstats');
+    const hellos = (info: unknown) => /cmdstat_publish:calls=(\d+)/.exec(String(info))?.[1];
+    await onEngine.waitFor(
+      async () => hellos(await onEngine.primary.command('INFO', 'commandstats')) !== hellos(before),
+    );
+  };
+  await expect(onEngine.drill('disconnect', sendsNothing)).rejects.toThrow(
+    'call 1 of the request sent these nodes no command',
+  );
+});
