@@ -14,7 +14,10 @@ const MODULES = readdirSync('src/server/modules').filter((name) => !name.include
 
 export const LAZY_PARTS = {
   // What the exported classes and start functions use synchronously.
-  kit: [...within('kit', 'testkit/kit backends/tls start/cluster-options start/launch'), 'api/start-options'],
+  kit: [
+    ...within('kit', 'components/kit backends/tls start/cluster-options start/launch'),
+    'api/start-options',
+  ],
   layout: ['kit/start/layout/layout'],
   'text-layout': ['kit/start/layout/text-layout'],
   'cluster-node': ['server/cluster/index'],
@@ -34,30 +37,30 @@ export const LAZY_PARTS = {
   'with-nodes': within('interception/virtual-time', 'sockets/destinations driver/unsent-commands'),
   'database-protocols': within('interception/waiting/databases', 'connection-tracker statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
-  connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector memory-socket'),
+  connector: within('kit/components/clients', 'connect-by-name ioredis-connector memory-socket'),
   'other-starts': ['kit/simulation/simulation-options', 'kit/start/attach-options'],
   filters: within(
-    'kit/testkit/faults',
+    'kit/components/faults',
     'call-filter command-names held-calls message message-filter triggers',
   ),
   'unmatched-faults': ['runners/unmatched-faults'],
-  'unmatched-commands': ['kit/testkit/faults/unmatched-commands'],
+  'unmatched-commands': ['kit/components/faults/unmatched-commands'],
   // Only a test that fails, or asks for a text, needs these.
   explanations: [
     'kit/start/repeat-line',
-    'kit/testkit/events/timeline',
-    'kit/testkit/lifecycle/waiting-report',
+    'kit/components/events/timeline',
+    'kit/components/lifecycle/waiting-report',
     'kit/topologies/cluster/majority',
   ],
-  'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
-  remedies: ['kit/testkit/time/remedies'],
+  'maintenance-notices': ['kit/components/clients/maintenance-notices'],
+  remedies: ['kit/components/time/remedies'],
   'real-time-clients': ['interception/waiting/real-time-clients'],
-  'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
-  'slot-maps': ['kit/testkit/lifecycle/slot-maps'],
-  'reply-parser': ['kit/testkit/nodes/reply-parser'],
-  'undone-writes': ['kit/testkit/data/lost-writes/undone-writes'],
-  'volatile-keys': ['kit/testkit/data/volatile-keys'],
-  'stranded-keys': ['kit/testkit/data/lost-writes/stranded-keys'],
+  'retry-timers': ['kit/components/lifecycle/retry-timers'],
+  'slot-maps': ['kit/components/lifecycle/slot-maps'],
+  'reply-parser': ['kit/components/nodes/reply-parser'],
+  'undone-writes': ['kit/components/data/lost-writes/undone-writes'],
+  'volatile-keys': ['kit/components/data/volatile-keys'],
+  'stranded-keys': ['kit/components/data/lost-writes/stranded-keys'],
   'sentinel-names': ['server/sentinel/commands/names'],
   'slot-keys': ['../fixtures/slot-keys'],
 
@@ -135,7 +138,7 @@ export const LAZY_BUILTINS = ['node:child_process', 'node:crypto', 'node:tls', '
 /** The modules that every start of built-in nodes loads, lazily or with `await import()`. */
 export const START = [
   ...LAZY_PARTS.kit,
-  ...within('kit', 'backends/built-in/built-in-backend testkit/topology topologies/replication'),
+  ...within('kit', 'backends/built-in/built-in-backend components/topology topologies/replication'),
   // The first commands need these, and each would be a tiny file of its own.
   ...within(
     'server',

@@ -1,7 +1,7 @@
 /** Watches the attempts of clients to connect. The nodes cannot count those that a closed port refuses. */
 
 import { joinRouter } from '../interception/routing/router.js';
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import { AttemptStreaks } from './attempt-streaks.js';
 import { isUp } from './outages.js';
 import type { Storm } from './retry-storm.js';

@@ -1,8 +1,8 @@
 /** Starts the calls of a drill, and keeps the outcome and duration of each. */
 
 import { messageOf, responseOf } from '../api/drill-outcome.js';
-import type { DeploymentTime } from '../kit/testkit/time/time.js';
-import type { DrillResult } from '../kit/testkit/types.js';
+import type { DeploymentTime } from '../kit/components/time/time.js';
+import type { DrillResult } from '../kit/components/types.js';
 import { isRateLimit, Statuses, TOO_MANY_REQUESTS } from './status.js';
 
 /** For how long after its end a call's commands may still arrive. */

@@ -1,11 +1,11 @@
 /** Watches what all clients do on the data nodes during a drill: commands, subscriptions with their messages, and blocking reads. */
 
 import { slotForKey } from '../../fixtures/keys.js';
-import { selectConnections } from '../kit/testkit/clients/connections.js';
-import type { IncomingCall } from '../kit/testkit/faults/call-filter.js';
-import { errorCodeIn, replySummaryOf } from '../kit/testkit/faults/reply-summary.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { selectConnections } from '../kit/components/clients/connections.js';
+import type { IncomingCall } from '../kit/components/faults/call-filter.js';
+import { errorCodeIn, replySummaryOf } from '../kit/components/faults/reply-summary.js';
+import type { Kit } from '../kit/components/kit.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import type { Session } from '../server/commands/session.js';
 import { type ByteString, fromByteString } from '../server/resp/byte-string.js';
 import { RawReply, type Reply } from '../server/resp/reply.js';

@@ -2,7 +2,7 @@
 
 import { RedisTestClusterError } from '../base/error.js';
 import { formatDuration } from '../base/words.js';
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import type { DrillCall, DrillCalls } from './calls.js';
 import { LEARNING_CALLS, type Learning } from './learning.js';
 import { confirms, type Outline } from './outline.js';

@@ -1,8 +1,8 @@
 /** Holds back the reply that an outage is to lose, with those of the whole MULTI or pipeline around it. */
 
-import { forEachSession, selectConnections } from '../kit/testkit/clients/connections.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { forEachSession, selectConnections } from '../kit/components/clients/connections.js';
+import type { Kit } from '../kit/components/kit.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import type { Session } from '../server/commands/session.js';
 import type { Round } from './rounds.js';
 import type { Use } from './use.js';

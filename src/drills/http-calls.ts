@@ -5,8 +5,8 @@ import { type CallResponse, hasOnlyErrors, parseJson, redirectOf } from '../api/
 import { describeValue, throwInvalidArgument } from '../base/arguments.js';
 import { SecretValues } from '../base/secrets.js';
 import { formatDuration } from '../base/words.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import type { DrillOptions } from '../kit/testkit/types.js';
+import type { Kit } from '../kit/components/kit.js';
+import type { DrillOptions } from '../kit/components/types.js';
 import { HttpClient, readBody, type SentRequest } from './http-client.js';
 import { DRILL_CALL } from './preconditions.js';
 import { isPageOfLogin, placeOf } from './redirects.js';

@@ -5,8 +5,8 @@ import type { Socket } from 'node:net';
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
 import type { SecretValues } from '../base/secrets.js';
 import { decodeText } from '../base/text.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import { clockOwners } from '../kit/testkit/time/time-control.js';
+import type { Kit } from '../kit/components/kit.js';
+import { clockOwners } from '../kit/components/time/time-control.js';
 import { formsOfToken } from './request-secrets.js';
 
 /** How much of a response is kept, for its fields and for the message of a failed call. */

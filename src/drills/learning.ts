@@ -1,6 +1,6 @@
 /** Learns the application's uses of Redis from what its clients send to healthy nodes. */
 
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import { fromByteString } from '../server/resp/byte-string.js';
 import { type BusyWorker, busyWorkers } from './busy-workers.js';
 import type { AnsweredCommand } from './command-watcher.js';

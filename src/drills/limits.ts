@@ -2,7 +2,7 @@
 
 import { toMilliseconds } from '../base/duration.js';
 import { formatDuration } from '../base/words.js';
-import type { DrillOptions, DrillResult } from '../kit/testkit/types.js';
+import type { DrillOptions, DrillResult } from '../kit/components/types.js';
 import { formatErrorMessage } from './recovery.js';
 
 export type DrillLimits = Pick<DrillOptions, 'maxFailed' | 'maxLatency'>;

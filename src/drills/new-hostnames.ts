@@ -1,8 +1,8 @@
 /** Gives the nodes that a drill adds a hostname, if the others have one. Clients could not reach them otherwise. */
 
-import type { Kit } from '../kit/testkit/kit.js';
-import { runOnNode } from '../kit/testkit/nodes/admin-commands.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { Kit } from '../kit/components/kit.js';
+import { runOnNode } from '../kit/components/nodes/admin-commands.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 
 const HOSTNAME = 'cluster-announce-hostname';
 const ENDPOINT_TYPE = 'cluster-preferred-endpoint-type';

@@ -3,8 +3,8 @@
 import type { DrillName } from '../api/drill-names.js';
 import { throwInvalidArgument } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
-import { onApplicationClock } from '../kit/testkit/time/application-clock.js';
-import type { DrillDamage, DrillOptions, DrillRequest, DrillResult } from '../kit/testkit/types.js';
+import { onApplicationClock } from '../kit/components/time/application-clock.js';
+import type { DrillDamage, DrillOptions, DrillRequest, DrillResult } from '../kit/components/types.js';
 import type { Deployment } from '../kit/topologies/deployment.js';
 import { drill } from './drill.js';
 import { exceededLimits } from './limits.js';

@@ -4,9 +4,9 @@ import { SLOT_COUNT } from '../../fixtures/key-slot.js';
 import { assertNotCancelled } from '../api/calls/cancellation.js';
 import type { DrillName } from '../api/drill-names.js';
 import { TOPOLOGIES } from '../api/topologies.js';
-import { forEachSession, selectConnections } from '../kit/testkit/clients/connections.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { forEachSession, selectConnections } from '../kit/components/clients/connections.js';
+import type { Kit } from '../kit/components/kit.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import type { Cluster } from '../kit/topologies/cluster/cluster.js';
 import { actingMasters, addNode, rollingReplace } from '../kit/topologies/cluster/cluster-members.js';
 import {

@@ -1,7 +1,7 @@
 /** Starts the calls of a drill at a steady interval, also while the outage runs beside them. */
 
 import { unlessCancelled } from '../api/calls/cancellation.js';
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import { type RealTimer, startRefedClientTimer } from '../runtime/natives.js';
 
 /** The interval during a long outage. */

@@ -1,6 +1,6 @@
 /** Plans the repetitions of an outage, so that every use meets it. */
 
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import { type Outage, shardOf } from './outages.js';
 import type { Use } from './use.js';
 

@@ -1,7 +1,7 @@
 /** What the nodes see of the application: first to learn how it behaves, and then to compare it with that. */
 
-import type { Kit } from '../kit/testkit/kit.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { Kit } from '../kit/components/kit.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import { AttemptWatch } from './attempts.js';
 import type { DrillCalls } from './calls.js';
 import { type CommandListener, DrillCommandWatcher } from './command-watcher.js';

@@ -1,8 +1,8 @@
 /** Waits until the nodes are ready for a drill, or have got over its outage. */
 
 import { TOPOLOGIES } from '../api/topologies.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { Kit } from '../kit/components/kit.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import { untilOkApartFromLag } from '../kit/topologies/cluster/moves/settling.js';
 import { hasReplicationFault } from '../kit/topologies/replication.js';
 import { promotionLimitMs } from '../kit/topologies/sentinel/sentinel-failover.js';

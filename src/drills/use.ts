@@ -1,7 +1,7 @@
 /** One way in which the application uses Redis, and whether it works again after an outage. */
 
 import { escapeControlCharacters } from '../base/arguments.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import type { SlotRanges } from '../server/cluster/slots/slot-bitmap.js';
 import type { AnsweredCommand, SeenCommand } from './command-watcher.js';
 import type { KeyPattern } from './key-patterns.js';

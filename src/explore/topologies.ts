@@ -1,11 +1,11 @@
 /** What explore() needs to know about each topology that it runs on. */
 import { TOPOLOGIES, type TopologyFacts } from '../api/topologies.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import type { SentinelOptions } from '../kit/start/launch-sentinel.js';
 import { startCluster } from '../kit/start/start-cluster.js';
 import { startSentinel } from '../kit/start/start-sentinel.js';
 import { startServer } from '../kit/start/start-server.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import type { Cluster } from '../kit/topologies/cluster/cluster.js';
 import type { Deployment } from '../kit/topologies/deployment.js';
 import { electionLimitMs } from '../kit/topologies/sentinel/sentinel-failover.js';

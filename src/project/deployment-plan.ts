@@ -7,8 +7,8 @@ import {
   REFUSED_ADDRESSES,
   SENTINEL_NODES,
 } from '../interception/addresses/address-book.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import { ADDRESS_BLOCK_OPTION } from '../kit/start/address-block.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { type SetupAddresses, type SetupOptions, standaloneServersOf } from './options.js';
 
 export const CLUSTER_NODES = 'cluster';

@@ -14,6 +14,8 @@ import { isAddressFree, isAddressOfNodes } from '../interception/addresses/own-s
 import type { Redirector } from '../interception/guard/redirector.js';
 import { warnOfWrongTopology } from '../interception/guard/wrong-topology.js';
 import { CLOSED_ADDRESS } from '../interception/processes/inheritance.js';
+import type { RescheduleLog } from '../kit/components/names/reschedules.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import {
   type Address,
   canonicalHost,
@@ -22,8 +24,6 @@ import {
   needsLookup,
 } from '../kit/routing-rules/hosts.js';
 import type { RedirectedTlsMode, RoutingRule } from '../kit/routing-rules/rule.js';
-import type { RescheduleLog } from '../kit/testkit/names/reschedules.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
 import type { RedirectHooks } from '../server/virtual-network/redirect-hooks.js';

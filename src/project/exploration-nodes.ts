@@ -1,6 +1,6 @@
 /** While explore() runs, the nodes of its present run take the place of one deployment of the file. */
 import type { Deployment } from '../index.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 
 /** Finds the corresponding node in a deployment, by its role or its index. */
 type NodeLookup = (handle: Deployment) => TestNode | undefined;

@@ -8,9 +8,9 @@ import {
 } from '../interception/addresses/environment.js';
 import { type Login, REDIS_PORT } from '../interception/addresses/urls.js';
 import { variableRoleOf } from '../interception/addresses/variable-names.js';
+import { pipelineOnNode } from '../kit/components/nodes/admin-commands.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import { type Address, formatAddress, isSameAddress } from '../kit/routing-rules/hosts.js';
-import { pipelineOnNode } from '../kit/testkit/nodes/admin-commands.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import type { AccessControl } from '../server/commands/acl/access-control.js';
 import type { Node } from '../server/node/node.js';

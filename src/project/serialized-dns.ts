@@ -1,9 +1,9 @@
 /** Describes the hostnames of a file's deployments for its child processes and worker threads. */
 import type { Deployment } from '../index.js';
 import type { SerializedDns } from '../interception/addresses/nodes.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
+import type { Topology } from '../kit/components/topology.js';
 import type { RoutedNode } from '../kit/routing-rules/rule.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
-import type { Topology } from '../kit/testkit/topology.js';
 
 export function serializeDns(handles: readonly Deployment[]): SerializedDns {
   const all = handles.map(({ kit }) => kit);

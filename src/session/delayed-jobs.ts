@@ -2,7 +2,7 @@
  * Finds the delayed jobs that wait for the application's own Date. BullMQ, Bull and Bee-Queue keep them in a sorted set
  * whose name ends with `:delayed`, with the due date as the score.
  */
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import type { SortedSetValue } from '../server/keyspace/values/sorted-set-value.js';
 import { fromByteString } from '../server/resp/byte-string.js';
 

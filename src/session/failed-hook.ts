@@ -2,8 +2,8 @@
  * Explains a failed `beforeAll` hook. An application often connects there. If that hook times out, there is
  * no test whose error could say what the nodes saw.
  */
-import type { Kit } from '../kit/testkit/kit.js';
-import { latestErrors, reportSection } from '../kit/testkit/lifecycle/waiting-report.js';
+import type { Kit } from '../kit/components/kit.js';
+import { latestErrors, reportSection } from '../kit/components/lifecycle/waiting-report.js';
 import type { HandleWithKit } from '../runners/running-test.js';
 import { warn } from '../runtime/warning.js';
 

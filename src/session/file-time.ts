@@ -8,7 +8,7 @@ import type { Duration } from '../base/duration.js';
 import { MAX_WAIT_MS } from '../interception/other-clocks/waiting-out.js';
 import type { FileScope, FileScopeOptions } from '../interception/virtual-time/runners/file-scope.js';
 import type { LazyDeployment } from '../interception/virtual-time/scope.js';
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import { watchNodeTestHooks } from '../runners/node-test.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';

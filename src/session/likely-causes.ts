@@ -3,8 +3,8 @@
  * matching failure and evidence in the nodes' state. Nothing is inspected while a test passes.
  */
 import { TOPOLOGIES } from '../api/topologies.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { Kit } from '../kit/components/kit.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { LIBRARIES } from '../runtime/libraries.js';
 

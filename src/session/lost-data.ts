@@ -5,7 +5,7 @@
 import { bytesOfText, type StringOrBytes, textOfBytes, toPropertyName } from '../api/data/text.js';
 import { describeValue } from '../base/arguments.js';
 import { abbreviateList } from '../base/words.js';
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import type { RunningTest } from '../runners/running-test.js';
 import type { Node } from '../server/node/node.js';
 import type { ByteString } from '../server/resp/byte-string.js';

@@ -4,8 +4,8 @@
  * Lost data gets a note only if a test fails, because a hook may store it just for a snapshot().
  */
 import { TOPOLOGIES } from '../api/topologies.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import { reportSection } from '../kit/testkit/lifecycle/waiting-report.js';
+import type { Kit } from '../kit/components/kit.js';
+import { reportSection } from '../kit/components/lifecycle/waiting-report.js';
 import { jestTestPath } from '../runners/jest-state.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook, type SuiteHook } from '../runners/suite-hooks.js';

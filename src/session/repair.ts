@@ -1,9 +1,9 @@
 /** Undoes what a test has done to a deployment's network, processes and clocks, and keeps the data. */
 import type { Deployment } from '../index.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import { clockOffsetOf, keepingClockOffset } from '../kit/testkit/lifecycle/clock-offset.js';
-import { importsFromReplacedMaster } from '../kit/testkit/lifecycle/unfinished-migrations.js';
-import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { Kit } from '../kit/components/kit.js';
+import { clockOffsetOf, keepingClockOffset } from '../kit/components/lifecycle/clock-offset.js';
+import { importsFromReplacedMaster } from '../kit/components/lifecycle/unfinished-migrations.js';
+import type { TestNode } from '../kit/components/nodes/test-node.js';
 import { isLaggingByFault } from '../kit/topologies/replication.js';
 import { withFakeTicksFlushed } from '../server/io/fake-timers.js';
 import { clientWaitMs } from './client-wait.js';
@@ -148,7 +148,7 @@ async function attachOrphanedReplicas(
     (node) => !earlier.has(node) && node.state === 'running' && node.master?.role === 'replica',
   );
   if (topology.endpoint === null || orphans.length === 0) return false;
-  const { runOnNode } = await import('../kit/testkit/nodes/admin-commands.js');
+  const { runOnNode } = await import('../kit/components/nodes/admin-commands.js');
   const { ip, port } = topology.endpoint.primary.backendNode.addressForNodes;
   for (const node of orphans) await runOnNode(node, clockController, 'REPLICAOF', ip, port);
   return true;

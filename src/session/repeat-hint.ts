@@ -1,13 +1,13 @@
 /** Gives a failed test one hint on how to repeat it, however many deployments it has used. */
 import type { Deployment } from '../index.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import { rootSeedOf } from '../kit/testkit/repeat/default-seed.js';
+import type { Kit } from '../kit/components/kit.js';
+import { rootSeedOf } from '../kit/components/repeat/default-seed.js';
 import {
   repeatHintFor,
   repeatHintForRuns,
   type SeededRun,
   seededRunOf,
-} from '../kit/testkit/repeat/repeat-hint.js';
+} from '../kit/components/repeat/repeat-hint.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 
 /**

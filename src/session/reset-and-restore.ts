@@ -13,7 +13,7 @@ export async function resetAndRestore(
   saved: ClusterSnapshot,
 ): Promise<void> {
   if (isBuiltIn(handle)) {
-    const { dataOfSnapshot } = await import('../kit/testkit/lifecycle/test-data.js');
+    const { dataOfSnapshot } = await import('../kit/components/lifecycle/test-data.js');
     await handle.betweenTests({ ...plan, data: dataOfSnapshot(handle.kit, saved) });
     return await handle.kit.time.advance(0);
   }

@@ -1,6 +1,6 @@
 /** The nodes, the clock and the tests of one file or suite. The setup entry, the hooks and the fixtures each configure one. */
 import type { BetweenTestsPlan } from '../api/between-tests-plan.js';
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { attachToTest } from './failure-report.js';
 import type { FileVirtualTime } from './file-time.js';

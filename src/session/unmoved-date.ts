@@ -1,8 +1,8 @@
 /** Tells a test with a hook or fixture without the option `virtualTime` that advance() does not move its own date. */
 import { RedisTestClusterError } from '../base/error.js';
 import { formatDuration } from '../base/words.js';
-import type { Kit } from '../kit/testkit/kit.js';
-import { hasSeparateClock } from '../kit/testkit/time/separate-clocks.js';
+import type { Kit } from '../kit/components/kit.js';
+import { hasSeparateClock } from '../kit/components/time/separate-clocks.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { isSpy } from '../runtime/patches.js';
 import { DelayedJobs } from './delayed-jobs.js';

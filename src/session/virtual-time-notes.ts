@@ -4,7 +4,7 @@ import { describeOpenTimers } from '../interception/virtual-time/hang-report.js'
 import { looksLikeErrorReply } from '../interception/virtual-time/runners/error-replies.js';
 import type { FileScope, FileScopeObserver } from '../interception/virtual-time/runners/file-scope.js';
 import { roundTripHint } from '../interception/virtual-time/runners/runner-timeouts.js';
-import type { Kit } from '../kit/testkit/kit.js';
+import type { Kit } from '../kit/components/kit.js';
 import { isNextTickFaked, realMonotonicMs } from '../runtime/natives.js';
 import { warn } from '../runtime/warning.js';
 import { areTimeoutsFaked, areTimeoutsMocked } from '../server/io/fake-timers.js';

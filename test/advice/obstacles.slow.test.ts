@@ -13,7 +13,7 @@ import {
   type TestNode,
 } from '../../src/index.js';
 import { sleep } from '../interception/virtual-time/helpers.js';
-import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../kit/components/testkit.js';
 
 /** The nodes of a row, with the master and the replica that they had at the start. */
 interface Shard<Nodes> {

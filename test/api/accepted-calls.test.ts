@@ -1,6 +1,6 @@
 /** Unusual calls that programs rely on, and that the schemas must therefore let through. */
 import { expect, it } from 'vitest';
-import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../kit/components/testkit.js';
 
 it('waitFor() accepts conditions about a removed node', async () => {
   const cluster = await startWithManualClock({ masters: 1 });

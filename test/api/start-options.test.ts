@@ -1,7 +1,7 @@
 /** The option `engine` is checked by its schema, before anything starts. */
 import { expect, it } from 'vitest';
 import { startCluster } from '../../src/index.js';
-import { errorMatching } from '../kit/testkit/testkit.js';
+import { errorMatching } from '../kit/components/testkit.js';
 
 it.each([
   [7, "engine must be the name or the path of a server, such as 'valkey-server'"],

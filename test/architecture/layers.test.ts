@@ -23,10 +23,10 @@ it.each([
   ['src/server/cluster/a.ts', `await import('../node/any.js');`],
   ['src/server/time/a.ts', `export * from '../../../fixtures/any.js';`],
   ['fixtures/a.ts', `export * from '../src/server/time/any.js';`],
-  ['src/kit/testkit/a.ts', `export * from '../../index.js';`],
+  ['src/kit/components/a.ts', `export * from '../../index.js';`],
   ['src/hooks/a.ts', `export * from '../kit/testkit/any.js';`],
   ['src/kit/start/a.ts', `export * from '../../../scripts/any.js';`],
-  ['src/kit/testkit/a.ts', `export * from '../backends/process/any.js';`],
+  ['src/kit/components/a.ts', `export * from '../backends/process/any.js';`],
   ['src/cli/a.ts', `await import('../run/any.js');`],
   ['src/unknown/a.ts', ''],
 ])('the import rules between layers reject the file %s if it contains: %s', (path, code) => {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseDeployments } from '../../src/cli/start-arguments.js';
-import { isListening } from '../kit/testkit/testkit.js';
+import { isListening } from '../kit/components/testkit.js';
 import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { freePorts } from '../support/ports.js';
 import { firstLine, runProgram, startProgram } from './program.js';

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { occupyPort, openSocket } from '../kit/testkit/testkit.js';
+import { occupyPort, openSocket } from '../kit/components/testkit.js';
 import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { firstLine, resultOfProcess, runProgram, startProgram } from './program.js';
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import { isListening } from '../kit/testkit/testkit.js';
+import { isListening } from '../kit/components/testkit.js';
 import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { firstLine, runProgram } from './program.js';
 

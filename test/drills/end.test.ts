@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { drills, type Server } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { client, cluster, server, sleep } from '../interception/virtual-time/helpers.js';
-import { errorMatching } from '../kit/testkit/testkit.js';
+import { errorMatching } from '../kit/components/testkit.js';
 import { SLOW } from '../support/slow.js';
 import { clusterClient, RECOVERING } from './helpers.js';
 

@@ -10,7 +10,7 @@ import {
   type TestCluster,
 } from '../../src/index.js';
 import { client, cluster, server, sleep } from '../interception/virtual-time/helpers.js';
-import { errorMatching } from '../kit/testkit/testkit.js';
+import { errorMatching } from '../kit/components/testkit.js';
 import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
 
 type Handle = TestCluster | Server | SentinelGroup;

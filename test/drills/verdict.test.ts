@@ -2,7 +2,7 @@
 import type { Cluster, Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { client, cluster, server, sleep } from '../interception/virtual-time/helpers.js';
-import { errorMatching } from '../kit/testkit/testkit.js';
+import { errorMatching } from '../kit/components/testkit.js';
 import { clusterClient, RECOVERING, RETRIES, withoutHint } from './helpers.js';
 
 type Request = (redis: Redis, number: number) => unknown;

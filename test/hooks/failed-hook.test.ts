@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { useServer } from '../../src/hooks/hooks.js';
-import { openSocket, readFromSocket } from '../kit/testkit/testkit.js';
+import { openSocket, readFromSocket } from '../kit/components/testkit.js';
 import { asJestHooks, ManualHooks } from './manual-hooks.js';
 
 it.each([false, true])(

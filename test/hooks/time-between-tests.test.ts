@@ -5,7 +5,7 @@ import { betweenTestsPlanOf } from '../../src/api/between-tests-plan.js';
 import { type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
 import { startServer } from '../../src/index.js';
 import { clientWaitMs } from '../../src/session/client-wait.js';
-import { openSocket } from '../kit/testkit/testkit.js';
+import { openSocket } from '../kit/components/testkit.js';
 
 const HALF_AN_HOUR = 1_800_000;
 

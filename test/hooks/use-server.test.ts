@@ -9,7 +9,7 @@ import {
   useServer,
   useSharedServer,
 } from '../../src/hooks/vitest.js';
-import { isListening } from '../kit/testkit/testkit.js';
+import { isListening } from '../kit/components/testkit.js';
 import { clientOf } from '../kit/topologies/standalone/standalone.js';
 
 describe('useServer()', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../kit/components/testkit.js';
 import { connectInMemory } from './wire.js';
 
 const mapAddresses = (_node, index) => `node-${index}.invalid:6379`;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BoundedLog, stringBytesIn } from '../../src/base/bounded-log.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { connectInMemory } from './wire.js';
 
 it('a bounded log keeps the newest entries in order, within its limits on count and size', () => {

@@ -6,7 +6,7 @@ import { methodOf } from '../../src/api/methods/index.js';
 import { isInProcessOnly } from '../../src/api/schema-walk.js';
 import { exceededJsonLimit, MAX_JSON_NESTING } from '../../src/base/json.js';
 import { connectCluster, shareCluster, startCluster } from '../../src/index.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { arbitraryOf } from './arguments.js';
 import { assertProperty, CALL_PATHS, post, SINGLE_MASTER } from './paths.js';
 import { ScenarioRun } from './run.js';

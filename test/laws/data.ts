@@ -1,5 +1,5 @@
 /** Data of every type: how to write it, and how a client reads it back. */
-import { CommandClient } from '../../src/kit/testkit/nodes/command-client.js';
+import { CommandClient } from '../../src/kit/components/nodes/command-client.js';
 
 /** Hash tags whose slots are on three different masters of three. */
 export const HASH_TAGS = ['a', 'b', 'c'];

@@ -9,7 +9,7 @@ import { SENTINEL_METHODS, STANDALONE_METHODS } from '../../src/api/methods/topo
 import { alternativesOf, isInProcessOnly } from '../../src/api/schema-walk.js';
 import { isPlainObject } from '../../src/base/arguments.js';
 import { keyForSlot, keysForSlot, startSentinel, startServer } from '../../src/index.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { CALL_PATHS } from './paths.js';
 import { methodNames } from './scenarios.js';
 

@@ -9,9 +9,9 @@ import { splitFlags } from '../../src/cli/flags.js';
 import { parseStartArguments } from '../../src/cli/start-arguments.js';
 import { connectCluster, REDIS_VERSIONS, startCluster, writeReport } from '../../src/index.js';
 import { engineOf } from '../../src/kit/backends/process/engine.js';
-import { logListenerOfEnvironment } from '../../src/kit/testkit/events/logging.js';
+import { logListenerOfEnvironment } from '../../src/kit/components/events/logging.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { assertProperty, post, SINGLE_MASTER } from './paths.js';
 
 const typed = (words) =>

@@ -1,6 +1,6 @@
 /** Calls that meet a node, or another call, at a bad moment. */
 import { expect, it } from 'vitest';
-import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../kit/components/testkit.js';
 
 const start = (options = {}) => startWithManualClock({ masters: 2, replicas: 0, ...options });
 

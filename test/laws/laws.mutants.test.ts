@@ -1,12 +1,12 @@
 /** Each property fails when a fix that it guards is taken out. */
 import { expect, it, vi } from 'vitest';
 import * as secrets from '../../src/base/secrets.js';
-import * as assemble from '../../src/kit/testkit/data/snapshot/assemble.js';
-import * as values from '../../src/kit/testkit/data/snapshot/values.js';
-import * as logging from '../../src/kit/testkit/events/logging.js';
-import { MappedAddresses } from '../../src/kit/testkit/nodes/mapped-addresses.js';
-import * as zones from '../../src/kit/testkit/nodes/zones.js';
-import * as awaitReply from '../../src/kit/testkit/time/await-reply.js';
+import * as assemble from '../../src/kit/components/data/snapshot/assemble.js';
+import * as values from '../../src/kit/components/data/snapshot/values.js';
+import * as logging from '../../src/kit/components/events/logging.js';
+import { MappedAddresses } from '../../src/kit/components/nodes/mapped-addresses.js';
+import * as zones from '../../src/kit/components/nodes/zones.js';
+import * as awaitReply from '../../src/kit/components/time/await-reply.js';
 import * as newNode from '../../src/kit/topologies/cluster/new-node.js';
 import { ResetCheckpoint } from '../../src/server/node/lifecycle/checkpoint.js';
 import { checkLaws, LIMITS } from './check.js';

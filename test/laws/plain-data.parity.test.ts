@@ -2,7 +2,7 @@
 import { Cluster } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { errorMatching, startTestCluster } from '../kit/testkit/testkit.js';
+import { errorMatching, startTestCluster } from '../kit/components/testkit.js';
 import { downloadedServer, needs, redisServer } from '../support/needs.js';
 import { checkPlainData } from './plain-data.js';
 

@@ -2,7 +2,7 @@
 import { Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectCluster, shareCluster, startServer } from '../../src/index.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { post } from './paths.js';
 import { checkPlainData } from './plain-data.js';
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readSnapshot } from '../../src/index.js';
-import { startTestCluster, startWithManualClock } from '../kit/testkit/testkit.js';
+import { startTestCluster, startWithManualClock } from '../kit/components/testkit.js';
 import { downloadedServer, needs, redisServer } from '../support/needs.js';
 import { startRealRedis } from '../support/real-redis.js';
 import { functionLibrary, readLibraries, WRITES } from './data.js';

@@ -1,8 +1,8 @@
 /** readSnapshot() gives back all that built-in nodes have saved, or refuses the file. */
 import { expect, it } from 'vitest';
 import { REDIS_VERSIONS, readSnapshot, startServer } from '../../src/index.js';
-import { DUMPED_AT_MS, dumpAfter, dumpOf, expectRefusal } from '../kit/testkit/dump-files.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { DUMPED_AT_MS, dumpAfter, dumpOf, expectRefusal } from '../kit/components/dump-files.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { functionLibrary, readKeys, readLibraries, sendForKey, WRITES } from './data.js';
 
 it.each(REDIS_VERSIONS)(

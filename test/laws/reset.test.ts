@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { openSocket, readFromSocket, startWithManualClock } from '../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, startWithManualClock } from '../kit/components/testkit.js';
 import { checkScenario } from './check.js';
 import { connectInMemory } from './wire.js';
 

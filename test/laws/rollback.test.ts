@@ -2,8 +2,8 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { betweenTestsPlanOf, type TestDataLoader } from '../../src/api/between-tests-plan.js';
 import { type Deployment, startCluster, startServer, type TestNode } from '../../src/index.js';
-import { SavedValue } from '../../src/kit/testkit/data/snapshot/saved-value.js';
-import { dataOfSnapshot, saveCurrentData } from '../../src/kit/testkit/lifecycle/test-data.js';
+import { SavedValue } from '../../src/kit/components/data/snapshot/saved-value.js';
+import { dataOfSnapshot, saveCurrentData } from '../../src/kit/components/lifecycle/test-data.js';
 import { LuaState } from '../../src/server/lua/state.js';
 import { createDumpPayload } from '../../src/server/rdb/dump-payload.js';
 import { releaseOf } from '../../src/server/releases/releases.js';

@@ -10,7 +10,7 @@ import { Config } from '../../src/server/config/config.js';
 import { parseConfigFile } from '../../src/server/config/config-file.js';
 import { DIRECTIVE_NAMES } from '../../src/server/config/directives.js';
 import { logLine } from '../../src/server/redis-server/log-line.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { COMMANDS_WITH_SECRETS, PLANTED_SECRET } from './commands.js';
 import { connectInMemory } from './wire.js';
 

@@ -1,7 +1,7 @@
 /** Whichever key readSnapshot() is told to select, it skips the values of the other keys correctly. */
 import { expect, it } from 'vitest';
 import { readSnapshot } from '../../src/index.js';
-import { dumpAfter } from '../kit/testkit/dump-files.js';
+import { dumpAfter } from '../kit/components/dump-files.js';
 import { WRITES } from './data.js';
 
 it.each(['6.2', '7.0', '7.2', '7.4', '8.6', '8.8', 'valkey-9.0'])(

@@ -1,6 +1,6 @@
 /** Snapshots between built-in nodes and real servers. */
 import { expect, it } from 'vitest';
-import { startTestCluster, startWithManualClock } from '../kit/testkit/testkit.js';
+import { startTestCluster, startWithManualClock } from '../kit/components/testkit.js';
 import { downloadedServer, needs, redisServer } from '../support/needs.js';
 import { functionLibrary, HASH_TAGS, readKeys, readLibraries, sendForKey, WRITES } from './data.js';
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createFunctionPayload } from '../../src/server/rdb/function-payload.js';
 import { REDIS_VERSIONS } from '../../src/server/releases/releases.js';
 import { since } from '../../src/server/releases/since.js';
-import { errorMatching, startWithManualClock } from '../kit/testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../kit/components/testkit.js';
 import { functionLibrary, HASH_TAGS, readKeys, readLibraries, sendForKey, WRITES } from './data.js';
 
 /** Written by the first released version, on release 7.2. */

@@ -1,4 +1,4 @@
-import type { TestNode } from '../../src/kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../src/kit/components/nodes/test-node.js';
 import type { Deployment } from '../../src/kit/topologies/deployment.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 

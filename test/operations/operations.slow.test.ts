@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { keysForSlot } from '../../src/index.js';
-import { startTestCluster } from '../kit/testkit/testkit.js';
+import { startTestCluster } from '../kit/components/testkit.js';
 import { observe, SHAPE } from './observe.js';
 import { inRealTime, recordedCells } from './recording.js';
 

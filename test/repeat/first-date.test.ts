@@ -1,6 +1,6 @@
 /** A file's first date is never a round one, so that no plain timer of its imports is due at a whole second. */
 import { expect, it } from 'vitest';
-import { TestStartDates } from '../../src/kit/testkit/repeat/run-dates.js';
+import { TestStartDates } from '../../src/kit/components/repeat/run-dates.js';
 import { VirtualClock } from '../../src/server/time/virtual-clock.js';
 
 it.each([

@@ -13,7 +13,7 @@ import {
   startCluster,
   type TestNode,
 } from '../../src/index.js';
-import { CommandClient } from '../../src/kit/testkit/nodes/command-client.js';
+import { CommandClient } from '../../src/kit/components/nodes/command-client.js';
 import type { ClusterState } from '../../src/server/cluster/cluster-state.js';
 import type { ClusterNode } from '../../src/server/cluster/membership/cluster-node.js';
 import { SEED } from '../support/seed.js';

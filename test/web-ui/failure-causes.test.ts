@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startServer, writeReport } from '../../src/index.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
 async function openReport(handle: Parameters<typeof writeReport>[0], failure: string) {

@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { type Cluster, slotForKey, startServer } from '../../src/index.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { numberedNames } from '../kit/report/key-browsing.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
 const MARKUP = '<img src=x onerror=alert(1)>';

@@ -1,7 +1,7 @@
 /** The page is live, or says that it is not, in a real browser. */
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
 describeWithBrowser('the state in the web UI', () => {

@@ -13,8 +13,8 @@ import {
   type TestNode,
   writeReport,
 } from '../../src/index.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { scatteredLayout } from '../kit/start/layout/layouts.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
 import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
 
 const PATIENT = { timeout: 30_000 };

@@ -2,7 +2,7 @@
 import type { Locator } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { type Cluster, keyForSlot, startServer } from '../../src/index.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
 async function open(): Promise<{ cluster: Cluster; page: Awaited<ReturnType<typeof openPage>> }> {

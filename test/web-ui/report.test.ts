@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, expect, it, onTestFinished, test, vi } from 'vitest';
 import { startCluster } from '../../src/hooks/vitest.js';
 import { simulate, writeReport } from '../../src/index.js';
-import { startWithManualClock } from '../kit/testkit/testkit.js';
+import { startWithManualClock } from '../kit/components/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'report-'));

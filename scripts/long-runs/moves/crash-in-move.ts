@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { Cluster as IoRedis } from 'ioredis';
 import { type Cluster, keysForSlot, startCluster, type TestNode } from '../../../src/index.js';
-import { clusterStateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../../src/kit/components/nodes/cluster-state-of.js';
 import { Random } from '../../../src/server/time/random.js';
 
 const FILLED_SLOTS = 360;

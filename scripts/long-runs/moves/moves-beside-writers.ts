@@ -3,8 +3,8 @@
  * time passes between any two commands, as it does with a flowing clock on a busy machine.
  */
 import { type Cluster, hashTagForSlot, type TestNode } from '../../../src/index.js';
+import { CommandClient } from '../../../src/kit/components/nodes/command-client.js';
 import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
-import { CommandClient } from '../../../src/kit/testkit/nodes/command-client.js';
 import type { ClockController } from '../../../src/server/io/clock-controller.js';
 import { Random } from '../../../src/server/time/random.js';
 

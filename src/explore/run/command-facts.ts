@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { escapeControlCharacters } from '../../base/arguments.js';
 import { redactArguments } from '../../base/secrets.js';
-import { commandNameOfCall } from '../../kit/testkit/faults/command-call.js';
+import { commandNameOfCall } from '../../kit/components/faults/command-call.js';
 import type { KnownCommand } from '../../server/commands/known-command.js';
 import { type ByteString, fromByteString } from '../../server/resp/byte-string.js';
 import { decodeReplies, type ReplyFrame, replyPrefix } from '../../server/resp/reply-decoder.js';

@@ -3,7 +3,7 @@
  * example by a failover, so clients notice the change in progress only as a delay.
  */
 
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { Deployment } from '../../kit/topologies/deployment.js';
 import { nextLoopTurn } from '../../runtime/natives.js';
 import type { FaultSchedule } from '../schedule.js';

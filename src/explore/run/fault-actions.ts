@@ -1,8 +1,8 @@
 /** What faults do to the nodes of a deployment. Each change returns a sentence for the report. */
 import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
-import { clusterStateOf } from '../../kit/testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
-import type { HealthCondition } from '../../kit/testkit/topology.js';
+import { clusterStateOf } from '../../kit/components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
+import type { HealthCondition } from '../../kit/components/topology.js';
 import type { Cluster } from '../../kit/topologies/cluster/cluster.js';
 import type { Deployment } from '../../kit/topologies/deployment.js';
 import { broadcastPong } from '../../server/cluster/bus/broadcast.js';

@@ -1,6 +1,6 @@
 /** Carries out the faults of one schedule, each when its command arrives. */
 
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
 import type { UndoneEffect } from '../experiment.js';
 import { FAULTS } from '../faults.js';

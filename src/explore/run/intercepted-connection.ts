@@ -3,7 +3,7 @@
  * them with replies.
  */
 
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { ClockController } from '../../server/io/clock-controller.js';
 import { type ByteString, bytesToByteString } from '../../server/resp/byte-string.js';
 import { ReplyDecoder, type ReplyFrame, replyPrefix } from '../../server/resp/reply-decoder.js';

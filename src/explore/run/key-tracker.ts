@@ -1,7 +1,7 @@
 /** Sees what the nodes execute for each command, also inside scripts and transactions, and which keys it finds gone. */
 
-import { commandNameOfCall } from '../../kit/testkit/faults/command-call.js';
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import { commandNameOfCall } from '../../kit/components/faults/command-call.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { Session } from '../../server/commands/session.js';
 import type { Database } from '../../server/keyspace/database.js';
 import type { StoredValue } from '../../server/keyspace/values/stored-value.js';

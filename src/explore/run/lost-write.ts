@@ -2,7 +2,7 @@
  * The delayed crash of a `lost-write`: the master goes on serving its clients while nothing reaches its
  * replicas.
  */
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { TriggeredFault } from '../trace.js';
 import type { FaultTools } from './timed-faults.js';
 

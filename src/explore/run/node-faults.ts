@@ -1,5 +1,5 @@
 /** Faults that freeze a node, restart it with or without its data, or put it out of memory. */
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import { secondsText } from '../report/summary.js';
 import type { RestartStage } from '../schedule.js';
 import type { TriggeredFault } from '../trace.js';

@@ -1,6 +1,6 @@
 /** Writes the trace of a run, and gives commands the ids by which schedules refer to them. */
 
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import { type ReplyFrame, replyPrefix } from '../../server/resp/reply-decoder.js';
 import { commandIdText } from '../schedule.js';
 import type { Secrets } from '../secrets.js';

@@ -1,5 +1,5 @@
 /** The faults that only a Sentinel group has. */
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { SentinelGroup } from '../../kit/topologies/sentinel/sentinel-group.js';
 import type { FailoverStage } from '../schedule.js';
 import type { InterceptedConnection } from './intercepted-connection.js';

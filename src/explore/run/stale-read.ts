@@ -1,5 +1,5 @@
 /** Keeps a write from the replicas until a read has missed it. */
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import { canMissWrite } from '../lagging-reads.js';
 import type { TracedCommand, TriggeredFault } from '../trace.js';
 import type { FaultTools } from './timed-faults.js';

@@ -3,8 +3,8 @@
  * replies.
  */
 
-import { commandNameOfCall } from '../../kit/testkit/faults/command-call.js';
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import { commandNameOfCall } from '../../kit/components/faults/command-call.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { Deployment } from '../../kit/topologies/deployment.js';
 import { nextLoopTurn, realMonotonicMs } from '../../runtime/natives.js';
 import type { Database } from '../../server/keyspace/database.js';

@@ -4,7 +4,7 @@
  */
 import type { PendingCall } from '../../api/calls/pending-call.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import type { Kit } from '../../kit/testkit/kit.js';
+import type { Kit } from '../../kit/components/kit.js';
 import { describeLongLead } from './waiting-out.js';
 
 /**

@@ -5,9 +5,9 @@
 
 import type { Socket } from 'node:net';
 import { RedisTestClusterError } from '../../base/error.js';
+import { dateReadingListeners } from '../../kit/components/time/date-readings.js';
 import { reachesListener } from '../../kit/routing-rules/hosts.js';
 import type { RoutingRule } from '../../kit/routing-rules/rule.js';
-import { dateReadingListeners } from '../../kit/testkit/time/date-readings.js';
 import { phaseInHooks } from '../../runners/hook-phase.js';
 import { patchClocks } from '../../runtime/clocks/clocks.js';
 import { patchInternalTimestamps } from '../../runtime/clocks/virtual-timestamps.js';

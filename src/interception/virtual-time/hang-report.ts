@@ -1,7 +1,7 @@
 /** Lists what code inside virtual time is waiting for. */
 
-import type { Kit } from '../../kit/testkit/kit.js';
-import { describeBlockedClients, reportSection } from '../../kit/testkit/lifecycle/waiting-report.js';
+import type { Kit } from '../../kit/components/kit.js';
+import { describeBlockedClients, reportSection } from '../../kit/components/lifecycle/waiting-report.js';
 import type { Application } from './application.js';
 import type { PendingTimer } from './timers/timers.js';
 

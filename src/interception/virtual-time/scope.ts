@@ -7,11 +7,11 @@ import { assertNotCancelled, onCancel, refuseCallsAfterCancel } from '../../api/
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
+import { faultRandomOf } from '../../kit/components/faults/fault-random.js';
+import type { Kit } from '../../kit/components/kit.js';
+import { addRepeatHintToFailures } from '../../kit/components/repeat/repeat-hint.js';
+import { TestStartDates } from '../../kit/components/repeat/run-dates.js';
 import type { RoutingRule } from '../../kit/routing-rules/rule.js';
-import { faultRandomOf } from '../../kit/testkit/faults/fault-random.js';
-import type { Kit } from '../../kit/testkit/kit.js';
-import { addRepeatHintToFailures } from '../../kit/testkit/repeat/repeat-hint.js';
-import { TestStartDates } from '../../kit/testkit/repeat/run-dates.js';
 import { assertKnownRuntime } from '../../runtime/internals/check.js';
 import { areTimersFaked, keepProcessAliveUntil } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';

@@ -1,6 +1,6 @@
 import { readSeedVariable, seedOfText } from '../../base/seed-variable.js';
-import type { Kit } from '../../kit/testkit/kit.js';
-import { repeatHintForRuns, seededRunOf } from '../../kit/testkit/repeat/repeat-hint.js';
+import type { Kit } from '../../kit/components/kit.js';
+import { repeatHintForRuns, seededRunOf } from '../../kit/components/repeat/repeat-hint.js';
 import { Random } from '../../server/time/random.js';
 
 /** For each deployment without the option `seed`: how often each seed was drawn. */

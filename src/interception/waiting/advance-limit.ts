@@ -4,7 +4,7 @@
  * idle connections to other services, in every call that moves the clock.
  */
 
-import type { Kit } from '../../kit/testkit/kit.js';
+import type { Kit } from '../../kit/components/kit.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import { RealTimeClients } from './real-time-clients.js';
 

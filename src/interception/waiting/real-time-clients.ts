@@ -1,6 +1,6 @@
 /** Notices a real-time client that is still sending commands when advance() stops waiting and skips time. */
-import { selectConnections } from '../../kit/testkit/clients/connections.js';
-import type { Kit } from '../../kit/testkit/kit.js';
+import { selectConnections } from '../../kit/components/clients/connections.js';
+import type { Kit } from '../../kit/components/kit.js';
 
 export const SKIPPED_PAST_CLIENT_WARNING =
   'advance() has waited for maxHold, and now skips time beside a program that is still sending commands. Its timers are real, so keys that it renews, such as a lock, can expire. To wait at real speed, sleep with setTimeout() instead.';

@@ -7,14 +7,14 @@ import type { METHODS, MethodName } from '../../api/methods/index.js';
 import { assertNamesNoFile } from '../../api/request-parts.js';
 import type { NodeLike } from '../../api/schema.js';
 import { throwInvalidArgument } from '../../base/arguments.js';
+import { Fault } from '../components/faults/fault.js';
+import { masterOfCommand } from '../components/nodes/master-of-command.js';
+import type { TestNode } from '../components/nodes/test-node.js';
+import type { DrillOptions, DrillRequest, RecordOptions } from '../components/types.js';
 import type { ApiEvent } from '../report/api-event.js';
 import { writeReport } from '../report/failure-report.js';
 import { uiClusterViewOf, uiStateOf } from '../report/ui-state.js';
 import { type UiUpdate, uiStateChangesOf } from '../report/ui-state-changes.js';
-import { Fault } from '../testkit/faults/fault.js';
-import { masterOfCommand } from '../testkit/nodes/master-of-command.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { DrillOptions, DrillRequest, RecordOptions } from '../testkit/types.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { endHandle, type HandleRegistry } from './handle-registry.js';
@@ -116,7 +116,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   // A drill whose caller has gone would go on causing outages for others.
   drill: async ({ cluster, signal }, { name, request, ...options }) => {
     assertNamesNoFile([request, options.login].flat());
-    const { onApplicationClock } = await import('../testkit/time/application-clock.js');
+    const { onApplicationClock } = await import('../components/time/application-clock.js');
     const { calls } = cluster.kit;
     return await calls.run('drill()', {}, (call) => {
       signal?.addEventListener('abort', () => calls.cancel(call, 'its caller has disconnected'));
@@ -153,7 +153,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   },
   keys: async ({ cluster }, { pattern, ...options }) => tagBytes(await cluster.keys(pattern, options)),
   getData: async ({ cluster }, { pattern, ...options }) => {
-    const { readEntries } = await import('../testkit/data/values/read-values.js');
+    const { readEntries } = await import('../components/data/values/read-values.js');
     return tagBytes(await readEntries(cluster.kit, pattern, options));
   },
   writeReport: ({ cluster }, { failure }) => writeReport(cluster, failure),

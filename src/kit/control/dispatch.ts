@@ -10,7 +10,7 @@ import {
 import { METHODS, methodOf } from '../../api/methods/index.js';
 import { describeValue, didYouMean, throwInvalidArgument } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { markFaultChecked } from '../testkit/faults/checked-faults.js';
+import { markFaultChecked } from '../components/faults/checked-faults.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type CallContext, CONTROL_METHODS } from './control-methods.js';
 import { type Migration, migrationProgressOf } from './handle-registry.js';

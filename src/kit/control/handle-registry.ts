@@ -2,10 +2,10 @@
 
 import type { HandleType, MoveProgress } from '../../api/protocol.js';
 import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
-import { ClientFault } from '../testkit/faults/client-faults.js';
-import { Fault } from '../testkit/faults/fault.js';
-import { Hold, Partition } from '../testkit/faults/link-faults.js';
-import type { HeldCall, InFlightMessage } from '../testkit/types.js';
+import { ClientFault } from '../components/faults/client-faults.js';
+import { Fault } from '../components/faults/fault.js';
+import { Hold, Partition } from '../components/faults/link-faults.js';
+import type { HeldCall, InFlightMessage } from '../components/types.js';
 import type { AtomicMove } from '../topologies/cluster/moves/atomic-move.js';
 import type { SlotMove } from '../topologies/cluster/moves/slot-move.js';
 

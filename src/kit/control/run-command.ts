@@ -1,8 +1,8 @@
 /** Runs a command for a caller in another process, who may disconnect or want redirects followed. */
 import { findNode } from '../../api/node-names.js';
 import type { CommandArgument } from '../../api/types/nodes.js';
-import { CommandClient } from '../testkit/nodes/command-client.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import { CommandClient } from '../components/nodes/command-client.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 
 /** The limit on redirects to follow, because nodes with stale views can redirect in a loop. */

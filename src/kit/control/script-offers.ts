@@ -1,6 +1,6 @@
 /** Hands the functions of a drill's script, which run in another process, to the command that waits for them. */
 
-import type { Kit } from '../testkit/kit.js';
+import type { Kit } from '../components/kit.js';
 
 /** Each function is called back in the script's process. */
 export type ScriptOffer = Readonly<

@@ -1,7 +1,7 @@
 /** The connections of the Shell in one tab of the web UI: one for each node that it has used. */
 import type { BackendNode } from '../backends/backend.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { UiShellSession } from '../report/ui-state-changes.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { type CommandConnection, ownConnectionTo } from './run-command.js';
 

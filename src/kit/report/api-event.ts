@@ -1,7 +1,7 @@
 /** Events as JSON, each with its line of the timeline. */
 
 import type { ClusterLogEntry } from '../../api/types/events.js';
-import { describeEvent } from '../testkit/events/timeline.js';
+import { describeEvent } from '../components/events/timeline.js';
 import type { Deployment } from '../topologies/deployment.js';
 
 export interface ApiEvent {

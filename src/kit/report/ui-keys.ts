@@ -1,7 +1,7 @@
 /** How the keys of a cluster are distributed over its slots. */
 import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import { SLOT_COUNT } from '../../server/cluster/constants.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 
 export interface UiKeyDistribution {
   readonly total: number;

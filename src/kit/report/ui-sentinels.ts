@@ -1,6 +1,6 @@
 /** What the Sentinels of a group believe, as plain values. It imports only types, so other topologies load no Sentinel code. */
 import type { SentinelView } from '../backends/backend.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
 
 export interface UiGroup {

@@ -1,6 +1,6 @@
 /** Which nodes belong together in the web UI. It needs no history, so a report gets the same groups. */
 import { TOPOLOGIES } from '../../api/topologies.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import { successorOfStopped } from '../topologies/cluster/stopped-nodes.js';
 import type { Deployment } from '../topologies/deployment.js';
 

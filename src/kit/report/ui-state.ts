@@ -10,12 +10,12 @@ import type { ClusterNode } from '../../server/cluster/membership/cluster-node.j
 import type { SlotRanges } from '../../server/cluster/slots/slot-bitmap.js';
 import type { Session } from '../../server/commands/session.js';
 import type { ClientSession } from '../../server/node/clients/client-session.js';
-import { commandNameOfCall, redactedArguments } from '../testkit/faults/command-call.js';
-import { Fault } from '../testkit/faults/fault.js';
-import type { LatestCommand } from '../testkit/faults/latest-commands.js';
-import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js';
-import { clusterStateOf } from '../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import { commandNameOfCall, redactedArguments } from '../components/faults/command-call.js';
+import { Fault } from '../components/faults/fault.js';
+import type { LatestCommand } from '../components/faults/latest-commands.js';
+import { Partition, type PartitionSides } from '../components/faults/link-faults.js';
+import { clusterStateOf } from '../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { ClusterTopology } from '../topologies/cluster/cluster-topology.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';

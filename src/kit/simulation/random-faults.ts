@@ -1,9 +1,9 @@
 /** Random faults: what one step of a simulation does to its cluster. */
 
 import type { Random } from '../../server/time/random.js';
-import type { Fault } from '../testkit/faults/fault.js';
-import type { Partition } from '../testkit/faults/link-faults.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { Fault } from '../components/faults/fault.js';
+import type { Partition } from '../components/faults/link-faults.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { SimulationContext } from './context.js';
 import { oneChanceIn, pick } from './pick.js';
 import type { FaultKind } from './simulation-options.js';

@@ -1,6 +1,6 @@
 /** Repairs of states that Redis does not leave without an operator, as redis-cli --cluster fix makes them. */
 import { slotsIn } from '../../server/cluster/slots/slot-bitmap.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { SimulationContext } from './context.js';
 import type { LivenessProblem } from './invariants/convergence.js';
 import { requireClusterState } from './invariants/invariant.js';

@@ -3,7 +3,7 @@
  * no other node, while the others wait for its former id.
  */
 import { slotsIn } from '../../server/cluster/slots/slot-bitmap.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { LivenessProblem } from './invariants/convergence.js';
 import { requireClusterState } from './invariants/invariant.js';
 import { pick } from './pick.js';

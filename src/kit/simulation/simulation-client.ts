@@ -8,8 +8,8 @@ import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { redactArguments } from '../../base/secrets.js';
 import type { Random } from '../../server/time/random.js';
-import { CommandClient } from '../testkit/nodes/command-client.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import { CommandClient } from '../components/nodes/command-client.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import type { Cluster } from '../topologies/cluster/cluster.js';
 import { pick } from './pick.js';
 

@@ -4,7 +4,7 @@
  * as it is, and repaired in the end as redis-cli --cluster fix does.
  */
 
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import { WireErrorReply, type WireReply } from './clients/wire-reply.js';
 import type { SimulationContext } from './context.js';
 import { type Invariant, type LoggedEvent, requireClusterState } from './invariants/invariant.js';

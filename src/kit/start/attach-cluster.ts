@@ -4,7 +4,7 @@ import type { OptionsInput } from '../../api/types/options-input.js';
 import { withCallSiteAsync } from '../../base/call-site.js';
 import { keepProcessAliveUntil } from '../../runtime/natives.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
-import { EventLog } from '../testkit/events/event-log.js';
+import { EventLog } from '../components/events/event-log.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { type AttachOptions, type ClusterSeed, resolveAttachOptions } from './attach-options.js';
 import { DEPLOYMENT_SERVICES, nodeObserverOf } from './launch.js';

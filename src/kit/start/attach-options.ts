@@ -10,7 +10,7 @@ import { describeValue, throwInvalidArgument } from '../../base/arguments.js';
 import { resolveStrict } from '../../base/strict.js';
 import type { AttachSettings } from '../backends/attached/discovery.js';
 import type { Address } from '../backends/attached/node-endpoint.js';
-import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
+import { type LogListener, logListenerOfEnvironment } from '../components/events/logging.js';
 
 /** The address of a node: `'host:port'`, `'rediss://user:password@host:port'`, `{ host, port }` or `{ url }`. */
 export type ClusterSeed =

@@ -13,7 +13,7 @@ import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { invalidConfigError } from '../backends/tls.js';
-import { defaultSeed } from '../testkit/repeat/default-seed.js';
+import { defaultSeed } from '../components/repeat/default-seed.js';
 import type { GroupSettings } from '../topologies/sentinel/sentinel-config.js';
 import { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import {

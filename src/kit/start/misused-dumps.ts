@@ -5,7 +5,7 @@ import { describeValue } from '../../base/arguments.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import { asBuffer } from '../../server/resp/byte-string.js';
 import { type BackendOptions, configuredDirective } from '../backends/backend.js';
-import type { DeploymentState } from '../testkit/deployment-state.js';
+import type { DeploymentState } from '../components/deployment-state.js';
 
 type DiskOptions = Pick<BackendOptions, 'config' | 'files'>;
 

@@ -8,7 +8,7 @@ import { resolveStrict } from '../../base/strict.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { type ReservedPort, reservePort } from '../../server/io/reserved-port.js';
 import { resolveVersion } from '../../server/releases/read-version.js';
-import { defaultSeed } from '../testkit/repeat/default-seed.js';
+import { defaultSeed } from '../components/repeat/default-seed.js';
 import type { ServerOptions } from './start-server.js';
 
 export interface ServerReservation {

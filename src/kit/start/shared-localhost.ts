@@ -1,7 +1,7 @@
 /** The nodes listen at 127.0.0.1, but clients may resolve localhost to ::1, where another server can have the same port. */
 import { RedisTestClusterError } from '../../base/error.js';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
-import type { Kit } from '../testkit/kit.js';
+import type { Kit } from '../components/kit.js';
 
 /**
  * The IPv6 addresses to check for another server. Only Linux refuses to bind ::1 beside a server at `::`,

@@ -3,8 +3,8 @@
 import type { OptionsInput } from '../../api/types/options-input.js';
 import { withCallSiteAsync } from '../../base/call-site.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
+import { defaultSeed } from '../components/repeat/default-seed.js';
 import { withReportOnTimeout } from '../report/failure-report.js';
-import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { type ClusterOptions, optionsFromArguments, resolveClusterOptions } from './cluster-options.js';
 import { DEPLOYMENT_SERVICES, launch } from './launch.js';

@@ -3,7 +3,7 @@ import { recordCacheMilestone } from '../../loading/code-cache.js';
 import { realNowMs } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 import { BuiltInBackend } from '../backends/built-in/built-in-backend.js';
-import { EventLog } from '../testkit/events/event-log.js';
+import { EventLog } from '../components/events/event-log.js';
 import { Server } from '../topologies/standalone/server.js';
 import { resolveClusterOptions } from './cluster-options.js';
 import { DEPLOYMENT_SERVICES, nodeObserverOf, saveCodeCacheAfterUse, startContextOf } from './launch.js';

@@ -3,8 +3,8 @@
  * been replaced, and then ignores that node and the others on its side.
  */
 
-import type { Kit } from '../testkit/kit.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { Kit } from '../components/kit.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 
 /**
  * The nodes of a standalone server or Sentinel group that waitFor('ok') checks. It leaves out a former

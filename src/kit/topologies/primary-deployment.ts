@@ -1,9 +1,9 @@
 /** What a standalone server and a Sentinel group share: one primary at a time. */
 import { checkCalls } from '../../api/check-calls.js';
 import type { HostnameOptions } from '../../api/types/hostnames.js';
-import type { Kit } from '../testkit/kit.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
-import type { Topology } from '../testkit/topology.js';
+import type { Kit } from '../components/kit.js';
+import type { TestNode } from '../components/nodes/test-node.js';
+import type { Topology } from '../components/topology.js';
 import { Deployment } from './deployment.js';
 
 /** The base class of `Server` and `SentinelGroup`. */

@@ -1,6 +1,6 @@
 /** Explains, in the timeout error of a failover, why replicas could not be promoted. */
-import type { LinkFaults } from '../testkit/faults/link-faults.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { LinkFaults } from '../components/faults/link-faults.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 import { isLoadingData } from './replication.js';
 
 /**

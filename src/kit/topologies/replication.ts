@@ -4,9 +4,9 @@ import type { FailoverMode } from '../../api/types/topology.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { ClockController } from '../../server/io/clock-controller.js';
 import type { NodeProcess } from '../../server/virtual-network/node-process.js';
-import type { LinkFaults } from '../testkit/faults/link-faults.js';
-import type { Kit } from '../testkit/kit.js';
-import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { LinkFaults } from '../components/faults/link-faults.js';
+import type { Kit } from '../components/kit.js';
+import type { TestNode } from '../components/nodes/test-node.js';
 
 /** Which replica is not in sync with its running master, in words; null when all are. */
 export function syncProblem(nodes: readonly TestNode[]): string | null {

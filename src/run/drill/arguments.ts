@@ -12,7 +12,7 @@ import { flagValues } from '../../cli/start-arguments.js';
 import { assertValidHeaders } from '../../drills/http-calls.js';
 import type { DrillLimits } from '../../drills/limits.js';
 import { parseRequest } from '../../drills/request-text.js';
-import type { DrillOptions } from '../../kit/testkit/types.js';
+import type { DrillOptions } from '../../kit/components/types.js';
 import { parseRunArguments, type RunArguments } from '../launcher/arguments.js';
 import type { MachineRules } from '../member/other-machines.js';
 import type { ApplicationSettings } from './application.js';

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { ExitWatcher } from '../../cli/exit-watcher.js';
-import { restartDefaultSeeds } from '../../kit/testkit/repeat/default-seed.js';
+import { restartDefaultSeeds } from '../../kit/components/repeat/default-seed.js';
 import { parseDrillArguments } from './arguments.js';
 import { type OutageEnd, type OutageOrder, tell } from './messages.js';
 import { OutageRun } from './outage-run.js';

@@ -3,7 +3,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { SEED_VARIABLE } from '../../base/seed-variable.js';
-import { rootSeed } from '../../kit/testkit/repeat/default-seed.js';
+import { rootSeed } from '../../kit/components/repeat/default-seed.js';
 import { OUTAGE_PROCESS_FLAG, type OutageEnd, type OutageMessage, type OutageOrder } from './messages.js';
 
 /** Real time after which a process that has been told to stop is killed. Its watchdog then ends the application. */

@@ -6,8 +6,8 @@ import type { URL } from 'node:url';
 import { formatDuration } from '../../base/words.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
 import { StatusError } from '../../drills/status.js';
-import type { Kit } from '../../kit/testkit/kit.js';
-import { clockOwners } from '../../kit/testkit/time/time-control.js';
+import type { Kit } from '../../kit/components/kit.js';
+import { clockOwners } from '../../kit/components/time/time-control.js';
 import type { Application } from './application.js';
 
 /** Real time in which the application must listen. It may have to be built first. */

@@ -1,9 +1,9 @@
 /** Keeps a script's own connections to Redis out of the drill, and moves them to each new primary. */
 
 import { isUp, servingMasters } from '../../drills/outages.js';
-import { sessionFilters } from '../../kit/testkit/clients/connections.js';
-import type { Kit } from '../../kit/testkit/kit.js';
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import { sessionFilters } from '../../kit/components/clients/connections.js';
+import type { Kit } from '../../kit/components/kit.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { Session } from '../../server/commands/session.js';
 import type { Journal } from '../member/journal.js';
 

@@ -3,7 +3,7 @@
 import { fstatSync, writeFileSync } from 'node:fs';
 import { VERSION } from '../../base/version.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
-import { rootSeed } from '../../kit/testkit/repeat/default-seed.js';
+import { rootSeed } from '../../kit/components/repeat/default-seed.js';
 import type { DrillArguments } from './arguments.js';
 import { writeResult } from './report-folder.js';
 import { formatResult, type SeriesResult } from './table.js';

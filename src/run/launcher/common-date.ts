@@ -4,7 +4,7 @@
  */
 import { refuseDrills, whyDrillNeedsRealTime } from '../../interception/other-clocks/real-time-drills.js';
 import { MAX_WAIT_MS } from '../../interception/other-clocks/waiting-out.js';
-import { dateReadingListeners } from '../../kit/testkit/time/date-readings.js';
+import { dateReadingListeners } from '../../kit/components/time/date-readings.js';
 import { nextLoopTurn } from '../../runtime/natives.js';
 import { type Journal, STOP_SLICE_MS } from '../member/journal.js';
 import type { SkippedTimeFile } from '../member/offset-file.js';

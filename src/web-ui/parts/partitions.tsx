@@ -1,7 +1,7 @@
 /** Network partitions in the diagram: a wall around the smaller side, or crossed-out links if other nodes reach both sides. */
 import type { JSX } from 'preact';
+import type { PartitionSides } from '../../kit/components/faults/link-faults.js';
 import type { UiState } from '../../kit/report/ui-state.js';
-import type { PartitionSides } from '../../kit/testkit/faults/link-faults.js';
 import {
   CENTRE,
   MAX_NODES_PER_ROW,

@@ -1,6 +1,6 @@
 /** What the playground can show. Each begins with a healthy cluster and what happens to it. */
 
-import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
+import type { TestNode } from '../../kit/components/nodes/test-node.js';
 import type { Cluster } from '../../kit/topologies/cluster/cluster.js';
 
 export interface Scene {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { TestNode } from '../../../src/index.js';
-import { fieldsOf } from '../../kit/testkit/idle-states.js';
+import { fieldsOf } from '../../kit/components/idle-states.js';
 import { client, cluster, measureMs, server, sleep } from './helpers.js';
 
 const REPLICATION_PING_BYTES = 14;

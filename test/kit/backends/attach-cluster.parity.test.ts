@@ -9,7 +9,7 @@ import {
   keyForSlot,
 } from '../../../src/index.js';
 import { needs, program } from '../../support/needs.js';
-import { errorMatching, isListening } from '../testkit/testkit.js';
+import { errorMatching, isListening } from '../components/testkit.js';
 import { startSixServers } from './six-servers.js';
 
 const key = keyForSlot(0);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
 import { downloadedServer, needs, redisServer } from '../../support/needs.js';
-import { errorMatching, openSocket, readFromSocket, startTestCluster } from '../testkit/testkit.js';
+import { errorMatching, openSocket, readFromSocket, startTestCluster } from '../components/testkit.js';
 import { attach, sendPipeline } from './relay.js';
 import { startSixServers } from './six-servers.js';
 

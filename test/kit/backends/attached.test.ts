@@ -2,7 +2,7 @@
 import { Cluster } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
-import { errorMatching, startTestCluster } from '../testkit/testkit.js';
+import { errorMatching, startTestCluster } from '../components/testkit.js';
 import { attach, inlineCommands, sendPipeline } from './relay.js';
 
 it('attachCluster() works with host names, without CONFIG, DEBUG and COMMAND, and with a non-ASCII password', async () => {

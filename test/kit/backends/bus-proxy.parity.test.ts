@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { downloadedServer, needs } from '../../support/needs.js';
-import { startTestCluster } from '../testkit/testkit.js';
+import { startTestCluster } from '../components/testkit.js';
 
 const valkey = downloadedServer('valkey-server-9.1');
 

@@ -2,7 +2,7 @@
 import { register } from 'node:module';
 import { expect, it } from 'vitest';
 import { startCluster } from '../../../src/index.js';
-import { errorMatching } from '../testkit/testkit.js';
+import { errorMatching } from '../components/testkit.js';
 
 interface Mapping {
   readonly container: number;

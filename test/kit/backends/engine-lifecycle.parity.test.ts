@@ -6,7 +6,7 @@ import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { keyForSlot, startServer } from '../../../src/index.js';
 import { downloadedServer, needs, program, redisServer } from '../../support/needs.js';
-import { errorMatching, isListening, startTestCluster } from '../testkit/testkit.js';
+import { errorMatching, isListening, startTestCluster } from '../components/testkit.js';
 import { inlineCommands, sendPipeline } from './relay.js';
 
 const engine = redisServer().path;

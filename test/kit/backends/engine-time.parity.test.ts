@@ -3,7 +3,7 @@ import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectServer, shareCluster, startServer } from '../../../src/index.js';
 import { downloadedServer, needs, redisServer } from '../../support/needs.js';
-import { errorMatching, startTestCluster } from '../testkit/testkit.js';
+import { errorMatching, startTestCluster } from '../components/testkit.js';
 
 const MINUTE = 60_000;
 const minutes = (ms: unknown) => Math.round(Number(ms) / MINUTE);

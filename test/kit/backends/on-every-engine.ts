@@ -12,9 +12,9 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import type { ServerDisk } from '../../../src/kit/backends/process/server-disk.js';
+import { DeploymentTime } from '../../../src/kit/components/time/time.js';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import type { UiState } from '../../../src/kit/report/ui-state.js';
-import { DeploymentTime } from '../../../src/kit/testkit/time/time.js';
 import { nextLoopTurn } from '../../../src/runtime/natives.js';
 import { Random } from '../../../src/server/time/random.js';
 import {
@@ -24,7 +24,7 @@ import {
   readFromSocket,
   socketClosed,
   startTestCluster,
-} from '../testkit/testkit.js';
+} from '../components/testkit.js';
 import { clientOf, startTestServer } from '../topologies/standalone/standalone.js';
 
 type Engine = NonNullable<ClusterOptions['engine']>;

@@ -4,7 +4,7 @@ import { attachCluster } from '../../../src/index.js';
 import { COMMAND_LINE } from '../../server/redis-server/server-process.js';
 import { needs, program } from '../../support/needs.js';
 import { SLOW } from '../../support/slow.js';
-import { startTestCluster } from '../testkit/testkit.js';
+import { startTestCluster } from '../components/testkit.js';
 
 it('an engine runs a node as a process, restarts it and resets it', {
   ...needs(program('sh')),

@@ -10,7 +10,7 @@ import { ServerReaper } from '../../../src/kit/backends/process/server-reaper.js
 import { firstLine, startProgram } from '../../cli/program.js';
 import { needs, program } from '../../support/needs.js';
 import { freePorts } from '../../support/ports.js';
-import { errorMatching, isListening } from '../testkit/testkit.js';
+import { errorMatching, isListening } from '../components/testkit.js';
 import { defineClusterTests, defineServerControlTests } from './on-every-engine.js';
 
 describe('a cluster of redis-server', { ...needs(program('redis-server')), timeout: 60_000 }, () =>

@@ -7,7 +7,7 @@ import { Dice } from '../../parity/random/dice.js';
 import { RandomSteps } from '../../parity/random/steps.js';
 import { downloadedServer, needs, redisServer } from '../../support/needs.js';
 import { startRealRedis, untilReplyContains } from '../../support/real-redis.js';
-import { openSocket, socketClosed } from '../testkit/testkit.js';
+import { openSocket, socketClosed } from '../components/testkit.js';
 import { attach, withoutIds } from './relay.js';
 
 const ROUNDS = Number(process.env['RELAY_ROUNDS'] ?? 10);

@@ -1,7 +1,7 @@
 /** The relay in front of built-in nodes, which show what a client would get without it. */
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../support/ports.js';
-import { openSocket, readFromSocket, startTestCluster } from '../testkit/testkit.js';
+import { openSocket, readFromSocket, startTestCluster } from '../components/testkit.js';
 import { attach, inlineCommands, sendPipeline, withoutIds } from './relay.js';
 
 async function start(options = {}, attachOptions = {}) {

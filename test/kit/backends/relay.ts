@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 import { attachCluster } from '../../../src/index.js';
-import { openSocket, socketClosed } from '../testkit/testkit.js';
+import { openSocket, socketClosed } from '../components/testkit.js';
 
 export async function attach(...args: Parameters<typeof attachCluster>) {
   const cluster = await attachCluster(...args);

@@ -9,7 +9,7 @@ import { planCluster, renderNodesConfs } from '../../../src/kit/topologies/clust
 import { createCertificate, type TlsIdentity } from '../../../src/server/io/certificate.js';
 import { choosePort, giveBackPort } from '../../../src/server/io/port-range.js';
 import { Random } from '../../../src/server/time/random.js';
-import { isListening } from '../testkit/testkit.js';
+import { isListening } from '../components/testkit.js';
 
 export interface SixServers {
   readonly ports: readonly number[];

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
-import { startWithManualClock } from '../testkit/testkit.js';
+import { startWithManualClock } from '../components/testkit.js';
 
 const key = keyForSlot(0);
 

@@ -1,8 +1,8 @@
 /** The routes behind the web UI's Keys tab, on built-in nodes. */
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../../src/index.js';
+import { startWithManualClock } from '../components/testkit.js';
 import { openControlWithManualClock } from '../control/http/control-client.js';
-import { startWithManualClock } from '../testkit/testkit.js';
 import { defineKeyBrowsingTests, openKeyBrowser } from './key-browsing.js';
 
 const DEBUG = { 'enable-debug-command': 'yes' };

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { type Cluster, keyForSlot, type TestNode } from '../../../src/index.js';
 import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import type { UiState } from '../../../src/kit/report/ui-state.js';
-import { startWithManualClock } from '../testkit/testkit.js';
+import { startWithManualClock } from '../components/testkit.js';
 
 const stateOf = async (cluster: Cluster) => (await new ApiSession(cluster).call('picture', {})) as UiState;
 const shardsOf = async (cluster: Cluster) => (await stateOf(cluster)).nodes.map(({ shard }) => shard);

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startSentinel, startServer, type TestNode } from '../../../src/index.js';
 import { MARKED_ENCODINGS } from '../../support/encodings.js';
 import { needs, posix, redisServer } from '../../support/needs.js';
-import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../components/testkit.js';
 
 const real = redisServer();
 const usersFile = (user: string): string =>

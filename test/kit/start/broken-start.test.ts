@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { startWithManualClock } from '../testkit/testkit.js';
+import { startWithManualClock } from '../components/testkit.js';
 
 describe('restart()', () => {
   it('says why a node does not start with a broken nodes.conf, and leaves it stopped', async () => {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../../src/index.js';
-import { errorMatching, readFromSocket, socketClosed, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, readFromSocket, socketClosed, startWithManualClock } from '../components/testkit.js';
 
 it.each([startServer, startCluster])(
   'the directive loadmodule fails the start with an error that names the module (%#)',

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../../src/index.js';
 import type { MemoryStorage } from '../../../src/server/virtual-network/memory-storage.js';
-import { dumpAfter, rdbFile, rdbModuleId, rdbStringKey } from '../testkit/dump-files.js';
-import { errorMatching } from '../testkit/testkit.js';
+import { dumpAfter, rdbFile, rdbModuleId, rdbStringKey } from '../components/dump-files.js';
+import { errorMatching } from '../components/testkit.js';
 
 const withDump = (dump: Buffer) => ({ files: { 'dump.rdb': dump } });
 const withAof = (content: string | Buffer) => ({

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { type Cluster, startCluster, writeReport } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { errorMatching, START_TIME, startTestCluster, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, START_TIME, startTestCluster, startWithManualClock } from '../components/testkit.js';
 
 const ids = (cluster: Cluster): string[] => cluster.nodes.map(({ id }) => id);
 

@@ -12,7 +12,7 @@ import {
   readFromSocket,
   startTestCluster,
   startWithManualClock,
-} from '../testkit/testkit.js';
+} from '../components/testkit.js';
 
 const secondAddress = await loopbackAddress('127.0.0.2');
 

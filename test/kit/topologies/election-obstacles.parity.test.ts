@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { needs, redisServer } from '../../support/needs.js';
-import { startTestCluster } from '../testkit/testkit.js';
+import { startTestCluster } from '../components/testkit.js';
 
 const engine = redisServer();
 

@@ -1,7 +1,7 @@
 /** The timeout of a failover that cannot happen names each replica's obstacle, and the remedy works. */
 import { expect, it } from 'vitest';
 import type { Cluster, ClusterOptions, TestNode } from '../../../src/index.js';
-import { startWithManualClock } from '../testkit/testkit.js';
+import { startWithManualClock } from '../components/testkit.js';
 
 interface Shard {
   readonly cluster: Cluster;

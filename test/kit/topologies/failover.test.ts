@@ -1,7 +1,7 @@
 /** These tests cover each mode of failover(), what happens to the old master, and the commands that are in flight. */
 import { describe, expect, it } from 'vitest';
 import { type FailoverOptions, keyForSlot } from '../../../src/index.js';
-import { errorMatching, openSocket, readFromSocket, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, openSocket, readFromSocket, startWithManualClock } from '../components/testkit.js';
 
 const key = keyForSlot(0);
 

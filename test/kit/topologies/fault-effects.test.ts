@@ -13,7 +13,7 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { openSocket, readFromSocket, socketClosed, startWithManualClock } from '../testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed, startWithManualClock } from '../components/testkit.js';
 
 type Handle = Cluster | Server | SentinelGroup;
 

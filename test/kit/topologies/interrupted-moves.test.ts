@@ -1,7 +1,7 @@
 /** Slot migrations whose source or target is replaced or goes silent. */
 import { describe, expect, it } from 'vitest';
 import type { ClusterOptions, TestNode } from '../../../src/index.js';
-import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../components/testkit.js';
 
 async function start(options: ClusterOptions) {
   const cluster = await startWithManualClock({ masters: 3, replicas: 1, nodeTimeout: 3000, ...options });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../components/testkit.js';
 
 const USUAL_LIMIT_MS = 120_000;
 

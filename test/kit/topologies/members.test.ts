@@ -1,7 +1,7 @@
 /** addNode(), removeNode(), reshard(), rebalance(), and reset() after them. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, keyForNode, keyForSlot, type TestNode } from '../../../src/index.js';
-import { errorMatching, isListening, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, isListening, startWithManualClock } from '../components/testkit.js';
 
 function countOf({ slots }: TestNode): number {
   return slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { type Cluster, keysForSlot, type TestNode } from '../../../src/index.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
-import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../components/testkit.js';
 
 const KEYS = keysForSlot(0, 200);
 /** The keys of the clients. Each round of a busy client costs real time for each one. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Cluster, RedisVersion, TestNode } from '../../../src/index.js';
 import { evenSlotRanges } from '../../../src/kit/topologies/cluster/formation.js';
 import { SLOW } from '../../support/slow.js';
-import { startWithManualClock } from '../testkit/testkit.js';
+import { startWithManualClock } from '../components/testkit.js';
 
 const MASTERS = 3;
 

@@ -5,7 +5,7 @@ import { okApartFromLag, problemApartFromLag } from '../../../src/kit/topologies
 import { Random } from '../../../src/server/time/random.js';
 import { seeds } from '../../support/seed.js';
 import { SLOW } from '../../support/slow.js';
-import { startWithManualClock } from '../testkit/testkit.js';
+import { startWithManualClock } from '../components/testkit.js';
 
 it("the cached check of 'ok' agrees with the uncached one while partitions and nodes change", async () => {
   const cluster = await startWithManualClock({ masters: 5, replicas: 1, nodeTimeout: 1000 });

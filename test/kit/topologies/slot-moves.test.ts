@@ -7,7 +7,7 @@ import {
   type SlotMovePoint,
   type TestNode,
 } from '../../../src/index.js';
-import { errorMatching, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../components/testkit.js';
 
 const SLOT = 42;
 const KEYS = keysForSlot(SLOT, 25);

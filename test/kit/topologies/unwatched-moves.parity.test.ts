@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest';
 import { downloadedServer, needs, redisServer } from '../../support/needs.js';
-import { startTestCluster } from '../testkit/testkit.js';
+import { startTestCluster } from '../components/testkit.js';
 import { expectCancelledMoveToCloseItsSlots, expectLateWriterToLoseNothing } from './unwatched-moves.js';
 
 for (const [name, real] of Object.entries({

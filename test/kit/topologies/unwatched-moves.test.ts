@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../src/index.js';
-import { clusterStateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
+import { clusterStateOf } from '../../../src/kit/components/nodes/cluster-state-of.js';
 import { nextLoopTurn } from '../../../src/runtime/natives.js';
 import { ioredis } from '../../scenarios/cookbook/cookbook.js';
 import { SLOW } from '../../support/slow.js';
 import { attach } from '../backends/relay.js';
-import { startTestCluster, startWithManualClock } from '../testkit/testkit.js';
+import { startTestCluster, startWithManualClock } from '../components/testkit.js';
 import {
   afterEachStep,
   expectCancelledMoveToCloseItsSlots,

@@ -8,7 +8,7 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { errorMatching, isListening, startWithManualClock } from '../testkit/testkit.js';
+import { errorMatching, isListening, startWithManualClock } from '../components/testkit.js';
 
 function ownerBy(cluster: Cluster, viewer: TestNode, slot: number): TestNode {
   return cluster.node(viewer.process.node.cluster!.state.slots.ownerOf(slot)!.id);

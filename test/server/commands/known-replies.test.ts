@@ -1,6 +1,6 @@
 /** The main commands of the groups that otherwise only parity tests check. A real server confirms the expected replies. */
 import { describe, expect, it } from 'vitest';
-import { startWithManualClock } from '../../kit/testkit/testkit.js';
+import { startWithManualClock } from '../../kit/components/testkit.js';
 import { needs, redisServer } from '../../support/needs.js';
 import { type Reply, startRealRedis } from '../../support/real-redis.js';
 

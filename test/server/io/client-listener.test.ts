@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, type ClusterOptions, startCluster, type TestNode } from '../../../src/index.js';
-import { openSocket, readFromSocket, socketClosed } from '../../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed } from '../../kit/components/testkit.js';
 import { RealConnection } from '../../support/real-redis.js';
 import { SLOW } from '../../support/slow.js';
 

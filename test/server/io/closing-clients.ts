@@ -3,7 +3,7 @@
  * a real server.
  */
 import type { Socket } from 'node:net';
-import { openSocket, readFromSocket, socketClosed } from '../../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed } from '../../kit/components/testkit.js';
 import { RealConnection, type Reply } from '../../support/real-redis.js';
 
 export interface Scenario {

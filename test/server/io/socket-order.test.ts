@@ -1,7 +1,7 @@
 /** The order in which a node sees the data and the ends of several sockets. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Server, startServer } from '../../../src/index.js';
-import { openSocket, readFromSocket, socketClosed } from '../../kit/testkit/testkit.js';
+import { openSocket, readFromSocket, socketClosed } from '../../kit/components/testkit.js';
 import { play, SCENARIOS, WAYS_TO_LEAVE } from './closing-clients.js';
 
 async function start(): Promise<Server> {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type { Cluster, TestNode } from '../../../src/index.js';
 import type { BusMessage } from '../../../src/server/cluster/bus/message.js';
 import type { NodeStorage } from '../../../src/server/node/node-host.js';
-import { startWithManualClock } from '../../kit/testkit/testkit.js';
+import { startWithManualClock } from '../../kit/components/testkit.js';
 import { type Client, NodeEnvironment } from './world.js';
 
 /** Calls back before each write of nodes.conf. */

@@ -3,7 +3,7 @@
  * clock. Tests advance by a timer's delay, or by 0, and then assert both the time and the result. So after a
  * timer and after advance(0), commands get COMPLETING_ROUNDS iterations of the clock driver's loop.
  */
-import type { CommandCompletion } from '../../../kit/testkit/time/time-control.js';
+import type { CommandCompletion } from '../../../kit/components/time/time-control.js';
 import type { InMemoryConnections } from '../sockets/connections.js';
 import type { DriverState } from './driver-state.js';
 import type { NodeClocks } from './node-clocks.js';

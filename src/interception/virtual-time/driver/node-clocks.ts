@@ -3,7 +3,7 @@
  * advance() and waitFor() calls.
  */
 
-import type { Kit } from '../../../kit/testkit/kit.js';
+import type { Kit } from '../../../kit/components/kit.js';
 import { sharedSocketOrder } from '../../../server/io/socket-order.js';
 import type { Node } from '../../../server/node/node.js';
 import type { VirtualClock } from '../../../server/time/virtual-clock.js';

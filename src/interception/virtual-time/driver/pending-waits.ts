@@ -4,7 +4,7 @@
  */
 import { SUSPEND_MARGIN_MS } from '../../../api/advance-options.js';
 import { unlessCancelled } from '../../../api/calls/cancellation.js';
-import type { ClockOwner } from '../../../kit/testkit/time/time-control.js';
+import type { ClockOwner } from '../../../kit/components/time/time-control.js';
 import type { ClockController } from '../../../server/io/clock-controller.js';
 
 /**

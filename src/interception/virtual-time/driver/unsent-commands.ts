@@ -4,7 +4,7 @@
  * time reveals the command. It is recognised by its promise instead.
  */
 import { promiseHooks } from 'node:v8';
-import type { Kit } from '../../../kit/testkit/kit.js';
+import type { Kit } from '../../../kit/components/kit.js';
 import { isCreatingCommandPromise } from '../../../runtime/command-promises.js';
 import { hasDroppedClient } from '../../../server/io/dropped-clients.js';
 import type { Application } from '../application.js';

@@ -1,8 +1,8 @@
 /** The random values and the dates with which the tests of a file in virtual time begin. */
 import { seedOfText } from '../../../base/seed-variable.js';
-import type { Kit } from '../../../kit/testkit/kit.js';
-import type { SeededRun } from '../../../kit/testkit/repeat/repeat-hint.js';
-import { TestStartDates } from '../../../kit/testkit/repeat/run-dates.js';
+import type { Kit } from '../../../kit/components/kit.js';
+import type { SeededRun } from '../../../kit/components/repeat/repeat-hint.js';
+import { TestStartDates } from '../../../kit/components/repeat/run-dates.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import type { Application } from '../application.js';
 import { SeededRandomness } from '../seeded-randomness.js';

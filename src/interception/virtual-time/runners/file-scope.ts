@@ -6,10 +6,10 @@
 import type { VirtualTimeOptions } from '../../../api/types/time.js';
 import { toMilliseconds } from '../../../base/duration.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { saveVolatileKeys } from '../../../kit/testkit/data/volatile-keys.js';
-import type { Kit } from '../../../kit/testkit/kit.js';
-import { type SeededRun, seededRunOf } from '../../../kit/testkit/repeat/repeat-hint.js';
-import { TestStartDates } from '../../../kit/testkit/repeat/run-dates.js';
+import { saveVolatileKeys } from '../../../kit/components/data/volatile-keys.js';
+import type { Kit } from '../../../kit/components/kit.js';
+import { type SeededRun, seededRunOf } from '../../../kit/components/repeat/repeat-hint.js';
+import { TestStartDates } from '../../../kit/components/repeat/run-dates.js';
 import type { RunnerTimerKind } from '../../../runners/adapter.js';
 import { assertCalledByRunner } from '../../../runners/runners.js';
 import { RunningTimeout } from '../../../runtime/internals/timers.js';

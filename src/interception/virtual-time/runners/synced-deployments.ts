@@ -3,8 +3,8 @@
  * time. Their clocks run in real time, and jump whenever the file's clock does.
  */
 
-import type { Kit } from '../../../kit/testkit/kit.js';
-import { TestStartDates } from '../../../kit/testkit/repeat/run-dates.js';
+import type { Kit } from '../../../kit/components/kit.js';
+import { TestStartDates } from '../../../kit/components/repeat/run-dates.js';
 import { realNowMs } from '../../../runtime/natives.js';
 
 export class SyncedDeployments {

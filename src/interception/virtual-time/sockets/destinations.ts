@@ -1,8 +1,8 @@
 /** Which ports and sockets are those of a deployment's nodes. */
 import type { Socket } from 'node:net';
+import type { Kit } from '../../../kit/components/kit.js';
+import type { TestNode } from '../../../kit/components/nodes/test-node.js';
 import { ipOf } from '../../../kit/routing-rules/hosts.js';
-import type { Kit } from '../../../kit/testkit/kit.js';
-import type { TestNode } from '../../../kit/testkit/nodes/test-node.js';
 import { isPortInUse } from '../../../runtime/internals/sockets.js';
 import { loopbackProbeSockets, nodeSockets } from '../../../runtime/natives.js';
 import { simulateTcpHandshake } from '../../../server/virtual-network/client-handshake.js';

@@ -3,7 +3,7 @@
  * that moves the clock, so a warning cannot change a run.
  */
 
-import { speedUpAdviceFor } from '../../../kit/testkit/time/remedies.js';
+import { speedUpAdviceFor } from '../../../kit/components/time/remedies.js';
 import { debugTrace } from '../../../runtime/debug.js';
 import { localNodeUsage, realNowMs } from '../../../runtime/natives.js';
 import { CHILD_PROCESS_CAUSE } from '../../waiting/real-work.js';

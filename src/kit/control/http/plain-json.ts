@@ -6,7 +6,7 @@ import type { FieldSchemas } from '../../../api/schema.js';
 import { mapValuesByKind } from '../../../api/schema-walk.js';
 import { fromJson, type ReferenceDecoder } from '../../../api/value-codec.js';
 import { isPlainObject } from '../../../base/arguments.js';
-import { TestNode } from '../../testkit/nodes/test-node.js';
+import { TestNode } from '../../components/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import type { HandleRegistry } from '../handle-registry.js';
 

@@ -10,8 +10,8 @@ import {
   toByteString,
 } from '../../../server/resp/byte-string.js';
 import { sha1 } from '../../../server/structures/sha.js';
-import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { clusterStateOf } from '../../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { BuiltInKeyReader } from './built-in-reader.js';
 import { type KeyReader, type KeyTypeAndTtl, MAX_VALUE_BYTES, PAGE_SIZE, pageOffset } from './key-reader.js';

@@ -9,7 +9,7 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import { LOADING } from '../../../server/resp/errors/index.js';
 import { formatDouble } from '../../../server/resp/number-format.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../server/structures/stream-id.js';
-import { isKeyVisible } from '../../testkit/data/values/visible-keys.js';
+import { isKeyVisible } from '../../components/data/values/visible-keys.js';
 import {
   type KeyReader,
   type KeyTypeAndTtl,

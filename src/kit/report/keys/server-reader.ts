@@ -7,10 +7,10 @@ import { JSON_TYPE } from '../../../server/modules/json/type-name.js';
 import { type ByteString, byteStringToBytes, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { globMatches } from '../../../server/structures/glob.js';
 import { withRealTimeout } from '../../backends/process/real-time.js';
-import { scanKeys } from '../../testkit/data/scan-keys.js';
-import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
-import { CommandClient } from '../../testkit/nodes/command-client.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { scanKeys } from '../../components/data/scan-keys.js';
+import { clusterStateOf } from '../../components/nodes/cluster-state-of.js';
+import { CommandClient } from '../../components/nodes/command-client.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import {
   type KeyReader,
   type KeyTypeAndTtl,

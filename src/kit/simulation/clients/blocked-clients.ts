@@ -4,7 +4,7 @@
  */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { SimulationContext } from '../context.js';
 import {
   type Invariant,

@@ -3,7 +3,7 @@
  * S14 and S17 to S20.
  */
 import { slotForKey } from '../../../../fixtures/keys.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { SimulationContext } from '../context.js';
 import { hasKey, nodeTimeMs, requireClusterState, servesSlot } from '../invariants/invariant.js';
 import { oneChanceIn } from '../pick.js';

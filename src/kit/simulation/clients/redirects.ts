@@ -2,7 +2,7 @@
 
 import { slotForKey } from '../../../../fixtures/keys.js';
 import { since } from '../../../server/releases/since.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { hasKey, type MonitoredCluster, requireClusterState } from '../invariants/invariant.js';
 import type { WireErrorReply } from './wire-reply.js';
 

@@ -2,7 +2,7 @@
 
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { Random } from '../../../server/time/random.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { type MonitoredCluster, requireClusterState } from '../invariants/invariant.js';
 import { pick } from '../pick.js';
 import { NO_ADDRESS, redirectProblem, replicasReplyAsk } from './redirects.js';

@@ -4,7 +4,7 @@
  */
 import { slotForKey } from '../../../../fixtures/keys.js';
 import { since } from '../../../server/releases/since.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { SimulationContext } from '../context.js';
 import { type Invariant, requireClusterState } from '../invariants/invariant.js';
 import type { WireConnection } from './wire-connection.js';

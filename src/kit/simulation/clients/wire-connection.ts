@@ -6,7 +6,7 @@
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { MonitoredCluster } from '../invariants/invariant.js';
 import { readReplies, type WireReply } from './wire-reply.js';
 

@@ -6,7 +6,7 @@
  */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { BorrowedEpochDetector } from './borrowed-epochs.js';
 import { limitsVoteRate } from './elections.js';
 import {

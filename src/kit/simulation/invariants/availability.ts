@@ -4,7 +4,7 @@
  */
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import {
   type Invariant,
   type LoggedEvent,

@@ -1,6 +1,6 @@
 /** Checks the liveness invariants L1 to L8, which must hold once all faults are over. */
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { AcknowledgedWrites } from './acknowledged-writes.js';
 import { hasKey, requireClusterState } from './invariant.js';
 import type { Violation } from './violations.js';

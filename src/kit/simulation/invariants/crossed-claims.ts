@@ -6,7 +6,7 @@
  * 3. That claim makes the target give up the slot too. Both nodes have now deleted the keys.
  */
 import { SlotBitmap } from '../../../server/cluster/slots/slot-bitmap.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, type MonitoredCluster, requireClusterState } from './invariant.js';
 
 export function ownerlessSlotDetector(

@@ -4,7 +4,7 @@
  */
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import { until } from '../../../server/releases/since.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import {
   type Invariant,
   type LoggedEvent,

@@ -1,6 +1,6 @@
 /** Checks invariant S5: epochs never go back, and no config epoch is ahead of the current one. */
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, type MonitoredCluster, requireClusterState } from './invariant.js';
 
 interface EpochsSeen {

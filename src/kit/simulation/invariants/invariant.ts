@@ -4,7 +4,7 @@ import type { ClusterLogEntry } from '../../../api/types/events.js';
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import type { SlotSet } from '../../../server/cluster/slots/slot-bitmap.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 
 export type LoggedEvent = ClusterLogEntry['event'];

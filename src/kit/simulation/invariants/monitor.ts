@@ -2,7 +2,7 @@
 
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { AcknowledgedWrites } from './acknowledged-writes.js';
 import { AvailabilityInvariants } from './availability.js';
 import { BorrowedEpochDetector } from './borrowed-epochs.js';

@@ -2,7 +2,7 @@
  * Checks the invariants of slot ownership: newer claims win (S6), a slot has one owner per epoch (S7), and no
  * master keeps keys of other masters' slots (S16).
  */
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, type MonitoredCluster, requireClusterState } from './invariant.js';
 
 /** The events after which a node's slots, config epoch or keys may have changed. */

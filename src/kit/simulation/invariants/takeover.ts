@@ -5,7 +5,7 @@
  * half at random, and a second for each rank.
  */
 
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { type MonitoredCluster, quorumOf, requireClusterState } from './invariant.js';
 
 const ELECTION_DELAY_MS = 1000;

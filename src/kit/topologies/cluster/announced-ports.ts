@@ -2,8 +2,8 @@
 
 import { throwInvalidArgument } from '../../../base/arguments.js';
 import { type BackendOptions, configuredDirective, type NodeAddress } from '../../backends/backend.js';
-import type { Kit } from '../../testkit/kit.js';
-import { STANDARD_PORTS } from '../../testkit/names/simulated-ips.js';
+import type { Kit } from '../../components/kit.js';
+import { STANDARD_PORTS } from '../../components/names/simulated-ips.js';
 
 /**
  * Applies directives such as `cluster-announce-port` to nodes that have IP addresses of their own. Real nodes

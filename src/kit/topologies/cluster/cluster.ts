@@ -5,10 +5,10 @@ import type { HitOptions } from '../../../api/types/faults.js';
 import type { AddressMap, OneOrMore } from '../../../api/types/nodes.js';
 import type { Announcement, DisputeOptions, FailoverOptions } from '../../../api/types/topology.js';
 import { shareInstanceofAcrossBuilds } from '../../../base/realms.js';
-import type { StartContext } from '../../testkit/deployment-state.js';
-import type { Fault } from '../../testkit/faults/fault.js';
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { StartContext } from '../../components/deployment-state.js';
+import type { Fault } from '../../components/faults/fault.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type {
   AddNodeOptions,
   AtomicMigrateOptions,
@@ -21,7 +21,7 @@ import type {
   Replacement,
   ReshardOptions,
   RollingReplaceOptions,
-} from '../../testkit/types.js';
+} from '../../components/types.js';
 import { Deployment, type DeploymentServices } from '../deployment.js';
 import { addNode, rebalance, removeNode, reshard, rollingReplace } from './cluster-members.js';
 import { ClusterTopology } from './cluster-topology.js';

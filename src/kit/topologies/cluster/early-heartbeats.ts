@@ -4,9 +4,9 @@
  * after a promotion, so faults on the bus delay or drop them.
  */
 
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { ExtendableCondition } from '../../testkit/time/conditions.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import type { ExtendableCondition } from '../../components/time/conditions.js';
 import { noObstaclesCondition, type WaitObstacle } from './obstacles.js';
 
 /** The time after which a node repeats its heartbeats, if a wait still needs them. */

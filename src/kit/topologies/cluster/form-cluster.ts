@@ -1,7 +1,7 @@
 /** Creates the first nodes of a cluster and waits until they form one. */
 
 import type { BackendOptions } from '../../backends/backend.js';
-import { initialZone, zoneDirective } from '../../testkit/nodes/zones.js';
+import { initialZone, zoneDirective } from '../../components/nodes/zones.js';
 import { announcedAddressMapper } from './announced-ports.js';
 import type { ClusterKit } from './cluster-topology.js';
 import { formedViewOf, type InitialShard, nodeOrderOf, nodesConfRenderer, planCluster } from './formation.js';

@@ -2,9 +2,9 @@
 
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { ClockController } from '../../../server/io/clock-controller.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { TimeControl } from '../../testkit/time/time-control.js';
-import { READY_TIMEOUT_MS } from '../../testkit/topology.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import { TimeControl } from '../../components/time/time-control.js';
+import { READY_TIMEOUT_MS } from '../../components/topology.js';
 
 /**
  * The most nodes for which each replica broadcasts its replication offset at the start. In a larger cluster a

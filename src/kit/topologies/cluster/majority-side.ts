@@ -1,8 +1,8 @@
 /** Which nodes a network partition has cut off from the majority of the masters. */
 
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { NodeSubset } from './obstacles.js';
 
 type KitSubset = Pick<Kit, 'links'> & { readonly members: readonly TestNode[] };

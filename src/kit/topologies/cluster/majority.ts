@@ -1,8 +1,8 @@
 /** Explains a failover that cannot happen, because too few masters are left to vote for a replica. */
 
-import type { Kit } from '../../testkit/kit.js';
-import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import { clusterStateOf } from '../../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 
 /**
  * Explains that too few masters can vote in a failover. Undefined if some running replica reaches a majority

@@ -5,7 +5,7 @@ import { uninterrupted } from '../../../api/calls/cancellation.js';
 import { checkValue } from '../../../api/check-value.js';
 import { migrationPausePointSchema } from '../../../api/methods/topology.js';
 import { throwInvalidArgument } from '../../../base/arguments.js';
-import type { AtomicMigrateOptions, MigrateSlotOptions } from '../../testkit/types.js';
+import type { AtomicMigrateOptions, MigrateSlotOptions } from '../../components/types.js';
 import type { ClusterKit } from './cluster-topology.js';
 import { AtomicMove } from './moves/atomic-move.js';
 import { requireRunningMaster } from './moves/node-commands.js';

@@ -10,10 +10,10 @@ import { canReadRdbVersion, RDB_VERSION_72, RDB_VERSION_VALKEY } from '../../../
 import { type RedisVersion, releaseOf } from '../../../server/releases/releases.js';
 import { isSince } from '../../../server/releases/since.js';
 import type { BackendNode, NewNodeOptions } from '../../backends/backend.js';
-import type { Kit } from '../../testkit/kit.js';
-import { runOnNodeForBytes } from '../../testkit/nodes/admin-commands.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { emptiestZone, supportsZones, zoneDirective } from '../../testkit/nodes/zones.js';
+import type { Kit } from '../../components/kit.js';
+import { runOnNodeForBytes } from '../../components/nodes/admin-commands.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import { emptiestZone, supportsZones, zoneDirective } from '../../components/nodes/zones.js';
 
 const CALL = 'addNode()';
 

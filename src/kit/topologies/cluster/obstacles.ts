@@ -3,10 +3,10 @@
  * check compares all pairs of nodes. So it first checks whether the obstacle that it found last still stands.
  */
 
-import type { Kit } from '../../testkit/kit.js';
-import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { ExtendableCondition } from '../../testkit/time/conditions.js';
+import type { Kit } from '../../components/kit.js';
+import { clusterStateOf } from '../../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import type { ExtendableCondition } from '../../components/time/conditions.js';
 
 /** In a cluster of up to this many nodes, news spreads well within the usual limit of a wait. */
 export const FEW_NODES = 32;

@@ -1,6 +1,6 @@
 /** The slot migrations that have begun and not ended. Moving such a slot again would leave its keys where no client reads them. */
 import { throwInvalidArgument } from '../../../base/arguments.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 
 /** What a SlotMove and an AtomicMove have in common. */
 interface Migration {

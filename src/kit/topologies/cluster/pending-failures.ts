@@ -5,7 +5,7 @@
 
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import type { ActivityInProgress } from '../../backends/backend.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 
 /**
  * Describes a node failure that the cluster has yet to detect or recover from; null if there is none.

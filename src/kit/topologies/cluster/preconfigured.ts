@@ -16,7 +16,7 @@ import type { ClockController } from '../../../server/io/clock-controller.js';
 import { applySkippedIdleTime } from '../../../server/node/lifecycle/idle.js';
 import { type LinkedNode, linkAllNodes } from '../../../server/virtual-network/lazy-links.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
-import { reseedForStart } from '../../testkit/time/seeded-run.js';
+import { reseedForStart } from '../../components/time/seeded-run.js';
 import { syncReplicasNow } from '../replication.js';
 
 /**

@@ -3,9 +3,9 @@
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import { isDataTooOld } from '../../../server/cluster/failover/election.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
-import type { Kit } from '../../testkit/kit.js';
-import { clusterStateOf } from '../../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import { clusterStateOf } from '../../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { explainMissingMajority } from './majority.js';
 import { cutOffNodes } from './majority-side.js';
 

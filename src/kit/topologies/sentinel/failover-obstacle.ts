@@ -1,8 +1,8 @@
 /** Why the Sentinels have not replaced a primary that is dead or cut off, for timeouts and the web UI. */
 import { abbreviateList, countWithNoun } from '../../../base/words.js';
 import type { SentinelView } from '../../backends/backend.js';
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { replicaPriorityOf } from '../replication.js';
 import type { MemberList } from './member-list.js';
 

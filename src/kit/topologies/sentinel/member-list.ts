@@ -10,8 +10,8 @@ import {
   type NewNodeOptions,
   type NodeAddress,
 } from '../../backends/backend.js';
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import {
   type GroupSettings,
   type HostAndPort,

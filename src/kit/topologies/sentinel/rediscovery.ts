@@ -1,6 +1,6 @@
 /** The extra time that Sentinels need to find members after reschedule(). */
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
 /**

@@ -2,8 +2,8 @@
  * Delays a failover until the Sentinel would choose a responsive replica. For a few seconds after a replica
  * stops answering, a Sentinel may still choose it, and would then wait in vain for the promotion.
  */
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { isLoadingData } from '../replication.js';
 import { rediscoveryMs, usesOldAddress } from './rediscovery.js';
 import type { SentinelTopology } from './sentinel-topology.js';

@@ -1,7 +1,7 @@
 /** Steers which replica the Sentinels promote, as an operator would: with `replica-priority`, of which the lowest above 0 wins. */
-import type { Kit } from '../../testkit/kit.js';
-import { pipelineOnNode, runOnNode } from '../../testkit/nodes/admin-commands.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import { pipelineOnNode, runOnNode } from '../../components/nodes/admin-commands.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import { replicaPriorityOf } from '../replication.js';
 import { rediscoveryMs } from './rediscovery.js';
 import type { SentinelTopology } from './sentinel-topology.js';

@@ -7,11 +7,11 @@ import { Duplex } from 'node:stream';
 import { realSetImmediate } from '../../../runtime/natives.js';
 import { CONNECT_TIMEOUT_MS } from '../../../server/virtual-network/client-handshake.js';
 import { LOOKUP_TIMEOUT_MS } from '../../../server/virtual-network/resolver.js';
+import { closeAfterFlush } from '../../components/clients/ioredis-connector.js';
+import type { Kit } from '../../components/kit.js';
+import { TestNode } from '../../components/nodes/test-node.js';
 import { canonicalHost } from '../../routing-rules/hosts.js';
 import { firstRuleResult, type RoutingRule } from '../../routing-rules/rule.js';
-import { closeAfterFlush } from '../../testkit/clients/ioredis-connector.js';
-import type { Kit } from '../../testkit/kit.js';
-import { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelClient } from './sentinel-client.js';
 import type { HostAndPort } from './sentinel-config.js';
 import {

@@ -5,11 +5,11 @@ import type { FailoverResultOf } from '../../../api/types/topology.js';
 import { throwInvalidArgument } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { hasCoordinatedFailover } from '../../../server/sentinel/state.js';
-import type { Partition } from '../../testkit/faults/link-faults.js';
-import type { Kit } from '../../testkit/kit.js';
-import { runOnNode } from '../../testkit/nodes/admin-commands.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { SentinelFailoverOptions } from '../../testkit/types.js';
+import type { Partition } from '../../components/faults/link-faults.js';
+import type { Kit } from '../../components/kit.js';
+import { runOnNode } from '../../components/nodes/admin-commands.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import type { SentinelFailoverOptions } from '../../components/types.js';
 import { replicaObstacles } from '../replica-obstacles.js';
 import {
   assertFailoverKeptWrites,

@@ -2,11 +2,11 @@
 import { checkCalls } from '../../../api/check-calls.js';
 import type { AddressMap } from '../../../api/types/nodes.js';
 import type { AddReplicaOptions, FailoverResultOf } from '../../../api/types/topology.js';
-import type { StartContext } from '../../testkit/deployment-state.js';
-import type { Partition } from '../../testkit/faults/link-faults.js';
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { ClientAddresses, SentinelFailoverOptions } from '../../testkit/types.js';
+import type { StartContext } from '../../components/deployment-state.js';
+import type { Partition } from '../../components/faults/link-faults.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import type { ClientAddresses, SentinelFailoverOptions } from '../../components/types.js';
 import type { DeploymentServices } from '../deployment.js';
 import { PrimaryDeployment } from '../primary-deployment.js';
 import { addGroupReplica, addSentinel, removeMember } from './group-members.js';

@@ -9,15 +9,15 @@ import { HELLO_CHANNEL } from '../../../server/replication/primary-side.js';
 import { lastInfoRoundMs, sentinelIdleUntilMs } from '../../../server/sentinel/idle.js';
 import { type Sentinel, sentinelOf } from '../../../server/sentinel/sentinel.js';
 import { globMatches } from '../../../server/structures/glob.js';
-import type { DeploymentState } from '../../testkit/deployment-state.js';
+import type { DeploymentState } from '../../components/deployment-state.js';
 import {
   areReplicationLinksLocal,
   idleUntilMs,
   MIN_SKIP_MS,
   SKIP_MARGIN_MS,
-} from '../../testkit/time/idle-state.js';
-import { ChangeTimer } from '../../testkit/time/last-change.js';
-import type { HeartbeatSkipper } from '../../testkit/topology.js';
+} from '../../components/time/idle-state.js';
+import { ChangeTimer } from '../../components/time/last-change.js';
+import type { HeartbeatSkipper } from '../../components/topology.js';
 
 const SECOND_MS = 1000;
 /**

@@ -1,4 +1,4 @@
-import { TestNode } from '../../testkit/nodes/test-node.js';
+import { TestNode } from '../../components/nodes/test-node.js';
 
 /** One Sentinel of a group. It has the methods of a node: kill(), restart(), pause(), command(), inject() and so on. */
 export class SentinelNode extends TestNode {

@@ -1,15 +1,15 @@
 /** A primary, its replicas and the Sentinels that watch them. The test kit only reads what the Sentinels have decided. */
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import { type ActivityInProgress, configuredDirective, type SentinelView } from '../../backends/backend.js';
-import { natRule } from '../../routing-rules/nat.js';
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
 import {
   type HealthCondition,
   type HeartbeatSkipper,
   READY_TIMEOUT_MS,
   type Topology,
-} from '../../testkit/topology.js';
+} from '../../components/topology.js';
+import { natRule } from '../../routing-rules/nat.js';
 import { withoutCutOffPrimary } from '../cut-off.js';
 import { syncProblem, syncReplicasNow } from '../replication.js';
 import { failoverObstacle, failoverTimeoutAdvice } from './failover-obstacle.js';

@@ -4,7 +4,7 @@ import { nextFailoverAtMs, selectReplica } from '../../../server/sentinel/failov
 import { sentinelOf } from '../../../server/sentinel/index.js';
 import { isLoopback } from '../../../server/virtual-network/own-host.js';
 import type { BackendNode, SentinelView } from '../../backends/backend.js';
-import type { Hostnames } from '../../testkit/names/hostnames.js';
+import type { Hostnames } from '../../components/names/hostnames.js';
 
 /** A Sentinel's view of the named primary; undefined if the Sentinel is stopped or does not monitor it. */
 export function sentinelViewOf(

@@ -3,12 +3,12 @@
 import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import type { FailoverMode, FailoverResultOf } from '../../../api/types/topology.js';
 import { throwInvalidArgument } from '../../../base/arguments.js';
-import type { Partition } from '../../testkit/faults/link-faults.js';
-import type { Kit } from '../../testkit/kit.js';
-import { runOnNode } from '../../testkit/nodes/admin-commands.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { DeploymentTime } from '../../testkit/time/time.js';
-import type { ServerFailoverOptions } from '../../testkit/types.js';
+import type { Partition } from '../../components/faults/link-faults.js';
+import type { Kit } from '../../components/kit.js';
+import { runOnNode } from '../../components/nodes/admin-commands.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import type { DeploymentTime } from '../../components/time/time.js';
+import type { ServerFailoverOptions } from '../../components/types.js';
 import { bestFailoverCandidates, followsOldAddress, isLaggingByFault, syncProblem } from '../replication.js';
 import type { StandaloneTopology } from './standalone-topology.js';
 

@@ -3,11 +3,11 @@
 import { checkCalls } from '../../../api/check-calls.js';
 import type { FailoverResultOf } from '../../../api/types/topology.js';
 import { shareInstanceofAcrossBuilds } from '../../../base/realms.js';
-import type { StartContext } from '../../testkit/deployment-state.js';
-import type { Partition } from '../../testkit/faults/link-faults.js';
-import type { Kit } from '../../testkit/kit.js';
-import type { TestNode } from '../../testkit/nodes/test-node.js';
-import type { ServerFailoverOptions } from '../../testkit/types.js';
+import type { StartContext } from '../../components/deployment-state.js';
+import type { Partition } from '../../components/faults/link-faults.js';
+import type { Kit } from '../../components/kit.js';
+import type { TestNode } from '../../components/nodes/test-node.js';
+import type { ServerFailoverOptions } from '../../components/types.js';
 import type { DeploymentServices } from '../deployment.js';
 import { PrimaryDeployment } from '../primary-deployment.js';
 import { failOverServer } from './server-failover.js';

@@ -1,6 +1,6 @@
 /** Watches the commands of the servers that stand in for programs and containers, for readings of the date and for `run --hazards`. */
-import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
-import { reportIfDateIsRead } from '../../../kit/testkit/time/date-readings.js';
+import type { HazardDetector } from '../../../kit/components/hazards/hazard-detector.js';
+import { reportIfDateIsRead } from '../../../kit/components/time/date-readings.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
 
 const ignore = (): void => undefined;

@@ -4,7 +4,7 @@
  */
 
 import { hasWaitingClient } from '../../../interception/virtual-time/driver/node-clocks.js';
-import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
+import type { HazardDetector } from '../../../kit/components/hazards/hazard-detector.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
 import { ClockController } from '../../../server/io/clock-controller.js';

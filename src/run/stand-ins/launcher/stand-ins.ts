@@ -11,8 +11,8 @@ import type { ClusterHazard } from '../../../api/types/hazards.js';
 import { readEnvVariable } from '../../../base/environment.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { addressKeyOf } from '../../../interception/addresses/address-book.js';
+import type { HazardDetector } from '../../../kit/components/hazards/hazard-detector.js';
 import { UNIX_SOCKET_PREFIX } from '../../../kit/routing-rules/hosts.js';
-import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import { JsonLinesConnection } from '../../../server/io/json-lines.js';
 import { resolveVersion } from '../../../server/releases/read-version.js';
 import { releaseOf } from '../../../server/releases/releases.js';
@@ -71,7 +71,7 @@ export class StandIns implements StandInServers {
 
   /** Enables hazard detection on the stand-in servers. Call it before the user's command starts. */
   async recordHazards(): Promise<void> {
-    const { HazardDetector } = await import('../../../kit/testkit/hazards/hazard-detector.js');
+    const { HazardDetector } = await import('../../../kit/components/hazards/hazard-detector.js');
     this.#hazards = new HazardDetector([], 1);
   }
 

@@ -1,5 +1,5 @@
 /**
- * The node's side of skipping idle time, in which nodes only exchange heartbeats. See kit/testkit/time/idle-time.ts.
+ * The node's side of skipping idle time, in which nodes only exchange heartbeats. See kit/components/time/idle-time.ts.
  */
 import { skipBusHeartbeats } from '../../cluster/index.js';
 import type { SkippedPings } from '../../replication/primary-side.js';

@@ -3,7 +3,7 @@ import { afterEach, beforeAll } from 'vitest';
 import { supportDiffCopies } from '../../../../src/api/diff-copies.js';
 import { toNamedParams } from '../../../../src/api/method.js';
 import { methodOf } from '../../../../src/api/methods/index.js';
-import { TestNode } from '../../../../src/kit/testkit/nodes/test-node.js';
+import { TestNode } from '../../../../src/kit/components/nodes/test-node.js';
 import { Cluster } from '../../../../src/kit/topologies/cluster/cluster.js';
 import { Deployment } from '../../../../src/kit/topologies/deployment.js';
 import { PrimaryDeployment } from '../../../../src/kit/topologies/primary-deployment.js';

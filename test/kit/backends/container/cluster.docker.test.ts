@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { errorMatching, startTestCluster } from '../../testkit/testkit.js';
+import { errorMatching, startTestCluster } from '../../components/testkit.js';
 import { defineClusterTests } from '../on-every-engine.js';
 import { describeInContainer, engine } from './in-container.js';
 

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import type { TestNode } from '../../../../src/index.js';
 import { firstLine, startProgram } from '../../../cli/program.js';
-import { errorMatching, isListening, startTestCluster } from '../../testkit/testkit.js';
+import { errorMatching, isListening, startTestCluster } from '../../components/testkit.js';
 import { describeInContainer, engine, envForContainer } from './in-container.js';
 
 const dockerSays = (...args: string[]): string => execFileSync('docker', args, { encoding: 'utf8' }).trim();

@@ -1,7 +1,7 @@
 /** A client of the HTTP API for tests. */
 import { onTestFinished } from 'vitest';
 import type { Cluster, ClusterOptions } from '../../../../src/index.js';
-import { startWithManualClock } from '../../testkit/testkit.js';
+import { startWithManualClock } from '../../components/testkit.js';
 
 export interface HttpReply {
   readonly status: number;

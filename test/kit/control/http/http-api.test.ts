@@ -8,7 +8,7 @@ import { type Cluster, keyForNode, keyForSlot } from '../../../../src/index.js';
 import type { UiState } from '../../../../src/kit/report/ui-state.js';
 import { applyUiStateChanges, type UiStateChanges } from '../../../../src/kit/report/ui-state-changes.js';
 import { SLOW } from '../../../support/slow.js';
-import { START_TIME } from '../../testkit/testkit.js';
+import { START_TIME } from '../../components/testkit.js';
 import { type ControlClient, openControlWithManualClock } from './control-client.js';
 
 interface Description {

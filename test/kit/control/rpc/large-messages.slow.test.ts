@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { connectServer, shareCluster, startServer } from '../../../../src/index.js';
-import { errorMatching } from '../../testkit/testkit.js';
+import { errorMatching } from '../../components/testkit.js';
 
 /** JSON takes six characters for each of these. */
 const LARGE = '\x01'.repeat(45 * 2 ** 20);

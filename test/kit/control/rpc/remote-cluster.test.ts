@@ -13,7 +13,7 @@ import {
   writeReport,
 } from '../../../../src/index.js';
 import { SLOW } from '../../../support/slow.js';
-import { errorMatching, START_TIME, startWithManualClock } from '../../testkit/testkit.js';
+import { errorMatching, START_TIME, startWithManualClock } from '../../components/testkit.js';
 
 const key = keyForSlot(0);
 

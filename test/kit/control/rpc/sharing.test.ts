@@ -12,7 +12,7 @@ import {
   startServer,
 } from '../../../../src/index.js';
 import { SLOW } from '../../../support/slow.js';
-import { errorMatching, socketClosed, startWithManualClock } from '../../testkit/testkit.js';
+import { errorMatching, socketClosed, startWithManualClock } from '../../components/testkit.js';
 
 /** Returns the secret, which is the part of the address before the host. */
 function secretOf(address: string): string {

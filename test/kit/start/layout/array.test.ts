@@ -11,7 +11,7 @@ import {
 } from '../../../../src/index.js';
 import { freePorts } from '../../../support/ports.js';
 import { SLOW } from '../../../support/slow.js';
-import { errorMatching, startWithManualClock } from '../../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../../components/testkit.js';
 import { layoutOf, scatteredLayout, UNEVEN_LAYOUT } from './layouts.js';
 
 describe('a cluster with a layout', () => {

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { needs, redisCli, redisServer } from '../../../support/needs.js';
 import { everyServer } from '../../../support/newer-servers.js';
 import { startRealRedis } from '../../../support/real-redis.js';
-import { startTestCluster, startWithManualClock } from '../../testkit/testkit.js';
+import { startTestCluster, startWithManualClock } from '../../components/testkit.js';
 import { layoutOf, UNEVEN_LAYOUT } from './layouts.js';
 
 const PATIENT = { timeout: 60_000, interval: 200 };

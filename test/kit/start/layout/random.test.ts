@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { pick } from '../../../../src/kit/simulation/pick.js';
 import { Random } from '../../../../src/server/time/random.js';
 import { seeds } from '../../../support/seed.js';
-import { startWithManualClock } from '../../testkit/testkit.js';
+import { startWithManualClock } from '../../components/testkit.js';
 import { layoutOf, randomLayout, shardsOf } from './layouts.js';
 
 it.each(seeds(Number(process.env['LAYOUT_SEEDS'] ?? 12)))(

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Cluster, keyForSlot, startCluster } from '../../../../src/index.js';
 import { perThread } from '../../../../src/runtime/thread.js';
-import { errorMatching, startWithManualClock } from '../../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../../components/testkit.js';
 import { layoutOf, UNEVEN_LAYOUT } from './layouts.js';
 
 const idOf = (letter: string): string => letter.repeat(40);

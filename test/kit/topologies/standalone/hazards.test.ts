@@ -4,7 +4,7 @@ import { describe, it } from 'vitest';
 import { expect } from '../../../../src/hooks/vitest.js';
 import { REDIS_VERSIONS } from '../../../../src/index.js';
 import { SLOW } from '../../../support/slow.js';
-import { errorMatching, startWithManualClock } from '../../testkit/testkit.js';
+import { errorMatching, startWithManualClock } from '../../components/testkit.js';
 import { clientOf, startTestServer } from './standalone.js';
 
 /** @returns the errors, including those inside the reply of EXEC. */

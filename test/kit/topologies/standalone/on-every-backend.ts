@@ -1,7 +1,7 @@
 /** What a standalone server does on built-in nodes and on real servers alike. */
 import { expect, it } from 'vitest';
 import type { ServerOptions } from '../../../../src/index.js';
-import { isListening } from '../../testkit/testkit.js';
+import { isListening } from '../../components/testkit.js';
 import { clientOf, startTestServer } from './standalone.js';
 
 export function defineServerTests(backend: () => ServerOptions): void {

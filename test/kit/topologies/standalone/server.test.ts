@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import { REDIS_VERSIONS, type Server, startServer } from '../../../../src/index.js';
 import { freePorts } from '../../../support/ports.js';
-import { errorMatching, isListening, occupyPort } from '../../testkit/testkit.js';
+import { errorMatching, isListening, occupyPort } from '../../components/testkit.js';
 import { defineServerTests } from './on-every-backend.js';
 import { clientOf, startTestServer } from './standalone.js';
 

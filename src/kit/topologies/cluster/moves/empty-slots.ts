@@ -9,10 +9,10 @@ import type { CommandArgument } from '../../../../api/types/nodes.js';
 import { realNowMs } from '../../../../runtime/natives.js';
 import { SlotBitmap } from '../../../../server/cluster/slots/slot-bitmap.js';
 import { isSince } from '../../../../server/releases/since.js';
-import type { Kit } from '../../../testkit/kit.js';
-import { pipelineOnNode } from '../../../testkit/nodes/admin-commands.js';
-import { clusterStateOf } from '../../../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import type { Kit } from '../../../components/kit.js';
+import { pipelineOnNode } from '../../../components/nodes/admin-commands.js';
+import { clusterStateOf } from '../../../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../../components/nodes/test-node.js';
 import { shouldGetSetSlot } from './membership.js';
 import { keysOfSlot, sendSetSlot } from './node-commands.js';
 

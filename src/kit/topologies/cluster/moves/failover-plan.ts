@@ -4,8 +4,8 @@ import type { FailoverMode, FailoverOptions } from '../../../../api/types/topolo
 import { throwInvalidArgument } from '../../../../base/arguments.js';
 import { timeoutOptionMs } from '../../../../base/timeout-option.js';
 import { failsOverEmptyMasters } from '../../../../server/cluster/failover/election.js';
-import type { Kit } from '../../../testkit/kit.js';
-import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import type { Kit } from '../../../components/kit.js';
+import type { TestNode } from '../../../components/nodes/test-node.js';
 import { bestFailoverCandidates } from '../../replication.js';
 import { stoppedNodeEntryOf, successorOfStopped } from '../stopped-nodes.js';
 

@@ -2,11 +2,11 @@
 
 import type { FailoverOptions, FailoverResultOf } from '../../../../api/types/topology.js';
 import { countWithNoun } from '../../../../base/words.js';
-import type { ClientFault } from '../../../testkit/faults/client-faults.js';
-import type { Hold, Partition } from '../../../testkit/faults/link-faults.js';
-import { runOnNode } from '../../../testkit/nodes/admin-commands.js';
-import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import type { AnyWaitCondition } from '../../../testkit/time/conditions.js';
+import type { ClientFault } from '../../../components/faults/client-faults.js';
+import type { Hold, Partition } from '../../../components/faults/link-faults.js';
+import { runOnNode } from '../../../components/nodes/admin-commands.js';
+import type { TestNode } from '../../../components/nodes/test-node.js';
+import type { AnyWaitCondition } from '../../../components/time/conditions.js';
 import { replicaObstacles } from '../../replica-obstacles.js';
 import {
   assertFailoverKeptWrites,

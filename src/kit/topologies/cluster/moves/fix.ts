@@ -2,10 +2,10 @@
 
 import { RedisTestClusterError } from '../../../../base/error.js';
 import { inValkey } from '../../../../server/releases/since.js';
-import type { Kit } from '../../../testkit/kit.js';
-import { runOnNode } from '../../../testkit/nodes/admin-commands.js';
-import { clusterStateOf } from '../../../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import type { Kit } from '../../../components/kit.js';
+import { runOnNode } from '../../../components/nodes/admin-commands.js';
+import { clusterStateOf } from '../../../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../../components/nodes/test-node.js';
 import { keysOfSlot, migrateKeys, sendSetSlot } from './node-commands.js';
 import { untilSettled } from './settling.js';
 

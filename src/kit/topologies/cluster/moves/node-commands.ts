@@ -6,8 +6,8 @@ import { RedisTestClusterError } from '../../../../base/error.js';
 import { secretToken } from '../../../../runtime/secret-token.js';
 import type { ClockController } from '../../../../server/io/clock-controller.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
-import { pipelineOnNode, runOnNode } from '../../../testkit/nodes/admin-commands.js';
-import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { pipelineOnNode, runOnNode } from '../../../components/nodes/admin-commands.js';
+import type { TestNode } from '../../../components/nodes/test-node.js';
 import { isLoadingData } from '../../replication.js';
 
 /** The MIGRATE timeout that redis-cli uses. */

@@ -6,10 +6,10 @@
 import type { LimitOptions } from '../../../../base/timeout-option.js';
 import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../../server/cluster/constants.js';
-import type { Kit } from '../../../testkit/kit.js';
-import { clusterStateOf } from '../../../testkit/nodes/cluster-state-of.js';
-import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import type { ExtendableCondition } from '../../../testkit/time/conditions.js';
+import type { Kit } from '../../../components/kit.js';
+import { clusterStateOf } from '../../../components/nodes/cluster-state-of.js';
+import type { TestNode } from '../../../components/nodes/test-node.js';
+import type { ExtendableCondition } from '../../../components/time/conditions.js';
 import {
   hasReplicationFault,
   isCutOffFromBus,

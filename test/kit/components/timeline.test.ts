@@ -1,7 +1,7 @@
 /** These tests cover the events of a cluster, and the timeline that is made of them. */
 import { describe, expect, it } from 'vitest';
 import type { ClusterLogEntry, NodeEvent } from '../../../src/index.js';
-import { formatTimeline } from '../../../src/kit/testkit/events/timeline.js';
+import { formatTimeline } from '../../../src/kit/components/events/timeline.js';
 import { START_TIME, startWithManualClock } from './testkit.js';
 
 const A = 'a'.repeat(40);

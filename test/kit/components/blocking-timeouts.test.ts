@@ -1,7 +1,7 @@
 /** When a blocking command times out while the clock runs with real time. */
 import { expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../../src/index.js';
-import { clientDeadlines } from '../../../src/kit/testkit/time/client-deadlines.js';
+import { clientDeadlines } from '../../../src/kit/components/time/client-deadlines.js';
 
 async function blockedServer(...command: (string | number)[]) {
   const server = await startServer();

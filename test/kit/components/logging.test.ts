@@ -1,7 +1,7 @@
 /** onLog and REDIS_TEST_CLUSTER_LOG. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { LogLine } from '../../../src/index.js';
-import { formatLogLine, LOG_VARIABLE, redactedLogLine } from '../../../src/kit/testkit/events/logging.js';
+import { formatLogLine, LOG_VARIABLE, redactedLogLine } from '../../../src/kit/components/events/logging.js';
 import { START_TIME, startWithManualClock } from './testkit.js';
 
 describe('onLog', () => {
