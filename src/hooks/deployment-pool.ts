@@ -4,7 +4,7 @@ import { CANCELLED_BY_RESET } from '../api/calls/cancelled-error.js';
 import { RedisTestClusterError } from '../index.js';
 import { outsideTests } from '../runners/fixture-lifetime.js';
 import { stopAfterCalls } from '../runners/running-test.js';
-import type { FixtureDeployment, FixtureUser } from '../session/fixture-deployment.js';
+import type { FixtureDeployment, FixtureUser } from '../test-lifecycle/fixture-deployment.js';
 
 interface Reservation {
   /** Resolves when the deployment has been reset. */

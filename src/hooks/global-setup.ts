@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { readEnvVariable } from '../base/environment.js';
 import { ADDRESS_VARIABLE, type Deployment, shareCluster } from '../index.js';
-import { publishSeedOf } from '../session/repeat-hint.js';
+import { publishSeedOf } from '../notes/repeat-hint.js';
 
 /** The key of the address in vitest's `provide` and `inject`. */
 export const VITEST_PROVIDE_KEY = 'redis-test-cluster';

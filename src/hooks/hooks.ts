@@ -1,6 +1,6 @@
 /** `redis-test-cluster/hooks`: clusters for any test runner with before and after hooks, and matchers for Jest and vitest. */
 
-import { MissedClients } from '../session/missed-clients.js';
+import { MissedClients } from '../test-lifecycle/missed-clients.js';
 
 export {
   type DrillName,
@@ -16,9 +16,9 @@ export {
   slotForKey,
 } from '../index.js';
 export type { SetupAddresses, SetupOptions } from '../project/options.js';
-export type { FileTimeOptions } from '../session/file-time.js';
-export type { BetweenTests, TestHooks } from '../session/test-hooks.js';
 export { setUpTests } from '../setup/set-up-tests.js';
+export type { FileTimeOptions } from '../test-lifecycle/file-time.js';
+export type { BetweenTests, TestHooks } from '../test-lifecycle/test-hooks.js';
 export type { SharedClusterSetup } from './global-setup.js';
 export {
   type ClusterMatchers,

@@ -18,7 +18,12 @@ import {
   startSentinel,
   startServer,
 } from '../index.js';
-import { areHooks, type BetweenTests, optionsBesideHooks, type TestHooks } from '../session/test-hooks.js';
+import {
+  areHooks,
+  type BetweenTests,
+  optionsBesideHooks,
+  type TestHooks,
+} from '../test-lifecycle/test-hooks.js';
 import { globalSetup, type SharedClusterSetup } from './global-setup.js';
 import { type Connect, type SharedDeployment, takeLease } from './shared-lease.js';
 import { type PassThroughOption, resetsBetweenTests, useDeployment } from './use-deployment.js';

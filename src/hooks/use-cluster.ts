@@ -2,7 +2,7 @@
 
 import type { OptionsInput } from '../api/types/options-input.js';
 import { Cluster, type ClusterOptions, startCluster } from '../index.js';
-import { areHooks, type BetweenTests, type TestHooks } from '../session/test-hooks.js';
+import { areHooks, type BetweenTests, type TestHooks } from '../test-lifecycle/test-hooks.js';
 import { type UseOptions, useOwnNodes } from './use-deployment.js';
 
 export interface UseClusterOptions extends ClusterOptions, UseOptions {

@@ -10,7 +10,7 @@ import {
   startSentinel,
   startServer,
 } from '../index.js';
-import type { BetweenTests, TestHooks } from '../session/test-hooks.js';
+import type { BetweenTests, TestHooks } from '../test-lifecycle/test-hooks.js';
 import { type UseOptions, useOwnNodes } from './use-deployment.js';
 
 export interface UseServerOptions extends ServerOptions, UseOptions {

@@ -8,7 +8,7 @@ import {
   checkFixtureOptions,
   FixtureDeployment,
   type FixtureOptions,
-} from '../session/fixture-deployment.js';
+} from '../test-lifecycle/fixture-deployment.js';
 import type { DeploymentPool } from './deployment-pool.js';
 import type { TestWithNodes } from './vitest-builder-types.js';
 import { DeploymentProvider } from './vitest-deployment-provider.js';

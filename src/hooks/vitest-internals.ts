@@ -9,7 +9,7 @@ import {
 } from '../runners/vitest-adapter.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
 import { vitestWorker } from '../runners/vitest-worker.js';
-import type { TestHooks } from '../session/test-hooks.js';
+import type { TestHooks } from '../test-lifecycle/test-hooks.js';
 
 interface Internals extends VitestRunner {
   /** Creates a `test` that declares its tests with the given function. */

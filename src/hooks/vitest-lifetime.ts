@@ -5,6 +5,7 @@
 import type { RunnerTask, RunnerTestCase, RunnerTestFile, TestContext } from 'vitest';
 import * as vitest from 'vitest';
 import type { Deployment } from '../index.js';
+import { attachToTest } from '../notes/failure-report.js';
 import { FixtureLifetime, watchScopedFixtures } from '../runners/fixture-lifetime.js';
 import { stopAfterCalls } from '../runners/running-test.js';
 import {
@@ -14,7 +15,6 @@ import {
   wrapVitestTestFunctions,
 } from '../runners/vitest-adapter.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
-import { attachToTest } from '../session/failure-report.js';
 import { currentTask, internals, runAfterSuiteHooks } from './vitest-internals.js';
 
 wrapVitestTestFunctions(internals);

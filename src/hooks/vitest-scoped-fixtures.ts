@@ -11,7 +11,7 @@ import {
   withSourceText,
 } from '../runners/fixture-definitions.js';
 import { FixtureLifetime } from '../runners/fixture-lifetime.js';
-import type { FixtureDeployment } from '../session/fixture-deployment.js';
+import type { FixtureDeployment } from '../test-lifecycle/fixture-deployment.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { currentTask } from './vitest-internals.js';
 

@@ -9,7 +9,7 @@ import {
   vitestTestOf,
 } from '../runners/vitest-adapter.js';
 import { isConcurrent } from '../runners/vitest-suites.js';
-import { isThreadTaken } from '../session/fixture-deployment.js';
+import { isThreadTaken } from '../test-lifecycle/fixture-deployment.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { internals } from './vitest-internals.js';
 

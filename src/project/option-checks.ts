@@ -14,7 +14,7 @@ import {
   withMetadata,
 } from '../api/schema.js';
 import { throwInvalidArgument } from '../base/arguments.js';
-import { addressListOption } from '../session/address-option.js';
+import { addressListOption } from '../test-lifecycle/address-option.js';
 
 const MAX_SERVERS = 100;
 const DEPLOYMENTS = ['server', 'servers', 'cluster', 'sentinel'] as const;

@@ -5,7 +5,7 @@ import type { ExplorationHost, ExploreRedirect } from '../explore/exploration-ho
 import type { Deployment } from '../index.js';
 import { setupEntryDeployments } from '../kit/start/current-deployment.js';
 import type { Deployments } from '../project/deployments.js';
-import type { FileVirtualTime } from '../session/file-time.js';
+import type { FileVirtualTime } from '../test-lifecycle/file-time.js';
 
 /** What the application may rely on. Ports, the clock and the seed belong to each run. */
 const INHERITED = new Set([

@@ -13,6 +13,7 @@ import {
 import { reserveServer, type ServerReservation } from '../kit/start/reservation.js';
 import { startReservedServer } from '../kit/start/start-reserved.js';
 import { recordCacheMilestone, saveCodeCache } from '../loading/code-cache.js';
+import { UndoneSetUpWarning } from '../notes/lost-set-up.js';
 import { Deployments } from '../project/deployments.js';
 import { SETUP_ENTRY_NAME, type SetupOptions } from '../project/options.js';
 import { endPendingCalls, type RunningTest, stopAfterCalls } from '../runners/running-test.js';
@@ -22,11 +23,10 @@ import { warn } from '../runtime/warning.js';
 import { remediesForFakedTicks } from '../server/io/faked-ticks.js';
 import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
-import { clientWaitMs } from '../session/client-wait.js';
-import { FileVirtualTime } from '../session/file-time.js';
-import { UndoneSetUpWarning } from '../session/lost-set-up.js';
-import { type Repairer, repairerOf } from '../session/repair.js';
-import { SuiteLifecycle } from '../session/suite-lifecycle.js';
+import { clientWaitMs } from '../test-lifecycle/client-wait.js';
+import { FileVirtualTime } from '../test-lifecycle/file-time.js';
+import { type Repairer, repairerOf } from '../test-lifecycle/repair.js';
+import { SuiteLifecycle } from '../test-lifecycle/suite-lifecycle.js';
 import { SetupExplorationHost } from './exploration-host.js';
 import { RedirectWarnings } from './redirect-warnings.js';
 

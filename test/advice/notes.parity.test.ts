@@ -2,8 +2,8 @@
 import { createCluster } from 'redis';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/index.js';
+import { explainFailureOf } from '../../src/notes/likely-causes.js';
 import type { RunningTest } from '../../src/runners/running-test.js';
-import { explainFailureOf } from '../../src/session/likely-causes.js';
 import { needs, redisServer } from '../support/needs.js';
 
 const server = redisServer();

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { type Cluster, keyForNode, keysForNode, startCluster, startServer } from '../../src/index.js';
 import { warn } from '../../src/runtime/warning.js';
 import { releasePort, reservePort } from '../../src/server/io/reserved-port.js';
-import { repairerOf } from '../../src/session/repair.js';
+import { repairerOf } from '../../src/test-lifecycle/repair.js';
 
 /** The timers that the README says to fake, so that clients work without further setup. */
 const RECIPE = {

@@ -10,7 +10,7 @@ import {
   useServer,
 } from '../../src/hooks/vitest.js';
 import { connectServer, type Deployment, shareCluster, startServer } from '../../src/index.js';
-import { Rollback } from '../../src/session/rollback.js';
+import { Rollback } from '../../src/test-lifecycle/rollback.js';
 import { asJestHooks, ManualHooks } from './manual-hooks.js';
 
 const LIBRARY = '#!lua name=shop\nredis.register_function("one", function() return 1 end)';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { betweenTestsPlanOf } from '../../src/api/between-tests-plan.js';
 import { type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
 import { startServer } from '../../src/index.js';
-import { clientWaitMs } from '../../src/session/client-wait.js';
+import { clientWaitMs } from '../../src/test-lifecycle/client-wait.js';
 import { openSocket } from '../kit/components/testkit.js';
 
 const HALF_AN_HOUR = 1_800_000;

@@ -1,7 +1,7 @@
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../src/index.js';
-import { repairerOf } from '../../src/session/repair.js';
+import { repairerOf } from '../../src/test-lifecycle/repair.js';
 import { needs, redisServer } from '../support/needs.js';
 
 const redis = redisServer();

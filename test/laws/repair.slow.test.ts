@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Random } from '../../src/server/time/random.js';
-import { repairerOf } from '../../src/session/repair.js';
+import { repairerOf } from '../../src/test-lifecycle/repair.js';
 import { client } from '../interception/virtual-time/helpers.js';
 import { SEED } from '../support/seed.js';
 import { CALLS } from './kept-clients-abandoned.js';

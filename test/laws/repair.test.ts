@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../src/index.js';
-import { repairerOf } from '../../src/session/repair.js';
+import { repairerOf } from '../../src/test-lifecycle/repair.js';
 
 it('a repair does not put the nodes ahead of the wall clock', async () => {
   await using cluster = await startCluster(3);

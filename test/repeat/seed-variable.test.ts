@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type ServerOptions, startServer } from '../../src/index.js';
+import { attachToTest } from '../../src/notes/failure-report.js';
 import { RunningTest } from '../../src/runners/running-test.js';
-import { attachToTest } from '../../src/session/failure-report.js';
 
 const PAST_MS = 1_600_000_000_000;
 const setVariable = (value: string) => vi.stubEnv('REDIS_TEST_CLUSTER_SEED', value);

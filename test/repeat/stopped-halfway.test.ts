@@ -1,8 +1,8 @@
 /** A failure names waitFor() if the test's latest advance() has ended in the middle of the application's work. */
 import { describe, expect, it } from 'vitest';
 import type { Server } from '../../src/index.js';
+import { addHandleToRepeatHint } from '../../src/notes/repeat-hint.js';
 import { RunningTest } from '../../src/runners/running-test.js';
-import { addHandleToRepeatHint } from '../../src/session/repeat-hint.js';
 import { client, server as newServer, sleep } from '../interception/virtual-time/helpers.js';
 
 const ROWS = 150;

@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../../src/index.js';
 import { realNowMs } from '../../../src/runtime/natives.js';
-import { FileVirtualTime } from '../../../src/session/file-time.js';
+import { FileVirtualTime } from '../../../src/test-lifecycle/file-time.js';
 import { openDatabaseSession, pausingDatabase, sendRequest } from './databases/fake-database.js';
 import { postgresMessages } from './databases/messages.js';
 import { client, listenOnFreePort, measureMs, server, sleep } from './helpers.js';

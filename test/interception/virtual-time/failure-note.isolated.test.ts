@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { FileScope } from '../../../src/interception/virtual-time/runners/file-scope.js';
-import { VirtualTimeNotes } from '../../../src/session/virtual-time-notes.js';
+import { VirtualTimeNotes } from '../../../src/notes/virtual-time-notes.js';
 import { openDatabaseSession, pausingDatabase } from './databases/fake-database.js';
 import { client, sleep } from './helpers.js';
 

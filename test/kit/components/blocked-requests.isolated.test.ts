@@ -14,7 +14,7 @@ import {
   startServer,
   type TestNode,
 } from '../../../src/index.js';
-import { repairerOf } from '../../../src/session/repair.js';
+import { repairerOf } from '../../../src/test-lifecycle/repair.js';
 import { ioredis } from '../../scenarios/cookbook/cookbook.js';
 import { openSocket, startTestCluster } from './testkit.js';
 

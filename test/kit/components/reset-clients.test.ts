@@ -14,7 +14,7 @@ import {
   startSentinel,
   startServer,
 } from '../../../src/index.js';
-import { repairerOf } from '../../../src/session/repair.js';
+import { repairerOf } from '../../../src/test-lifecycle/repair.js';
 import { measureMs, retry, sleep } from '../../interception/virtual-time/helpers.js';
 import { freePorts } from '../../support/ports.js';
 import { SLOW } from '../../support/slow.js';

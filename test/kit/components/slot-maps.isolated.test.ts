@@ -2,7 +2,7 @@
 import { Cluster as Ioredis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../../src/index.js';
-import { repairerOf } from '../../../src/session/repair.js';
+import { repairerOf } from '../../../src/test-lifecycle/repair.js';
 import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
 import { startWithManualClock } from './testkit.js';
 

@@ -14,6 +14,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, 
 import { startServer } from '../../../../src/index.js';
 import { leaveFileScope } from '../../../../src/interception/virtual-time/context.js';
 import { FileScope } from '../../../../src/interception/virtual-time/runners/file-scope.js';
+import { VirtualTimeNotes } from '../../../../src/notes/virtual-time-notes.js';
 import {
   areTimersFaked,
   pendingFakedImmediates,
@@ -21,7 +22,6 @@ import {
   startRealTimer,
 } from '../../../../src/runtime/natives.js';
 import { areTimersSelfAdvancing } from '../../../../src/server/io/fake-timers.js';
-import { VirtualTimeNotes } from '../../../../src/session/virtual-time-notes.js';
 import { needs, program } from '../../../support/needs.js';
 import { SLOW } from '../../../support/slow.js';
 import { client, measureMs, server, sleep } from '../helpers.js';

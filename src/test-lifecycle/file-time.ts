@@ -9,12 +9,12 @@ import { MAX_WAIT_MS } from '../interception/other-clocks/waiting-out.js';
 import type { FileScope, FileScopeOptions } from '../interception/virtual-time/runners/file-scope.js';
 import type { LazyDeployment } from '../interception/virtual-time/scope.js';
 import type { Kit } from '../kit/components/kit.js';
+import { addRunToRepeatHint } from '../notes/repeat-hint.js';
+import { TimeoutWarnings } from '../notes/timeout-warnings.js';
+import type { VirtualTimeNotes } from '../notes/virtual-time-notes.js';
 import { watchNodeTestHooks } from '../runners/node-test.js';
 import type { HandleWithKit, RunningTest } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';
-import { addRunToRepeatHint } from './repeat-hint.js';
-import { TimeoutWarnings } from './timeout-warnings.js';
-import type { VirtualTimeNotes } from './virtual-time-notes.js';
 
 /** How the clock moves while the hooks and tests of a file are in virtual time. */
 export interface FileTimeOptions {
@@ -89,7 +89,7 @@ export class FileVirtualTime {
    */
   async open(handles: readonly HandleWithKit[], { lazyDeployment, ...opening }: Opening = {}): Promise<void> {
     const { FileScope } = await import('../interception/virtual-time/runners/file-scope.js');
-    const { VirtualTimeNotes } = await import('./virtual-time-notes.js');
+    const { VirtualTimeNotes } = await import('../notes/virtual-time-notes.js');
     const { timeouts = opening.fixture ? 'real' : this.#entry && 'both' } = this.#options;
     const options = { ...this.#options, ...opening, timeouts };
     const kits = handles.map(({ kit }) => kit) as [Kit, ...Kit[]];

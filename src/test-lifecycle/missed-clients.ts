@@ -14,6 +14,7 @@ import { onFirstCommand } from '../interception/guard/first-commands.js';
 import { FixedAddresses } from '../interception/guard/fixed-addresses.js';
 import { isCallerGuarded } from '../interception/guard/guard.js';
 import { formatAddress, UNIX_SOCKET_PREFIX } from '../kit/routing-rules/hosts.js';
+import { isOutgoing } from '../notes/other-servers.js';
 import {
   type Block,
   beforeFirstTest,
@@ -29,7 +30,6 @@ import { systemError } from '../runtime/net/system-errors.js';
 import { Patches } from '../runtime/patches.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import { addressListOption } from './address-option.js';
-import { isOutgoing } from './other-servers.js';
 
 /** The application may have read a variable that the test file replaces before it calls the hook. */
 const variablesAtImport: Variables = { ...process.env };

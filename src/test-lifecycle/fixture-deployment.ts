@@ -8,10 +8,10 @@ import { checkVirtualTimeOption } from '../api/file-time-options.js';
 import { oneOf } from '../api/schema.js';
 import type { Deployment } from '../index.js';
 import { fileApplications, runInApplication } from '../interception/virtual-time/context.js';
+import { UndoneSetUpWarning } from '../notes/lost-set-up.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { clientWaitMs } from './client-wait.js';
 import { type FileTimeOptions, FileVirtualTime } from './file-time.js';
-import { UndoneSetUpWarning } from './lost-set-up.js';
 import { SuiteLifecycle } from './suite-lifecycle.js';
 
 export const FIXTURE_NAME = 'the fixture';

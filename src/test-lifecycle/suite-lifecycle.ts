@@ -1,16 +1,16 @@
 /** The nodes, the clock and the tests of one file or suite. The setup entry, the hooks and the fixtures each configure one. */
 import type { BetweenTestsPlan } from '../api/between-tests-plan.js';
 import type { Kit } from '../kit/components/kit.js';
+import { attachToTest } from '../notes/failure-report.js';
+import { UndoneSetUpWarning } from '../notes/lost-set-up.js';
+import { UnmovedDate } from '../notes/unmoved-date.js';
 import type { RunningTest } from '../runners/running-test.js';
-import { attachToTest } from './failure-report.js';
 import type { FileVirtualTime } from './file-time.js';
-import { UndoneSetUpWarning } from './lost-set-up.js';
 import { endOutageAfter } from './outages.js';
 import { type Resettable, resetAndRestore } from './reset-and-restore.js';
 import { ResetGuard } from './reset-guard.js';
 import { isBuiltIn, Rollback } from './rollback.js';
 import type { BetweenTests } from './test-hooks.js';
-import { UnmovedDate } from './unmoved-date.js';
 
 export interface SuiteLifecycleOptions {
   /** The name that warnings use for the setup entry, hook or fixture, such as `useServer()`. */
