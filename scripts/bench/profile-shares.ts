@@ -4,7 +4,7 @@ import type { Profiler, Runtime } from 'node:inspector';
 import { fileURLToPath } from 'node:url';
 
 /** The bundler begins each module with its path. */
-const MODULE = /^\/\/(?:#region)? (src\/(?:server\/|kit\/)?[\w-]+|fixtures)/;
+const MODULE = /^\/\/(?:#region)? (src\/(?:server\/|kit\/|interception\/)?[\w-]+|fixtures)/;
 const NATIVE: readonly (readonly [name: RegExp, layer: string])[] = [
   [/^\(garbage collector\)$/, 'garbage collection'],
   [/^\(program\)$/, 'event loop, reads of sockets'],

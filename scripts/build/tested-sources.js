@@ -8,7 +8,7 @@ import { bundle } from './bundle.js';
 import { cachedBuild, filesIn, ROOT } from './cache.js';
 
 /** These modules stay out of the bundle, because they have side effects on import or belong to another build. */
-const APART = /^src\/(main\.ts|kit\/guard\/cli-address\.ts|web-ui\/|hooks\/vitest)/;
+const APART = /^src\/(main\.ts|interception\/guard\/cli-address\.ts|web-ui\/|hooks\/vitest)/;
 
 /** @returns the folder for testedSources() */
 export function buildTestedSources() {

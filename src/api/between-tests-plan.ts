@@ -1,4 +1,4 @@
-/** What hooks, fixtures, the setup entry and shared nodes ask for between two tests. testkit/lifecycle/between-tests carries it out. */
+/** What hooks, fixtures, the setup entry and shared nodes ask for between two tests. components/lifecycle/between-tests carries it out. */
 export interface BetweenTestsPlan {
   /** A function repairs the nodes. It has seen them before the test, so it can undo only what the test has done. */
   readonly nodes: 'keep' | 'reset' | (() => Promise<void>);

@@ -24,9 +24,12 @@ it.each([
   ['src/server/time/a.ts', `export * from '../../../fixtures/any.js';`],
   ['fixtures/a.ts', `export * from '../src/server/time/any.js';`],
   ['src/kit/components/a.ts', `export * from '../../index.js';`],
-  ['src/hooks/a.ts', `export * from '../kit/testkit/any.js';`],
+  ['src/hooks/a.ts', `export * from '../kit/components/any.js';`],
   ['src/kit/start/a.ts', `export * from '../../../scripts/any.js';`],
   ['src/kit/components/a.ts', `export * from '../backends/process/any.js';`],
+  ['src/kit/topologies/a.ts', `await import('../../interception/virtual-time/any.js');`],
+  ['src/kit/start/a.ts', `import type { Any } from '../../interception/routing/any.js';`],
+  ['src/kit/control/a.ts', `await import('../../drills/any.js');`],
   ['src/cli/a.ts', `await import('../run/any.js');`],
   ['src/unknown/a.ts', ''],
 ])('the import rules between layers reject the file %s if it contains: %s', (path, code) => {

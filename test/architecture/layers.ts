@@ -40,27 +40,31 @@ const belowKit = [
   'api',
   'runners',
 ];
-/** Each of these may import those before it. */
+/** In each of these lists, a layer may import those before it. */
 const kit = [
-  'routing',
-  'addresses',
-  'processes',
-  'guard',
+  'routing-rules',
   'backends',
-  'testkit',
-  'waiting',
-  'other-clocks',
-  'virtual-time',
+  'components',
   'topologies',
-  'drills',
   'remote',
   'report',
   'control',
   'start',
   'simulation',
-  'explore',
 ];
-const library = [...belowKit, ...kit];
+const interception = [
+  'routing',
+  'addresses',
+  'processes',
+  'guard',
+  'waiting',
+  'other-clocks',
+  'virtual-time',
+];
+const aboveKit = [...interception, 'drills', 'explore'];
+const library = [...belowKit, ...kit, ...aboveKit];
+/** The only file of the kit that may import the layers above it. */
+const OPTIONAL_PARTS = 'src/kit/start/optional-parts.ts';
 
 const ALLOWED: Record<string, readonly string[]> = {
   base: [],
@@ -74,14 +78,18 @@ const ALLOWED: Record<string, readonly string[]> = {
   // From node/ it takes only the type of the events that nodes report, and from modules/ their names.
   api: ['base', 'fixtures', 'releases', 'resp', 'modules', 'node', 'runtime'],
   runners: ['base', 'runtime', 'api'],
-  ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
+  ...Object.fromEntries(
+    [...kit, ...aboveKit].map((layer) => [layer, library.slice(0, library.indexOf(layer))]),
+  ),
   // From the last two it takes only types: see forbiddenImports().
-  remote: ['base', 'fixtures', 'releases', 'runtime', 'io', 'api', 'runners', 'testkit', 'topologies'],
+  remote: ['base', 'fixtures', 'releases', 'runtime', 'io', 'api', 'runners', 'components', 'topologies'],
   index: library,
-  session: [...library, 'index'],
-  project: [...library, 'index', 'session'],
-  setup: [...library, 'index', 'session', 'project'],
-  hooks: ['base', 'api', 'runners', 'index', 'session', 'project', 'setup'],
+  notes: [...library, 'index'],
+  'test-lifecycle': [...library, 'index', 'notes'],
+  project: [...library, 'index', 'test-lifecycle'],
+  setup: [...library, 'index', 'notes', 'test-lifecycle', 'project'],
+  // From guard/ it takes only the addresses that the option `port` fixes.
+  hooks: ['base', 'api', 'runners', 'guard', 'index', 'notes', 'test-lifecycle', 'project', 'setup'],
   cli: library,
   // The launcher is a command, and shares its flags and signals with the other commands.
   run: [...library, 'redis-server', 'project', 'cli'],
@@ -90,13 +98,13 @@ const ALLOWED: Record<string, readonly string[]> = {
 };
 
 function layerOf(path: string): string {
-  return path.replace(/^src\/(?:server\/|kit\/)?/, '').replace(/[/.].*/, '');
+  return path.replace(/^src\/(?:server\/|kit\/|interception\/)?/, '').replace(/[/.].*/, '');
 }
 
 /** The shared parts and the topologies see only the interface of a backend. */
 function bypassesBackend(layer: string, target: string): boolean {
   return (
-    ['testkit', 'virtual-time', 'topologies'].includes(layer) &&
+    ['components', 'virtual-time', 'topologies'].includes(layer) &&
     /^src\/kit\/backends\/(?!backend\.js$)/.test(target)
   );
 }
@@ -104,9 +112,9 @@ function bypassesBackend(layer: string, target: string): boolean {
 /** The imports of a file that point to a layer it may not use. `path` is relative to the repository. */
 export function forbiddenImports(path: string, code: string): string[] {
   const layer = layerOf(path);
-  const allowed = ALLOWED[layer];
+  const allowed = path === OPTIONAL_PARTS ? library : ALLOWED[layer];
   if (allowed === undefined) return [`${path} is in no known layer`];
-  if (layer === 'remote' && /^import (?!type )[^;]*'\.\.\/(?:testkit|topologies)\//m.test(code))
+  if (layer === 'remote' && /^import (?!type )[^;]*'\.\.\/(?:components|topologies)\//m.test(code))
     return [`${path} imports more than types from the handles in process`];
   return [...code.matchAll(/\b(?:from |import |import\(\s*|require\(\s*)'(\.[^']*)'/g)]
     .map(([, source = '']) => posix.join(posix.dirname(path), source))

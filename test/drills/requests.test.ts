@@ -151,7 +151,7 @@ describe('a drill through a remote handle', SLOW, () => {
     const [shared, redis] = [await share(server), clientOf(server)];
     const drill = shared.drill('crash', () => redis.incr('visits').then(() => void shared.close()));
     await expect(drill).rejects.toMatchObject({ code: 'STOPPED' });
-    await vi.waitFor(() => expect(server.kit.calls.names).toEqual([]), 10_000);
+    await vi.waitFor(() => expect(server.kit.calls.count).toBe(0), 10_000);
     expect(server.nodes.map(({ state }) => state)).toEqual(['running', 'running']);
   });
 });

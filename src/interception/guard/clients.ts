@@ -4,7 +4,8 @@ import { isClientFile } from '../../runtime/client-files.js';
 
 const HTTP_CLIENT = /^node:(_http_|https?$|internal\/(http|deps\/undici))|[\\/]node_modules[\\/]undici[\\/]/;
 /** Matches the stack frames to skip in the search for the calling client: this package's and node:net's. */
-const INTERNAL_FRAME = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]/;
+const INTERNAL_FRAME =
+  /^$|^node:net$|[\\/](src[\\/](kit|interception|drills|explore|runtime|thread)|\.build)[\\/]/;
 /** The number of stack frames to capture: enough to see past tls.connect() and other tools' wrappers. */
 const FRAMES = 24;
 

@@ -1,4 +1,8 @@
-/** Tells the check for unmatched faults that a fault needs no match. */
+/** Connects a fault to the check for unmatched faults. */
+import type { MatchRecord } from '../../../api/protocol.js';
+
+/** By fault, the function that from then on notes in a record whether a command matches. */
+export const matchRecorders = new WeakMap<object, (record: MatchRecord) => void>();
 
 /** What to call when a fault is marked as checked, by fault. */
 export const faultCheckListeners = new WeakMap<object, () => void>();

@@ -25,7 +25,7 @@ import type {
 } from '../types.js';
 import type { ActiveFaults } from './active-faults.js';
 import { callPredicate, describeCalls, type IncomingCall } from './call-filter.js';
-import { faultCheckListeners } from './checked-faults.js';
+import { faultCheckListeners, matchRecorders } from './checked-faults.js';
 import { redactedArguments } from './command-call.js';
 import { errorReplyOf } from './error-prefixes.js';
 import { Fault } from './fault.js';
@@ -37,10 +37,7 @@ import { type FaultMatchWatcher, watchMatches } from './unmatched-commands.js';
 const CALL = 'inject()';
 
 /** A fault on clients. Its hits are the commands that triggered it. */
-export class ClientFault extends HoldingFault<CommandCall, HeldCall> {
-  /** @internal From now on, notes in `record` whether a command matches. */
-  recordMatches: (record: MatchRecord) => void = () => undefined;
-}
+export class ClientFault extends HoldingFault<CommandCall, HeldCall> {}
 
 /** Decides what one fault does to a command. Returns null to leave the command to older faults. */
 type Rule = (incoming: IncomingCall) => CommandAction | null;
@@ -119,7 +116,7 @@ export class ClientFaults {
     });
     fault.holding = () => held?.list ?? [];
     this.#kit.faults.hitRules.set(fault, hit);
-    fault.recordMatches = (record) => {
+    const recordMatches = (record: MatchRecord): void => {
       const others = this.#watches.filter((other) => other !== watch);
       watch = watchMatches(this.#kit, nodes, filter, record);
       this.#watches = [...others, watch];
@@ -127,9 +124,10 @@ export class ClientFaults {
         record.isExcused = true;
       });
     };
+    matchRecorders.set(fault, recordMatches);
     if (entry !== undefined && this.failsIfUnmatched) {
       const record = failUnlessMatched(this.#kit, captureCallSite(entry), fault.description, filter);
-      if (record !== null) fault.recordMatches(record);
+      if (record !== null) recordMatches(record);
     }
     return fault;
   }

@@ -1,7 +1,7 @@
 /**
  * Fast-forwards an idle Sentinel group without simulating each heartbeat. Without network faults the
  * heartbeats repeat exactly, so time can be skipped up to the next timeout, even while nodes are down. Under
- * faults, testkit/time/idle-time.ts skips instead, after a minute without a change.
+ * faults, components/time/idle-time.ts skips instead, after a minute without a change.
  */
 import { applySkippedIdleTime, isIdle } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
