@@ -42,7 +42,7 @@ body:
         - A start function, such as startCluster()
         - A hook, such as useCluster()
         - A fixture, such as clusterTest()
-        - The setup entry
+        - The plugin, the wrapper or the setup entry
         - redis-test-cluster run
         - Another command of the command line
   - type: input

@@ -48,7 +48,8 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
       'The package reads the traffic to learn whether the clock must wait for a reply. One received chunk may be split into several `data` events.',
   },
   {
-    object: 'The socket of a client that is still open under the setup entry when the runner has finished',
+    object:
+      'The socket of a client that is still open under the plugin or wrapper when the runner has finished',
     properties: 'write end',
     purpose: 'The socket keeps the process alive only from a write until its reply.',
   },
@@ -96,7 +97,7 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
   {
     object: "Jest's runner class under the wrapper, and its Runtime class for one call",
     properties: 'runTests requireModule',
-    purpose: 'Each test file gets the setup entry, which finds out whether there is a global setup.',
+    purpose: 'Each test file gets its nodes, and the package finds out whether there is a global setup.',
   },
   {
     object: 'The Date class of a test file in Jest 30',
@@ -146,10 +147,10 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
       'If a test uses mock-fs, the package switches to the real file system and then restores the mock.',
   },
   {
-    object: 'The global object and `process`, while the setup entry starts for a further test file',
+    object: 'The global object and `process`, while the nodes of a further test file start',
     properties: 'setTimeout Date performance Intl hrtime nextTick',
     purpose:
-      'If an earlier test file has left fake timers on, the setup entry starts with the real timers and then restores the fake ones.',
+      'If an earlier test file has left fake timers on, the nodes start with the real timers, and the fake ones are then restored.',
   },
   {
     object: '`Reflect`, or the global object under `--frozen-intrinsics`',

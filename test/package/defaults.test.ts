@@ -22,7 +22,7 @@ const WAYS = {
     const withServer = serverTest(options);
     return (title, run) => withServer(title, ({ server }) => run(server));
   };`,
-  'Setup entry': `const start = () => (title, run) => test(title, () => run(currentDeployment('server')));`,
+  'Plugin, wrapper': `const start = () => (title, run) => test(title, () => run(currentDeployment('server')));`,
   '`run`': `const server = await connectServer();
   afterAll(() => server.close());
   const start = () => (title, run) => test(title, () => run(server));`,
@@ -126,7 +126,7 @@ it.for(Object.entries(WAYS))(
   async ([way, start]) => {
     const expected = { ...documented(way), outsidePeers: "'real-time'" };
     const cwd = mkdtempSync(project.path('defaults-'));
-    const setupFiles = way === 'Setup entry' ? ['redis-test-cluster/setup'] : [];
+    const setupFiles = way === 'Plugin, wrapper' ? ['redis-test-cluster/setup'] : [];
     const config = { test: { setupFiles, testTimeout: 60_000, hookTimeout: 60_000 } };
     writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
     writeFileSync(join(cwd, 'vitest.config.js'), `export default ${JSON.stringify(config)};`);

@@ -557,11 +557,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     const dead = pages.flatMap((page) =>
       linksIn(read(page)).flatMap(({ path, anchor }) => {
         const target = path === '' ? page : join(dirname(page), path);
-        // A release turns the links to examples and to the older changelog into links to the repository.
-        const exists = /^(examples|CHANGELOG-OLDER)/.test(target)
-          ? existsSync(join(root, target))
-          : packed.includes(target);
-        if (!exists) return `${page}: ${target}`;
+        if (!packed.includes(target)) return `${page}: ${target}`;
         return anchor === undefined || anchorsIn(read(target)).includes(anchor)
           ? []
           : `${page}: ${target}#${anchor}`;

@@ -6,12 +6,12 @@ export const PAGE = 'docs/replaced.md';
 
 const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
   guard: [
-    'Under the setup entry',
-    'These parts of Node.js are replaced from the moment at which the [setup entry](setup.md) is loaded until the process ends. They are also replaced in every Node.js process and thread that a test starts.',
+    'Under the plugin or wrapper',
+    'These parts of Node.js are replaced from the moment at which the [plugin, the wrapper or the setup entry](setup.md) loads the package until the process ends. They are also replaced in every Node.js process and thread that a test starts.',
   ],
   run: [
     'Under redis-test-cluster run',
-    'Every Node.js process and thread under [`run`](run.md) has the replacements of the setup entry, and those in this table. The _launcher_ is the process of `run` itself. With `--real-time`, only the parts of `node:vm`, `node:module`, Testcontainers and redis-memory-server in this table are replaced.',
+    'Every Node.js process and thread under [`run`](run.md) has the replacements above, and those in this table. The _launcher_ is the process of `run` itself. With `--real-time`, only the parts of `node:vm`, `node:module`, Testcontainers and redis-memory-server in this table are replaced.',
   ],
   connections: [
     'After the first virtual time',
@@ -28,7 +28,7 @@ const PERIODS: Record<PatchPeriod, readonly [heading: string, text: string]> = {
   exploration: ['During an exploration', 'This function is replaced while `explore()` runs.'],
   hooks: [
     'In a file with a hook or fixture',
-    'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends. Without the option `virtualTime`, a failover, an `advance()` or a reset replaces nothing else of Node.js. The start functions do not replace this one either.',
+    'To refuse [a client that has missed the nodes](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until their file ends. In vitest, Jest 30 and node:test, their import already does so while the file loads. Without the option `virtualTime`, a failover, an `advance()` or a reset replaces nothing else of Node.js. The start functions do not replace this one either.',
   ],
   'changed topology': [
     'After an outage or a change of the topology',
@@ -61,7 +61,8 @@ export function cataloguePage(): string {
 # What is replaced in the process
 
 To redirect connections and to control time, some features of the package replace functions of Node.js with wrappers. This page lists them all, so that you can check for
-a conflict with a mock or a tracer. Importing the package replaces nothing, and neither does starting a deployment or connecting a client to it.
+a conflict with a mock or a tracer. Importing \`redis-test-cluster\` replaces nothing, and neither does starting a deployment or connecting a client to it.
+Importing \`redis-test-cluster/hooks\` or \`redis-test-cluster/vitest\` replaces [one function](#in-a-file-with-a-hook-or-fixture).
 
 Each function has one wrapper, however many features need it. The original is put back when the last of those features has ended.
 
