@@ -27,6 +27,11 @@ export class AsyncLocalStorage {
 
 export const threadId = 0;
 
+/** A browser has no NODE_DEBUG. */
+export function debuglog(): () => void {
+  return () => undefined;
+}
+
 /** It is asked only for the globals. */
 export function runInThisContext(): object {
   return globalThis;
