@@ -29,9 +29,9 @@ describe.skipIf(process.platform === 'win32')('the jobs that a shell starts with
     ['set -e; false & wait', ['false: 1']],
     ['false | cat & wait', ['false | cat: 0?']],
     ['if false; then true & fi; for n in 1 2; do exit $n & done; wait', ['exit $n: 1', 'exit $n: 2']],
-    ['(exec false &\nwait) & wait', ['(exec false & wait): 0', 'exec false: 1']],
+    ['(exec sh -c false &\nwait) & wait', ['(exec sh -c false & wait): 0', 'exec sh -c false: 1']],
     [`env A=1 sh -c 'test "100%s\\n" = é & wait'`, ['test "100%s\\n" = é: 1']],
-    ['grep -q a <<END & # comment\nb\nEND\nwait', ['grep -q a <<END: 1']],
+    ['sh <<END & # comment\nexit 3\nEND\nwait', ['sh <<END: 3']],
     ['false; echo "a & b" && true', []],
   ])('are reported with their exit codes: %j', (script, ends) => {
     expect(run(['sh', '-c', script])).toMatchObject({ status: 0, ends });
@@ -39,7 +39,7 @@ describe.skipIf(process.platform === 'win32')('the jobs that a shell starts with
 
   it('can be awaited and stopped by their script', () => {
     const script = `exit 7 & wait $!; echo $?
-      mkfifo ready; sh -c 'echo >ready; exec sleep 600' & read line <ready; kill $!; wait`;
+      sh -c ': >ready; exec sleep 600' & until [ -e ready ]; do :; done; kill $!; wait`;
     expect(run(['sh', '-c', script])).toMatchObject({ stdout: '7\n', ends: ['exit 7: 7'] });
   });
 
