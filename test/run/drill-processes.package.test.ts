@@ -1,7 +1,11 @@
 /** How `redis-test-cluster drill` follows the application's processes: jobs in the background, a Procfile and --restart. */
+import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { isRunning } from '../../src/cli/process-tree.js';
+import { stopService } from '../../src/run/drill/service.js';
+import type { LauncherRun } from '../../src/run/launcher/launcher-run.js';
 import { Project, type RunSettings } from './project.js';
 
 const project = new Project();
@@ -54,6 +58,26 @@ describe('a process that the command starts with &', { timeout: 180_000 }, () =>
   });
 });
 
+describe('a Node.js process with an uncaught error before the outage', { timeout: 180_000 }, () => {
+  const files = {
+    'helper.cjs': "throw new Error('no fonts');",
+    'parent.cjs': `const { fork } = require('node:child_process');
+      fork('helper.cjs').on('exit', () => require(process.env.SERVICE));`,
+    'supervisor.cjs': `const { fork } = require('node:child_process');
+      fork('helper.cjs').on('exit', () => fork(process.env.SERVICE, ['web']));`,
+  };
+
+  it.each([
+    ["does not count if it is the application's own child", 'parent.cjs', [], 0, 'Error: no fonts'],
+    ['is named if a supervisor has started it', 'supervisor.cjs', [], 1, 'process helper.cjs has crashed.'],
+    ['can be ignored', 'supervisor.cjs', ['--ignore', 'helper.cjs'], 0, 'Error: no fonts'],
+  ])('%s', async (_, file, flags, expected, text) => {
+    const settings = { files, flags, env: { SERVICE: project.path('service.cjs') } };
+    const { code, stderr } = await start('short-freeze', [process.execPath, file, 'web'], settings).outcome;
+    expect([code, stderr]).toEqual([expected, expect.stringContaining(text)]);
+  });
+});
+
 describe('--procfile', { timeout: 180_000 }, () => {
   function startProcfile(outages: string, lines: readonly string[], settings: RunSettings = {}) {
     return start(outages, [], {
@@ -73,6 +97,17 @@ describe('--procfile', { timeout: 180_000 }, () => {
     const log = readFileSync(join(cwd, 'reports/late-start.log'), 'utf8');
     expect(log).toMatch(/^release \| migrated \.\nseed \| seeded\nweb \| "GET \/cart/);
     expect(log.match(/migrated/g)).toHaveLength(1);
+  });
+
+  it('spares a program that has got the pid of a finished process', async () => {
+    const other = spawn(process.execPath, ['-e', 'process.stdin.resume()'], { detached: true });
+    onTestFinished(() => void other.kill());
+    const finished = { pid: other.pid, exitCode: 0, signalCode: null } as ChildProcess;
+    const tree = { forgetService: () => undefined } as unknown as LauncherRun;
+    await stopService(tree, [finished], { mark: null });
+    expect(isRunning(other.pid as number)).toBe(true);
+    await stopService(tree, [other], { mark: null });
+    expect(isRunning(other.pid as number)).toBe(false);
   });
 
   it('names a process that crashes, and with --restart counts its restarts', async () => {

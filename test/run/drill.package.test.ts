@@ -194,7 +194,7 @@ describe('the drill command', { timeout: 180_000 }, () => {
         bug: 'worker never starts',
         command: ['sh', '-c', `{ ${service('worker')}; true; } & ${service('web')}`],
       },
-      /has crashed\.\n.*Error: no QUEUE/,
+      /the process service\.cjs has crashed\..*--ignore.*Error: no QUEUE/s,
     ],
   ])('refuses %s', async (_, settings, message) => {
     const { code, stdout, stderr } = await drill('short-freeze,disconnect,freeze', settings);

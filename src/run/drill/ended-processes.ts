@@ -25,29 +25,20 @@ export class EndedProcesses {
   }
 
   mayEnd({ name, isClean }: ProcessEnd): boolean {
-    const { ignored, redact } = this.#context;
-    if (name === null) return false;
-    return (
-      ignored.includes(name) || ignored.includes(redact(name)) || (isClean && this.#finished.includes(name))
-    );
+    return name !== null && (this.#isIgnored(name) || (isClean && this.#finished.includes(name)));
   }
 
   /** @throws CommandLineError if a process has failed before the outage. */
   assertNoneFailed(): void {
     const failed = this.#unexpected.filter(({ isClean }) => !isClean);
-    if (failed.length === 0) return;
-    throw new CommandLineError(
-      `drill: before any outage, the ${describeAll(failed)}. A verdict without it would prove nothing.\nIf it may end, name it with --ignore.`,
-    );
+    if (failed.length > 0) throw earlyFailureOf(failed);
   }
 
   /** Call it when the healthy calls have ended. A worker that dies at every start leaves no difference between the starts. */
   beforeOutage(): void {
     const { application, watcher, output, redact } = this.#context;
     this.assertNoneFailed();
-    // This finds a Node.js process that a tool such as concurrently has started.
-    if (output.hasUncaughtError && !application.hasHadFailure)
-      throw new CommandLineError('drill: before any outage, a process of the application has crashed.');
+    if (output.hasUncaughtError && !application.hasHadFailure) this.#assertCrashesAreHarmless();
     const finished = this.#unexpected;
     for (const end of finished) watcher.notice(redact(`Before any outage, the ${describeEnd(end)}.`));
     this.#finished = finished.map(({ name }) => name);
@@ -64,13 +55,36 @@ export class EndedProcesses {
     const { application, watcher } = this.#context;
     const ends = this.#unexpected.filter(({ isClean }) => isBroken || !isClean);
     if (ends.length > 0) return describeAll(ends);
-    const others = application.ended.length > 0 ? [] : watcher.ended;
+    const others = application.ended.length > 0 ? [] : watcher.ended.filter((name) => !this.#isIgnored(name));
     return others.length > 0 && (isBroken || hasErrors) ? `process ${others.join(' and ')} has ended` : null;
+  }
+
+  /** This finds a Node.js process that a tool such as concurrently has started. */
+  #assertCrashesAreHarmless(): void {
+    const { crashes } = this.#context.watcher;
+    if (crashes.length === 0)
+      throw new CommandLineError('drill: before any outage, a process of the application has crashed.');
+    const names = crashes.flatMap(({ name, isOwnChild }) =>
+      isOwnChild || this.#isIgnored(name) ? [] : name,
+    );
+    if (names.length > 0)
+      throw earlyFailureOf([...new Set(names)].map((name) => ({ name, how: 'has crashed', isClean: false })));
+  }
+
+  #isIgnored(name: string): boolean {
+    const { ignored, redact } = this.#context;
+    return ignored.includes(name) || ignored.includes(redact(name));
   }
 
   get #unexpected(): ProcessEnd[] {
     return this.#context.application.ended.filter((end) => !this.mayEnd(end));
   }
+}
+
+function earlyFailureOf(ends: readonly ProcessEnd[]): Error {
+  return new CommandLineError(
+    `drill: before any outage, the ${describeAll(ends)}. A verdict without it would prove nothing.\nIf it may end, name it with --ignore.`,
+  );
 }
 
 function describeAll(ends: readonly ProcessEnd[]): string {

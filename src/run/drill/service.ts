@@ -48,7 +48,10 @@ export async function stopService(
   children: readonly ChildProcess[],
   { mark, spared }: { readonly mark: string | null; readonly spared?: ReadonlySet<number> },
 ): Promise<void> {
-  const leaders = children.map(({ pid }) => pid as number);
+  // A process such as `release` has exited long ago. If its pid is in use, the system has given it to another program.
+  const leaders = children.flatMap(({ pid, exitCode, signalCode }) =>
+    (exitCode ?? signalCode) !== null && isRunning(pid as number) ? [] : (pid as number),
+  );
   if (process.platform === 'win32') for (const pid of leaders) signalTree(pid, 'SIGKILL');
   let pids: number[] = [];
   for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
