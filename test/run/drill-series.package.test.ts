@@ -66,6 +66,14 @@ describe('a series of outages', { timeout: 180_000 }, () => {
     expect(read('crash-2.log')).toContain('no SECRET');
   });
 
+  it('leaves no earlier success in the report after a mistyped flag', async () => {
+    const files = { 'drill.json': '{"passed":true,"seed":1,"outages":[]}' };
+    const { outcome, cwd } = start('crash', '', ['--max-faild', '3', '--report', '.'], files);
+    const { code, stderr } = await outcome;
+    expect([code, stderr]).toEqual([1, expect.stringContaining("Unknown option '--max-faild'")]);
+    expect(existsSync(join(cwd, 'drill.json'))).toBe(false);
+  });
+
   it('repeats a start that has passed without a use that a later one shows', async () => {
     const worker = "if (start > 1) setInterval(() => redis.lpop('jobs').catch(() => {}), 1000);";
     const { outcome, pids } = start('short-freeze,restart-all', worker);

@@ -4,8 +4,8 @@
  */
 
 import { constants } from 'node:os';
+import { parseArgs } from 'node:util';
 import { ExitWatcher } from '../../cli/exit-watcher.js';
-import { splitFlags } from '../../cli/flags.js';
 import { HAZARDS_EXIT_CODE } from '../../cli/start.js';
 import { assertCanLaunch } from '../launcher/run.js';
 import { drillFlags, parseDrillArguments } from './arguments.js';
@@ -26,8 +26,12 @@ export async function drillCommand(args: readonly string[]): Promise<number> {
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   if (own.includes('--help') || own.includes('-h')) return await help();
   // This comes first, because a mistake in the other arguments must not leave an earlier success either.
-  const report = splitFlags('drill', own, drillFlags()).flags.get('report')?.at(-1);
-  if (report !== undefined) removeEarlierReport(report);
+  const { report } = parseArgs({
+    args: [...own],
+    options: { report: { type: 'string' } },
+    strict: false,
+  }).values;
+  if (typeof report === 'string') removeEarlierReport(report);
   const given = parseDrillArguments(args);
   assertCanLaunch('drill');
   const { options, composition } = await readSetup(given);

@@ -1,9 +1,9 @@
 /** Runs the planned outages, repeats a start that has failed, and gives each outage its row. */
 
 import { rmSync } from 'node:fs';
-import getPort from 'get-port';
 import { countWithNoun, formatDuration } from '../../base/words.js';
 import type { Outline } from '../../drills/outline.js';
+import { choosePort, giveBackPort } from '../../server/io/port-range.js';
 import type { DrillArguments } from './arguments.js';
 import { usesMissingFrom } from './compare-starts.js';
 import { formatTimeLeft } from './forecast.js';
@@ -16,6 +16,8 @@ import { describeError, describeMissingUses, rowWithoutVerdict } from './wording
 
 /** How often an outage that takes long says what it is doing. */
 const PROGRESS_MS = 20_000;
+/** fetch() refuses to connect to this port. */
+const BAD_PORT = 10_080;
 
 /** One start of the application. */
 interface Start {
@@ -117,7 +119,7 @@ export class OutageSeries {
     const isRepeated = this.#starts.some((one) => one.outage === outage);
     const start: Start = { outage, isRepeated, worker, uses: null, lack: null };
     this.#starts.push(start);
-    const port = this.#given.needsFreePort ? await getPort() : 0;
+    const port = this.#given.needsFreePort ? await chooseApplicationPort() : 0;
     const startMs = performance.now();
     const took = (): string => formatDuration(performance.now() - startMs);
     let phase = 'starting the application';
@@ -143,6 +145,7 @@ export class OutageSeries {
       )
       .finally(() => clearInterval(timer));
     start.worker = null;
+    void giveBackPort(port);
     if (this.ending !== null) return;
     if (end.kind === 'refusal' && end.scope === 'series') this.abort({ refusal: end.text });
     else if (start.lack !== null) this.#onFailedStart(start, start.lack, []);
@@ -228,6 +231,12 @@ export class OutageSeries {
       `[${this.#plan.outages.indexOf(outage) + 1}/${this.#plan.outages.length}] ${titleOf(namesOf(outage))}: ${text}`,
     );
   }
+}
+
+/** The system could give one of its ephemeral ports to another socket before the application listens. */
+async function chooseApplicationPort(): Promise<number> {
+  const port = await choosePort(1);
+  return port === BAD_PORT ? await choosePort(1) : port;
 }
 
 function namesOf({ name, target }: PlannedOutage): OutageNames {
