@@ -46,7 +46,12 @@ export class CommonDate implements ThreadListener {
       else if (entry.kind === 'date-back') this.#setBack();
       else if (entry.kind === 'database-clock') this.noteClockUse(entry.name);
     });
-    dateReadingListeners.add(() => this.#onDateRead());
+    dateReadingListeners.add(this.#onDateRead);
+  }
+
+  /** A process with many runs would otherwise keep the nodes of each. */
+  close(): void {
+    dateReadingListeners.delete(this.#onDateRead);
   }
 
   /** Makes drills run in real time. @param statement completes "the application has sent". */
@@ -156,13 +161,13 @@ export class CommonDate implements ThreadListener {
   }
 
   /** Keeps the running tests from setting the date back. After a contact, a test does that only when it begins. */
-  #onDateRead(): void {
+  readonly #onDateRead = (): void => {
     const { journal } = this.#parts;
     if (this.offsetMs === this.#setBackMs) return;
     journal.catchUp();
     if (journal.contact === null && journal.dateReaders.size < journal.testingThreads.size)
       journal.append({ kind: 'date-read' });
-  }
+  };
 
   #setBack(): void {
     const { nodes, journal, summary } = this.#parts;
