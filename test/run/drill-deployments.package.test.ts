@@ -1,7 +1,7 @@
 /** The drill command on each kind of deployment, and the addresses at which an application finds the nodes. */
 import { describe, expect, it } from 'vitest';
 import { drills } from '../../src/api/drill-names.js';
-import { needs, networkNamespaces, python, redisServer } from '../support/needs.js';
+import { closedNetworks, needs, python, redisServer } from '../support/needs.js';
 import { Project, type RunSettings } from './project.js';
 
 const project = new Project();
@@ -78,7 +78,7 @@ function composeFileOf(kind: Kind, password: string): string {
   return JSON.stringify({ services: services[kind] });
 }
 
-const NAMESPACES = needs(networkNamespaces());
+const NAMESPACES = needs(closedNetworks());
 
 describe('the default list of outages', { ...NAMESPACES, timeout: 600_000 }, () => {
   const cases = (['server', 'sentinel', 'cluster'] as const).flatMap((kind) =>

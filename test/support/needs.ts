@@ -128,6 +128,15 @@ export function networkNamespaces(): Prerequisite {
   return { name: 'network-namespaces', isMet: namespaceProblem() === null, remedy };
 }
 
+/** For test/run/programs/closed-network.cjs, which also mounts a hosts file and adds a virtual cable. */
+export function closedNetworks(): Prerequisite {
+  const probe = 'PATH=$PATH:/usr/sbin:/sbin; mount --bind /etc/hosts /etc/hosts && ip link add type veth';
+  const { status } = spawnSync('unshare', ['--map-root-user', '--net', '--mount', 'sh', '-c', probe]);
+  const remedy =
+    'install iproute2, on a Linux that has veth and allows unshare --map-root-user --net --mount';
+  return { name: 'closed-networks', isMet: status === 0, remedy };
+}
+
 /** Linux and Windows route all of 127.0.0.0/8 to the loopback interface, but macOS has only 127.0.0.1. */
 export async function loopbackAddress(ip: string): Promise<Prerequisite> {
   const probe = createServer();

@@ -30,8 +30,8 @@ const PAUSE_FACTOR = 4;
 const RARE_MS = 1000;
 /** How many readings of the kernel's tables may overlap. A short connection can end while an earlier one is under way. */
 const MAX_READINGS = 2;
-/** How long the application goes on after a refusal, so that its other hosts are named too. */
-const COLLECT_MS = 2000;
+/** After a refusal, the application goes on until relax(), or this long at most, so that its other hosts are named too. */
+const COLLECT_MS = 10_000;
 
 export interface ForbiddenContact extends MachineContact {
   /** False if the connection could not be prevented. */
@@ -83,7 +83,8 @@ export class MachineWatch {
       if (!entry.isRefused) this.#settled.add(keyOf(entry.contact));
       else {
         this.#add(entry.contact, true);
-        startRealTimer(COLLECT_MS, this.#raise);
+        if (this.#looksClosely) startRealTimer(COLLECT_MS, this.#raise);
+        else this.#raise();
       }
     });
   }
@@ -110,6 +111,7 @@ export class MachineWatch {
   /** Looks less often from now on. Call it when the application has shown what it usually does. */
   relax(): void {
     this.#looksClosely = false;
+    if (this.#found.size > 0) this.#raise();
   }
 
   close(): void {
