@@ -59,6 +59,8 @@ export interface DrillObserver {
   onUses?(uses: readonly Use[], calls: DrillCalls, ignored: Ignored, outline: Outline): void;
   /** The libraries that a client without a name may be. */
   guessClients?(): readonly string[];
+  /** The outage is repeated many more times, to tell a pool that fills up from a leak. */
+  onPossiblePool?(): void;
   onOutage?(): void;
   onNodesOk?(): void;
 }
@@ -183,6 +185,7 @@ class Drill {
       if (!growth.isUncertain) await this.#assertNoLeak(aftermath, growth);
       else if (!this.#outage.happensOnce)
         round = await this.#nextRound(aftermath, (isPossible) => rounds.again(isPossible));
+      if (round !== null && growth.waitsForPool) this.#observer.onPossiblePool?.();
       if (round === null && !(await calls.untilEnded(time, this.#patienceMs))) {
         const description = `Calls hang again: ${aftermath.recovery.describePending()}.`;
         throw this.#broken(aftermath, { description }, []);

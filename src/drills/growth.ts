@@ -12,6 +12,8 @@ const GROWING_OUTAGES = 3;
  * outages as calls have waited together, within these bounds. A worker's pool grows without any waiting call.
  */
 const POOL_OUTAGES = { least: 10, most: 64 };
+/** No pool adds ever more with each outage, until that is this many times what it has added at first. */
+const RUNAWAY_FACTOR = 4;
 /** A use has grown if it has added this share of its rate before the first outage. */
 const RATE_STEP = 0.5;
 /** A timer runs once more or less in a given time by chance, so a use must also add this many commands. */
@@ -59,8 +61,13 @@ export class Growth {
   /** Whether a further outage is needed, to tell whether something leaks. */
   get isUncertain(): boolean {
     const isProven = (leak: Leak): boolean =>
-      keepsUp(leak) && (leak.use !== null || leak.values.length > this.#connectionOutages);
+      keepsUp(leak) && (leak.use !== null || leak.values.length > this.#connectionOutages || runsAway(leak));
     return this.leaks.length > 0 && !this.leaks.some(isProven);
+  }
+
+  /** Whether further outages are needed only because a pool may be filling up. */
+  get waitsForPool(): boolean {
+    return this.isUncertain && this.leaks.some(keepsUp);
   }
 
   afterOutage(levels: Levels): void {
@@ -92,8 +99,19 @@ function hasGrown(leak: Leak, levels: Levels): boolean {
 }
 
 /** Whether the latest growths keep up. Those of an unlimited pool, and of clients that connect lazily, get ever smaller. */
-function keepsUp({ values }: Leak): boolean {
-  const growths = values.slice(1).map((value, index) => value - (values[index] as number));
+function keepsUp(leak: Leak): boolean {
+  const growths = growthsOf(leak);
   const first = growths.at(-GROWING_OUTAGES);
   return first !== undefined && growths.slice(-GROWING_OUTAGES).every((growth) => growth >= first / 2);
+}
+
+/** If each leaked client leaks another, their number doubles with each outage. No machine could wait for that as for a pool. */
+function runsAway(leak: Leak): boolean {
+  const growths = growthsOf(leak);
+  const [first = 0, second = 0, third = 0] = growths.slice(-3);
+  return first < second && second < third && third >= RUNAWAY_FACTOR * (growths[0] as number);
+}
+
+function growthsOf({ values }: Leak): number[] {
+  return values.slice(1).map((value, index) => value - (values[index] as number));
 }

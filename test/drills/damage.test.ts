@@ -112,6 +112,20 @@ describe('growth is no leak', () => {
     );
   });
 
+  it('unless it doubles, which is rejected long before a pool would be full', async () => {
+    const start: Start = ({ connect }) => {
+      const all: Redis[] = [];
+      const open = (): void => {
+        if (all.length < 20) all.push(connect().on('reconnecting', open));
+      };
+      open();
+      return (call) => all[call % all.length]!.get('cart');
+    };
+    await expect(drill('disconnect', start, { within: '20s' })).rejects.toThrow(
+      'connections: 2 at first, then 3, 5, 9\n',
+    );
+  });
+
   it('if it goes on without an outage', async () => {
     const start: Start =
       ({ connect }) =>
