@@ -28,15 +28,17 @@ export function busyWorkers<Command extends AnsweredCommand>(
   leastMs: number,
 ): BusyWorker<Command>[] {
   const uses = steady.flatMap((commands) => {
-    const { kind } = commands[0] as Command;
-    return kind === 'read' ? [] : { kind, keys: new Set(commands.flatMap(({ keys }) => keys)) };
+    const first = commands[0] as Command;
+    const keys = new Set(commands.flatMap((command) => command.keys));
+    return first.kind === 'read' ? [] : { kind: first.kind, mayTake: mayTakeJob(first), keys };
   });
   const reads = others.filter(({ kind }) => kind === 'blocking-read');
   return [...groupBy(reads, ({ keys }) => keys.toSorted().join()).values()].flatMap((own) => {
     const [first] = own as [Command];
     const onQueue = uses.filter(({ keys }) => first.keys.some((key) => keys.has(key)));
-    // Beside the use that adds the jobs, another one shows the worker already.
-    if (onQueue.length > 1 || onQueue[0]?.kind === 'blocking-read') return [];
+    // Beside a use that adds the jobs, one that takes them shows the worker already. A script may do either.
+    if (onQueue.some(({ kind, mayTake }) => kind === 'blocking-read' || (mayTake && onQueue.length > 1)))
+      return [];
     const rare = others.filter(
       ({ kind, keys }) => kind !== 'read' && keys.some((key) => first.keys.includes(key)),
     );

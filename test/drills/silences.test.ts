@@ -47,6 +47,14 @@ describe('a busy worker', () => {
     );
   });
 
+  it('is also a use if the calls fill several of its queues', async () => {
+    const start: Start = async (context) => {
+      const report = await worker(20_000, false)(context);
+      return (call) => Promise.all([report(call), context.redis.lpush('mails', call)]);
+    };
+    expect(await outcomeOf('disconnect', start)).toMatch(/^NOT_RECOVERED .*\n {2}BRPOP mails/s);
+  });
+
   it('gives no verdict if it is silent and its gap is unknown, unless it is ignored', async () => {
     const outcome = await outcomeOf('disconnect', worker(100_000, false));
     expect(outcome).toMatch(
