@@ -118,7 +118,7 @@ export class HttpCalls implements Disposable {
   #addHeader(name: string, value: string): void {
     if (name === 'cookie') {
       const pairs = value.split(';').map((pair) => pair.trim());
-      for (const pair of pairs) if (!pair.includes('{{')) this.#client.setCookie(pair);
+      for (const pair of pairs) if (!pair.includes('{{')) this.#client.addCookie(pair);
       const withValues = pairs.filter((pair) => pair.includes('{{'));
       if (withValues.length > 0) this.#headers[name] = withValues.join('; ');
       return;
@@ -167,10 +167,10 @@ export class HttpCalls implements Disposable {
       else headers[name] = filled(template, 'header');
     }
     const syntax = syntaxOf(headers['content-type'] ?? '');
-    return {
-      request: { method, url: filled(address, 'url'), headers, body: body && filled(body, syntax) },
-      missing,
-    };
+    // The old session may be valid again, and an application answers the login of a known user differently.
+    const isNewVisitor = step === this.#login && !this.isBeforeOutage;
+    const url = filled(address, 'url');
+    return { request: { method, url, headers, body: body && filled(body, syntax), isNewVisitor }, missing };
   }
 
   /** A check against cross-site requests may want the header Origin, which a browser sends with each POST. */

@@ -18,12 +18,15 @@ export interface SentRequest {
   /** By their names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
+  /** Whether it gets only the user's own cookies, and none from earlier responses. */
+  readonly isNewVisitor: boolean;
 }
 
 export class HttpClient implements Disposable {
   readonly #kit: Kit;
   readonly #secrets: SecretValues;
   readonly #cookies = new Map<string, string>();
+  readonly #givenCookies = new Map<string, string>();
   readonly #sockets = new Set<Socket>();
 
   /** @param secrets gets the cookies. */
@@ -33,8 +36,9 @@ export class HttpClient implements Disposable {
   }
 
   /** Resolves when the headers of the response have come. */
-  async send({ method, url, headers: given, body }: SentRequest): Promise<IncomingMessage> {
-    const cookies = [...[...this.#cookies].map((pair) => pair.join('=')), given['cookie'] ?? []].flat();
+  async send({ method, url, headers: given, body, isNewVisitor }: SentRequest): Promise<IncomingMessage> {
+    const kept = isNewVisitor ? this.#givenCookies : this.#cookies;
+    const cookies = [...[...kept].map((pair) => pair.join('=')), given['cookie'] ?? []].flat();
     const headers = {
       accept: '*/*',
       'user-agent': 'redis-test-cluster',
@@ -53,15 +57,20 @@ export class HttpClient implements Disposable {
         .on('error', reject)
         .end(body);
     });
-    for (const line of response.headers['set-cookie'] ?? []) this.setCookie(line);
+    for (const line of response.headers['set-cookie'] ?? []) this.#setCookie(this.#cookies, line);
     return response;
   }
 
-  setCookie(line: string): void {
+  /** Adds a cookie of the user's own. */
+  addCookie(pair: string): void {
+    for (const cookies of [this.#cookies, this.#givenCookies]) this.#setCookie(cookies, pair);
+  }
+
+  #setCookie(cookies: Map<string, string>, line: string): void {
     const [, name, value = ''] = /^\s*([^=;]+)=([^;]*)/.exec(line) ?? [];
     if (name === undefined) return;
-    if (value === '' || /;\s*max-age=(?:0|-)/i.test(line)) return void this.#cookies.delete(name);
-    this.#cookies.set(name, value);
+    if (value === '' || /;\s*max-age=(?:0|-)/i.test(line)) return void cookies.delete(name);
+    cookies.set(name, value);
     for (const one of formsOfToken(value)) this.#secrets.add(one);
   }
 

@@ -5,7 +5,7 @@ import { URLSearchParams } from 'node:url';
 import { parseJson } from '../api/drill-outcome.js';
 import { isSecretName } from '../base/secrets.js';
 import type { HttpRequest } from './request-text.js';
-import { fieldsOf, fill } from './request-values.js';
+import { encodePercents, fieldsOf, fill, lastNameIn } from './request-values.js';
 
 /** Matches a string or a number, after its name if it has one, in JSON and in GraphQL. A name in quotes is no value. */
 const LITERAL =
@@ -23,9 +23,10 @@ type Field = readonly [name: string, value: string];
 /** The password in the URL, and the values of the fields whose names suggest a secret. */
 export function secretsOfRequest({ url, body = '' }: HttpRequest): string[] {
   const fields = [url.search.slice(1), body].flatMap(fieldsIn);
-  return [url.password, ...fields.flatMap(([name, value]) => (isSecretField(name) ? value : []))].flatMap(
-    formsOf,
-  );
+  // A large body repeats a few names, and it takes long to compare one with misspellings.
+  const secret = new Set([...new Set(fields.map(([name]) => name))].filter(isSecretField));
+  const values = fields.flatMap(([name, value]) => (secret.has(name) ? value : []));
+  return [url.password, ...values].flatMap(formsOf);
 }
 
 /** Each text in the body of a login, because the password can have any name. */
@@ -46,7 +47,7 @@ export function formsOfToken(token: string): string[] {
 
 /** @param path a name, or the names that lead to it, as in `data.token`. */
 export function isSecretField(path: string): boolean {
-  const name = path.replace(/.*\./, '');
+  const name = lastNameIn(path);
   return isSecretName(name) || /key$|^(?:pin|otp|pw|jwt|sid)$/i.test(name);
 }
 
@@ -96,6 +97,7 @@ function formsOf(value: string): string[] {
   return [...new Set(decoded)].flatMap((text) => {
     const inJson = JSON.stringify(text).slice(1, -1);
     const inForm = new URLSearchParams({ '': text }).toString().slice(1);
-    return [text, inJson, JSON.stringify(inJson).slice(1, -1), inForm, inForm.replaceAll('+', '%20')];
+    const inUrl = [inForm, inForm.replaceAll('+', '%20'), encodePercents(text)];
+    return [text, inJson, JSON.stringify(inJson).slice(1, -1), ...inUrl];
   });
 }

@@ -42,14 +42,17 @@ export function textOf(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-function escapeFor(syntax: Syntax, text: string): string {
+export function encodePercents(text: string): string {
   // Buffer replaces half a surrogate pair, for which encodeURIComponent() would throw.
-  const encode = (part: string): string => encodeURIComponent(Buffer.from(part).toString());
+  return encodeURIComponent(Buffer.from(text).toString());
+}
+
+function escapeFor(syntax: Syntax, text: string): string {
   switch (syntax) {
     case 'url':
-      return encode(text);
+      return encodePercents(text);
     case 'header':
-      return text.replace(/[^ -~]+/g, encode);
+      return text.replace(/[^ -~]+/g, encodePercents);
     case 'json':
       return JSON.stringify(text).slice(1, -1);
     case 'xml':
@@ -83,11 +86,16 @@ export class CallValues {
   /** A sentence about a name that has no value. It quotes names, but no values. */
   describeUnknown(name: string): string {
     const all = [...new Set(this.#answers.flatMap((json) => fieldsOf(json).map(([path]) => path)))];
-    const last = name.replace(/.*\./, '').toLowerCase();
+    const last = lastNameIn(name).toLowerCase();
     const similar = all.filter((path) => path.toLowerCase().includes(last));
     const shown = [...new Set([...similar, ...all])].slice(0, SHOWN_FIELDS).join(', ');
     return `No earlier JSON answer has the field {{${name}}}. To send these braces as they are, write \\{{.${shown && ` There are fields such as ${shown}.`}`;
   }
+}
+
+/** The name at the end of a path such as `data.id`. */
+export function lastNameIn(path: string): string {
+  return path.slice(path.lastIndexOf('.') + 1);
 }
 
 /** The texts, numbers and booleans of a JSON value, each with its path, such as `data.id`. */

@@ -135,10 +135,28 @@ describe('a login', () => {
     expect(await call()).toMatch(outcome);
   });
 
+  it('is repeated without the old session, which may be valid again and would lead elsewhere', async () => {
+    let isStoreDown = false;
+    const page: Page = ({ url, headers }, response) => {
+      const isKnown = !isStoreDown && headers.cookie?.includes('id=');
+      if (url !== '/login') return isKnown ? 200 : '/login';
+      response.setHeader('set-cookie', 'id=7');
+      return isKnown ? '/home' : '/welcome';
+    };
+    const options = { login: 'POST @/login', headers: { Cookie: 'shop=north' } };
+    const { calls, call, seen } = await browse(page, ['@/cart'], options);
+    expect(await call()).toBe('ok');
+    [calls.isBeforeOutage, isStoreDown] = [false, true];
+    expect(await call()).toContain('leads to /login');
+    isStoreDown = false;
+    expect(await call()).toBe('ok');
+    expect(seen.slice(-2).map(({ headers }) => headers.cookie)).toEqual(['shop=north', 'shop=north; id=7']);
+  });
+
   const graphQl = (argument: string) => JSON.stringify({ query: `mutation { login(${argument}) { ok } }` });
 
   it.each([
-    ['name=tester&pw=horse%21+9', ['tester', 'horse! 9', 'horse%21+9', 'horse!%209'.replace('!', '%21')]],
+    ['name=tester&pw=horse%21+9', ['tester', 'horse! 9', 'horse%21+9', 'horse%21%209', 'horse!%209']],
     [
       '{"user":{"mail":"ada@shop"},"code":4711,"word":"a\\"b\\\\c"}',
       ['ada%40shop', '4711', 'a"b\\c', 'a\\"b\\\\c'],
@@ -279,6 +297,12 @@ describe('as with curl,', () => {
     expect(seen).toMatchObject([
       { method: 'POST', body: json, headers: { 'content-type': 'application/json' } },
     ]);
+  });
+
+  it('a long word in a file does not stall the search for secrets', async () => {
+    const body = `${'QUJD'.repeat(2 ** 17)}==`;
+    const { call, seen } = await browse(() => 200, [`POST @/images\n\n${body}`]);
+    expect([await call(), seen[0]?.body.length]).toEqual(['ok', body.length]);
   });
 
   it('a file that is not text is refused', async () => {
