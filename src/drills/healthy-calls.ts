@@ -5,10 +5,12 @@ import { formatDuration } from '../base/words.js';
 import type { Kit } from '../kit/components/kit.js';
 import type { DrillCall, DrillCalls } from './calls.js';
 import { LEARNING_CALLS, type Learning } from './learning.js';
+import { RAISE_LIMIT } from './no-verdict.js';
 import { confirms, type Outline } from './outline.js';
 import type { Pace } from './pace.js';
 import { DRILL_CALL } from './preconditions.js';
 import { formatFailure } from './recovery.js';
+import { isRateLimit, StatusError } from './status.js';
 
 /** These calls follow each other, so that each can be checked by itself. */
 const FIRST_CALLS = 3;
@@ -16,8 +18,11 @@ const FIRST_CALLS = 3;
 const POLL_CALLS = 10;
 /** How many calls at the start are compared with as many at the end, to find a growing queue. */
 const COMPARED_CALLS = 5;
-const MUST_SUCCEED =
-  'The request must succeed each time on healthy nodes. Connect the client first, and write the data that it needs.';
+const MUST_SUCCEED = 'The request must succeed each time on healthy nodes.';
+const MUST_WORK: Remedy = {
+  text: `${MUST_SUCCEED} Connect the client first, and write the data that it needs.`,
+  withFlags: `${MUST_SUCCEED} Check that the application has the settings, services and data that it needs.`,
+};
 const MUST_BE_ANSWERED =
   'Check that the client is connected, and that something answers each call, such as a worker.';
 export const MUST_USE_REDIS: Remedy = {
@@ -102,7 +107,13 @@ function assertSucceeded(context: Context, call: DrillCall): void {
     throw refusalOfCall(context, call, problem, MUST_BE_ANSWERED);
   }
   if (failure !== null)
-    throw refusalOfCall(context, call, `failed with: ${formatFailure(failure)}`, MUST_SUCCEED);
+    throw refusalOfCall(context, call, `failed with: ${formatFailure(failure)}`, remedyFor(failure.error));
+}
+
+function remedyFor(error: unknown): string | Remedy {
+  if (isRateLimit(error)) return `The drill has used up a rate limit. ${RAISE_LIMIT}`;
+  // Below 500, the application has answered, and the request itself is wrong.
+  return error instanceof StatusError && error.status < 500 ? MUST_SUCCEED : MUST_WORK;
 }
 
 /** Calls that wait for each other take ever longer, or fail by a timeout of their own. No outage is to blame for that. */

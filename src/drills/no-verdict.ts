@@ -10,6 +10,7 @@ import type { BrokenUse } from './uses.js';
 
 /** A 429 has come with an outage if one of this many calls after its start is the first to get it. */
 const FIRST_CALLS = 2;
+export const RAISE_LIMIT = 'Raise the limit while you drill, which takes up to 500 calls.';
 
 interface Evidence {
   readonly calls: DrillCalls;
@@ -82,7 +83,7 @@ function rateLimitFinding(limited: readonly BrokenUse[], { all }: DrillCalls): F
       ...limited.map(describeBrokenUse),
     ],
     ignore: [],
-    advice: ['Raise the limit while you drill, which takes up to 500 calls.'],
+    advice: [RAISE_LIMIT],
   };
 }
 

@@ -86,13 +86,18 @@ describe('a drill with requests', () => {
     await expect(drill).rejects.toThrow(/GET \/cart has the status 302.*Sorry, id=\(redacted\)/);
   });
 
-  it('refuses a status from 400 before the outage', async () => {
+  it.each([
+    [404, /each time on healthy nodes\.$/],
+    [429, /\nThe drill has used up a rate limit\. Raise the limit/],
+    [500, /Connect the client first/],
+  ])('refuses the status %i before the outage, with a remedy that fits', async (status, remedy) => {
     const server = await start();
     const drill = withoutHint(server, async () => {
       const redis = clientOf(server);
-      await server.drill('failover', await serve(() => redis.incr('rate').then(() => 404)));
+      await server.drill('failover', await serve(() => redis.incr('rate').then(() => status)));
     });
-    await expect(drill).rejects.toThrow(/before any outage.*status 404/);
+    await expect(drill).rejects.toThrow(new RegExp(`before any outage.*status ${status}`));
+    await expect(drill).rejects.toThrow(remedy);
   });
 
   it.each([
