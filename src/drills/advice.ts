@@ -57,8 +57,7 @@ export function adviceFor(evidence: Evidence): string[] {
       'The client is subscribed, so check what sends the messages. Repeat a CONFIG SET notify-keyspace-events after each reconnect.',
     ]);
   if (broken.length > 0) sentences.push(withEach(({ afterStop }) => afterStop));
-  for (const page of new Set([...clients.values()].flatMap((library) => library.page ?? [])))
-    sentences.push([`See ${MANUAL}/${page}`]);
+  for (const link of linksFor(clients)) sentences.push([link]);
   if (
     guesses === undefined &&
     clients.size === 0 &&
@@ -66,6 +65,12 @@ export function adviceFor(evidence: Evidence): string[] {
   )
     sentences.push([`See ${MANUAL}/${NODE_PAGE} for Node.js, and other-clients.md for Python and Ruby.`]);
   return sentences.map((line) => [...new Set(line)].join(' ')).filter((line) => line !== '');
+}
+
+/** A line for each page of the manual that has options for one of these clients. */
+export function linksFor(clients: ReadonlyMap<string, Library>): string[] {
+  const pages = new Set([...clients.values()].flatMap((library) => library.page ?? []));
+  return [...pages].map((page) => `See ${MANUAL}/${page}`);
 }
 
 /** A client that has opened a new connection evidently has a timeout. */

@@ -5,7 +5,9 @@ import { methodOf } from '../../api/methods/index.js';
 import type { RedisTestClusterError } from '../../base/error.js';
 import { configWithPassword } from '../../base/password-option.js';
 import { CommandLineError } from '../../cli/command-line-error.js';
+import { linksFor } from '../../drills/advice.js';
 import type { DrillCalls } from '../../drills/calls.js';
+import { clientsOf } from '../../drills/client-libraries.js';
 import { type DrillObserver, drill } from '../../drills/drill.js';
 import { HttpCalls } from '../../drills/http-calls.js';
 import { findingOf } from '../../drills/not-recovered.js';
@@ -42,6 +44,7 @@ import {
   failedCheckVerdict,
   isExpected,
   notRecoveredVerdict,
+  POOL_NOTICE,
   refusalOf,
   SeriesError,
   type Verdict,
@@ -65,6 +68,7 @@ export class OutageRun {
   /** Null before the outage. */
   #outage: { readonly outputAt: number; areNodesOk: boolean } | null = null;
   #calls: DrillCalls | undefined;
+  #uses: readonly Use[] = [];
   /** The page for the report. */
   #timeline: string | null = null;
 
@@ -245,7 +249,7 @@ export class OutageRun {
       // Quotes could hide a secret in a name from the later redaction.
       const shown = { ...finding, ignore: finding.ignore.map((use) => this.#secrets.redact(use)) };
       if (!isCertain) throw doubtfulVerdict(name, shown);
-      return notRecoveredVerdict(name, shown, this.#errors('mentioned'));
+      return notRecoveredVerdict(name, shown, this.#errors('mentioned'), this.#links);
     }
   }
 
@@ -267,6 +271,7 @@ export class OutageRun {
       onUses: (all, calls, ignored, outline) => {
         this.#ends.beforeOutage();
         this.#calls = calls;
+        this.#uses = all;
         const uses = all.map((use) => ({
           name: redact(use.name),
           verb: use.traits.verb,
@@ -281,12 +286,8 @@ export class OutageRun {
             `The application has printed errors before any outage. Check that the uses of each worker are listed.\n  ${errors.join('\n  ')}`,
           );
       },
-      guessClients: () =>
-        guessClients({
-          others: this.#watcher.otherPrograms,
-          // A script's process is not the application's.
-          hasNode: this.#watcher.nodeProcessCount > (http === null ? 1 : 0),
-        }),
+      guessClients: () => this.#guessClients(),
+      onPossiblePool: () => this.#watcher.notice(POOL_NOTICE),
       onOutage: () => {
         if (http !== null) http.isBeforeOutage = false;
         this.#outage = { outputAt: this.#outage?.outputAt ?? this.#output.end, areNodesOk: false };
@@ -300,13 +301,26 @@ export class OutageRun {
     };
   }
 
+  #guessClients(): string[] {
+    return guessClients({
+      others: this.#watcher.otherPrograms,
+      // A script's process is not the application's.
+      hasNode: this.#watcher.nodeProcessCount > (this.#script === undefined ? 0 : 1),
+    });
+  }
+
+  /** The pages of the manual that have options for the application's clients. */
+  get #links(): string[] {
+    return linksFor(clientsOf(this.#uses, this.#uses, this.#guessClients()));
+  }
+
   /** The application's errors since the outage began, or since its start if there has been none. */
   #errors(atLeast: ErrorLineKind): string[] {
     return this.#output.errorsSince(this.#outage?.outputAt ?? 0, atLeast);
   }
 
   #crashed(what: string, consequences: readonly string[]): Verdict {
-    const lines = [...this.#errors('any'), ...consequences];
+    const lines = [...this.#errors('any'), ...consequences, ...this.#links];
     return crashedVerdict(`The ${what}.`, lines, this.#given.application.restarts);
   }
 

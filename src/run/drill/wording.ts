@@ -17,17 +17,28 @@ import type { OutageNames } from './table.js';
 /** How much of the message of a failed check() is shown. */
 const CHECK_LINES = 30;
 
+export const POOL_NOTICE =
+  'The connections grow with each outage. A pool does so until it is full, so the outage is repeated until that ends, which can take dozens of times. To skip that check, add --ignore connections.';
+
 export type Verdict = Pick<OutageRow, 'verdict' | 'recoveryMs' | 'details'>;
 
 /** Ends the whole series at once, because no other start may be tried. */
 export class SeriesError extends CommandLineError {}
 
-/** @param errors the lines of the application's output that may explain it. */
-export function notRecoveredVerdict(outage: string, finding: Finding, errors: readonly string[]): Verdict {
+/**
+ * @param errors the lines of the application's output that may explain it.
+ * @param links the pages for its clients, for an outage that has its own advice in place of the finding's.
+ */
+export function notRecoveredVerdict(
+  outage: string,
+  finding: Finding,
+  errors: readonly string[],
+  links: readonly string[],
+): Verdict {
   const details = [
     ...linesOf(finding),
     ...errors,
-    ...(outage === LATE_START ? [LATE_START_ADVICE] : finding.advice),
+    ...(outage === LATE_START ? [LATE_START_ADVICE, ...links] : finding.advice),
   ];
   return { verdict: 'NOT RECOVERED', recoveryMs: null, details };
 }
