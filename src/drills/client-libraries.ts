@@ -33,7 +33,8 @@ const LIBRARIES: readonly Library[] = [
   { name: /^Node\.js/, page: NODE_PAGE },
   {
     name: /^(?:redis|valkey)-py/,
-    timeout: 'set socket_timeout=5',
+    timeout:
+      'set socket_timeout=5, or above the timeout of a blocking command, such as the BLPOP of an RQ worker',
     afterReadonly: 'add retry_on_error=[ReadOnlyError]',
     hasPool: true,
     page: 'other-clients.md#redis-py',

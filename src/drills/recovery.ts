@@ -115,7 +115,7 @@ export class RecoveryCheck {
     if (ended.failure !== null) return symptomOfFailure(ended.failure);
     const tookMs = this.#calls.durationOf(ended);
     return {
-      description: `Calls are slow: one took ${formatDuration(tookMs)}, instead of ${formatDuration(this.#limits.usualMs)}.`,
+      description: `Calls are slow: one took ${formatDuration(tookMs)}, instead of ${formatDuration(this.#limits.usualMs)}. If this machine has become busy meanwhile, repeat the drill.`,
     };
   }
 
