@@ -16,17 +16,17 @@ export interface DrillScriptContext {
  */
 export interface DrillScript<State = undefined> {
   /** Logs in or connects, at each start of the application. It is tried each second until it succeeds, and may take 30 s. */
-  setup?(context: DrillScriptContext): State | Promise<State>;
+  readonly setup?: (context: DrillScriptContext) => State | Promise<State>;
   /**
    * Makes one call. It fails by throwing, or by resolving to an HTTP response with a failed status.
    * @param n differs in each call, also across starts and runs.
    */
-  default(state: State, n: number): unknown;
+  readonly default: (state: State, n: number) => unknown;
   /**
    * Asserts on the data after the application has recovered. If it throws, the verdict is `CHECK FAILED`. It may take 60 s.
    * It does not follow `late-start`, in which the drill itself ends the application.
    */
-  check?(state: State, result: RemoteDrillResult): unknown;
+  readonly check?: (state: State, result: RemoteDrillResult) => unknown;
   /** Further outages, which run when `--outage` names them. The nodes must be able to recover when the function ends. */
   readonly outages?: Readonly<Record<string, (node: RemoteNode) => unknown>>;
 }

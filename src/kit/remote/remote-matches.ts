@@ -2,7 +2,7 @@
 import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { MatchRecord } from '../../api/protocol.js';
 import type { CallSite } from '../../base/call-site.js';
-import { type FaultOwner, failUnlessMatched } from '../../runners/unmatched-faults.js';
+import type { FaultOwner } from '../../runners/unmatched-faults.js';
 import type { ControlConnection } from './control-connection.js';
 
 export class RemoteMatches implements FaultOwner {
@@ -25,7 +25,8 @@ export class RemoteMatches implements FaultOwner {
   }
 
   /** @param reply the reply to inject(), in its JSON form. */
-  add(site: CallSite, filter: object, reply: unknown): void {
+  async add(site: CallSite, filter: object, reply: unknown): Promise<void> {
+    const { failUnlessMatched } = await import('../../runners/unmatched-faults.js');
     const { id, description } = (reply as { $handle: { id: number; description: string } }).$handle;
     const record = failUnlessMatched(this, site, description, filter);
     if (record !== null) this.#records.set(id, record);
