@@ -61,9 +61,28 @@ describe('the plan', () => {
 
 it('two starts differ only in a use that is certain, not ignored, and has no counterpart with another id', () => {
   const uses = (...names: string[]) =>
-    names.map((name) => ({ name, verb: name.split(' ')[0]!, isCertain: !name.includes('rare') }));
+    names.map((name) => ({
+      name,
+      verb: name.split(' ')[0]!,
+      isCertain: !name.includes('rare'),
+      isRare: false,
+    }));
   const one = uses('GET session:abc', 'BLPOP mails', 'BLPOP bills', 'SET rare', 'INCR ignored');
-  expect(usesMissingFrom(uses('GET session:xyz', 'BLPOP bills'), one, ['INCR ignored'])).toEqual([
+  expect(usesMissingFrom(uses('GET session:xyz', 'BLPOP bills'), one, ['INCR ignored'], new Set())).toEqual([
+    'BLPOP mails',
+  ]);
+});
+
+it('a start does not lack a rare use that a start has sent irregularly, as a poller with random pauses does', () => {
+  const use = (name: string, isRare: boolean) => ({
+    name,
+    verb: name.split(' ')[0]!,
+    isCertain: true,
+    isRare,
+  });
+  const one = [use('ZRANGE retry', true), use('LPOP bills', true), use('BLPOP mails', false)];
+  expect(usesMissingFrom([], one, [], new Set(['ZRANGE retry', 'BLPOP mails']))).toEqual([
+    'LPOP bills',
     'BLPOP mails',
   ]);
 });

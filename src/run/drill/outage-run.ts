@@ -276,6 +276,7 @@ export class OutageRun {
           name: redact(use.name),
           verb: use.traits.verb,
           isCertain: isCertain(use) && !ignored.has(use.name),
+          isRare: use.traits.gapMs >= 2 * everyMs,
         }));
         this.#machines.relax();
         this.#tellServers();

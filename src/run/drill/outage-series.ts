@@ -47,6 +47,8 @@ export class OutageSeries {
   readonly #firstUses = new Map<number, readonly StartUse[]>();
   /** For each deployment, what later starts only have to confirm. */
   readonly #outlines = new Map<number, Outline>();
+  /** The commands that a start has sent before its outage, but not steadily. */
+  readonly #strays = new Set<string>();
   /** The refusal for each deployment that the requests do not use. */
   readonly #unused = new Map<number, string>();
   /** Each start continues at the latest date of the others, because the application may have stored it. */
@@ -202,6 +204,7 @@ export class OutageSeries {
   #onUses(start: Start, uses: readonly StartUse[], answers: readonly string[], outline: Outline): void {
     const { deployment, target } = start.outage;
     start.uses = uses;
+    for (const name of outline.strays) this.#strays.add(name);
     if (!this.#firstUses.has(deployment)) {
       this.#firstUses.set(deployment, uses);
       this.#outlines.set(deployment, outline);
@@ -219,7 +222,7 @@ export class OutageSeries {
   /** Gives up a start that lacks a use of the other, because a worker that is dead before the outage cannot fail. */
   #compare(start: Start, other: Start): void {
     if (start.uses === null || other.uses === null || start.lack !== null) return;
-    const missing = usesMissingFrom(start.uses, other.uses, this.#given.options.ignore ?? []);
+    const missing = usesMissingFrom(start.uses, other.uses, this.#given.options.ignore ?? [], this.#strays);
     if (missing.length === 0) return;
     start.lack = describeMissingUses(missing, titleOf(namesOf(other.outage)));
     if (start.worker === null) this.#withdrawSuccess(start, start.lack);
