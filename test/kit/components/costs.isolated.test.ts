@@ -99,7 +99,7 @@ it('a reset after a failover needs no sleep beside an idle ioredis client, which
   for (let round = 0; round < 2; round++) {
     await cluster.nodeForKey('cart').kill();
     await cluster.waitFor('ok');
-    await redis.get('cart');
+    // It has connections to only some nodes. A client that loses its last node reconnects, and is waited for.
     await expectAtMost({ timers: 2, sleepMs: 0, stacks: 150 }, () => cluster.reset());
     const ports = redis.nodes('master').map(({ options }) => options.port);
     expect(ports.sort()).toEqual(cluster.masters.map(({ port }) => port).sort());
