@@ -37,6 +37,7 @@ export const LAZY_PARTS = {
   'with-nodes': within('interception/virtual-time', 'sockets/destinations driver/unsent-commands'),
   'database-protocols': within('interception/waiting/databases', 'connection-tracker statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
+  'drill-outcome': ['api/drill-outcome'],
   connector: within('kit/components/clients', 'connect-by-name ioredis-connector memory-socket'),
   'other-starts': ['kit/simulation/simulation-options', 'kit/start/attach-options'],
   filters: within(
