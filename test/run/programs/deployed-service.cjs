@@ -20,6 +20,10 @@ const redis = {
       slotsRefreshInterval: 5000,
       maxRedirections: 60,
       retryDelayOnFailover: 1000,
+    }).on('+node', (node) => {
+      // As in docs/clients.md: ioredis leaves a failed ASKING unhandled.
+      const asking = node.asking.bind(node);
+      node.asking = () => asking().catch(() => 'OK');
     }),
 }
   [kind]()
