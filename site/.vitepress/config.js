@@ -31,6 +31,15 @@ function boostDocument(id, term, { titles }) {
   return /\/reference\/|CHANGELOG/.test(id) ? 0.2 : 1;
 }
 
+/** Vue would evaluate the `{{name}}` of a drill's request. VitePress protects only blocks of code from that. */
+function keepBracesInCode({ renderer: { rules } }) {
+  const render = rules.code_inline;
+  rules.code_inline = (tokens, index, ...rest) => {
+    tokens[index].attrSet('v-pre', '');
+    return render(tokens, index, ...rest);
+  };
+}
+
 export default defineConfig({
   title: name,
   description,
@@ -41,7 +50,7 @@ export default defineConfig({
   metaChunk: true,
   head: [['link', { rel: 'icon', href: `${base}logo.svg` }]],
   // Braces in the pages are hash tags and objects, not attributes.
-  markdown: { anchor: { slugify }, attrs: { disable: true } },
+  markdown: { anchor: { slugify }, attrs: { disable: true }, config: keepBracesInCode },
   themeConfig: {
     logo: '/logo.svg',
     nav: [
