@@ -206,6 +206,6 @@ describe('behind a task runner, run keeps clients away from a real Redis and sti
   it('Nx with its daemon', async () => {
     const { output } = await runBehind({ ...NX, env: { ...NX.env, NX_DAEMON: 'true' } }, 'this system', true);
     expect(output).toMatch(/skipped [\d.]+ s in [\d,]{3,} jumps/);
-    expect(output).not.toMatch(/outside the command|does not jump/);
+    expect(output).not.toMatch(/contact with|does not jump/);
   });
 });
