@@ -326,7 +326,7 @@ export function defineServerControlTests(engine: Engine): void {
 
   it('a real server serves connect() and createConnection(), and advanceTo() expires its keys', async () => {
     const server = await start();
-    await server.primary.command('SET', 'a', 1, 'EX', 3600);
+    await server.command('SET', 'a', 1, 'EX', 3600);
     server.resume();
     await server.advanceTo(server.now() + 3_600_000);
     for (const stream of [server.connect(), server.primary.createConnection()]) {
