@@ -25,8 +25,12 @@ it.for(['in process', 'shared'])(
     expect(await handle.command('XREAD', 'COUNT', 1, 'STREAMS', 42, 0)).toHaveLength(1);
 
     await cluster.waitFor('in-sync');
-    await handle.failover(handle.nodeForKey('a') as never, { mode: 'crash' });
-    expect(await handle.command('GET', 'a')).toBe('book');
+    // The key b is on the first node.
+    for (const key of ['a', 'b']) {
+      await handle.failover(handle.nodeForKey(key) as never, { mode: 'crash' });
+      expect(await handle.command('GET', key)).toBe('book');
+    }
+    expect(cluster.nodes[0]?.isRunning).toBe(false);
 
     for (const args of [['DBSIZE'], ['CLUSTER', 'INFO'], ['EVAL', 'return 1', 0], ['KEYS', '*']])
       await expect(handle.command(...args)).rejects.toMatchObject({

@@ -14,7 +14,7 @@ import type { TestNode } from './test-node.js';
 export function masterOfCommand({ topology, nodes }: Kit, args: readonly CommandArgument[]): TestNode {
   if (topology.endpoint !== null) return topology.endpoint.primary;
   const argv = args.map(asByteString);
-  const command = nodes.nodes[0]?.backendNode.node.commands.resolve(argv);
+  const command = nodes.nodes.find(({ isRunning }) => isRunning)?.backendNode.node.commands.resolve(argv);
   // A node has to answer an unknown or malformed command, and most commands have their key first.
   const isValid = command?.acceptsArgumentCount(argv.length) === true;
   const [position] = isValid ? command.keyPositions(argv) : [1];
