@@ -34,6 +34,7 @@ import {
   type ProgramCall,
   parseAssignment,
   type ScriptContext,
+  SHELL_NAME,
   UNKNOWN_TEXT,
   unwrapProgramCall,
 } from './program-call.js';
@@ -73,7 +74,6 @@ interface Context {
   readonly depth: number;
 }
 
-const SHELL = /^(sh|bash|dash|zsh|ash|ksh)$/;
 /** Matches the programs that do not run their arguments as a command, or not on this machine. */
 const RUNS_NOTHING = /^(echo|printf|grep|sed|docker|podman|ssh|kubectl|node)$/;
 /** The maximum nesting of scripts and function calls that the prediction follows. */
@@ -301,7 +301,7 @@ class Prediction {
     const origin = outer.depth === 0 && step.prefixes.length === 0 ? 'command' : 'inner';
     const { flags, isInline } = parseShellFlags(args);
     const first = fields[flags.length];
-    const isShell = SHELL.test(name);
+    const isShell = SHELL_NAME.test(name);
     const resetsPath = isShell
       ? flags.some((flag) => /^(-[a-z]*l|--login)/.test(flag))
       : name === 'sudo' || (name === 'command' && args[0] === '-p');
@@ -330,7 +330,7 @@ class Prediction {
       const runsAll = !isShell && (resetsPath || name === 'eval');
       const at = runsAll
         ? flags.length
-        : args.map(nameOfProgram).findIndex((one) => one === 'env' || SHELL.test(one));
+        : args.map(nameOfProgram).findIndex((one) => one === 'env' || SHELL_NAME.test(one));
       if (at >= 0 && !RUNS_NOTHING.test(name))
         this.#call([readOnlyWord('exec'), ...fields.slice(at)], [], within({ origin: 'guess' }));
     }

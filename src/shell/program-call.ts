@@ -70,6 +70,8 @@ export interface ProgramCall extends UnwrappedCall, ScriptContext {
 const PREFIX = /^(exec|env|nohup|nice|ionice|stdbuf|taskset|setsid|time|timeout)$/;
 const OPTION = /^(-|[\d.]+[smh]?$)/;
 
+export const SHELL_NAME = /^(sh|bash|dash|zsh|ash|ksh)$/;
+
 export function nameOfProgram(path: string): string {
   return path.replace(/^.*[\\/]|\.(exe|cmd)$/gi, '').toLowerCase();
 }

@@ -9,12 +9,11 @@ import { childrenOf } from '../../shell/bash-parser.js';
 import { flattenQuotedParts, readOnlyWord } from '../../shell/edits.js';
 import { wordPartsOf } from '../../shell/expand.js';
 import { parseScript, parseShellFlags } from '../../shell/parse.js';
-import { nameOfProgram, unwrapProgramCall } from '../../shell/program-call.js';
+import { nameOfProgram, SHELL_NAME, unwrapProgramCall } from '../../shell/program-call.js';
 import { quote } from '../../shell/quote.js';
 import { readFileStart } from './program-paths.js';
 import type { SpawnOptions } from './spawn-plan.js';
 
-const SHELL = /^(sh|bash|dash|zsh|ash|ksh)$/;
 const MAX_SCRIPT_BYTES = 65_536;
 /** How deep scripts that run other scripts are followed. */
 const MAX_DEPTH = 4;
@@ -57,10 +56,10 @@ function changeOf(argv: readonly string[], outer: Context): { at: number; words:
   const context = { ...outer, depth: outer.depth + 1 };
   const start = argv.length - unwrapProgramCall(argv.map(readOnlyWord), []).fields.length;
   const [program = '', ...args] = argv.slice(start);
-  if (!SHELL.test(nameOfProgram(program))) {
+  if (!SHELL_NAME.test(nameOfProgram(program))) {
     const text = program.includes('/') ? readScript(program, context) : '';
     const interpreter = /^#!(.*)/.exec(text)?.[1]?.trim().split(/\s+/) ?? [];
-    if (!interpreter.some((word) => SHELL.test(nameOfProgram(word)))) return null;
+    if (!interpreter.some((word) => SHELL_NAME.test(nameOfProgram(word)))) return null;
     const words = sourceCopy(program, text, context);
     return words && { at: start, words: [...interpreter, ...words] };
   }
