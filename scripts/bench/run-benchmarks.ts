@@ -7,7 +7,7 @@ import { benchAdvance } from './parts/advance.js';
 import { benchCalls } from './parts/calls.js';
 import { benchClusterSuite, benchTraffic } from './parts/cluster-suite.js';
 import { benchData } from './parts/data.js';
-import { benchDrillCommand } from './parts/drill-command.js';
+import { benchDrillCommand, benchDrillInputs } from './parts/drill-command.js';
 import { benchDrills } from './parts/drills.js';
 import { benchDump } from './parts/dump.js';
 import { benchEngines } from './parts/engines.js';
@@ -67,6 +67,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   failover: benchFailover,
   drills: benchDrills,
   'drill-command': benchDrillCommand,
+  'drill-inputs': benchDrillInputs,
   memory: benchMemory,
   data: benchData,
   snapshots: benchSnapshots,

@@ -1,4 +1,5 @@
-/** How the CPU time of advance() grows with ten times the nodes, or ten times the blocked clients. */
+/** How the CPU time of advance() grows with ten times the nodes or blocked clients, and with delayed jobs. */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createConnection, type Socket } from 'node:net';
 import { builtPackage, importLibrary, type Library } from '../built-package.js';
@@ -41,7 +42,23 @@ export async function benchAdvance({ quick }: Settings): Promise<Row[]> {
     await growth("advance('1h'), in which 2,000 blocked clients time out", 200, (clients) =>
       timeouts(library, clients),
     ),
+    ...delayedJobRows(built),
   ];
+}
+
+function delayedJobRows(built: string): Row[] {
+  const [few, many] = [100, 100_000].map((jobs) => {
+    const args = ['scripts/bench/delayed-jobs.js', built, String(jobs)];
+    const output = execFileSync(process.execPath, args, { encoding: 'utf8' });
+    return JSON.parse(/\{"first".*\}/.exec(output)?.[0] ?? '');
+  });
+  return ['first', 'later'].map((call) => ({
+    what: `a hook's ${call} advance('1m') beside 100,000 delayed jobs`,
+    ours: `cpu ${ms(many[call])}`,
+    real: `100 jobs: ${ms(few[call])}`,
+    ratio: times(many[call] / few[call]),
+    value: many[call],
+  }));
 }
 
 async function idleDay(library: Library, nodes: number, seed: number, crashes: boolean): Promise<number> {
