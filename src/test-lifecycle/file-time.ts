@@ -19,7 +19,7 @@ import { beforeSuiteHook } from '../runners/suite-hooks.js';
 /** How the clock moves while the hooks and tests of a file are in virtual time. */
 export interface FileTimeOptions {
   /**
-   * With `'both'`, the default of the setup entry, the runner's timeouts also fire when that much virtual time has passed, as
+   * With `'both'`, the default of the plugin and the wrapper, the runner's timeouts also fire when that much virtual time has passed, as
    * they would with a real server. With `'real'`, the default of hooks and fixtures, a test may take any virtual time. While a hook
    * lacks this option, a test that passes after more virtual time than its timeout gets a warning.
    */

@@ -23,7 +23,7 @@ const SUMMARIES = {
     'Starts and controls clusters and servers. It registers no hooks, and works with any test runner.',
   'redis-test-cluster/hooks': 'Hooks and matchers for Jest, Mocha, node:test and other test runners.',
   'redis-test-cluster/config':
-    'A plugin for vitest and a wrapper for Jest, which install the setup entry and guard the whole run.',
+    'A plugin for vitest and a wrapper for Jest, which give each test file its nodes and guard the whole run.',
   'redis-test-cluster/vitest': 'Fixtures, hooks and matchers for vitest. It also re-exports the main entry.',
   'redis-test-cluster/vitest/global-setup':
     'A global setup for vitest that shares one cluster among all test files.',

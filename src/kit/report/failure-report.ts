@@ -38,7 +38,7 @@ export async function attachReport(
 /**
  * Writes an HTML report with the current state, the timeline and the last commands, if the option `report` or the
  * environment variable REDIS_TEST_CLUSTER_REPORT names a folder. A report is written automatically when a wait times out,
- * and when a test fails that got its nodes from a hook, a fixture or the setup entry.
+ * and when a test fails that got its nodes from a hook, a fixture, the plugin or the wrapper.
  * @param cluster a cluster or server. For a shared one, its own process writes the file.
  * @param failure a description of the failure.
  * @returns the path of the file, or null if reports are off.

@@ -48,7 +48,7 @@ export function runningSetupEntries(): Set<object> {
  * The handle of what `redis-test-cluster/setup` has started for this file.
  * @param kind which kind, and so which type. Default: the first deployment of any kind.
  * @param index among the servers of the option `servers`. Default 0.
- * @throws RedisTestClusterError NOT_STARTED without the setup entry; INVALID_ARGUMENT if it has started no such deployment.
+ * @throws RedisTestClusterError NOT_STARTED without the plugin, the wrapper or the setup entry; INVALID_ARGUMENT if there is no such deployment.
  * @example
  * currentDeployment().inject({ error: 'LOADING' }, { times: 2 });
  * await currentDeployment('server', 2).primary.kill();

@@ -40,7 +40,7 @@ interface Inlining {
 }
 
 /**
- * The plugin for vitest. It installs the setup entry in every project, before other setup files. A global setup
+ * The plugin for vitest. It starts nodes for each file of every project, before other setup files. A global setup
  * and a custom environment get empty nodes, which they can check and empty. Outside of vitest, as in `vite build`, it does nothing.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  * @example
