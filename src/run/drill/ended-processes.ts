@@ -56,7 +56,8 @@ export class EndedProcesses {
     const ends = this.#unexpected.filter(({ isClean }) => isBroken || !isClean);
     if (ends.length > 0) return describeAll(ends);
     const others = application.ended.length > 0 ? [] : watcher.ended.filter((name) => !this.#isIgnored(name));
-    return others.length > 0 && (isBroken || hasErrors) ? `process ${others.join(' and ')} has ended` : null;
+    if (others.length === 0 || !(isBroken || hasErrors)) return null;
+    return `process ${[...new Set(others)].join(' and ')} has ended`;
   }
 
   /** This finds a Node.js process that a tool such as concurrently has started. */
