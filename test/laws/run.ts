@@ -130,6 +130,8 @@ export class ScenarioRun {
   disconnect(): void {
     for (const client of [...this.clients.values(), ...this.streams.splice(0)]) client.destroy();
     this.clients.clear();
+    // A random fault may match no command. Reading its hits says that this is intended.
+    for (const fault of this.faults) void fault.hits;
   }
 
   async #write({ write, tag, db, hasTtl }) {
