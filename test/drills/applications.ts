@@ -47,8 +47,10 @@ interface CacheOptions {
 
 export const cache =
   ({ keyOf = () => 'price:book', seconds = 300, pauseMs = 0, client }: CacheOptions): Start =>
-  ({ connect }) => {
+  async ({ connect }) => {
     const redis = connect(client);
+    // In real time, the first read could time out while it connects, and turn the cache off before the outage.
+    await redis.exists(keyOf(0));
     let offUntil = 0;
     const read = async (key: string) => (await redis.get(key)) ?? (await redis.set(key, 1, 'EX', seconds));
     return (call) =>
@@ -78,9 +80,9 @@ export function loop(
 }
 
 const listWorker =
-  (survives: boolean): Start =>
+  (survives: boolean, client?: object): Start =>
   (context) => {
-    const redis = context.connect();
+    const redis = context.connect(client);
     const take = () => redis.blpop('jobs', 5).then(() => sleep(20));
     loop(context, take, survives ? () => sleep(200) : undefined);
     return (call) => context.redis.rpush('jobs', call);
@@ -143,7 +145,8 @@ export const COMPARED: readonly Application[] = [
   application('a cache that stays off after an error', 'cluster', 'crash', cache({ pauseMs: FOR_EVER }), 'GET price:book: the nodes see nothing'),
   application('a cache that reads from the former primary', 'server', 'failover', cache({ keyOf: newKey, client: NO_RECONNECT }), 'SET price:*: the nodes answer READONLY'),
   application('an idle subscriber that does not subscribe again', 'server', 'disconnect', subscriber({ autoResubscribe: false }), 'SUBSCRIBE news: the nodes see nothing'),
-  application('a waiting worker that ends at its first error', 'server', 'failover', listWorker(false), 'BLPOP jobs: the nodes see nothing'),
+  // A real failover may begin while the worker has a job. Its next BLPOP then gets READONLY instead of UNBLOCKED.
+  application('a worker that ends at its first error', 'server', 'failover', listWorker(false, NO_RECONNECT), 'BLPOP jobs: the nodes see nothing'),
   application('a script in a MULTI that is never loaded again', 'server', 'empty-restart', limiter(false), 'script 61636018 rate:*: the nodes answer NOSCRIPT'),
   application('a cache that pauses for 5 s after an error', 'cluster', 'crash', cache({ keyOf: newKey, pauseMs: 5000 })),
   application('a cache that reconnects after READONLY', 'server', 'failover', cache({ keyOf: newKey })),
@@ -160,6 +163,7 @@ export const OTHERS: readonly Application[] = [
   application('a subscriber on a silent connection', 'server', 'silent-connection', subscriber({}), 'SUBSCRIBE news: the nodes see nothing'),
   application('a heartbeat of 10 s that ends at its first error', 'server', 'crash', heartbeat(10_000, false), 'SET alive:'),
   application('a heartbeat that takes a new id after an error', 'server', 'crash', heartbeat(2000, true)),
+  application('a waiting worker that ends at its first error', 'server', 'failover', listWorker(false), 'BLPOP jobs: the nodes see nothing'),
   application('a waiting worker that survives errors', 'server', 'failover', listWorker(true)),
   application('a cache that pauses for 50 s after an error', 'server', 'restart-all', cache({ pauseMs: 50_000 })),
   application('a cache that is full just before the outage', 'server', 'crash', cache({ keyOf: (call) => newKey(call % 33) })),
