@@ -16,8 +16,6 @@ import { describeError, describeMissingUses, rowWithoutVerdict } from './wording
 
 /** How often an outage that takes long says what it is doing. */
 const PROGRESS_MS = 20_000;
-/** fetch() refuses to connect to this port. */
-const BAD_PORT = 10_080;
 
 /** One start of the application. */
 interface Start {
@@ -121,7 +119,8 @@ export class OutageSeries {
     const isRepeated = this.#starts.some((one) => one.outage === outage);
     const start: Start = { outage, isRepeated, worker, uses: null, lack: null };
     this.#starts.push(start);
-    const port = this.#given.needsFreePort ? await chooseApplicationPort() : 0;
+    // The system could give one of its ephemeral ports to another socket before the application listens.
+    const port = this.#given.needsFreePort ? await choosePort(1) : 0;
     const startMs = performance.now();
     const took = (): string => formatDuration(performance.now() - startMs);
     let phase = 'starting the application';
@@ -234,12 +233,6 @@ export class OutageSeries {
       `[${this.#plan.outages.indexOf(outage) + 1}/${this.#plan.outages.length}] ${titleOf(namesOf(outage))}: ${text}`,
     );
   }
-}
-
-/** The system could give one of its ephemeral ports to another socket before the application listens. */
-async function chooseApplicationPort(): Promise<number> {
-  const port = await choosePort(1);
-  return port === BAD_PORT ? await choosePort(1) : port;
 }
 
 function namesOf({ name, target }: PlannedOutage): OutageNames {

@@ -28,6 +28,11 @@ const PORTS_PER_PART = 150;
  * bus port.
  */
 const UNRESERVED = { first: FIRST_PORT + PARTS * PART_SIZE, size: 2000 };
+/**
+ * fetch() refuses to connect to the first. The bus port of the second is Sentinel's, so other processes would
+ * take that node for a real server.
+ */
+const UNUSABLE = [10_080, 16_379];
 /** After this many failed attempts, another part of the port range is tried. */
 const ROUNDS_PER_PART = 25;
 const MAX_ROUNDS = 50;
@@ -142,7 +147,7 @@ export async function giveBackPort(port: number): Promise<void> {
 function* offer(part: Part, range: Range, offered: number[]): Generator<number, void> {
   for (let step = 0; step < range.size && offered.length < OFFERED; step++) {
     const port = range.first + (range.next++ % range.size);
-    if (held.has(port)) continue;
+    if (held.has(port) || UNUSABLE.includes(port)) continue;
     held.delete(offered.at(-1) ?? 0);
     held.set(port, part);
     offered.push(port);

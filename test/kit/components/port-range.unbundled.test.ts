@@ -93,6 +93,19 @@ describe('the ports that a thread takes', () => {
     await giveBackPort(kept);
   });
 
+  it.each([10_080, 16_379])('never include %i, although it is next', async (unusable) => {
+    vi.resetModules();
+    const { Random } = await import('../../../src/server/time/random.js');
+    const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
+    const guard = guardOf(unusable);
+    vi.spyOn(Random.prototype, 'below')
+      .mockReturnValueOnce((guard - FIRST_PORT) / PART_SIZE)
+      .mockReturnValueOnce(unusable - guard - 1);
+    const port = await choosePort(1, '127.0.0.1', false);
+    await giveBackPort(port);
+    expect(port).not.toBe(unusable);
+  });
+
   it('are reused as late as possible', async () => {
     vi.resetModules();
     const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
