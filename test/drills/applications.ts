@@ -60,6 +60,17 @@ export const cache =
       });
   };
 
+/** Unlike a timeout, a lost connection cannot turn it off before the outage on a busy machine. */
+const cacheUntilDisconnect: Start = async ({ connect }) => {
+  const redis = connect();
+  await redis.exists('price:book');
+  let isOff = false;
+  redis.on('-node', () => {
+    isOff = true;
+  });
+  return () => isOff || orTimeout(redis.get('price:book')).catch(ignore);
+};
+
 export const subscriber =
   (options: object): Start =>
   async ({ connect }) => {
@@ -142,7 +153,7 @@ const newKey = (call: number) => `price:${call}`;
 /** Five broken applications and five correct ones, which real servers judge as well. */
 // biome-ignore format: a table
 export const COMPARED: readonly Application[] = [
-  application('a cache that stays off after an error', 'cluster', 'crash', cache({ pauseMs: FOR_EVER }), 'GET price:book: the nodes see nothing'),
+  application('a cache that stays off after a lost connection', 'cluster', 'crash', cacheUntilDisconnect, 'GET price:book: the nodes see nothing'),
   application('a cache that reads from the former primary', 'server', 'failover', cache({ keyOf: newKey, client: NO_RECONNECT }), 'SET price:*: the nodes answer READONLY'),
   application('an idle subscriber that does not subscribe again', 'server', 'disconnect', subscriber({ autoResubscribe: false }), 'SUBSCRIBE news: the nodes see nothing'),
   // A real failover may begin while the worker has a job. Its next BLPOP then gets READONLY instead of UNBLOCKED.
@@ -157,6 +168,7 @@ export const COMPARED: readonly Application[] = [
 
 // biome-ignore format: a table
 export const OTHERS: readonly Application[] = [
+  application('a cache that stays off after an error', 'cluster', 'crash', cache({ pauseMs: FOR_EVER }), 'GET price:book: the nodes see nothing'),
   application('a cache with random keys that stays off', 'server', 'restart-all', cache({ keyOf: () => `price:${randomWord()}`, pauseMs: FOR_EVER }), 'GET price:*: the nodes see nothing'),
   application('a cache that gets READONLY once its entry has expired', 'server', 'failover', cache({ seconds: 50, client: NO_RECONNECT }), 'SET price:book: the nodes answer READONLY'),
   application('a worker that gets NOGROUP for ever', 'server', 'empty-restart', streamWorker(false), 'XREADGROUP jobs: the nodes answer NOGROUP'),
