@@ -211,7 +211,7 @@ describe('Retries without backoff', () => {
     const fault = master.refuseConnections({ how: 'reset' });
     master.resetConnections();
     read().catch(ignore);
-    await cluster.advance('2s');
+    await cluster.advance('6s');
     expect(fault.hits).toBeGreaterThan(0);
     expect(fault.hits).toBeLessThan(10);
   };
