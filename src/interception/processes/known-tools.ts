@@ -3,8 +3,8 @@
 /** Each kind has patterns for whole names, as nameOfProgram() returns them, separated by white space. */
 const NAMES = {
   /** The built-ins of a shell, and the utilities that scripts use for files, text and processes. */
-  shell: `\\. : \\[ \\[\\[ alias break cd continue declare disown echo enable eval exec exit export false getopts hash
-    jobs kill let local popd printf pushd pwd read readonly return set shift shopt source test trap true type typeset ulimit
+  shell: `\\. : \\[ \\[\\[ alias break cd continue declare disown echo eval exec exit export false getopts hash jobs kill
+    let local popd printf pushd pwd read readonly return set shift shopt source test trap true type typeset ulimit
     umask unalias unset wait
     g?awk base64 basename bc bzip2 cat chgrp chmod chown cksum cmp comm cp cut date dd diff dirname env envsubst expr
     file fold fuser [ef]?grep g(un)?zip head install jq killall ln logger ls lsof md5(sum)? mkdir mkfifo mktemp mv
