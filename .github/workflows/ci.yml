@@ -26,7 +26,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [static, quick, slow, parity, matrix, node-versions]
+        part: [static, quick, slow, parity, projects, long, matrix, node-versions]
     runs-on: ubuntu-latest
     # .ci/run installs Debian's packages. The tests of background processes need an init process that reaps them.
     container:
