@@ -12,7 +12,7 @@ import {
 } from '../../src/index.js';
 import { needs, redisServer } from '../support/needs.js';
 import { brokenUses, COMPARED } from './applications.js';
-import { CROWD, DAMAGES, type Damage, POOL, verdictOn } from './damage.js';
+import { CROWD, DAMAGES, type Damage, POOL, STORM, verdictOn } from './damage.js';
 import { failedCallsWith, TWO_KEYS } from './resharding.js';
 
 const real = redisServer();
@@ -82,6 +82,7 @@ describe('real servers show the damage that built-in nodes show', {
   ...needs(real),
   timeout: 180_000,
 }, () => {
+  const storms = [STORM, CROWD];
   const twinsOf = (damages: Damage[]) =>
     damages.flatMap((damage) => [true, false].map((isBroken) => ({ ...damage, isBroken })));
 
@@ -93,11 +94,11 @@ describe('real servers show the damage that built-in nodes show', {
     expect(verdict).toMatch(damage.isBroken ? damage.says : /^recovers$/);
   }
 
-  it.concurrent.for(twinsOf(DAMAGES.filter((one) => one !== CROWD)))('if $title: $isBroken', check);
+  it.concurrent.for(twinsOf(DAMAGES.filter((one) => !storms.includes(one))))('if $title: $isBroken', check);
 
   // Beside the other drills, this process could be so busy that even the broken client pauses.
   describe('by themselves', () => {
-    it.concurrent.for(twinsOf([CROWD]))('if $title: $isBroken', check);
+    it.concurrent.for(twinsOf(storms))('if $title: $isBroken', check);
   });
 });
 
