@@ -154,6 +154,19 @@ describe('a deadline from Date.now() after a skipped failover', () => {
     expect(deadlines[0]).toBeLessThanOrEqual(cluster.now() + 1);
   });
 
+  it('gets the same skipped time if the thread pauses while the node reads the clocks', async () => {
+    const { redis } = await afterFailover();
+    const atMs = Date.now() + 60_000;
+    const deadline = () => redis.pexpireat('lock', atMs).then(() => redis.pexpiretime('lock'));
+    const usual = await deadline();
+    const { now } = Date;
+    vi.spyOn(Date, 'now').mockImplementation(() => {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+      return now();
+    });
+    expect(await deadline()).toBe(usual);
+  });
+
   it('stays exact after a skip of under a second, unless it would expire before an earlier one', async () => {
     const cluster = await startTestCluster({ masters: 1, replicas: 0 });
     const redis = ioredis(cluster);

@@ -52,8 +52,9 @@ export class AbsoluteDeadlines {
     const [position, unitMs] = found;
     const text = argv[position] ?? '';
     const deadlineMs = /^[1-9]\d*$/.test(text) ? Number(text) * unitMs : 0;
-    const [nodesMs, realMs] = [clockController.clock.nowMs(), realNowMs()];
-    const clientsMs = Math.max(realMs, currentNowMs());
+    // In this order, a pause of the thread between the readings cannot pass for a fake Date that is ahead.
+    const [nodesMs, dateMs, realMs] = [clockController.clock.nowMs(), currentNowMs(), realNowMs()];
+    const clientsMs = Math.max(realMs, dateMs);
     if (deadlineMs <= clientsMs) return;
     // A fake Date that the test has moved ahead has the skipped time already.
     const byMs = this.wasDateRead ? 0 : Math.max(0, this.#skippedMs - Math.floor(clientsMs - realMs));
