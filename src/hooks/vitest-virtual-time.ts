@@ -8,7 +8,7 @@ import {
   beforeVitestTestListeners,
   vitestTestOf,
 } from '../runners/vitest-adapter.js';
-import { isConcurrent } from '../runners/vitest-suites.js';
+import { isConcurrent, wrapHook } from '../runners/vitest-suites.js';
 import { isThreadTaken } from '../test-lifecycle/fixture-deployment.js';
 import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { internals } from './vitest-internals.js';
@@ -78,11 +78,9 @@ async function beginTest(context: TestContext): Promise<void> {
 
 /** @param position that of the test's context among the hook's arguments. */
 function onClockOfTest(hook: Callable, position: number): Callable {
-  const wrapped: Callable = (...args) => {
+  return wrapHook(hook, (...args) => {
     const context = args[position] as TestContext;
     if (!providers.has(context.task)) return hook(...args);
     return beginTest(context).then(() => vitestTestOf(context).enter(() => hook(...args)));
-  };
-  // Vitest keeps the timeouts of a hook on its function.
-  return Object.assign(wrapped, hook, { original: hook });
+  });
 }

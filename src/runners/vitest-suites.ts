@@ -34,6 +34,14 @@ const watchedFiles = new WeakSet<object>();
 /** By suite or test, our teardowns that have not run yet. */
 const teardowns = new WeakMap<object, Set<() => Promise<void>>>();
 
+/**
+ * Returns `wrapper`, ready to take the place of `hook`. It has the timeouts that vitest keeps on a hook, and
+ * vitest's own function, from which a rollback learns the hook's fixtures.
+ */
+export function wrapHook(hook: VitestHook, wrapper: (...args: unknown[]) => unknown): VitestHook {
+  return Object.assign(wrapper, hook, { original: hook.original ?? hook });
+}
+
 /** Makes the hooks of a file's suites wait for `beforeSuiteHook`. */
 export function watchVitestSuites(file: VitestSuite, hooksOf: (suite: VitestSuite) => VitestHooks): void {
   if (watchedFiles.has(file)) return;
@@ -48,10 +56,7 @@ export function watchVitestSuites(file: VitestSuite, hooksOf: (suite: VitestSuit
       const kind = hooks === afterAll ? 'afterAll' : 'beforeAll';
       for (const [index, hook] of hooks.entries())
         if (kind === 'afterAll' || isUsers(hook))
-          hooks[index] = Object.assign(
-            (...args: unknown[]) => beforeSuiteHook.before(kind, () => hook(...args)),
-            hook,
-          );
+          hooks[index] = wrapHook(hook, (...args) => beforeSuiteHook.before(kind, () => hook(...args)));
     }
     for (const child of suite.tasks) visit(child);
   };

@@ -69,6 +69,16 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
   });
 }
 
+const seeded = serverTest({ betweenTests: 'rollback' }).extend('seed', file, count('seed'));
+
+describe("a scoped fixture that only the first test's own beforeEach asks for", () => {
+  seeded.beforeEach(({ server }) => count('each')({ server }));
+  seeded.beforeEach(({ seed }) => void expect(seed).toBe(1));
+  seeded.for([1, 2])('is saved without the data of an earlier hook, in test %i', async (_, { server }) => {
+    expect(await counts(server, 'seed', 'each')).toEqual([1, 1]);
+  });
+});
+
 const typed = serverTest()
   .extend('label', 'shop')
   .extend('port', file, ({ server }) => server.port);
