@@ -8,6 +8,8 @@ export interface BetweenTestsPlan {
   readonly rewinds: boolean;
   /** The longest wait for clients to reconnect. */
   readonly waitMs: number;
+  /** Whether `waitMs` also limits the real time, as a hook's timeout does. Otherwise only the clients' clock counts. */
+  readonly limitsRealTime?: boolean;
   /** The clock of an application that may outlive the test, for which time must not run backwards. */
   readonly application?: 'real-time' | 'virtual-time';
 }
@@ -26,6 +28,7 @@ export function betweenTestsPlanOf(
     data: 'delete',
     rewinds: how === 'reset',
     waitMs,
+    limitsRealTime: true,
     application: isVirtual ? 'virtual-time' : 'real-time',
   };
 }

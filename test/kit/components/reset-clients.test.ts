@@ -14,6 +14,7 @@ import {
   startSentinel,
   startServer,
 } from '../../../src/index.js';
+import { realNowMs } from '../../../src/runtime/natives.js';
 import { repairerOf } from '../../../src/test-lifecycle/repair.js';
 import { measureMs, retry, sleep } from '../../interception/virtual-time/helpers.js';
 import { freePorts } from '../../support/ports.js';
@@ -191,6 +192,19 @@ describe('reset({ waitForClients: true })', () => {
       const withClient = await resetMs();
       await server.replicas[0]!.kill();
       expect(withClient - (await resetMs())).toBeCloseTo(1000, -1);
+    });
+  });
+
+  it('waits for a whole second of virtual time, however long that takes in real time', SLOW, async () => {
+    await using server = await startServer({ replicas: 1 });
+    await server.inVirtualTime(async () => {
+      await once(connect(server.port).on('error', ignore).resume(), 'connect');
+      await server.reset({ rewind: false });
+      await server.replicas[0]!.kill();
+      setTimeout(() => {
+        for (const endMs = realNowMs() + 1000; realNowMs() < endMs; );
+      }, 500);
+      expect(await measureMs(() => server.reset({ rewind: false }))).toBeCloseTo(1000, -1);
     });
   });
 

@@ -92,10 +92,11 @@ export class Lifecycle {
 
   reset({ rewind, cancel = false, waitForClients = true }: ResetOptions = {}): Promise<void> {
     if (cancel) this.#kit.calls.cancelAll(CANCELLED_BY_RESET);
+    const isVirtual = this.#kit.time.clientTimers !== null;
     // An explicit `rewind` also sets back the date of an application that shares the nodes' clock.
-    const sparesApplication = this.#kit.time.clientTimers !== null && rewind !== true;
+    const sparesApplication = isVirtual && rewind !== true;
     const plan = betweenTestsPlanOf('reset', waitForClients ? DEFAULT_CLIENT_WAIT_MS : 0, sparesApplication);
-    return this.betweenTests({ ...plan, rewinds: rewind ?? true }, true);
+    return this.betweenTests({ ...plan, rewinds: rewind ?? true, limitsRealTime: !isVirtual }, true);
   }
 
   /**
@@ -174,6 +175,7 @@ export class Lifecycle {
       data: 'keep',
       rewinds: false,
       application: 'real-time',
+      limitsRealTime: true,
       get waitMs() {
         return realEndMs - realNowMs();
       },

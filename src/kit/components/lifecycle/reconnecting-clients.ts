@@ -206,7 +206,7 @@ export class ReconnectingClients {
    * Waits for disconnected clients to reconnect. It ends without an error at the plan's limit, on the
    * clients' clock. @param down the nodes that stay down in the next test.
    */
-  async wait({ waitMs, application }: BetweenTestsPlan, down: readonly TestNode[]): Promise<void> {
+  async wait({ waitMs, limitsRealTime }: BetweenTestsPlan, down: readonly TestNode[]): Promise<void> {
     // Fire retry timers early only if no concurrent test has an outage too. A timer does not show which
     // server it is for, so the timers of the concurrent test's clients would be fired as well.
     const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
@@ -218,9 +218,7 @@ export class ReconnectingClients {
     const haveRetried = outage !== null && isFutile ? this.#awaiting(outage) : () => true;
     await untilClientsAreQuiet(this.#kit, {
       limitMs: waitMs,
-      // Limit the real time only in a hook, because the test runner's timeout counts real time. Outside of
-      // hooks, the wait must not depend on the speed of the machine.
-      realLimitMs: application === undefined ? Number.POSITIVE_INFINITY : waitMs,
+      realLimitMs: limitsRealTime ? waitMs : Number.POSITIVE_INFINITY,
       activity: () => this.#activity,
       newSessions: () => this.#newSessions,
       wake: outage !== null && !isFutile ? this.#firing(outage) : () => false,
@@ -237,7 +235,10 @@ export class ReconnectingClients {
    * @param waitedMs the real time that this reset has already waited for clients.
    * @returns whether any map was stale.
    */
-  async reloadSlotMaps({ nodes, waitMs, application }: BetweenTestsPlan, waitedMs: number): Promise<boolean> {
+  async reloadSlotMaps(
+    { nodes, waitMs, limitsRealTime }: BetweenTestsPlan,
+    waitedMs: number,
+  ): Promise<boolean> {
     const [phase, kept] = [this.#phase, this.#kept];
     const isAfterReset = nodes === 'reset';
     const areBack = this.#slotMaps?.areStale(isAfterReset) ? this.#slotMaps.reload(isAfterReset) : null;
@@ -253,7 +254,7 @@ export class ReconnectingClients {
     if (!(wereIdle && areBack()))
       await untilClientsAreQuiet(this.#kit, {
         limitMs: DEFAULT_CLIENT_WAIT_MS,
-        realLimitMs: application === undefined ? Number.POSITIVE_INFINITY : leftMs,
+        realLimitMs: limitsRealTime ? leftMs : Number.POSITIVE_INFINITY,
         activity: () => this.#activity,
         newSessions: () => this.#newSessions,
         areBack,
