@@ -415,6 +415,8 @@ export class FileScope implements FileClockPolicy {
   }
 
   #restartBudget(): void {
+    // The driver would notice only in its next round that a used-up budget no longer asks for real speed.
+    if (this.#budgetLeftMs <= 0) this.application.clock.leaveRealTime();
     this.#testStartMs = this.#passedMs;
     this.observer?.onNewBudget();
     this.application.heldTime.clear();

@@ -656,6 +656,15 @@ describe('a whole file in virtual time', () => {
       expect(note).toMatch(/interval of 600000 ms\), set at .*file-scope\.isolated\.test\.ts/);
     });
   });
+
+  it('leaves real speed as soon as the next test begins, after one has used up its virtual time', async () => {
+    const { clock } = file.application;
+    while (file.demandForRealSpeed === null) await sleep(Math.min(file.msToLimit, 1000));
+    await sleep(1);
+    expect(clock.followsRealTime).toBe(true);
+    file.beginTest('the next');
+    expect(clock.followsRealTime).toBe(false);
+  });
 });
 
 it('does not say how to repeat random values that the option seed has fixed', async () => {
