@@ -3,6 +3,7 @@
  * its own nodes.
  */
 import { afterAll, afterEach, describe, expect, type TestOptions } from 'vitest';
+import { IN_ORDER } from '../support/in-order.js';
 import { SLOW } from '../support/slow.js';
 
 /** Defines hooks and tests. The one test that is judged must get these options. */
@@ -24,7 +25,7 @@ export interface NoteRow {
 export function describeNotes(rows: readonly NoteRow[]): void {
   const notesIn = (text: string) => rows.filter(({ note }) => note.test(text)).map(({ name }) => name);
   for (const { name, note, mistake, remedies, nearMisses, isSlow } of rows)
-    describe(name, isSlow ? SLOW : {}, () => {
+    describe(name, { ...IN_ORDER, ...(isSlow && SLOW) }, () => {
       describeFailure('a test with the mistake fails with the note', mistake, (text) =>
         expect(text).toMatch(note),
       );

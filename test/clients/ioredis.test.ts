@@ -28,7 +28,7 @@ describe.each([2, 3] as const)('ioredis with RESP%i', (protocol) => {
     cluster = await startCluster(3, 1);
   });
   afterAll(() => cluster.stop());
-  afterEach(() => cluster.flush());
+  afterEach(() => cluster.reset());
 
   it('uses the configured protocol', async () => {
     const redis = connect(cluster, protocol);

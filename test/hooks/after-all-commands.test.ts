@@ -1,16 +1,16 @@
 /** What the commands of an afterAll hook do when a rollback repeats them on the saved data. */
+
 import { once } from 'node:events';
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
 import { sleep } from '../interception/virtual-time/helpers.js';
+import { IN_ORDER } from '../support/in-order.js';
 
 const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true } as const;
 const startTime = new Date('2030-01-01T12:00:00Z');
 const MINUTE = 60_000;
-/** These blocks test what one block leaves for the next, so they must not be shuffled. */
-const IN_ORDER: object = { shuffle: false };
 
 type Step = () => unknown;
 

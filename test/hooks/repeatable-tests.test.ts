@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Server, serverTest, useServer } from '../../src/hooks/vitest.js';
 import { realMonotonicMs, startRealTimer } from '../../src/runtime/natives.js';
 import { sleep } from '../interception/virtual-time/helpers.js';
+import { IN_ORDER } from '../support/in-order.js';
 import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 
@@ -152,7 +153,7 @@ describe('a run that REDIS_TEST_CLUSTER_SEED repeats', () => {
   });
 });
 
-describe('advanceTo() beside a kept client', () => {
+describe('advanceTo() beside a kept client', IN_ORDER, () => {
   const server = useServer({ virtualTime: true });
   let redis: Redis;
   let deadlineMs = 0;

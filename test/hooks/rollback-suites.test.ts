@@ -1,12 +1,12 @@
 /** What a rollback does with the writes of suite hooks. package/next-test draws further files, for every runner. */
+
 import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
+import { IN_ORDER } from '../support/in-order.js';
 
 const options = { betweenTests: 'rollback', virtualTime: true } as const;
-/** These blocks test what one block leaves for the next, so they must not be shuffled. */
-const IN_ORDER: object = { shuffle: false };
 
 describe.each([true, false])(
   'a rollback with virtualTime: %s, in a later describe block',

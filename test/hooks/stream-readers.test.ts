@@ -41,10 +41,12 @@ describe('on a clock that is behind the real date', () => {
 const startTime = Date.parse('2024-01-01');
 const EXACT = `${startTime}-0`;
 
-describe.shuffle.each([
+const MODES = [
   { betweenTests: 'reset', version: '7.0' },
   { betweenTests: 'rollback', version: '8.0' },
-] as const)('with startTime and %j', (options) => {
+] as const;
+
+describe.shuffle.each(MODES)('with startTime and %j', (options) => {
   const server = useServer({ ...options, startTime, virtualTime: { roundTrip: 0 } });
   const add = (key: string) => server.primary.command('XADD', key, '*', 'a', 1);
   const connect = () => new Redis(server.url).on('error', () => undefined);
@@ -73,29 +75,32 @@ describe.shuffle.each([
       if (isCutOff) await server.primary.kill();
     });
   });
+});
 
-  describe('stream ids restart at startTime in each test', () => {
-    let shared: Redis;
-    beforeAll(async () => {
-      shared = connect();
-      await shared.ping();
-      return () => shared.disconnect();
-    });
+// These need nodes of their own. A reader that is closed while it reconnects still counts, because no node sees that.
+describe.shuffle.each(MODES)('with %j, stream ids restart at startTime in each test', (options) => {
+  const server = useServer({ ...options, startTime, virtualTime: { roundTrip: 0 } });
+  const add = (key: string) => server.primary.command('XADD', key, '*', 'a', 1);
+  let shared: Redis;
+  beforeAll(async () => {
+    shared = new Redis(server.url);
+    await shared.ping();
+    return () => shared.disconnect();
+  });
 
-    it("after a kept client's one-off XRANGE and XREAD calls", { repeats: 2 }, async () => {
-      expect(await add('feed')).toBe(EXACT);
-      await shared.xrange('feed', '-', '+');
-      await shared.xread('BLOCK', 10, 'STREAMS', 'feed', 0);
-      await shared.xread('BLOCK', 10, 'STREAMS', 'feed', EXACT);
-    });
+  it("after a kept client's one-off XRANGE and XREAD calls", { repeats: 2 }, async () => {
+    expect(await add('feed')).toBe(EXACT);
+    await shared.xrange('feed', '-', '+');
+    await shared.xread('BLOCK', 10, 'STREAMS', 'feed', 0);
+    await shared.xread('BLOCK', 10, 'STREAMS', 'feed', EXACT);
+  });
 
-    it('after a reader that the previous test itself created', { repeats: 2 }, async () => {
-      const ids = follow(client(server), 'feed');
-      await server.advance(0);
-      await add('feed');
-      await server.advance(0);
-      expect(ids).toEqual([EXACT]);
-    });
+  it('after a reader that the previous test itself created', { repeats: 2 }, async () => {
+    const ids = follow(client(server), 'feed');
+    await server.advance(0);
+    await add('feed');
+    await server.advance(0);
+    expect(ids).toEqual([EXACT]);
   });
 });
 

@@ -216,7 +216,9 @@ describe('beside a hook in virtual time', () => {
 describe('with virtualTime: { seed }', () => {
   const ids: string[] = [];
   afterAll(() => expect([ids[0] === ids[1], ids[0] === ids[2]]).toEqual([true, false]));
-  describe.each([7, 7, 8])('the random values', (seed) => {
-    serverTest({ virtualTime: { seed } })('depend on that seed', () => void ids.push(randomUUID()));
+  describe.each([...[7, 7, 8].entries()])('the random values', (index, seed) => {
+    serverTest({ virtualTime: { seed } })('depend on that seed', () => {
+      ids[index] = randomUUID();
+    });
   });
 });

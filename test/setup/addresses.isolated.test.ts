@@ -20,6 +20,7 @@ import { listenOnFreePort, server } from '../interception/virtual-time/helpers.j
 import { needs, redisServer } from '../support/needs.js';
 import { freePort } from '../support/ports.js';
 import { SLOW } from '../support/slow.js';
+import { forgetWarnings } from '../support/warnings.js';
 
 function closed<Client extends { disconnect(): void }>(redis: Client): Client {
   onTestFinished(() => redis.disconnect());
@@ -73,6 +74,7 @@ it.each([
 });
 
 it('the setup entry names the option to set when a client expects another topology than it has started', async () => {
+  forgetWarnings();
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warning.mockRestore());
   const installation = new Installation({ virtualTime: false });
@@ -138,7 +140,10 @@ for (const virtualTime of [true, false])
       await install({ unreachable: ['wrong.test:6379'] });
       for (const url of ['redis://localhost', 'redis://[::1]', 'redis://cache.test', 'rediss://cache.test'])
         expect(await portAt(url)).toBe(currentDeployment('server').port);
+      forgetWarnings();
+      const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
       expect(await errorAt(26_379, 'localhost')).toBe('ECONNREFUSED');
+      expect(warning.mock.lastCall?.[0]).toContain('an address for Sentinels');
       expect(await errorAt(6379, 'wrong.test')).toBe('ECONNREFUSED');
     });
 

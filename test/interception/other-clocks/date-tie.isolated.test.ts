@@ -13,6 +13,7 @@ import { clusterClient } from '../../advice/cases.js';
 import { needs, posix } from '../../support/needs.js';
 import { freePort } from '../../support/ports.js';
 import { SLOW } from '../../support/slow.js';
+import { forgetWarnings } from '../../support/warnings.js';
 import { openDatabaseSession, sendRequest } from '../virtual-time/databases/fake-database.js';
 import { POSTGRES_STARTUP, postgresMessages } from '../virtual-time/databases/messages.js';
 import {
@@ -56,6 +57,7 @@ async function isSleepSkipped({ kit }: Server | Cluster): Promise<boolean> {
 }
 
 function watchWarnings(): () => string[] {
+  forgetWarnings();
   const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   return () => spy.mock.calls.map(([text]) => String(text));
 }

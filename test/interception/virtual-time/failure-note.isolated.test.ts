@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../../src/index.js';
 import { FileScope } from '../../../src/interception/virtual-time/runners/file-scope.js';
 import { VirtualTimeNotes } from '../../../src/notes/virtual-time-notes.js';
+import { realNowMs } from '../../../src/runtime/natives.js';
 import { openDatabaseSession, pausingDatabase } from './databases/fake-database.js';
 import { client, sleep } from './helpers.js';
 
@@ -23,9 +24,13 @@ it("the note on a failed test says how far a database's clock is behind, once th
   await openDatabaseSession(port, 'select 1');
   expect(fileNotes.noteOnFailure()).toBe('');
   await openDatabaseSession(port, "insert into orders values (1, '2030-01-01')");
-  expect(fileNotes.noteOnFailure()).toMatch(
-    new RegExp(`^The clock of PostgreSQL at 127.0.0.1:${port} is 3[56]\\d\\d s behind .*'always-real-time'`),
-  );
+  // Other tests add to the lead, and it shrinks while code computes.
+  const lead = () => (Date.now() - realNowMs()) / 1000;
+  const [before, note, after] = [lead(), fileNotes.noteOnFailure(), lead()];
+  const form = `^The clock of PostgreSQL at 127.0.0.1:${port} is (\\d+) s behind .*'always-real-time'`;
+  const seconds = Number(new RegExp(form).exec(note)?.[1]);
+  expect(seconds, note).toBeLessThanOrEqual(Math.ceil(before));
+  expect(seconds).toBeGreaterThanOrEqual(Math.floor(after));
   for (const reply of [
     "CROSSSLOT Keys in request don't hash to the same slot",
     'Too many Cluster redirections. Last error: ReplyError: MOVED 7 127.0.0.1:7000',

@@ -1,5 +1,5 @@
 /** command(): a connection to a node without a socket. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import {
   type Cluster,
   type CommandArgument,
@@ -25,6 +25,7 @@ describe('command()', () => {
     other = cluster.nodeForSlot(16_383);
   });
   afterAll(() => cluster.stop());
+  beforeEach(() => cluster.flush());
   const key = keyForSlot(0);
 
   it('gives simple and bulk strings as text', async () => {

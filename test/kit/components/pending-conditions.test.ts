@@ -37,8 +37,11 @@ describe('waitFor() with a pending condition', () => {
       .blpop('jobs', 60)
       .catch(() => null);
     await cluster.whenBlocked();
+    const startMs = performance.now();
     await cluster.waitFor(() => sleep(300, true));
-    expect(cluster.now()).toBe(START_TIME);
+    // After a second without an answer, a manual clock follows real time.
+    const realMs = performance.now() - startMs;
+    expect(cluster.now() - START_TIME).toBeLessThanOrEqual(realMs < 1000 ? 0 : realMs);
   });
 
   it('takes the answer or the error that comes after the timeout was fast-forwarded', async () => {

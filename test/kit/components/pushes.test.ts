@@ -11,7 +11,14 @@ import {
   startCluster,
   type TestNode,
 } from '../../../src/index.js';
-import { errorMatching, openSocket, readFromSocket, START_TIME, socketClosed } from './testkit.js';
+import {
+  errorMatching,
+  openSocket,
+  readFromSocket,
+  START_TIME,
+  socketClosed,
+  startWithManualClock,
+} from './testkit.js';
 
 let cluster: Cluster;
 let node: TestNode;
@@ -63,6 +70,9 @@ describe('push()', () => {
   });
 
   it('sends maintenance notices in the format that clients expect', async () => {
+    // The sequence numbers continue through the life of a cluster.
+    const cluster = await startWithManualClock();
+    const [node, other] = cluster.masters as [TestNode, TestNode];
     cluster.offerMaintenanceNotices();
     const socket = await connect('one', node, true);
     const bulk = (item: string): string => `$${item.length}\r\n${item}\r\n`;

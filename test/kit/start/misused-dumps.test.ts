@@ -1,8 +1,8 @@
 /** The warnings about a dump in the option `files`. */
 import { beforeEach, expect, it, vi } from 'vitest';
 import { type ServerOptions, startCluster, startSentinel, startServer } from '../../../src/index.js';
-import { perThread } from '../../../src/runtime/thread.js';
 import { needs, redisServer } from '../../support/needs.js';
+import { forgetWarnings } from '../../support/warnings.js';
 
 /** An RDB file whose keys a, b and c each belong to another of three masters. */
 const DUMP = Buffer.from(
@@ -21,7 +21,7 @@ let warnings: unknown[];
 beforeEach(() => {
   warnings = [];
   // Each warning is given only once in a thread.
-  perThread('warnings', (realm) => new realm.Set<string>()).clear();
+  forgetWarnings();
   const spy = vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(message));
   return () => spy.mockRestore();
 });

@@ -1,8 +1,8 @@
 /** The warning about a configuration file in the option `files`. */
 import { beforeEach, expect, it, vi } from 'vitest';
 import { type ServerOptions, startCluster, startSentinel, startServer } from '../../../src/index.js';
-import { perThread } from '../../../src/runtime/thread.js';
 import { needs, redisServer } from '../../support/needs.js';
+import { forgetWarnings } from '../../support/warnings.js';
 
 const CONTENT = '# The limit of redis.conf\r\n  MAXMEMORY 10mb\r\n';
 const APPLIED = ['maxmemory', '10485760'];
@@ -12,7 +12,7 @@ let warnings: unknown[];
 beforeEach(() => {
   warnings = [];
   // Each warning is given only once in a thread.
-  perThread('warnings', (realm) => new realm.Set<string>()).clear();
+  forgetWarnings();
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(message));
 });
 
@@ -28,7 +28,7 @@ it.each([
     expect(warnings.splice(0)).toEqual([
       `No node reads '${name}' from the option files. Remove it there, and put its directives into the option config, as in config: { maxmemory: '10mb' }.`,
     ]);
-    perThread('warnings', (realm) => new realm.Set<string>()).clear();
+    forgetWarnings();
     await using applying = await start({ config: { maxmemory: '10mb' } });
     expect(await applying.nodes[0]!.command('CONFIG', 'GET', 'maxmemory')).toEqual(APPLIED);
     expect(warnings).toEqual([]);

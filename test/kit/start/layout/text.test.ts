@@ -1,7 +1,7 @@
 /** The option `layout` as the text of CLUSTER NODES or of a nodes.conf. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Cluster, keyForSlot, startCluster } from '../../../../src/index.js';
-import { perThread } from '../../../../src/runtime/thread.js';
+import { forgetWarnings } from '../../../support/warnings.js';
 import { errorMatching, startWithManualClock } from '../../components/testkit.js';
 import { layoutOf, UNEVEN_LAYOUT } from './layouts.js';
 
@@ -36,7 +36,7 @@ let warnings: string[];
 
 beforeEach(() => {
   warnings = [];
-  perThread('warnings', (realm) => new realm.Set<string>()).clear();
+  forgetWarnings();
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)));
 });
 
