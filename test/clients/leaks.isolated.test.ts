@@ -106,11 +106,12 @@ describe('a cluster that was stopped', () => {
 
   it('has no listener that keeps the process alive, neither before nor after stop()', async () => {
     const holding = () => process.getActiveResourcesInfo().filter((kind) => kind.startsWith('TCP'));
-    const before = holding();
-    const cluster = await startCluster(3, 1);
-    expect(holding()).toEqual(before);
+    // The sockets of the last test may still be closing.
+    await expect.poll(holding).toEqual([]);
+    await using cluster = await startCluster(3, 1);
+    expect(holding()).toEqual([]);
     await cluster.stop();
-    expect(holding()).toEqual(before);
+    expect(holding()).toEqual([]);
   });
 
   it('refuses connections on all its ports, those of the bus too', async () => {

@@ -415,9 +415,9 @@ export class FileScope implements FileClockPolicy {
   }
 
   #restartBudget(): void {
-    // The driver would notice only in its next round that a used-up budget no longer asks for real speed.
-    if (this.#budgetLeftMs <= 0) this.application.clock.leaveRealTime();
     this.#testStartMs = this.#passedMs;
+    // The last cause of real speed may have ended in this turn. If work is still pending, the driver's next round finds it.
+    if (this.#scope?.demandForRealSpeed === null) this.application.clock.leaveRealTime();
     this.observer?.onNewBudget();
     this.application.heldTime.clear();
     this.application.slowClock.clear();
